@@ -81,7 +81,7 @@ STAGES: dict[str, list[list[str]]] = {
     "proofs": [
         pytest("app/tests/simulation"),
         *(pytest("-m", "long", tests) for tests in ("app/tests/integration", "tests/lab", "tests/repositories", "tests/restores")),
-        pytest("--durations=0", "molecule/tests/one_file"),  # on hosts of its own
+        pytest("--durations=0", "molecule/tests/one_file", "molecule/tests/upgrade"),  # on hosts of their own
         [PYTHON, f"{paths.ROOT}/bin/lab"],
         molecule(without=("default", "failover")),
         *(
