@@ -64,3 +64,13 @@ def parse_peers(text: str, nodes: Mapping[str, Address]) -> dict[str, Address]:
                 f"PEER_NODES gives {name} the address {where}, which is in NODES: list the other region's"
             )
     return peers
+
+
+def parse_changing(text: str, nodes: Mapping[str, Address]) -> frozenset[str]:
+    """CHANGING_NODES: names with commas between them; none if it is empty."""
+    names = frozenset(filter(None, (part.strip() for part in text.split(","))))
+    if not names < set(nodes):
+        raise SettingsError(
+            f"CHANGING_NODES is {text!r} and NODES names {', '.join(nodes)}: name those of them that join or leave"
+        )
+    return names

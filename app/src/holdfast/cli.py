@@ -47,6 +47,10 @@ def arguments_parser() -> argparse.ArgumentParser:
     repair.add_argument("--suspect", action="store_true", help="also heal a NODE that votes: its data may be cut")
     repair.add_argument("--confirm", metavar="REGION", help="no majority is left: the largest version of all nodes")
     repair.add_argument("--check", action="store_true", help="say what would be done, change nothing")
+    members = commands.add_parser("members", help="let CHANGING_NODES join or leave the region, one at a time")
+    members.add_argument("nodes", nargs="+", metavar="NODE", help="all that the region is to have")
+    members.add_argument("--without", action="append", default=[], metavar="NODE", help="it leaves, and is gone")
+    members.add_argument("--check", action="store_true", help="say what would be done, change nothing")
     parked = commands.add_parser("parked", help="entries whose version is too far in the future")
     actions = parked.add_subparsers(dest="action", required=True)
     actions.add_parser("list", help="show them, on every node")
@@ -113,10 +117,16 @@ def _check_nodes(loaded: settings.Settings) -> int:
         os._exit(code)
 
 
+def _counted_nodes() -> settings.NodeSettings:
+    from .nodes.look import as_counted
+
+    return as_counted(settings.load_nodes(os.environ))
+
+
 def _bootstrap(arguments: argparse.Namespace) -> int:
     """Exit codes: 3 a node is unreachable, 4 data without a guard, 5 NODES and the servers do not fit together,
     6 the other region serves or did."""
-    loaded = settings.load_nodes(os.environ)
+    loaded = _counted_nodes()
     from .repair.bootstrap import Bootstrap
 
     report = Bootstrap(loaded).run(check=arguments.check)
@@ -128,7 +138,7 @@ def _bootstrap(arguments: argparse.Namespace) -> int:
 
 def _repair(arguments: argparse.Namespace) -> int:
     """Exit codes: 2 usage, others in Code of repair/plan.py."""
-    loaded = settings.load_nodes(os.environ)
+    loaded = _counted_nodes()
     unknown = [n for n in arguments.nodes if n not in loaded.nodes]
     if unknown or bool(arguments.nodes) == arguments.all or (arguments.suspect and arguments.all):
         raise SettingsError(
@@ -146,9 +156,17 @@ def _repair(arguments: argparse.Namespace) -> int:
     return RepairCommand(loaded, hide).run(arguments.nodes, arguments.suspect, arguments.confirm, arguments.check)
 
 
+def _members(arguments: argparse.Namespace) -> int:
+    """Exit codes: as those of `repair`."""
+    from .repair.membership_command import MembersCommand
+
+    command = MembersCommand(settings.load_nodes(os.environ), arguments.nodes, arguments.without)
+    return command.run(arguments.check)
+
+
 def _parked(arguments: argparse.Namespace) -> int:
     """Exit codes: parked_command.Code."""
-    loaded = settings.load_nodes(os.environ)
+    loaded = _counted_nodes()
     if arguments.action == "restamp" and arguments.node not in loaded.nodes:
         raise SettingsError(f"parked: {arguments.node} is not in NODES: use one of {', '.join(loaded.nodes)}")
     from .repair.parked import ParkedCommand
@@ -166,7 +184,7 @@ def _region(arguments: argparse.Namespace) -> int:
         from .region.replay import execute
 
         return execute(arguments)
-    loaded = settings.load_nodes(os.environ)
+    loaded = _counted_nodes()
     from .region.command import RegionCommand
     from .telemetry import logs
     from .telemetry.audit import Audit
@@ -248,6 +266,7 @@ _COMMANDS = {
     "replicate": _replicate,
     "bootstrap": _bootstrap,
     "repair": _repair,
+    "members": _members,
     "parked": _parked,
     "compare": _compare,
     "region": _region,

@@ -52,7 +52,8 @@ class Replicator:
         cp = TombstoneCollector(settings, nodes, metrics, self._held, self._stop)
         ap = ApTombstoneCollector(settings, nodes, metrics, cp.collected, self._owner, self._held, self._stop)
         house = threading.Thread(target=self._keep_house, name="house", daemon=True)
-        self._threads = [cp.thread, ap.thread, house] + [
+        collectors = [] if settings.changing else [cp.thread, ap.thread]  # see repair/membership.py
+        self._threads = [*collectors, house] + [
             threading.Thread(target=self._pull, args=(p,), name=f"pull-{p.origin}", daemon=True) for p in self._pullers
         ]
         self._threads.append(BackgroundSettle(settings, nodes, self._stop).thread)

@@ -7,14 +7,14 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field, fields
+from collections.abc import Collection, Iterable, Mapping
+from dataclasses import dataclass, field, fields, replace
 from pathlib import Path
 from typing import Any
 
 from . import __version__
 from .addresses import Address as Address
-from .addresses import parse_address, parse_nodes, parse_peers
+from .addresses import parse_address, parse_changing, parse_nodes, parse_peers
 from .errors import SettingsError
 from .given_text import read as read_given
 
@@ -57,14 +57,21 @@ class NodeSettings:
     nodes: Mapping[str, Address]
     peers: Mapping[str, Address] = field(default_factory=dict)
     peer_region: str = ""
+    #: Nodes that are joining or leaving: the nodes' own records say whether they count.
+    changing: frozenset[str] = frozenset()
     network_timeout_sec: float
     max_clock_drift_ms: int
     tombstone_grace_sec: float = TOMBSTONE_GRACE_SEC
     redis: RedisAccess
 
+    def only(self, names: Collection[str]) -> NodeSettings:
+        """With these nodes and their copies alone."""
+        nodes, peers = ({n: at for n, at in each.items() if n in names} for each in (self.nodes, self.peers))
+        return replace(self, nodes=nodes, peers=peers)
+
     def refuse_unknown(self, option: str, names: Iterable[str]) -> None:
         """Raises SettingsError for the first name that NODES does not have."""
-        if unknown := [name for name in names if name not in self.nodes]:
+        if unknown := [name for name in names if name not in self.nodes and name not in self.changing]:
             raise SettingsError(f"{option} {unknown[0]}: NODES names {', '.join(self.nodes)}")
 
 
@@ -264,6 +271,7 @@ def load_nodes(environ: Mapping[str, str]) -> NodeSettings:
         nodes=nodes,
         peers=parse_peers(env.text("PEER_NODES", ""), nodes),
         peer_region=env.text("PEER_REGION", ""),
+        changing=parse_changing(env.text("CHANGING_NODES", ""), nodes),
         network_timeout_sec=env.number("NETWORK_TIMEOUT_SEC", 1.0, 0.05, 60),
         max_clock_drift_ms=env.whole("MAX_CLOCK_DRIFT_MS", 500, 1, 3_600_000),
         tombstone_grace_sec=env.number("TOMBSTONE_GRACE_SEC", TOMBSTONE_GRACE_SEC, 0.1, 31_536_000),

@@ -45,6 +45,7 @@ class Instance:
         self.name, self.region, self.nodes = name, region, nodes
         self.names = tuple(nodes)
         self.events, self.network, self.controls = events, network, controls
+        self.changing: frozenset[str] = frozenset()
         self.boot = 0
         self.paused_until = 0.0
         self.running: set[Operation] = set()
@@ -55,7 +56,7 @@ class Instance:
 
     def _start(self) -> None:
         self.boot += 1
-        self.book = GuardBook(self.region, self.names)
+        self.book = GuardBook(self.region, self.names, self.changing)
         self.writers = WriterIds(f"{self.events.random.getrandbits(64):016x}")
         self._leaving: dict[str, list[tuple[Ask, Callable[[Told], None]]]] = {}
         self._look(self.boot)
@@ -181,16 +182,16 @@ class Operation:
         instance = self.instance
         self.attempt += 1
         self.version = instance.book.version
-        self.voters = instance.book.voters()
+        names, self.voters = instance.book.quorum()
         epoch = next(iter(self.voters.values())).region_epoch if self.voters else 0
         if self.kind == "read":
             if "one-node reads" in instance.controls:
-                self.inner = OneNodeRead(instance.names)
-            elif self.everywhere and len(self.voters) > len(instance.names) // 2 and not unsettled(self.voters):
+                self.inner = OneNodeRead(names)
+            elif self.everywhere and len(self.voters) > len(names) // 2 and not unsettled(self.voters):
                 self.inner = Read(tuple(self.voters), everywhere=True)
             else:
                 self.inner = Read(
-                    instance.names,
+                    names,
                     write_back="no write-back" not in instance.controls,
                     ask_members="vouching without asking" not in instance.controls,
                     unsettled_epoch=0
@@ -199,7 +200,7 @@ class Operation:
                 )
         else:
             kind = VALUE if self.kind == "write" else TOMBSTONE
-            self.inner = Write(instance.names, epoch, instance.writer(), kind, self.value, instance.clock())
+            self.inner = Write(names, epoch, instance.writer(), kind, self.value, instance.clock())
         self._send(self.inner.start())
 
     def _send(self, send: Send) -> None:
@@ -249,8 +250,8 @@ class Operation:
     def _confirm(self, inner: Write) -> None:
         if self.over or inner is not self.inner:
             return
-        self.voters = self.instance.book.voters()
-        send = inner.again() if self.voters else None
+        names, self.voters = self.instance.book.quorum()
+        send = inner.again(names) if self.voters else None
         if send is None:
             self._end()
         else:

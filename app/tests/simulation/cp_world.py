@@ -57,6 +57,9 @@ class Result:
 
 
 class CpWorld:
+    #: How long faults come, and the least and the longest rest between two.
+    length, fault_rest = LENGTH, (10, 50)
+
     def __init__(self, seed: int, controls: frozenset[str] = frozenset(), trace: bool = False) -> None:
         self.events = Events(seed, trace)
         self.controls = controls
@@ -87,7 +90,7 @@ class CpWorld:
             self.events.at(rnd.uniform(6, 20), self._client, client)
         self.events.at(rnd.uniform(15, 40), self._next_fault)
         self.events.at(rnd.uniform(20, 60), self._keep_disk)
-        self.events.run(LENGTH)
+        self.events.run(self.length)
         self.over = True
         for collector in self.collectors:
             collector.over = True
@@ -171,7 +174,7 @@ class CpWorld:
                     self.operator.kill,
                 )
             )()
-            self.events.at(rnd.uniform(10, 50), self._next_fault)
+            self.events.at(rnd.uniform(*self.fault_rest), self._next_fault)
 
     def _crash(self) -> None:
         node = self.nodes[self.random.choice(self.names)]
@@ -225,11 +228,16 @@ class CpWorld:
         if not self.over:
             self.events.at(self.random.uniform(15, 50), self._keep_disk)
 
-    def _lose_disk(self) -> None:
-        """A voter's data goes: with the machine, or by FLUSHALL under open connections. A majority of voters stays."""
+    def _may_lose_disk(self) -> list[SimNode]:
+        """A majority of voters stays."""
         away = self.operator.not_voting()
         members = [n for n in self.nodes.values() if n.name not in away]
-        if len(members) - 1 < len(self.names) // 2 + 1:
+        return members if len(members) - 1 > len(self.names) // 2 else []
+
+    def _lose_disk(self) -> None:
+        """A voter's data goes: with the machine, or by FLUSHALL under open connections."""
+        members = self._may_lose_disk()
+        if not members:
             return
         node = self.random.choice(members)
         votes_on = "voting blank node" in self.controls
@@ -292,9 +300,13 @@ class CpWorld:
             found = found or problem
         return found
 
+    def _unfinished(self) -> str | None:
+        waiting = self.operator.not_voting()
+        return f"not repaired in the end: {waiting}" if waiting else None
+
     def _check(self) -> str | None:
-        if not self.controls and (waiting := self.operator.not_voting()):
-            return f"not repaired in the end: {waiting}"
+        if not self.controls and (problem := self._unfinished()):
+            return problem
         for key, history in self.history.items():
             refused = {op.value for op in history if op.kind == "read"} & self.never
             if refused:

@@ -122,7 +122,7 @@ class SimNode:
 
     def execute(self, request: Step, process: str) -> Told:
         if isinstance(request, Look):
-            return Seen(self.guard, not self.registers, self.run_id, self.collection[0])
+            return Seen(self.guard, not self.registers, self.run_id, self.collection[0], batch=self.collection[1])
         if isinstance(request, Move):
             return self._move(request)
         if not self._believed(request.guard, process):
@@ -209,6 +209,9 @@ class SimNode:
     def _move(self, move: Move) -> Told:
         if move.expected != self.guard or (move.expected is None and self.registers):
             return Differs(self.guard)
+        if move.batch not in (None, self.collection[1]) and "collected beside a new node" not in self._controls:
+            self._events.count("switch refused after a collection")
+            return Differs(self.guard)
         before, collection = self.guard, self.collection
 
         def undo() -> None:
@@ -216,6 +219,8 @@ class SimNode:
 
         self._undo.append(undo)
         self.guard = move.new
+        if move.batch is not None:
+            self.collection = (*collection[:2], False)
         if move.new.state == RECOVERING:
             self.collection = (collection[0], move.new.incarnation, False)
         return Moved()

@@ -45,8 +45,11 @@ class Operator:
         voting = valid(seen, self.names, self.region, frozenset())
         return [n for n in self.names if n not in voting] or (["split"] if split(voting, self.names) else [])
 
+    def _has_work(self) -> bool:
+        return bool(self.not_voting())
+
     def _watch(self) -> None:
-        if not self._busy and self.not_voting():
+        if not self._busy and self._has_work():
             self._busy = True
             self._drive(self._whole(), self._run)
         self.events.at(self.events.random.uniform(2, 10), self._watch)
@@ -65,7 +68,7 @@ class Operator:
                 target,
                 self.names,
                 self.region,
-                f"repair-{self._fresh}-{target}",
+                f"{self.name}-{self._fresh}-{target}",
                 self._progress,
                 raise_epoch="epoch not raised" not in self.controls,
                 take_floor="floor not taken by repair" not in self.controls,

@@ -1,6 +1,7 @@
 """Run seeds by hand: ``python tests/simulation/replay.py WORLD SEED [CONTROL]`` prints a trace of one seed.
 
-WORLD: cp, edited (CP with an edited list of nodes), ap, promoted (CP after a promotion), promoted-ap.
+WORLD: cp, edited (CP with an edited list of nodes), changing (CP while nodes join and leave), ap, promoted (CP after a
+promotion), promoted-ap.
 """
 
 from __future__ import annotations
@@ -15,6 +16,7 @@ sys.path[:0] = [str(HERE), str(HERE.parent / "unit"), str(HERE.parents[1] / "src
 
 def main() -> int:
     from ap_world import ApWorld
+    from changing_world import ChangingWorld
     from cp_world import CpWorld
     from edited_world import EditedWorld
     from promoted_ap_world import PromotedApWorld
@@ -23,6 +25,7 @@ def main() -> int:
     worlds = {
         "cp": CpWorld,
         "edited": EditedWorld,
+        "changing": ChangingWorld,
         "ap": ApWorld,
         "promoted": PromotedWorld,
         "promoted-ap": PromotedApWorld,

@@ -114,7 +114,7 @@ class DivergenceCheck:
         event(LOG, 10, "DIVERGENCE_DIGEST", cycle=cycle, entries=digest.entries, took_ms=self._took_ms)
 
     def _compare(self, other: str, ours: Guard, positions: dict[str, Position]) -> None:
-        if not self._nodes.answering(other):
+        if not self._nodes.answering(other) or other not in self._nodes.guards.members():
             return
         fields, flat = self._merging.ask(other, scripts.AP_DIGEST_GET, [scripts.GUARD, scripts.DIGESTS], [])
         guard = self._merging.admit(other, fields)

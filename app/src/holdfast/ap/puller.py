@@ -14,7 +14,7 @@ from typing import Any
 
 from ..nodes import scripts
 from ..nodes.command import Answer
-from ..nodes.guard import RECOVERING, VOTING, Guard
+from ..nodes.guard import LEFT, RECOVERING, VOTING, Guard
 from ..nodes.pool import Nodes, Result
 from ..settings import Settings
 from ..telemetry.audit import Audit
@@ -217,7 +217,7 @@ class Puller:
         guard = Guard.from_fields(fields)
         self._nodes.learn(node, guard)
         # An origin that is being healed has not got everything yet: a merge now would be taken for a complete one.
-        states = ADMITTED if node == self._local else VOTING
+        states = ADMITTED if node == self._local else (*VOTING, LEFT)
         if guard is None or guard.state not in states or guard.region != self._region or guard.node != node:
             raise Skip(f"{node} is not a member: {self._nodes.guard_state(node)}")
         return guard

@@ -127,7 +127,7 @@ class ApService:
             honoured = False
         elif session is not None:
             seen, honoured = self._honour(key, session, seen, deadline)
-        lag = worst(staleness(seen.node, self._nodes.names, seen.peers, seen.now_ms))
+        lag = worst(staleness(seen.node, self._nodes.guards.members(), seen.peers, seen.now_ms))
         self._remember(seen.version)
         return ApRead(
             found=seen.kind == VALUE,

@@ -45,7 +45,7 @@ class StalenessWatch:
         if not isinstance(result, Answer):
             return
         _guard, now, _seq, parked, outbox, peers = result.value
-        lags = staleness(self._node, self._nodes.names, parse_peers(peers), int(now))
+        lags = staleness(self._node, self._nodes.guards.members(), parse_peers(peers), int(now))
         with self._lock:
             self._lags, self._looked = lags, started
             self._parked, self._outbox = int(parked), int(outbox)
@@ -53,6 +53,7 @@ class StalenessWatch:
     def lags(self) -> dict[str, int | None]:
         """Milliseconds per other node as of now; None is unknown."""
         closed = self._nodes.guard_state(self._node) in (FENCED, REPLICA)
+        closed = closed or self._node not in self._nodes.guards.members()
         with self._lock:
             since = int((time.monotonic() - self._looked) * 1000)
             return {n: None if lag is None or closed else lag + since for n, lag in self._lags.items()}

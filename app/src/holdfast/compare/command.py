@@ -15,7 +15,7 @@ from typing import Any
 from .. import settings
 from ..errors import SettingsError
 from ..nodes.guard import differing
-from ..nodes.look import RegionNodes
+from ..nodes.look import RegionNodes, as_counted
 from ..nodes.status import Statuses
 from ..region.walk import Reads
 from ..settings import NodeSettings
@@ -41,7 +41,7 @@ def execute(arguments: Namespace) -> int:
     """Raises SettingsError."""
     if (arguments.key is None) != (arguments.face is None):
         raise SettingsError("compare: --key and --face go together, as each face has keys of its own")
-    given = settings.load_nodes(os.environ)
+    given = as_counted(settings.load_nodes(os.environ))
     hide = Audit(*settings.load_audit(os.environ)).hide
     logs.configure("ERROR", {"mode": "compare"}, sys.stderr)
     key = None if arguments.key is None else f"{arguments.face}:{arguments.key}".encode("utf-8", "surrogateescape")

@@ -175,13 +175,16 @@ class Write(_Operation):
         tag = next_tag(self._largest().tag, self._epoch, self._writer, self._clock_ms)
         return self._begin_store(Register(tag, self._kind, self._value), self._nodes, ())
 
-    def again(self) -> Send | None:
+    def again(self, nodes: tuple[str, ...] = ()) -> Send | None:
         """After UNKNOWN: the same tag and value once more, for callers that learned of a raised membership epoch.
 
         Safe at any later time: the tag was chosen from a majority while the operation was running, and it still is.
+        ``nodes``: the region's, if they have changed with the epoch.
         """
         if self.decision is None or self.decision.verdict is not Verdict.UNKNOWN:
             return None
+        if nodes:
+            self._nodes, self.majority = nodes, len(nodes) // 2 + 1
         send = self._begin_store(self._target, self._nodes, ())
         self.decision, self._attempts = None, self._attempts + 1
         return send

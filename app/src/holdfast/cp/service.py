@@ -47,8 +47,7 @@ class CpService:
 
     def read(self, key: str) -> CpAnswer:
         """The latest value: linearizable. Raises NotFound, NoQuorum, Fenced."""
-        names = self._nodes.names
-        decision = self._decide(key, lambda _epoch, copies: Read(names, unsettled_epoch=copies))
+        decision = self._decide(key, lambda names, _epoch, copies: Read(names, unsettled_epoch=copies))
         if decision.verdict is not Verdict.SUCCESS:
             raise NoQuorum(_explain("no majority of nodes answered", decision))
         register = decision.register
@@ -59,11 +58,11 @@ class CpService:
     def spread(self, key: str, nodes: tuple[str, ...]) -> None:
         """A read that ends only when each of ``nodes``, a majority or more, holds what it found. Raises NoQuorum,
         Fenced."""
-        if len(nodes) < majority(len(self._nodes.names)):
-            raise NoQuorum(f"{', '.join(nodes) or 'no node'}: no majority of {', '.join(self._nodes.names)}")
 
-        def begin(_epoch: int, copies: int) -> Read:
-            return Read(self._nodes.names if copies else nodes, unsettled_epoch=copies, everywhere=True)
+        def begin(names: tuple[str, ...], _epoch: int, copies: int) -> Read:
+            if len(nodes) < majority(len(names)):
+                raise NoQuorum(f"{', '.join(nodes) or 'no node'}: no majority of {', '.join(names)}")
+            return Read(names if copies else nodes, unsettled_epoch=copies, everywhere=True)
 
         decision = self._decide(key, begin)
         if decision.verdict is not Verdict.SUCCESS:
@@ -74,22 +73,23 @@ class CpService:
         withheld = self._nodes.guards.withheld()
         if withheld:
             return withheld
-        voting = [n for n in self._nodes.guards.voters() if self._nodes.answering(n)]
-        return None if len(voting) > len(self._nodes.names) // 2 else NoQuorum.code
+        names, voters = self._nodes.guards.quorum()
+        voting = [n for n in voters if self._nodes.answering(n)]
+        return None if len(voting) > len(names) // 2 else NoQuorum.code
 
     def _write(self, key: str, kind: str, value: str | None) -> CpAnswer:
-        decision = self._decide(key, lambda epoch, _copies: self._new_write(epoch, kind, value))
+        decision = self._decide(key, lambda names, epoch, _copies: self._new_write(names, epoch, kind, value))
         if decision.verdict is Verdict.NO_QUORUM:
             raise NoQuorum(_explain("no majority of nodes answered; nothing was written", decision))
         if decision.verdict is Verdict.UNKNOWN:
             raise OutcomeUnknown(_explain("a majority did not confirm in time; the value may yet appear", decision))
         return CpAnswer(decision.register.tag, decision.acks)
 
-    def _new_write(self, epoch: int, kind: str, value: str | None) -> Write:
+    def _new_write(self, names: tuple[str, ...], epoch: int, kind: str, value: str | None) -> Write:
         # The clock makes tags comparable with time; nothing but the speed of collection rests on it.
-        return Write(self._nodes.names, epoch, self._writers.next(), kind, value, time.time_ns() // 1_000_000)
+        return Write(names, epoch, self._writers.next(), kind, value, time.time_ns() // 1_000_000)
 
-    def _decide(self, key: str, begin: Callable[[int, int], Read | Write]) -> Decision:
+    def _decide(self, key: str, begin: Callable[[tuple[str, ...], int, int], Read | Write]) -> Decision:
         """Run one operation. If it found no quorum because guards had changed, run it again: nothing was stored."""
         deadline = time.monotonic() + self._timeout
         decision = None
@@ -97,9 +97,9 @@ class CpService:
             book = self._nodes.guards
             version = book.version
             _refuse_if_withheld(book.withheld())
-            voters = book.voters()
+            names, voters = book.quorum()
             epoch = next(iter(voters.values())).region_epoch if voters else 0
-            operation = begin(epoch, unsettled(voters))
+            operation = begin(names, epoch, unsettled(voters))
             decision = self._run(key, operation, operation.start(), RedisRegisters(self._nodes, voters), deadline)
             since = version
             for _again in range(CONFIRMS):
@@ -131,10 +131,10 @@ class CpService:
             if not self._nodes.guards.raising():
                 break
             time.sleep(RAISE_PAUSE_SEC)
-        voters = self._nodes.guards.voters()
+        names, voters = self._nodes.guards.quorum()
         if time.monotonic() >= deadline or not voters or next(iter(voters.values())).region_epoch != epoch:
             return decision
-        send = write.again()
+        send = write.again(names)
         return self._run(key, write, send, RedisRegisters(self._nodes, voters), deadline) if send else decision
 
     def _run(self, key: str, operation: Read | Write, send: Send, storage: RedisRegisters, deadline: float) -> Decision:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 
 from ..nodes import scripts
 from ..nodes.command import Answer
@@ -15,7 +15,7 @@ from .contract import Floored, NotDone, Query, Register, Reply, Request
 class RedisRegisters:
     """``contract.Storage`` on Redis, under the guards believed when it was made (one instance per operation)."""
 
-    def __init__(self, nodes: Nodes, voters: dict[str, Guard]) -> None:
+    def __init__(self, nodes: Nodes, voters: Mapping[str, Guard]) -> None:
         self._nodes, self._voters = nodes, voters
 
     def send(

@@ -16,7 +16,7 @@ from typing import Any
 from .. import settings
 from ..errors import SettingsError
 from ..evidence.files import replace
-from ..nodes.look import RegionNodes
+from ..nodes.look import RegionNodes, as_counted
 from ..nodes.status import Status, other_name, with_last_heartbeat
 from ..region.command import LOOK_SEC, remembered
 from ..settings import Address, NodeSettings
@@ -69,7 +69,7 @@ def _of_hosts() -> Report:
 
 
 def _look(environ: Mapping[str, str]) -> Report:
-    given = settings.load_nodes(environ)
+    given = as_counted(settings.load_nodes(environ))
     port = settings.load_listen(environ).port
     timeout = max(LOOK_SEC, given.network_timeout_sec)
     watching = monitors.load(environ.get("SECRETS_DIR", "/run/secrets"), given.redis.ca_file)

@@ -25,8 +25,11 @@ def instance(breakers: Mapping[str, Any] | None, nodes: Mapping[str, Status], gi
     why = differing((status.guard for status in nodes.values()), given.nodes)
     if why:
         yield found("ZoneNotReady", f"This host's instances do not serve: {why}.", ZONES, region=region)
+    if given.changing:
+        what = f"{', '.join(sorted(given.changing))} join or leave the region, and that has not come to its end."
+        yield found("RunbookAtWork", what, "if nobody runs runbooks/change_zones.yml, start it again")
     for node, breaker in breakers["nodes"].items():
-        if breaker["state"] == "CLOSED" or not nodes[node].reachable:
+        if breaker["state"] == "CLOSED" or node not in nodes or not nodes[node].reachable:
             continue
         forced, since = breaker["forced"], breaker["since"]
         why = f"somebody forced it until {forced['until']}" if forced else f"calls fail ({_reasons(breaker)})"

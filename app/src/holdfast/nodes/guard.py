@@ -14,14 +14,15 @@ every node holds everything.
 
 A majority is one of some set of nodes, so that set is part of the data: each guard has it recorded (``nodes``). A node
 whose record is not what this process is configured with does not count, or two majorities might not meet. The set can
-only be changed together with the membership epoch.
+only be changed together with the membership epoch (repair/membership.py). Meanwhile a process is told which of its
+nodes are *changing*: it counts with or without each of them, as the records say, and each operation among one set.
 """
 
 from __future__ import annotations
 
 import threading
 from collections import Counter
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -29,6 +30,8 @@ MEMBER = "member"
 RECOVERING = "recovering"
 FENCED = "fenced"
 PROMOTED = "promoted"
+#: It is no longer one of the region's nodes. Its history is whole, and has ended.
+LEFT = "left"
 #: Not on any disk: what a node is taken for that refuses as a replica does. Its guard is a copy of another node's.
 REPLICA = "replica"
 #: The states whose answers count.
@@ -79,21 +82,43 @@ class Guard:
         )
 
 
+#: The nodes of which a majority is needed, and the guards of those whose answers count.
+Quorum = tuple[tuple[str, ...], Mapping[str, Guard]]
+
+
 def recorded(names: Iterable[str]) -> str:
     """How a guard has the region's nodes recorded: their order and addresses do not matter."""
     return ",".join(sorted(names))
 
 
 def recorded_by(guards: Iterable[Guard | None]) -> str:
-    """The region's nodes as the latest of ``guards`` have them recorded; '' if none has."""
-    held = [((g.region_epoch, g.membership_epoch), g.nodes) for g in guards if g is not None and g.nodes]
-    return max(held, default=((0, 0), ""))[1]
+    """The region's nodes: those that a majority of themselves have recorded, else the latest record; '' for none."""
+    held = [g for g in guards if g is not None and g.nodes]
+    votes = Counter((g.region_epoch, g.nodes) for g in held if g.state not in (RECOVERING, LEFT))
+
+    def weight(g: Guard) -> tuple[int, bool, int, str]:
+        agreed = votes[g.region_epoch, g.nodes] > len(g.nodes.split(",")) // 2
+        return g.region_epoch, agreed, g.membership_epoch, g.nodes
+
+    return max(held, key=weight).nodes if held else ""
 
 
-def differing(guards: Iterable[Guard | None], names: Iterable[str]) -> str:
+def fits(record: str, names: Iterable[str], changing: frozenset[str]) -> bool:
+    """Whether ``record`` is of ``names``, with or without each of ``changing``."""
+    given = set(names)
+    return given - changing <= set(record.split(",")) <= given
+
+
+def counted(guards: Iterable[Guard | None], names: tuple[str, ...], changing: frozenset[str]) -> tuple[str, ...]:
+    """Those of ``names`` of which majorities are counted now; all where the records do not fit, or there are none."""
+    held = recorded_by(guards)
+    return tuple(n for n in names if n in held.split(",")) if fits(held, names, changing) else names
+
+
+def differing(guards: Iterable[Guard | None], names: Iterable[str], changing: frozenset[str] = frozenset()) -> str:
     """'' or how ``names``, those of NODES, differ from what the nodes have recorded; and the cure."""
     held, given = recorded_by(guards), set(names)
-    if held in ("", recorded(given)):
+    if not held or fits(held, given, changing):
         return ""
     more, less = sorted(given - set(held.split(","))), sorted(set(held.split(",")) - given)
     said = [f"adds {', '.join(more)}"] if more else []
@@ -101,11 +126,11 @@ def differing(guards: Iterable[Guard | None], names: Iterable[str]) -> str:
     return (
         f"NODES {' and '.join(said)}: by their own records the region's nodes are {held.replace(',', ', ')}. A "
         "majority of others may miss writes that a majority of these acknowledged, so no edit can change them: put "
-        "NODES (the inventory's regions) back"
+        "NODES (the inventory's regions) back, or change them by runbooks/change_zones.yml"
     )
 
 
-def unsettled(voters: dict[str, Guard]) -> int:
+def unsettled(voters: Mapping[str, Guard]) -> int:
     """The region epoch of ``voters`` if all are promoted copies; 0 if one is a member, or there are none."""
     epochs = {g.region_epoch for g in voters.values() if g.state == PROMOTED}
     return max(epochs, default=0) if all(g.state == PROMOTED for g in voters.values()) else 0
@@ -123,9 +148,9 @@ class GuardBook:
     of the other region (region/watch.py); ``hold_back`` of nodes that have not been confirmed since they started.
     """
 
-    def __init__(self, region: str, nodes: tuple[str, ...]) -> None:
+    def __init__(self, region: str, nodes: tuple[str, ...], changing: frozenset[str] = frozenset()) -> None:
         self._region = region
-        self._nodes = nodes
+        self._nodes, self._changing = nodes, changing
         self._recorded = recorded(nodes)
         self._known: dict[str, Guard | None] = {}
         self._lock = threading.Lock()
@@ -211,6 +236,8 @@ class GuardBook:
         not wait."""
         if guard is None or not self._is_named(node, guard, VOTING) or node in self._unconfirmed:
             return False
+        if self._changing and guard.nodes:
+            return node in self.members() and fits(guard.nodes, self._nodes, self._changing)
         # One without a record counts as it did, unless another node shows that this process has the wrong list.
         return guard.nodes == self._recorded or (not guard.nodes and not self.differing())
 
@@ -220,10 +247,18 @@ class GuardBook:
         return found
 
     def _differing(self) -> str:
+        return differing(self._originals(), self._nodes, self._changing)
+
+    def members(self) -> tuple[str, ...]:
+        """The nodes of which majorities are counted: all, unless some are changing."""
+        if not self._changing:
+            return self._nodes
+        found: tuple[str, ...] = self._once("members", lambda: counted(self._originals(), self._nodes, self._changing))
+        return found
+
+    def _originals(self) -> list[Guard | None]:
         with self._lock:
-            known = dict(self._known)
-        ours = [g for n, g in known.items() if self._is_named(n, g, (*VOTING, RECOVERING, FENCED))]
-        return differing(ours, self._nodes)
+            return [g for n, g in self._known.items() if self._is_named(n, g, (*VOTING, RECOVERING, FENCED, LEFT))]
 
     def lacks_record(self, node: str) -> bool:
         """``node`` votes and has not recorded the region's nodes, as another voter has: it may be given that record."""
@@ -235,19 +270,7 @@ class GuardBook:
 
     def config(self) -> tuple[int, int] | None:
         """(region epoch, membership epoch) a majority of nodes agree on, or None."""
-        found: tuple[int, int] | None = self._once("config", self._config)
-        return found
-
-    def _config(self) -> tuple[int, int] | None:
-        with self._lock:
-            known = dict(self._known)
-        votes = Counter(
-            (g.region_epoch, g.membership_epoch) for n, g in known.items() if g is not None and self.is_ours(n, g)
-        )
-        for pair, count in votes.items():
-            if count >= len(self._nodes) // 2 + 1:
-                return pair
-        return None
+        return next(((g.region_epoch, g.membership_epoch) for g in self.quorum()[1].values()), None)
 
     def raising(self) -> bool:
         """No pair has a majority, but enough members are at two membership epochs: it is being raised just now."""
@@ -256,7 +279,7 @@ class GuardBook:
         with self._lock:
             known = dict(self._known)
         members = [g for n, g in known.items() if g is not None and self.is_ours(n, g)]
-        return len(members) > len(self._nodes) // 2 and len({g.membership_epoch for g in members}) > 1
+        return len(members) > len(self.members()) // 2 and len({g.membership_epoch for g in members}) > 1
 
     def highest_region_epoch(self) -> int:
         """The highest region epoch seen in any guard whatever its state, or voting in the other region; or 0."""
@@ -313,20 +336,22 @@ class GuardBook:
 
     def voters(self) -> dict[str, Guard]:
         """CP: the nodes whose answers may count now, with the guard each is expected to show."""
-        found: dict[str, Guard] = self._once("voters", self._voters)
-        return dict(found)
+        return dict(self.quorum()[1])
 
-    def _voters(self) -> dict[str, Guard]:
-        config = self.config()
-        if config is None:
-            return {}
+    def quorum(self) -> Quorum:
+        """CP: ``members`` and ``voters`` of one moment, as an operation needs them."""
+        found: Quorum = self._once("quorum", self._quorum)
+        return found
+
+    def _quorum(self) -> Quorum:
+        members = self.members()
         with self._lock:
             known = dict(self._known)
-        return {
-            n: g
-            for n, g in known.items()
-            if g is not None and self.is_ours(n, g) and (g.region_epoch, g.membership_epoch) == config
-        }
+        alike: dict[tuple[int, int], dict[str, Guard]] = {}
+        for node, guard in known.items():
+            if guard and node in members and self.is_ours(node, guard) and guard.nodes in ("", recorded(members)):
+                alike.setdefault((guard.region_epoch, guard.membership_epoch), {})[node] = guard
+        return members, next((voters for voters in alike.values() if len(voters) > len(members) // 2), {})
 
     def healing(self, node: str) -> Guard | None:
         """CP: the guard to expect of a node that is being healed. It is sent stores; its answers never count."""

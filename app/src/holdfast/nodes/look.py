@@ -9,10 +9,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ..settings import Address, RedisAccess
+from ..settings import Address, NodeSettings, RedisAccess
 from . import scripts
 from .command import Answer, Failed, Outcome
-from .guard import Guard
+from .guard import Guard, counted
 from .links import Links
 from .status import Status
 
@@ -99,6 +99,15 @@ class RegionNodes:
         if head == b"GUARD":
             return "" if Guard.from_fields(rest) == new else CHANGED
         return "" if head == b"OK" else LATE if head == b"LATE" else RESTARTED
+
+
+def as_counted(settings: NodeSettings) -> NodeSettings:
+    """For commands: without those of CHANGING_NODES that have not joined yet, or have left."""
+    if not settings.changing:
+        return settings
+    with RegionNodes(settings.nodes, settings.redis, max(2.0, settings.network_timeout_sec)) as nodes:
+        guards = [status.guard for status in nodes.ask().wait().values()]
+    return settings.only(counted(guards, nodes.names, settings.changing))
 
 
 class Asked:

@@ -64,7 +64,7 @@ class Nodes:
         self._notify = notify
         self._connect_metric: Callable[[str, bool], None] = lambda _node, _ok: None
         self.names = settings.node_names
-        self.guards = GuardBook(settings.region, self.names)
+        self.guards = GuardBook(settings.region, self.names, settings.changing)
         now = time.monotonic()
         self.breakers: dict[str, Breaker] = {}
         for name in self.names:
@@ -104,7 +104,7 @@ class Nodes:
         metrics.per_node(
             "node_voting",
             "1 if the node's guard lets its answers count here.",
-            lambda: {n: float(self.guards.usable(n) is not None) for n in self.names},
+            lambda: {n: float(self.guards.usable(n) is not None) for n in self.guards.members()},
         )
 
     def start(self) -> None:
@@ -224,8 +224,8 @@ class Nodes:
         return self.breakers[node].allows() and node not in self._silent and self.checked_age(node) < fresh
 
     def guard_state(self, node: str) -> str:
-        """member, promoted, recovering, fenced, replica, unconfirmed, none, foreign (another node's or region's), or
-        unknown (never seen)."""
+        """member, promoted, recovering, fenced, left, replica, unconfirmed, none, foreign (another node's or
+        region's), or unknown (never seen)."""
         if node not in self._checked:
             return "unknown"
         guard = self.guards.known(node)
@@ -281,7 +281,7 @@ class Nodes:
         guard = self.guards.known(node)
         if guard is not None and not guard.nodes and self.guards.lacks_record(node):
             until = time.monotonic() + self._settings.network_timeout_sec
-            args = [*guard.expectation(), recorded(self.names)]
+            args = [*guard.expectation(), recorded(self.guards.members())]
             self._links[node].submit(
                 script_command(scripts.GUARD_RECORD, [scripts.GUARD], args, until, lambda _outcome: None)
             )

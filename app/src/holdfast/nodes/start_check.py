@@ -76,7 +76,7 @@ def _refuse_other_nodes(settings: Settings, guards: Mapping[str, Guard]) -> None
             raise SettingsError(
                 f"NODES gives {name} at {settings.nodes[name]}, which is {guard.node} by its own guard; correct NODES"
             )
-    why = differing(guards.values(), settings.nodes)
+    why = differing(guards.values(), settings.nodes, settings.changing)
     if why:
         raise SettingsError(why)
 

@@ -195,3 +195,18 @@ def _check_epoch(own: Statuses, peers: Statuses, region: str, epoch: int) -> Non
             top, name = max((top, name), (guard.region_epoch, node))
     if top:
         raise RegionRefused(f"--epoch {epoch}: {name} is at region epoch {top}; use {top + 1} or more")
+
+
+def without_earlier_sets(own: Statuses, without: frozenset[str]) -> Statuses:
+    """The nodes whose record of the region's nodes must be NODES.
+
+    A backup may be of a time when the region had other nodes. It will do if the restored nodes meet every majority of
+    those: reads hear all of them until they are settled, and so find each write of that time.
+    """
+    restored = {n: s.guard for n, s in own.items() if s.restored_to and s.guard is not None and n not in without}
+
+    def will_do(node: str) -> bool:
+        then = set(restored[node].nodes.split(","))
+        return len(then - set(restored)) < majority(len(then))
+
+    return {n: s for n, s in own.items() if n not in restored or not will_do(n)}

@@ -26,7 +26,7 @@ from ..nodes.status import Status, Statuses, other_name, serving_epoch, supersed
 from ..repair.plan import Stopped
 from ..settings import NodeSettings
 from ..telemetry.audit import Audit
-from .adoption import PutBack, adopt_plan
+from .adoption import PutBack, adopt_plan, without_earlier_sets
 from .fence import Fenced, await_copies, fence_region
 from .opening import opening
 from .promotion import Promotion, giving_up, marked_guard, promote_plan
@@ -91,6 +91,8 @@ class RegionCommand:
         own, peers, epoch, _foreign = self._look_and_remember()
         shown: dict[str, Any] = {"region": self._region, "epoch": epoch}
         shown |= {"serving_epoch": serving_epoch(own, self._region)}
+        if self._settings.changing:
+            shown["changing"] = sorted(self._settings.changing)
         shown |= {"nodes": {n: _shown(s) for n, s in own.items()}, "peers": {n: _shown(s) for n, s in peers.items()}}
         return self._end(Exit.OK, shown, differing((s.guard for s in own.values()), self._settings.nodes))
 
@@ -232,7 +234,7 @@ class RegionCommand:
     ) -> int:
         epoch, without = arguments.epoch, frozenset(arguments.without)
         own, peers = self._look()
-        self._check_recorded(own)
+        self._check_recorded(without_earlier_sets(own, without) if history else own)
         plan = look_what(own, peers)
         told = {"epoch": epoch, "without": sorted(without)}
         marks = {

@@ -16,6 +16,7 @@ from collections.abc import Callable
 from ..nodes import scripts
 from ..nodes.command import Answer
 from ..nodes.guard import PROMOTED, Guard
+from ..nodes.look import as_counted
 from ..nodes.pool import Nodes
 from ..repair.driver import RepairNodes
 from ..repair.merge_ap import ApMerge, Unread
@@ -68,7 +69,7 @@ class BackgroundSettle:
 
     def __init__(self, settings: Settings, nodes: Nodes, stop: threading.Event) -> None:
         self._settings, self._nodes, self._stop = settings, nodes, stop
-        self._keeper = min(nodes.names)
+        self._keeper = min(set(nodes.names) - settings.changing)
         self._owner = f"settle-{secrets.token_hex(8)}"
         self._told = self._leased = float("-inf")
         self._complaint = ""
@@ -86,7 +87,7 @@ class BackgroundSettle:
 
     def _settle(self) -> None:
         try:
-            members = settle_region(self._settings, frozenset(), self._progress, self._say)
+            members = settle_region(as_counted(self._settings), frozenset(), self._progress, self._say)
         except Stopped as why:
             if str(why) != self._complaint:
                 self._complaint = str(why)

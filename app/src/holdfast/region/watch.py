@@ -172,7 +172,8 @@ class RegionWatch(PeerWatch):
         self._say_what_became(own)
         epoch, who = self._learn(peers)
         self._fence(own, epoch, who)
-        waiting = self._confirm(own, peers)
+        members = self._nodes.guards.members()
+        waiting = self._confirm({n: own[n] for n in members}, {n: peers[n] for n in members})
         cure = _cure(peers, self._settings.region) if waiting else ""
         if (waiting, cure) != self._complaint:
             self._complaint = (waiting, cure)

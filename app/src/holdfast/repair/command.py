@@ -10,6 +10,7 @@ import secrets
 import sys
 import time
 from collections.abc import Callable, Sequence
+from functools import partial
 from typing import Any
 
 from ..nodes.guard import Guard
@@ -48,6 +49,27 @@ class Lines:
         if (phase, source) != self._last or now - self._at >= EVERY_SEC:
             self._last, self._at = (phase, source), now
             self.say("REPAIR_PROGRESS", node=node, phase=phase, source=source, looked_at=looked, copied=copied)
+
+    def merged(self, node: str, origin: str, entries: int) -> None:
+        self.progress(node, "ap", origin, entries, entries)
+
+
+def merge_all(merge: ApMerge, target: str, origins: list[str], lines: Lines) -> None:
+    """The AP data of ``origins`` for a node that is *recovering*. Raises Stopped."""
+    try:
+        removed = merge.purge(origins)
+        if removed:
+            lines.say("REPAIR_AP_PURGED", node=target, entries=removed)
+        for origin in origins:
+            try:
+                count = merge.merge(origin, partial(lines.merged, target, origin))
+                lines.say("REPAIR_AP_MERGED", node=target, origin=origin, entries=count)
+            except Unread as why:
+                then = "the zone's `holdfast replicate` merges it"
+                lines.say("REPAIR_AP_LEFT", node=target, origin=origin, why=str(why), then=then)
+        merge.settle()
+    except Unread as why:
+        raise Stopped(Code.UNREACHABLE, f"{why}; run this again") from None
 
 
 class RepairCommand:
@@ -113,29 +135,7 @@ class RepairCommand:
 
     def _merge_ap(self, target: str, guard: Guard, seen: dict[str, Seen]) -> None:
         merge = ApMerge(self._nodes, target, guard, self._settings.max_clock_drift_ms)
-        origins = [n for n in self._names if n != target and n in seen]
-        try:
-            removed = merge.purge(origins)
-        except Unread as why:
-            raise Stopped(Code.UNREACHABLE, f"{why}; run this again") from None
-        if removed:
-            self._lines.say("REPAIR_AP_PURGED", node=target, entries=removed)
-        for origin in origins:
-            try:
-                count = merge.merge(origin, lambda n, o=origin: self._progress(target)("ap", o, n, n))  # type: ignore[misc]
-                self._lines.say("REPAIR_AP_MERGED", node=target, origin=origin, entries=count)
-            except Unread as why:
-                self._lines.say(
-                    "REPAIR_AP_LEFT",
-                    node=target,
-                    origin=origin,
-                    why=str(why),
-                    then="the zone's `holdfast replicate` merges it",
-                )
-        try:
-            merge.settle()
-        except Unread as why:
-            raise Stopped(Code.UNREACHABLE, f"{why}; run this again") from None
+        merge_all(merge, target, [n for n in self._names if n != target and n in seen], self._lines)
 
     def _progress(self, target: str) -> Any:
         return lambda phase, source, looked, copied: self._lines.progress(target, phase, source, looked, copied)

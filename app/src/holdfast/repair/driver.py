@@ -66,7 +66,8 @@ def _command(step: Step) -> tuple[Script, list[Any], list[Any]]:
         return scripts.REPAIR_LOOK, [scripts.GUARD, scripts.LEASE_KEY, scripts.CP_STATE], []
     if isinstance(step, Move):
         keys: list[Any] = [scripts.GUARD, scripts.PEERS, scripts.CP_STATE]
-        return scripts.REPAIR_MOVE, keys, [*_fields(step.expected), *_fields(step.new), step.history, step.new.nodes]
+        args = [*_fields(step.expected), *_fields(step.new), step.history, step.new.nodes]
+        return scripts.REPAIR_MOVE, keys, args if step.batch is None else [*args, step.batch]
     believed = step.guard.expectation(step.guard.state)
     if isinstance(step, Page):
         return scripts.REPAIR_PAGE, [scripts.GUARD], [*believed, step.cursor, PAGE_KEYS]
@@ -92,9 +93,15 @@ def _told(step: Step, outcome: Answer | Failed) -> Told:
     if head == b"GUARD":
         return Differs(Guard.from_fields(rest))
     if isinstance(step, Look):
-        guard, others, run_id, floor, history, marked = rest
+        guard, others, run_id, floor, history, marked, batch = rest
         return Seen(
-            Guard.from_fields(guard), others == 0, run_id.decode(), floor.decode(), int(history or 0), marked == b"1"
+            Guard.from_fields(guard),
+            others == 0,
+            run_id.decode(),
+            floor.decode(),
+            int(history or 0),
+            marked == b"1",
+            batch.decode(),
         )
     if isinstance(step, Move | Floor | Forget):
         return Moved()

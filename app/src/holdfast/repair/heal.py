@@ -122,6 +122,25 @@ def heal(
     return Healed(guard, epoch)
 
 
+def fill(
+    target: str,
+    before: Guard | None,
+    names: tuple[str, ...],
+    claimed: dict[str, Guard],
+    fresh: str,
+    history: int,
+    progress: Progress,
+) -> Steps[Guard]:
+    """Steps 1 and 3 for a node that is none of ``names`` yet. ``claimed``: their guards, whose epoch was raised."""
+    some = next(iter(claimed.values()))
+    guard = _recovering(target, some.region, claimed, fresh)
+    yield from move(target, before, guard, history)
+    yield from _settle_floor(target, guard, names, some.region, frozenset(), some.membership_epoch)
+    return (
+        yield from _copy_from_majority(target, guard, names, some.region, frozenset(), some.membership_epoch, progress)
+    )
+
+
 def move(target: str, expected: Guard | None, new: Guard, history: int = 0) -> Steps[None]:
     """Change one guard; a lost answer is looked up."""
     for _attempt in range(ATTEMPTS):

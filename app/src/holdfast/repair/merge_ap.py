@@ -21,7 +21,7 @@ from ..ap.collect import Marks, highest
 from ..ap.positions import Position
 from ..nodes import scripts
 from ..nodes.command import Answer
-from ..nodes.guard import Guard
+from ..nodes.guard import RECOVERING, Guard
 from .driver import RepairNodes
 
 PAGE_BYTES = 2 * 1024 * 1024
@@ -78,13 +78,36 @@ class ApMerge:
             raise Unread("its data is from before a collection: repair it first")
         now = int(self._ask(self._target, scripts.AP_STATUS, _STATUS_KEYS, [])[1])
         head = self._ask(origin, scripts.AP_PULL, _PULL_KEYS, [0, 0, 0, self._target])[1]
-        merged = self._copy(origin, theirs, scripts.AP_PARKED, [scripts.GUARD, scripts.PARKED], progress, 0)
-        merged = self._copy(origin, theirs, scripts.AP_SCAN, [scripts.GUARD], progress, merged)
+        merged = self._copy_all(origin, theirs, progress)
         # A moved cursor means that the zone's replicator has merged this origin already.
         self._apply(
             self._target, self._guard, origin, self._record, str(Position(theirs.incarnation, int(head), now)), []
         )
         return merged
+
+    def take_over(self, origin: str, theirs: Guard, progress: Callable[[int], None]) -> int:
+        """Into a member: all of ``origin``, which takes no more writes. Returns the number of entries. Raises Unread.
+
+        The position stays when the origin is gone: by it a read knows that it has seen a session's writes there.
+        """
+        head = int(self._ask(origin, scripts.AP_PULL, _PULL_KEYS, [0, 0, 0, self._target])[1])
+        if not head and theirs.state == RECOVERING:  # it never joined
+            return 0
+        mine = self._marks(self._target)
+        if self._marks(origin).before(mine):
+            raise Unread("its data is from before a collection, and would bring deleted keys back")
+        self._mark = mine.mark
+        merged = self._copy_all(origin, theirs, progress)
+        for _attempt in range(5):  # the zone's replicator moves it too
+            _guard, now, *_, peers = self._ask(self._target, scripts.AP_STATUS, _STATUS_KEYS, [])
+            last = str(Position(theirs.incarnation, head, int(now)))
+            if self._apply(self._target, self._guard, origin, _position(peers, origin), last, []):
+                return merged
+        raise Unread("its position kept moving")
+
+    def _copy_all(self, origin: str, theirs: Guard, progress: Callable[[int], None]) -> int:
+        merged = self._copy(origin, theirs, scripts.AP_PARKED, [scripts.GUARD, scripts.PARKED], progress, 0)
+        return self._copy(origin, theirs, scripts.AP_SCAN, [scripts.GUARD], progress, merged)
 
     def _close(self, origin: str) -> Guard:
         closed = str(Position(f"{self._guard.incarnation}-closed", 0, None))
@@ -93,7 +116,7 @@ class ApMerge:
             theirs = Guard.from_fields(fields)
             if theirs is None or theirs.region_epoch != self._guard.region_epoch or theirs.node != origin:
                 raise Unread("it is not a node of this region epoch")
-            held = dict(zip(peers[::2], peers[1::2], strict=True)).get(self._target.encode(), b"").decode()
+            held = _position(peers, self._target)
             if self._apply(origin, theirs, self._target, held, closed, []) and self._end_copies(origin, theirs):
                 return theirs
         raise Unread("its position kept moving")
@@ -153,6 +176,10 @@ class ApMerge:
             raise Unread(f"{node}: guard changed")
         rest: list[Any] = outcome.value[1:]
         return rest
+
+
+def _position(peers: list[bytes], origin: str) -> str:
+    return dict(zip(peers[::2], peers[1::2], strict=True)).get(origin.encode(), b"").decode()
 
 
 _STATUS_KEYS = [scripts.GUARD, scripts.AP_STATE, scripts.PEERS, scripts.PARKED, scripts.OUTBOX]

@@ -9,7 +9,7 @@ from enum import IntEnum
 from typing import TypeVar
 
 from ..cp.contract import Ask, Differs, NotDone, Reply
-from ..nodes.guard import FENCED, MEMBER, PROMOTED, Guard, differing
+from ..nodes.guard import FENCED, MEMBER, PROMOTED, Guard, differing, recorded
 
 
 class Code(IntEnum):
@@ -47,11 +47,13 @@ class Move:
     had begun there; the fresh incarnation becomes the batch under which only this repair vouches.
 
     ``history``: that of the nodes it is healed from; the node's own is raised to it.
+    ``batch``: only if this is still the node's last batch of collection, whose lock ends; None: whichever it is.
     """
 
     expected: Guard | None
     new: Guard
     history: int = 0
+    batch: str | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,6 +84,8 @@ class Seen:
     history: int = 0
     #: A copy that a promotion (or an adoption) marked *recovering* and never made a voter.
     marked: bool = False
+    #: The last batch of collection that has locked the node.
+    batch: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -149,6 +153,7 @@ def check_recorded(seen: dict[str, Seen], names: tuple[str, ...]) -> None:
 
 def valid(seen: dict[str, Seen], names: tuple[str, ...], region: str, without: frozenset[str]) -> dict[str, Guard]:
     """The members that kept their data. A member behind the majority's epoch is stale: it must be healed itself.
+    So is one that has other nodes recorded, which an interrupted change of them has left.
 
     Where no epoch has a majority, a raise was interrupted: those one epoch behind the highest count as well.
     """
@@ -158,6 +163,7 @@ def valid(seen: dict[str, Seen], names: tuple[str, ...], region: str, without: f
         for n, s in seen.items()
         if s.guard is not None and s.guard.state == MEMBER and ours(s.guard, region, n) and s.guard.region_epoch == top
     }
+    members = {n: g for n, g in members.items() if g.nodes in ("", recorded(names))}
     epochs = Counter(g.membership_epoch for g in members.values())
     agreed = [e for e, count in epochs.items() if count >= majority(names)]
     lowest = agreed[0] if agreed else max(epochs, default=1) - 1

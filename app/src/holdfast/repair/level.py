@@ -1,0 +1,57 @@
+"""Brings each CP key to all of some voters while clients use them. Pure: no I/O, no clock; driven like repair/heal.py.
+
+A key that differs is read as a client reads it, but to the end that all hold it. So nothing is stored that a read might
+not store at any time, and a key that was deleted and collected stays so.
+"""
+
+from __future__ import annotations
+
+from ..cp.contract import Ask, NotDone, Reply
+from ..cp.registers import Read, Verdict
+from ..nodes.guard import Guard
+from .heal import ATTEMPTS, CHUNK
+from .plan import Code, Compare, Older, Page, Progress, Rows, Steps, Stopped
+
+
+def level(voters: dict[str, Guard], progress: Progress) -> Steps[None]:
+    """Afterwards each of ``voters``, a majority or more, holds what any of them held before. Raises Stopped."""
+    for source in voters:
+        cursor, run_id, looked, copied = "0", "", 0, 0
+        while cursor != "0" or not run_id:
+            page, differing = yield from _page(voters, source, cursor)
+            if run_id not in ("", page.run_id):  # the cursor belongs to a process that is gone
+                raise Stopped(Code.UNREACHABLE, f"{source}: was restarted meanwhile; run this again")
+            for start in range(0, len(differing), CHUNK):
+                yield from _spread(voters, differing[start : start + CHUNK])
+            cursor, run_id, looked, copied = page.cursor, page.run_id, looked + len(page.rows), copied + len(differing)
+            progress("level", source, looked, copied)
+
+
+def _page(voters: dict[str, Guard], source: str, cursor: str) -> Steps[tuple[Rows, list[str]]]:
+    """A page of ``source``, and those of its keys that are older on another node."""
+    for _attempt in range(ATTEMPTS):
+        (page,) = yield [(source, Page(voters[source], cursor))]
+        if isinstance(page, Rows):
+            told = yield [(n, Compare(g, page.rows)) for n, g in voters.items() if n != source]
+            older = [t.keys for t in told if isinstance(t, Older)]
+            if len(older) == len(told):
+                return page, sorted({key for keys in older for key in keys})
+    raise Stopped(Code.UNREACHABLE, "a node was lost or repaired while the keys were compared; run this again")
+
+
+def _spread(voters: dict[str, Guard], keys: list[str]) -> Steps[None]:
+    for _attempt in range(ATTEMPTS):
+        reads = {key: Read(tuple(voters), everywhere=True) for key in keys}
+        sends = [(key, read.start()) for key, read in reads.items()]
+        while sends:
+            asked = [(key, node, send) for key, send in sends for node in send.to]
+            told = yield [(node, Ask(voters[node], key, send.request_to(node))) for key, node, send in asked]
+            sends = []
+            for (key, node, send), answer in zip(asked, told, strict=True):
+                reply = answer if isinstance(answer, Reply | NotDone) else NotDone("guard", True)
+                if following := reads[key].on_reply(node, send.phase, reply):
+                    sends.append((key, following))
+        keys = [key for key, read in reads.items() if not read.decision or read.decision.verdict is not Verdict.SUCCESS]
+        if not keys:
+            return
+    raise Stopped(Code.UNREACHABLE, "a node was lost, or takes no writes (see holdfast health); run this again")

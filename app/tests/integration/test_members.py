@@ -1,0 +1,236 @@
+"""`holdfast members` on real nodes: a region grows from three to five and shrinks again while clients use it."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import threading
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from pathlib import Path
+
+import pytest
+from backups import moment as shown
+from cluster import COMMAND_TIMEOUT_SEC, PASSWORD, USUAL, App, Cluster, Node, loaded, wait_for
+from regions import FAST, Regions
+from restored import Restorable
+
+THREE, FIVE = ("db_g1", "db_g2", "db_g3"), ("db_g1", "db_g2", "db_g3", "db_g4", "db_g5")
+CHANGING = {"CHANGING_NODES": "db_g4,db_g5", "NETWORK_TIMEOUT_SEC": COMMAND_TIMEOUT_SEC}
+
+
+def add_nodes(cluster: Cluster) -> Cluster:
+    for name in FIVE[3:]:
+        cluster.nodes[name] = Node(name, cluster.root / name)
+        cluster.nodes[name].extra = list(FAST)
+        cluster.nodes[name].start()
+    return cluster
+
+
+def remove_nodes(cluster: Cluster) -> None:
+    for name in FIVE[3:]:
+        cluster.nodes.pop(name).kill()
+
+
+@pytest.fixture
+def growing(cluster: Cluster) -> Cluster:
+    """Three nodes, and two empty ones beside them."""
+    return add_nodes(cluster)
+
+
+@pytest.fixture
+def five(tmp_path: Path) -> Iterator[Restorable]:
+    made = Restorable(tmp_path / "five")
+    made.nodes |= {n: Node(n, tmp_path / n) for n in FIVE[3:]}
+    try:
+        made.start()
+        yield made
+    finally:
+        made.stop()
+
+
+def holdfast(cluster: Cluster, *words: str, code: int = 0) -> str:
+    env = cluster.env("cp", **CHANGING)
+    done = subprocess.run([loaded(), *USUAL, *words], env=env, capture_output=True, text=True, timeout=120)
+    assert done.returncode == code, done.stdout + done.stderr
+    return done.stdout + done.stderr
+
+
+def serve(cluster: Cluster, mode: str = "cp", local: str = "db_g1", **settings: str) -> App:
+    app = cluster.run("serve", mode, local, **(CHANGING | settings))
+    wait_for("it serves", app.ready)
+    return app
+
+
+def records(cluster: Cluster, names: tuple[str, ...]) -> set[tuple[str, str]]:
+    held = (cluster.nodes[n].client().hmget("holdfast:guard", "state", "nodes") for n in names)
+    return {tuple((field or b"").decode() for field in one) for one in held}
+
+
+def only_on(cluster: Cluster, app: App, key: str, holders: tuple[str, ...], members: tuple[str, ...]) -> None:
+    """As if the others had missed the write."""
+    assert app.write(key, key).status == 200
+    for name in members:
+        client = cluster.nodes[name].client()
+        wait_for(f"{name} has it", lambda client=client: client.exists(f"cp:{key}"))
+        if name not in holders:
+            client.delete(f"cp:{key}")
+
+
+@contextmanager
+def clients(*apps: App) -> Iterator[None]:
+    """Each writes and reads its own key all the while: no request fails, and none gets an older value."""
+    over = threading.Event()
+
+    def client(app: App) -> int:
+        count = 0
+        while not over.wait(0.005):
+            count += 1
+            written = app.write(f"of-{app.port}", str(count))
+            assert written.status == 200, written.body
+            read = app.read(f"of-{app.port}", headers=session(written))
+            assert read.json.get("value") == str(count), read.body
+        return count
+
+    with ThreadPoolExecutor() as pool:
+        running = [pool.submit(client, app) for app in apps]
+        try:
+            yield
+        finally:
+            over.set()
+        assert all(one.result() > 10 for one in running)
+
+
+def session(written) -> dict[str, str]:
+    return {name: value for name, value in written.headers.items() if name == "X-Session-Token"}
+
+
+def test_from_three_to_five_and_back_and_no_request_fails(growing: Cluster) -> None:
+    for name in FIVE:
+        growing.run("replicate", "ap", name, **CHANGING)
+    cp, ap, new = serve(growing), serve(growing, "ap"), serve(growing, "ap", "db_g5")
+    only_on(growing, cp, "old", THREE[:2], THREE)
+    assert new.write("old", "old").json["acks"] == ["db_g1"], "its own node has not joined"
+    wait_for("nodes that have not joined make nothing stale", lambda: ap.read("old").json["stale"] is False)
+    with clients(cp, ap, new):
+        said = [json.loads(line) for line in holdfast(growing, "members", *FIVE).splitlines()]
+        assert [len(line["nodes"]) for line in said if line["event"] == "MEMBERS_EPOCH"] == [3, 4, 4, 5, 5]
+        assert records(growing, FIVE) == {("member", ",".join(FIVE))}
+        assert all(
+            node.client().hget(key, "v") == b"old" for node in growing.nodes.values() for key in ("cp:old", "ap:old")
+        )
+        assert len(cp.write("k", "v").json["acks"]) == 3
+        wait_for("the new zone writes to its node", lambda: new.write("k", "v").json["acks"] == ["db_g5"])
+        only_on(growing, cp, "late", FIVE[2:], FIVE)
+        holdfast(growing, "members", *THREE)
+    assert records(growing, FIVE[3:]) <= {("left", ",".join(FIVE[:count])) for count in (3, 4)}
+    remove_nodes(growing)
+    growing.nodes["db_g3"].kill()
+    assert serve(growing, CHANGING_NODES="").read("late").json["value"] == "late"
+
+
+def test_ap_writes_that_only_a_leaving_node_has_stay_with_their_session(five: Cluster) -> None:
+    written = serve(five, "ap", "db_g5").write("k", "the last copy")
+    assert written.json["acks"] == ["db_g5"]
+    five.nodes["db_g5"].kill()
+    assert "it may hold the last copy" in holdfast(five, "members", *THREE, code=3)
+    assert records(five, FIVE[:4]) == {("member", ",".join(FIVE))}
+    five.nodes["db_g5"].start()
+    holdfast(five, "members", *THREE)
+    remove_nodes(five)
+    read = serve(five, "ap", "db_g2", CHANGING_NODES="").read("k", headers=session(written)).json
+    assert (read["value"], read["read_your_writes"]) == ("the last copy", True)
+
+
+def test_nodes_that_are_gone_are_given_up_and_no_cp_write_with_them(five: Cluster) -> None:
+    cp = serve(five)
+    only_on(five, cp, "late", FIVE[2:], FIVE)
+    for name in FIVE[3:]:
+        five.nodes[name].kill()
+    holdfast(five, "members", *THREE, "--without=db_g4", "--without=db_g5")
+    five.nodes["db_g3"].kill()
+    assert wait_for("a read", lambda: cp.read("late").json.get("value")) == "late"
+
+
+def cut_off_switch(cluster: Cluster, moved: tuple[str, ...]) -> None:
+    """What a run leaves that is killed while db_g4 joins."""
+    first = cluster.nodes["db_g1"].client().hgetall("holdfast:guard")
+    del first[b"confirmed"]
+    cluster.nodes["db_g4"].client().hset("holdfast:guard", mapping=first | {b"node": "db_g4"})
+    for name in ("db_g4", *moved):
+        cluster.nodes[name].client().hset(
+            "holdfast:guard", mapping={"membership_epoch": 2, "nodes": ",".join(FIVE[:4])}
+        )
+
+
+@pytest.mark.parametrize(("moved", "wanted"), [(1, FIVE), (2, THREE)])
+def test_a_switch_that_was_cut_off_serves_and_goes_on_or_back(growing: Cluster, moved: int, wanted) -> None:
+    cp = serve(growing)
+    only_on(growing, cp, "old", THREE[1:], THREE)
+    cut_off_switch(growing, THREE[:moved])
+    assert len(cp.write("k", "v").json["acks"]) == moved + 1
+    assert "change_zones.yml" in holdfast(growing, "members", "db_g1", "db_g4", "db_g5", code=2)
+    holdfast(growing, "members", *wanted)
+    assert records(growing, wanted) == {("member", ",".join(wanted))}
+    assert cp.read("old").json["value"] == "old"
+
+
+def test_a_disk_that_is_lost_in_the_middle_of_a_switch_needs_the_last_resort(growing: Cluster) -> None:
+    cp = serve(growing)
+    only_on(growing, cp, "old", THREE[1:], THREE)
+    cut_off_switch(growing, THREE[:1])
+    growing.nodes["db_g2"].client().flushall()
+    assert cp.read("old").code == "no_quorum"
+    assert "--confirm lab" in holdfast(growing, "members", *FIVE, code=6)
+    holdfast(growing, "repair", "--all", "--confirm", "lab")
+    assert wait_for("a read", lambda: cp.read("old").json.get("value")) == "old"
+
+
+def test_what_cannot_be_is_refused_and_nothing_is_changed(growing: Cluster) -> None:
+    before = [node.client().hgetall("holdfast:guard") for node in growing.nodes.values()]
+    assert "an even number" in holdfast(growing, "members", *FIVE[:4], code=2)
+    assert "NODES names" in holdfast(growing, "members", *FIVE[:4], "db_g9", code=2)
+    assert "for nodes that leave" in holdfast(growing, "members", *FIVE, "--without=db_g1", code=2)
+    assert json.loads(holdfast(growing, "members", *FIVE, "--check"))["steps"] == [list(FIVE[:4]), list(FIVE)]
+    assert json.loads(holdfast(growing, "bootstrap"))["changed"] is False, "other commands leave new nodes alone"
+    holdfast(growing, "repair", "--all")
+    growing.nodes["db_g5"].client().set("whose", "data")
+    assert "db_g5: holds data but no guard" in holdfast(growing, "members", *FIVE, code=4)
+    assert [node.client().hgetall("holdfast:guard") for node in growing.nodes.values()] == before
+
+
+@pytest.mark.parametrize("reached", [THREE, FIVE])
+def test_the_standby_takes_over_before_the_change_has_ended(regions: Regions, reached) -> None:
+    west, east = add_nodes(regions.west), add_nodes(regions.east)
+    for name in FIVE[3:]:
+        west.peers[name], east.peers[name] = east.nodes[name].port, west.nodes[name].port
+        east.nodes[name].client().config_set("masteruser", "tester", "masterauth", PASSWORD)
+        east.nodes[name].client().execute_command("REPLICAOF", "127.0.0.1", west.nodes[name].port)
+    holdfast(west, "members", *reached)
+    only_on(west, serve(west), "k", reached[len(reached) // 2 :], reached)
+    wait_for("all follow", lambda: all(map(regions.linked, FIVE)))
+    west.kill_nodes()
+    regions.cut_loose()
+    holdfast(east, "region", "promote", "--epoch=2", "--without=db_g4", "--without=db_g5")
+    assert records(east, THREE) == {("member", ",".join(reached))}
+    assert serve(east).read("k").json["value"] == "k"
+
+
+def test_a_region_is_restored_to_a_moment_when_it_had_five_nodes(five: Restorable) -> None:
+    cp = serve(five)
+    five.collect()
+    only_on(five, cp, "k", FIVE[2:], FIVE)
+    moment = five.moment_between()
+    assert cp.write("k", "later").status == 200
+    holdfast(five, "members", *THREE)
+    remove_nodes(five)
+    five.collect()
+    five.fence(2)
+    for name in THREE:
+        five.put_back(name, moment)
+    code, _, said = five.region("adopt", "--epoch=3", "--to", shown(moment), "--without=db_g3")
+    assert code != 0
+    assert "leaves out db_g4, db_g5" in said, "two of five may miss a write"
+    five.adopt(3, "--to", shown(moment))
+    assert serve(five, CHANGING_NODES="").read("k").json["value"] == "k"

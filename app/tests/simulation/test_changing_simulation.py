@@ -1,0 +1,61 @@
+"""Nodes join and leave, over many seeded histories. In another order a write is lost, or a deleted key comes back."""
+
+from __future__ import annotations
+
+from types import SimpleNamespace
+
+import pytest
+from changing_world import CHANGING, CONTROLS, FIVE, LAST_RESORT, THREE, SimChange, run
+from cp_world import REGION
+from events import Events
+from nodes import SimNode
+from seeds import WANTED, explain, find_violation, run_seeds
+
+from holdfast.nodes.guard import MEMBER, Guard, GuardBook, recorded
+from holdfast.repair.membership import Goal
+from holdfast.repair.plan import Move
+
+CHANGING_WANTED = WANTED * 5 // 100
+
+
+def test_a_region_grows_and_shrinks_and_stays_linearizable() -> None:
+    total = run_seeds(run, CHANGING_WANTED)
+    assert not total.problems, explain("changing", total)
+    assert total.busy >= CHANGING_WANTED
+    for step in ("3 to 4", "4 to 5", "5 to 4", "4 to 3", "switch refused after a collection"):
+        assert total.seen[step] > total.busy / 2, step
+    assert total.faults["repair killed"] > total.busy / 10
+    assert total.seen[LAST_RESORT] < total.busy / 100
+    print(total)
+
+
+@pytest.mark.parametrize("control", sorted(CONTROLS))
+def test_negative_control(control: str) -> None:
+    seed, said = find_violation("changing", run, control, *CONTROLS[control])
+    print(f"{control}: found by seed {seed}; {said}")
+
+
+@pytest.mark.parametrize(("controls", "serving"), [((), 1), (("switch without a claim",), 2)])
+def test_of_two_switches_from_one_set_only_one_gets_a_majority(controls, serving) -> None:
+    """From four nodes one run goes to five and one to three. Each reaches just the nodes that it needs."""
+    events = Events(0, False)
+    guards = {n: Guard(MEMBER, REGION, n, 1, 1, n, recorded(FIVE[:4])) for n in FIVE[:4]}
+    nodes = {n: SimNode(n, guards.get(n), events, frozenset()) for n in FIVE}
+    operator = SimpleNamespace(name="repair", events=events, controls=controls)
+
+    def switch(wanted):
+        steps = SimChange(Goal(REGION, FIVE, CHANGING, frozenset(wanted)), operator).steps()
+        asked = next(steps)
+        while not any(n == "n0" and isinstance(one, Move) and one.new.nodes == recorded(wanted) for n, one in asked):
+            asked = steps.send([nodes[n].execute(one, "repair") for n, one in asked])
+        return dict(asked)
+
+    shrinking, growing = switch(THREE), switch(FIVE)
+    books = []
+    for moves, side in ((shrinking, FIVE[:2]), (growing, FIVE[2:])):
+        books.append(GuardBook(REGION, FIVE, CHANGING))
+        for node in side:
+            if node in moves:
+                nodes[node].execute(moves[node], "repair")
+            books[-1].learn(node, nodes[node].guard)
+    assert sum(bool(book.voters()) for book in books) == serving
