@@ -76,6 +76,8 @@ def hosts(given: list[Host]) -> list[Host]:
         )
     if sum(not one.region for one in given) > 1:
         raise Problem("two hosts are for operations alone", "name one, or give the other a region and a zone")
+    if regions[first] < 3 or regions[first] % 2 == 0:
+        raise Problem(f"{first} has {regions[first]} zones", "name 3, 5 or 7: an even number survives no more than one less")
     return given
 
 

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from . import paths
+from . import fit, paths
 from .hosts import ansible
 from .reach import Way
 from .report import Problem
@@ -28,6 +28,8 @@ class Inventory:
     token_file: Path  # of runbooks and drills; it may write
     tokens_directory: Path  # to be handed out to clients
     shape: list[str]
+    needs: dict[str, fit.Needs]
+    wrong: list[fit.Row]  # what can be told without a host
 
     @property
     def client(self) -> Client:
@@ -47,6 +49,8 @@ def read(arguments: Sequence[str], environment: dict[str, str]) -> Inventory | N
     if done.returncode != 0 or not answer:
         return None
     told = json.loads(json.loads(answer[1]))
+    told["wrong"] = [*fit.of_regions(told["regions"]), *fit.of_addresses(told.pop("bound"))]
+    told["needs"] = {name: fit.Needs(**one) for name, one in told["needs"].items()}
     edges = [
         Edge(str(edge.get("zone", "")), region, edge["address"], edge.get("host", ""))
         for region, held in told.pop("regions").items()

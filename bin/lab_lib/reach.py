@@ -5,7 +5,7 @@ import re
 import shlex
 import subprocess
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 #: How long a host may take until it answers, and then until it has said everything.
@@ -14,6 +14,7 @@ ANSWER_SECONDS, LOOK_SECONDS = 10, 40
 LOOK = """. /etc/os-release; echo "system ${ID:-unknown} ${VERSION_ID:-}"
 command -v python3 > /dev/null && echo python
 ls /etc/holdfast/redis/*/role > /dev/null 2>&1 && echo used
+[ -d /etc/holdfast ] || echo new
 if [ "$(id -u)" = 0 ] || sudo -n true 2> /dev/null; then echo root; elif command -v sudo > /dev/null; then echo sudo; fi
 """
 UNKNOWN = "its SSH key is unknown here"
@@ -50,6 +51,7 @@ class Seen:
     cure: str = ""
     away: bool = False  # nobody was let in, so that Ansible would leave it out
     used: bool = False  # a node has run there
+    new: bool = False  # it has Python, and nothing of ours
     wants_password: bool = False
 
 
@@ -62,7 +64,7 @@ def look(ways: Sequence[Way]) -> list[Seen]:
 def _look(way: Way) -> Seen:
     if not way.over_ssh:
         return Seen(way)
-    code, said, problem = _run(way, "sh", LOOK)
+    code, said, problem = run(way, "sh", LOOK)
     if code == 255:
         return Seen(way, *_refused(way, problem), away=True)
     if "system " not in said:
@@ -71,7 +73,7 @@ def _look(way: Way) -> Seen:
         )
     found = said.splitlines()
     system = next(line.removeprefix("system ") for line in found if line.startswith("system "))
-    seen: dict[str, Any] = {"used": "used" in found}
+    seen: dict[str, Any] = {"used": "used" in found, "new": "new" in found and "python" in found}
     if not re.match(r"debian 13\b", system):
         return Seen(way, f"runs {system.strip()}", "install Debian 13 there, or take it out of the inventory", **seen)
     if "python" not in found:
@@ -81,7 +83,7 @@ def _look(way: Way) -> Seen:
     return Seen(way, wants_password="root" not in found and way.by_sudo, **seen)
 
 
-def _run(way: Way, command: str, given: str) -> tuple[int, str, str]:
+def run(way: Way, command: str, given: str) -> tuple[int, str, str]:
     """Exit code, output and errors of a command that reads `given`. 255: ssh did not get there."""
     try:
         done = subprocess.run(
@@ -115,11 +117,11 @@ def try_password(found: Sequence[Seen], password: str) -> list[Seen]:
     """The hosts that want a password of sudo; wrong where they refuse this one."""
 
     def attempt(seen: Seen) -> Seen:
-        code, _, problem = _run(seen.way, "sudo -S -k -p '' true", f"{password}\n")
+        code, _, problem = run(seen.way, "sudo -S -k -p '' true", f"{password}\n")
         if code == 0:
             return seen
         reason = "refuses this password of sudo" if "not in the sudoers" not in problem else f"{seen.way.user} may not use sudo"
-        return Seen(seen.way, reason, "set ansible_become_password for it in the inventory's vault, or allow it there", used=seen.used)
+        return replace(seen, wrong=reason, cure="set ansible_become_password for it in the inventory's vault, or allow it there")
 
     with concurrent.futures.ThreadPoolExecutor(max_workers=32) as pool:
         return list(pool.map(attempt, found))

@@ -13,7 +13,7 @@ import sys
 from collections.abc import Sequence
 from dataclasses import replace
 
-from . import host_keys, own_inventory, paths, reach, roundtrip, site
+from . import fit, host_keys, own_inventory, paths, reach, roundtrip, site
 from .own_inventory import Inventory
 from .reach import Seen
 from .report import Problem, Report
@@ -82,7 +82,8 @@ def _look(report: Report, inventory: Inventory, accept_keys: bool, again: str) -
     with report.step("Look at the hosts") as step:
         seen = reach.look(inventory.ways)
         step.note = f"{len(seen)} asked"
-    password = _settle(seen, accept_keys, again)
+    seen = _with_keys(seen, accept_keys)
+    password = _settle(inventory, seen, again)
     if not any(host.used for host in seen):
         print("\n".join(["", *inventory.shape, ""]))
     return password
@@ -105,9 +106,8 @@ def _have_secrets(report: Report, inventory: Inventory, words: Sequence[str], ag
     return password
 
 
-def _settle(seen: list[Seen], accept_keys: bool, again: str) -> str:
+def _settle(inventory: Inventory, seen: list[Seen], again: str) -> str:
     """Ask for what only a person can say, and show all that is missing. Returns the password of sudo, empty where none is wanted."""
-    seen = _with_keys(seen, accept_keys)
     password = ""
     if asking := [host for host in seen if host.wants_password]:
         if sys.stdin.isatty():
@@ -118,15 +118,20 @@ def _settle(seen: list[Seen], accept_keys: bool, again: str) -> str:
             tried = [replace(host, wrong="sudo wants a password", cure=cure) for host in asking]
         seen = [host for host in seen if not host.wants_password] + tried
     wrong = [host for host in seen if host.wrong]
-    if not wrong:
+    running = any(host.used for host in seen)
+    unfit = ([] if running else inventory.wrong) + fit.of_hosts(seen, inventory.needs)
+    rows = sorted([*unfit, *((host.way.name, host.wrong, host.cure) for host in wrong)])
+    if not rows:
         return password
-    table = _table([("host", "what is wrong", "what to do"), *((host.way.name, host.wrong, host.cure) for host in wrong)])
+    table = _table([("where", "what is wrong", "what to do"), *rows])
     # As ever, a host that is down is no reason to leave the others of a running system as they are.
-    if all(host.away for host in wrong) and any(host.used for host in seen):
+    if running and not unfit and all(host.away for host in wrong):
         print(f"Left out:\n{table}")
         return password
     code = UNREACHED if any(host.away for host in wrong) else FAILED
-    raise Problem(f"{len(wrong)} of {len(seen)} hosts cannot be worked on, and none was touched", f"do that, then: {again}", table, code)
+    count = len({row[0] for row in rows} & set(inventory.needs))
+    cause = f"{count} of {len(seen)} hosts cannot be worked on, and none" if count else "the inventory cannot be deployed, and no host"
+    raise Problem(f"{cause} was touched", f"do that, then: {again}", table, code)
 
 
 def _with_keys(seen: list[Seen], accept: bool) -> list[Seen]:

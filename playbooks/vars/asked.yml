@@ -15,10 +15,23 @@ asked_hosts: >-
                    and host.ansible_become_pass is undefined and host.ansible_sudo_pass is undefined}) -%}
   {%- endfor -%}
   {{ found }}
+asked_needs: >-
+  {%- set found = {} -%}
+  {%- for name in asked_hosts | map(attribute='name') -%}
+  {%- set host = hostvars[name] -%}
+  {%- set nodes = host.redis_node_nodes if name in groups.zones else [] -%}
+  {%- set ports = nodes | map(attribute='port') | list + ([host.edge_cp_port, host.edge_ap_port] if nodes else [])
+                  + ([host.registry_port] + ([host.backup_server_port] if host.backup_server_wanted | bool else []) if name in groups.operations else []) -%}
+  {%- set _ = found.update({name: {'ports': ports | map('int') | list, 'directory': host.redis_node_data_directory if nodes else '/srv/holdfast',
+                                   'data_bytes': nodes | length * host.redis_node_maxmemory_bytes | default(1073741824) | int}}) -%}
+  {%- endfor -%}
+  {{ found }}
 asked_ssh_options: >-
   {{ lookup('ansible.builtin.config', 'ssh_args', 'ssh_common_args', 'ssh_extra_args', plugin_type='connection', plugin_name='ssh', wantlist=true) }}
 asked:
   hosts: "{{ asked_hosts }}"
+  needs: "{{ asked_needs }}"
+  bound: "{{ dict(groups.zones | zip(groups.zones | map('extract', hostvars, 'redis_node_bind_address'))) }}"
   regions: "{{ asked_any.regions }}"
   active_at_first: "{{ asked_any.region_active_at_first }}"
   # By its name and not by what it is made from: an inventory may have its secrets from elsewhere.

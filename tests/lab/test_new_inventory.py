@@ -27,6 +27,7 @@ A, B, C = ZONES
         (["ops1.example.net,192.0.2.20"], {}, "no host has a zone"),
         ([A, B, C, "ops1,192.0.2.20", "ops2,192.0.2.21"], {}, "two hosts are for operations alone"),
         ([A, "d1,192.0.2.21,west,d", "g1,192.0.2.31,north,g"], {}, "there are 3 regions: east, west, north"),
+        ([A, B, C, "d1,192.0.2.14,east,d"], {}, "east has 4 zones"),
         ([A, *STANDBY], {}, "west has more zones than east"),
         (ZONES, {"admins": "10.0.0.0/99"}, "'10.0.0.0/99' is no network"),
         (ZONES, {"admins": "any"}, "'any' is no network"),

@@ -81,6 +81,27 @@ def test_all_that_is_missing_comes_at_once(servers):
     assert not (servers.inventory / "group_vars").exists()
 
 
+def test_what_does_not_fit_comes_in_one_table(servers):
+    """The servers share one network, where the port of their SSH server is taken, and one way is closed."""
+    servers.edit("zone: c}", "zone: b, edge_cp_port: 2222}\n            d1: {ansible_host: localhost, zone: d}")
+    servers.edit("zone: a}", f"zone: a, redis_node_maxmemory_bytes: {1 << 50}}}")
+    rule = "table ip t { chain c { type filter hook output priority 0; ip daddr 127.0.0.12 tcp dport 6379 drop; }; }"
+    assert servers.host.run("nft", rule).returncode == 0
+    code, said = servers.site("--accept-host-keys")
+    assert code == 2 and "none was touched" in said, said
+    for row in (
+        "east +has 4 nodes +give it 3, 5 or 7",
+        "east +has the zone b 2 times",
+        "d1 +localhost is no address",
+        "c1 +port 2222 is taken +stop what listens",
+        "a1 +has .* GiB of memory .* lower redis_node_maxmemory_bytes",
+        "a1 +has .* GiB free for /srv/holdfast/redis",
+        "a1 +does not reach 127.0.0.12:6379 +open the way",
+    ):
+        assert re.search(f"^ *{row}", said, re.M), f"{row}\n{said}"
+    assert "3 of 4 hosts" in said and not (servers.inventory / "group_vars").exists(), said
+
+
 def test_a_host_that_is_down_does_not_hold_up_a_running_system(servers):
     servers.edit("ansible_host: 127.0.0.13", "ansible_host: 127.0.0.13, ansible_port: 2223")
     record = servers.host.etc / "holdfast/redis/db_g1/role"

@@ -1,0 +1,81 @@
+"""Whether new hosts can carry what the inventory gives them: ports, memory, disk, and the way to each other. Changes nothing.
+
+Hosts that have something of Holdfast are left to playbooks/preflight.yml: their ports are ours, and their firewalls drop a look.
+"""
+
+import concurrent.futures
+import ipaddress
+import json
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from . import reach
+from .reach import Seen
+
+#: Who, what is wrong, what to do.
+Row = tuple[str, str, str]
+GIB = 1 << 30
+#: What a host needs besides its nodes' data: for the system and the service, and for packages and images.
+MEMORY_BESIDES, DISK_BESIDES = GIB // 2, 2 * GIB
+#: A log, its rewrite, and what a restore keeps.
+DISK_TIMES = 3
+
+
+@dataclass(frozen=True)
+class Needs:
+    """What the inventory gives one host."""
+
+    ports: list[int]
+    data_bytes: int
+    directory: str
+
+
+def of_regions(regions: Mapping[str, Any]) -> Iterator[Row]:
+    for name, region in regions.items():
+        if (count := len(region["nodes"])) < 3 or count % 2 == 0:
+            yield name, f"has {count} nodes", "give it 3, 5 or 7 zones: an even number survives no more than one less"
+        for zone, times in Counter(str(edge.get("zone")) for edge in region["edges"]).items():
+            if times > 1:
+                yield name, f"has the zone {zone} {times} times", "give each host a zone of its own"
+
+
+def of_addresses(bound: Mapping[str, str]) -> Iterator[Row]:
+    """`bound`: for each host of a zone, where its node listens."""
+    for host, address in bound.items():
+        try:
+            ipaddress.ip_address(address.strip("[]"))
+        except ValueError:
+            yield host, f"{address} is no address", "write the host's own IP address as its ansible_host"
+
+
+def of_hosts(seen: Sequence[Seen], needs: Mapping[str, Needs]) -> list[Row]:
+    """All are asked at once."""
+    new = [host for host in seen if host.new]
+    program = Path(__file__).with_name("fit_there.py").read_text()
+
+    def ask(host: Seen) -> list[Row]:
+        own = needs[host.way.name]
+        others = [(one.way.address, port) for one in new if one is not host for port in needs[one.way.name].ports[:1]]
+        call = f"print(json.dumps(look{(host.way.address, own.ports, own.directory, others)!r}))"
+        code, said, problem = reach.run(host.way, "python3 -", f"{program}\nimport json\n{call}\n")
+        if code != 0:
+            return [(host.way.name, f"cannot be looked at: {problem.strip().rpartition(chr(10))[2]}", "have python3 work there")]
+        return [(host.way.name, *row) for row in _judge(json.loads(said.splitlines()[-1]), own)]
+
+    with concurrent.futures.ThreadPoolExecutor(max_workers=32) as pool:
+        return [row for rows in pool.map(ask, new) for row in rows]
+
+
+def _judge(found: Mapping[str, Any], needs: Needs) -> Iterator[tuple[str, str]]:
+    for port in found["taken"]:
+        yield f"port {port} is taken", f"stop what listens there: sudo ss -ltnp sport = :{port}"
+    less = ", or lower redis_node_maxmemory_bytes" if needs.data_bytes else ""
+    if found["memory"] < (least := needs.data_bytes + MEMORY_BESIDES):
+        yield f"has {found['memory'] / GIB:.1f} GiB of memory", f"give it {least / GIB:.1f} GiB or more{less}"
+    if found["disk"] < (least := DISK_TIMES * needs.data_bytes + DISK_BESIDES):
+        yield f"has {found['disk'] / GIB:.1f} GiB free for {needs.directory}", f"give it {least / GIB:.1f} GiB or more{less}"
+    if found["unreached"]:
+        yield f"does not reach {', '.join(found['unreached'])}", "open the way between them: routes, and your provider's firewall"

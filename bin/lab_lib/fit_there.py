@@ -1,0 +1,41 @@
+"""What fit.py has a host look at. It runs there as any user, with Python's own library alone."""
+
+import errno
+import os
+import shutil
+import socket
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+ANSWER_SECONDS = 5
+
+
+def is_taken(address: str, port: int) -> bool:
+    with socket.socket(socket.AF_INET6 if ":" in address else socket.AF_INET) as tried:
+        tried.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        try:
+            tried.bind((address, port))
+        except OSError as problem:
+            return problem.errno == errno.EADDRINUSE
+    return False
+
+
+def is_reached(place: tuple[str, int]) -> bool:
+    """Nothing listens there yet: a refusal is the answer that is hoped for."""
+    try:
+        socket.create_connection(place, ANSWER_SECONDS).close()
+    except OSError as problem:
+        return isinstance(problem, ConnectionRefusedError)
+    return True
+
+
+def look(address: str, ports: list[int], directory: str, others: list[tuple[str, int]]) -> dict[str, object]:
+    nearest = next(place for place in (Path(directory), *Path(directory).parents) if os.access(place, os.F_OK))
+    with ThreadPoolExecutor(32) as pool:
+        reached = pool.map(is_reached, others)
+    return {
+        "taken": [port for port in ports if is_taken(address, port)],
+        "memory": os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES"),
+        "disk": shutil.disk_usage(nearest).free,
+        "unreached": [f"{there}:{port}" for there, port in others if not next(reached)],
+    }
