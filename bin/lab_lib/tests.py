@@ -46,6 +46,7 @@ SCRIPTS = (
     *(f"roles/redis_node/files/{name}.sh" for name in ("follow", "promote", "swap")),
     "roles/app/files/holdfast",
     "roles/edge/files/replace.sh",
+    "roles/membership/files/leave.sh",
     "roles/backup/files/holdfast-restic",
     ".ci/run",
 )

@@ -16,6 +16,9 @@ PORTS = {"cp": 5001, "ap": 5002}
 class Lab:
     """The lab from outside, as made by the checkout in `root`."""
 
+    #: The hosts that are name servers and monitors.
+    watchers = ("lab-ops1", "lab-dr1")
+
     def __init__(self, ssh_options: str = "", root: Path = ROOT) -> None:
         self.ssh_options = ssh_options
         done = subprocess.run([root / "bin" / "lab", "status", "--json"], capture_output=True, text=True, check=True)

@@ -1,6 +1,6 @@
 """The measuring client beside work on the lab: 40 requests a second through the public names, on both faces.
 
-Hosts, clients and Ansible share this machine, so more would measure how busy it is.
+Hosts, clients and Ansible share this machine, so more would measure how busy it is. On a larger one: PROBE_REQUESTS=200.
 """
 
 import json
@@ -15,7 +15,7 @@ from pathlib import Path
 from clients import ROOT, wait_until_ready
 
 #: Writes and as many reads a second, on each face.
-RATE = 10
+RATE = int(os.environ.get("PROBE_REQUESTS", "40")) // 4
 SLOWEST_MS = 500
 
 
@@ -26,7 +26,7 @@ def measured(lab, place: Path) -> Iterator[None]:
     record = place / "probe.jsonl"
     holdfast = [sys.executable, "-m", "holdfast", "probe"]
     env = os.environ | {"PYTHONPATH": str(ROOT / "app/src")}
-    servers = [f"--resolver={lab.hosts[name]['address']}" for name in ("lab-ops1", "lab-dr1")]
+    servers = [f"--resolver={lab.hosts[name]['address']}" for name in lab.watchers]
     given = ["--ca-file", lab.ca_file, "--token-file", lab.data["token_files"]["write"], *servers]
     how = [f"--rate={RATE}", "--duration=3600", "--realtime"]
     targets = [

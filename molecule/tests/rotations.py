@@ -30,15 +30,20 @@ def killed(name: str, at: str, **variables: object) -> None:
     """Run one and kill it, with all its processes, while the task of that name is at work."""
     given = [part for pair in ({"reason": "a test of the lab"} | variables).items() for part in ("-e", "{}='{}'".format(*pair))]
     command = [ROOT / ".venv/bin/ansible-playbook", f"runbooks/{name}.yml", "-i", "inventories/lab", *given]
-    process = subprocess.Popen(command, cwd=ROOT, env=USERS_ENVIRONMENT, stdout=subprocess.PIPE, text=True, start_new_session=True)
+    kill_at(at, command, cwd=ROOT, env=USERS_ENVIRONMENT)
+
+
+def kill_at(at: str, command: list, **where) -> None:
+    process, said = subprocess.Popen(command, stdout=subprocess.PIPE, text=True, start_new_session=True, **where), ""
     assert process.stdout
     for line in process.stdout:
+        said = said[-4000:] + line
         if line.startswith("TASK [") and at in line:
             time.sleep(1)
             os.killpg(process.pid, signal.SIGKILL)
             process.wait()
             return
-    raise AssertionError(f"the run ended before the task {at!r}: {process.wait()}")
+    raise AssertionError(f"the run ended before the task {at!r}: {process.wait()}\n{said}")
 
 
 @contextmanager

@@ -26,7 +26,7 @@ def fired(lab, since: float) -> set[str]:
     """The alerts that would have told somebody. DrillOverdue is true of each lab that is an hour old."""
     raised = f'ALERTS{{alertstate="firing", alertname!~"Watchdog|DrillOverdue"}}[{time.time() - since:.0f}s]'
     rule = f"max by (alertname) (max_over_time({raised}))"
-    return {line.split('"')[1] for monitor in MONITORS for line in query(lab, monitor, rule)}
+    return {line.split('"')[1] for monitor in lab.watchers for line in query(lab, monitor, rule)}
 
 
 @contextmanager

@@ -1,6 +1,7 @@
 # The registry, the image builds and the server of backups. As in all.yml, an inventory's own values win.
 docker_engine_builds_images: true
 backup_server_users: "{{ groups.zones }}"
+backup_server_nodes: "{{ regions.values() | map(attribute='nodes') | flatten | map(attribute='name') | unique }}"
 backup_server_log_hosts: "{{ (groups.zones + groups.operations) | unique if logs_archive_wanted | bool else [] }}"
 backup_server_log_days: "{{ logs_archive_days | int }}"
 

@@ -40,5 +40,5 @@ shape_summary: >-
                                           else regions.values() | map(attribute='edges') | flatten | map(attribute='address') | join(', '))
                         ~ ', ports 5001 (CP) and 5002 (AP).']
      + (['', 'This does not survive:'] + shape_limits | map('regex_replace', '^', '  ') | list if shape_limits else [])
-     + ['', 'A standby region and an operations host may be added at any time. A region keeps the zones of its first run.'] }}
+     + ['', 'A standby region and an operations host may be added at any time. Zones are added and taken out by runbooks/change_zones.yml.'] }}
 shape_lines: "{{ shape_summary + ['', 'This deploys it, and each later edit of the inventory:  ' ~ shape_command] }}"

@@ -15,6 +15,7 @@ name: given_regions
 short_description: Nodes and edges of each region, from the inventory's groups
 description:
   - Each region has the nodes db_g1, db_g2 and so on, in the order of its zones' names, and as many as the first region has hosts.
+  - A host with node_number has the node of that number, so that nodes keep their hosts when zones come and go.
   - A region of fewer hosts has several nodes on each, at the ports above 6379.
 options:
   _terms: {type: list, elements: dict, required: true, description: The children of the inventory's group zones.}
@@ -30,23 +31,35 @@ PORT = 6379
 
 
 def regions(groups: dict[str, Any]) -> dict[str, Any]:
-    count = len(next(iter(groups.values()))["hosts"])
-    return {group.removeprefix("region_"): _region(given["hosts"], count) for group, given in groups.items()}
+    numbers = sorted(_edges(next(iter(groups.values()))["hosts"]))
+    return {group.removeprefix("region_"): _region(_edges(given["hosts"]), numbers) for group, given in groups.items()}
 
 
-def _region(hosts: dict[str, Any], count: int) -> dict[str, Any]:
+def _edges(hosts: dict[str, Any]) -> dict[int, dict[str, Any]]:
+    """By the number of each host's own node."""
     for name, host in hosts.items():
         if missing := {"ansible_host", "zone"} - set(host or {}):
             raise AnsibleError(
                 f"{name} has no {' and no '.join(sorted(missing))} in the inventory. Write it as {{ansible_host: 192.0.2.11, zone: a}}."
             )
-    edges = [{"zone": host["zone"], "host": name, "address": host["ansible_host"]} for name, host in hosts.items()]
-    edges.sort(key=lambda edge: str(edge["zone"]))
-    nodes = []
-    for number in range(count):
-        above, place = divmod(number, len(edges))
-        nodes.append({"name": f"db_g{number + 1}", "host": edges[place]["host"], "address": edges[place]["address"], "port": PORT + above})
-    return {"nodes": nodes, "edges": edges}
+    edges: dict[int, dict[str, Any]] = {}
+    for place, (name, host) in enumerate(sorted(hosts.items(), key=lambda one: str(one[1]["zone"])), 1):
+        number = host.get("node_number", place)
+        if not isinstance(number, int) or number < 1 or number in edges:
+            raise AnsibleError(
+                f"{name} would have the node db_g{number}. Give each host of its region a node_number of its own, from 1 on."
+            )
+        edges[number] = {"zone": host["zone"], "host": name, "address": host["ansible_host"]}
+    return edges
+
+
+def _region(edges: dict[int, dict[str, Any]], numbers: list[int]) -> dict[str, Any]:
+    listed, nodes = list(edges.values()), []
+    for number in numbers:
+        above, place = divmod(number - 1, len(edges))
+        edge, port = (edges[number], PORT) if number in edges else (listed[place], PORT + above)
+        nodes.append({"name": f"db_g{number}", "host": edge["host"], "address": edge["address"], "port": port})
+    return {"nodes": nodes, "edges": listed}
 
 
 class LookupModule(LookupBase):

@@ -22,6 +22,7 @@ IMPORT = "ansible.builtin.import_playbook"
 HOSTS = {"a1": "east", "b1": "east", "d1": "west", "o1": ""}
 #: What each runbook is given; `confirm` is what is typed.
 GIVEN: dict[str, dict[str, Any]] = {
+    "change_zones": {"confirm": "east"},
     "deploy": {},
     "dr_failover": {"to": "west", "confirm": "west", "accept_unfenced": "east"},
     "dr_failback": {"to": "east", "confirm": "east"},
@@ -64,6 +65,17 @@ FOUND: dict[str, Any] = {
     "__versions_any": True,
     "__versions_first": "a1",
     "__versions_behind": ["app", "edge"],
+    "__membership_plan": {
+        "serving": "east",
+        "asked": "a1",
+        "wanted": ["db_g1"],
+        "leaving": ["db_g4"],
+        "without": [],
+        "during": {},
+        "after": {},
+        "note": {"changing": ["db_g4"]},
+        "lines": ["db_g4 leaves"],
+    },
     "__slow_plan": {"host": "a1", "nodes": ["db_g1"], "replicas": ["app_cp_1"]},
     "__upkeep_plan": {"lives": False, "nodes": ["db_g2"], "before": "", "asked": "a1", "votes": True},
     "__upkeep_chosen": {
@@ -261,6 +273,7 @@ class Stage:
             "evidence_directory": f"{place}/evidence",
             "drill_directory": str(place),
             "drill_urls": {},
+            "monitors_there": ["o1"],
             "rotation_handout_directory": "tokens",
             "restore_host_nodes": [{"name": "db_g1"}],
             "__dns_failover_observed": {"answers": False, "server": "192.0.2.1"},

@@ -329,6 +329,14 @@ def test_a_damaged_repository_counts_as_not_checked(keep, machine, capsys):
     assert "repository contains errors" in capsys.readouterr().out
 
 
+def test_nothing_is_awaited_of_zones_that_have_left(keep):
+    state = {part: {} for part in ("retained", "checked", "verified", "drilled")} | {
+        "newest": {"a1 db_g1": 1, "a1 db_g4": 1, "e1 db_g1": 1}
+    }
+    shown = keep.metrics({"hosts": ["a1"], "log_hosts": [], "nodes": ["db_g1"]}, state)
+    assert [line.partition("{")[2] for line in shown.splitlines() if "{" in line] == ['host="a1",node="db_g1"} 1']
+
+
 def test_each_part_has_its_day(keep):
     assert {keep.part(1_780_000_000.0 + day * 86400, 7) for day in range(7)} == {f"{number}/7" for number in range(1, 8)}
 

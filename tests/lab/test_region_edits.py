@@ -177,6 +177,13 @@ def test_without_records_most_hosts_say_which_nodes_there_are():
     assert edits(says(), says(), says()) == []
 
 
+def test_an_edit_names_the_runbook_and_no_playbook_runs_in_the_middle_of_it():
+    [said] = edits(says(*THREE), names=FIVE)
+    assert "runbooks/change_zones.yml" in said
+    [said] = edits(says(*FIVE), says(*FIVE, changing=True), names=FIVE)
+    assert "A change of zones was begun" in said
+
+
 def test_the_latest_record_counts():
     old, new = says(*FIVE, guards={"db_g1": guard(nodes=list(FIVE))}), says(*FIVE, guards={"db_g2": guard(membership_epoch=2)})
     assert edits(old, new) == []

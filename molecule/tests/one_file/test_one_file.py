@@ -1,71 +1,95 @@
-"""Three empty servers and one file of decisions come to a service that serves. The lab's hosts are made anew for it, and removed."""
+"""Three empty servers and one file of decisions come to a service, get a standby, grow to five zones and shrink again.
 
-import os
+Each test goes on where the one before has ended. The lab's hosts are made anew for them, and removed.
+"""
+
 import re
-import shutil
 import subprocess
 
 import pytest
-import requests
 from clients import ROOT, USERS_ENVIRONMENT
 from lab_lib import hosts, paths
+from measured import measured
+from own_servers import DEPLOY, Own, make_hosts
+from regions import region_status
+from rotations import kill_at
+from stored import Stored
+from watched import nobody_woken
 
-SERVERS = {"lab-a1": "a", "lab-b1": "b", "lab-c1": "c"}
-#: What is true of hosts that are containers on one machine.
-CONTAINERS = """
-ansible_ssh_common_args: -o UserKnownHostsFile={home}/known_hosts -o IdentitiesOnly=yes
-audit_owns_kernel: false
-redis_node_maxmemory_bytes: 536870912
-"""
-
-
-class User:
-    """Types commands in a folder of their own, with a home of their own."""
-
-    def __init__(self, place) -> None:
-        self.place, self.home = place, place / "home"
-        self.home.mkdir()
-
-    def types(self, *arguments: str, **environment: str) -> str:
-        env = USERS_ENVIRONMENT | {"HOME": str(self.home), "PATH": os.environ["PATH"]} | environment
-        done = subprocess.run([ROOT / "bin/holdfast-deploy", *arguments], cwd=self.place, env=env, capture_output=True, text=True)
-        assert done.returncode == 0, done.stdout[-4000:] + done.stderr[-2000:]
-        return done.stdout
+SERVERS, MORE = {"lab-a1": "a", "lab-b1": "b", "lab-c1": "c"}, {"lab-ops1": "d", "lab-e1": "e"}
+SITE = ("site", "-i", "mine", "--accept-host-keys")
+CHANGE = ("run", "change_zones", "-i", "mine", "-e", "reason='a test of the lab' confirm=east")
+UNCHANGED = re.compile(r"Run playbooks/site.yml +changed=0 ")
 
 
-@pytest.fixture
-def servers():
-    """Name -> address."""
-    for command in ("down", "create"):
-        subprocess.run([ROOT / "bin/lab", command], env=USERS_ENVIRONMENT, check=True, capture_output=True)
-    yield {host.name: host.address for host in hosts.read_inventory().hosts if host.name in SERVERS}
+@pytest.fixture(scope="module")
+def user(tmp_path_factory):
+    make_hosts()
+    yield Own(tmp_path_factory.mktemp("user"))
     subprocess.run([ROOT / "bin/lab", "down"], env=USERS_ENVIRONMENT, check=True, capture_output=True)
 
 
-def test_from_empty_servers_to_a_service(servers, tmp_path):
-    user, control = User(tmp_path), next(iter(servers.values())).rpartition(".")[0] + ".1"
-    given = [f"--host={name},{address},east,{SERVERS[name]}" for name, address in servers.items()]
-    given += ["--user=admin", f"--key={paths.SSH_KEY}", "--domain=none", f"--admins={control}", "--clients=any", "--backups=operations"]
-    user.types("init", "mine", *given)
-    assert len((tmp_path / "mine/hosts.yml").read_text().splitlines()) <= 30
-    own = tmp_path / "mine/group_vars/all"
-    own.mkdir(parents=True)
-    (own / "containers.yml").write_text(CONTAINERS.format(home=user.home))
-    shutil.copy(ROOT / "inventories/lab/group_vars/all/baseline.yml", own)
-    (own / "state.yml").write_text(f"lab_state_dir: {paths.STATE}\n")
-    said = user.types("site", "-i", "mine", "--accept-host-keys")
+def test_from_empty_servers_to_a_service(user):
+    given = [f"--host={name},{user.hosts[name]['address']},east,{zone}" for name, zone in SERVERS.items()]
+    given += ["--user=admin", f"--key={paths.SSH_KEY}", f"--admins={hosts.address_prefix()}.1"]
+    user.types("init", "mine", *given, "--domain=none", "--clients=any", "--backups=operations")
+    assert len(user.file.read_text().splitlines()) <= 30
+    user.says_that_hosts_are_containers()
+    said = user.types(*SITE)
     assert "no standby: losing the region means a restore" in said and "18 reads ok" in said, said
-    kept = user.home / "holdfast-mine"
-    for log in (kept / "log").iterdir():  # all zones at once, as nothing served
+    for log in (user.kept / "log").iterdir():  # all zones at once, as nothing served
         assert log.read_text().count("PLAY [Every serving zone answers on both faces]") == 1
-    [authority] = kept.rglob("ca.pem")
-    client = requests.Session()
-    client.trust_env = False
-    client.verify, client.headers["Authorization"] = str(authority), f"Bearer {(kept / 'tokens/write').read_text().strip()}"
-    for address in servers.values():
-        for port in (5001, 5002):
-            written = client.post(f"https://{address}:{port}/write/greeting", data=f"from {address}", timeout=10)
-            session = {name: value for name, value in written.headers.items() if name == "X-Session-Token"}
-            read = client.get(f"https://{address}:{port}/read/greeting", headers=session, timeout=10)
-            assert read.json()["value"] == f"from {address}", (written.text, read.text)
-    assert re.search(r"Run playbooks/site.yml +changed=0 ", user.types("site", "-i", "mine"))
+    client = user.client()
+    for url in (edge[face] for edge in user.edges for face in ("cp", "ap")):
+        written = client.post(f"{url}/write/greeting", data=f"from {url}", timeout=10)
+        session = {name: value for name, value in written.headers.items() if name == "X-Session-Token"}
+        read = client.get(f"{url}/read/greeting", headers=session, timeout=10)
+        assert read.json()["value"] == f"from {url}", (written.text, read.text)
+    assert UNCHANGED.search(user.types("site", "-i", "mine"))
+
+
+def has_nodes(user, count: int) -> None:
+    """So many vote, and their copies follow."""
+    names, status = [f"db_g{number + 1}" for number in range(count)], region_status(user, "lab-a1")
+    assert "changing" not in status
+    assert {name: (one["state"], one["recorded_nodes"]) for name, one in status["nodes"].items()} == dict.fromkeys(names, ("member", names))
+    assert {name: one["link"] for name, one in status["peers"].items()} == dict.fromkeys(names, "up")
+
+
+def test_a_standby_and_public_names_are_an_edit(user):
+    user.edits("^(?=    operations:)", f"        region_west:\n          hosts:\n{user.line('lab-dr1', 'w')}")
+    both = "{hosts: {lab-a1: {}, lab-dr1: {}}}"
+    user.edits("monitors: .*", f"monitors: {both}\n    name_servers: {both}")
+    user.edits("public_domain: .*", "public_domain: holdfast.test")
+    user.types(*SITE)
+    has_nodes(user, 3)
+
+
+def test_two_zones_more_though_the_run_is_killed_and_no_request_fails(user, tmp_path):
+    stored = Stored(user, "three")
+    stored.write()
+    with nobody_woken(user), measured(user, tmp_path):
+        user.edits("^(?=        region_west:)", "".join(user.line(name, zone) for name, zone in MORE.items()))
+        assert "runbooks/change_zones.yml" in user.types(*SITE, fails=True)
+        kill_at("Wait for the change, or", [DEPLOY, *CHANGE], **user.where)
+        assert "A change of zones was begun" in user.types(*SITE, fails=True)
+        user.types(*CHANGE)
+    has_nodes(user, 5)
+    assert stored.missing() == []
+
+
+def test_two_zones_less_and_no_request_fails(user, tmp_path):
+    stored = Stored(user, "five")
+    stored.write()
+    with nobody_woken(user), measured(user, tmp_path):
+        user.edits("^ +lab-e1: .*\n", "")
+        assert "The inventory has 4 nodes" in user.types(*CHANGE, fails=True)
+        user.edits("^ +lab-ops1: .*\n", "")
+        user.types(*CHANGE)
+    has_nodes(user, 3)
+    assert stored.missing() == []
+    for name in MORE:
+        assert user.host(name).check_output("docker ps --all --quiet") == ""
+        assert ".before-" in user.host(name).check_output("ls /srv/holdfast/redis")
+    assert user.host("lab-dr1").check_output("docker ps --all --quiet --filter 'name=db_g[45]'") == ""
+    assert UNCHANGED.search(user.types(*SITE))

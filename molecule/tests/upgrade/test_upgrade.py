@@ -15,10 +15,10 @@ from clients import ROOT, USERS_ENVIRONMENT, play, wait_until_ready
 from conftest import Lab
 from regions import region_status, until
 from rotations import load
+from stored import Stored
 
 #: Inventories, data, backups, sessions and tokens made by this commit open in every later version.
 RELEASED = "f06a5c5"
-KEYS = 200
 
 
 class Released(Lab):
@@ -53,39 +53,6 @@ def released(tmp_path_factory):
     assert made.returncode == 0, made.stdout[-4000:]
     yield Released(root)
     subprocess.run([root / "bin/lab", "down"], env=USERS_ENVIRONMENT, check=True, capture_output=True)
-
-
-class Stored:
-    """What clients wrote, and what they must read ever after: a value, or nothing where they deleted it."""
-
-    def __init__(self, lab: Lab, name: str) -> None:
-        self.lab, self.name = lab, name
-        self.expected: dict[tuple[str, str], str | None] = {}
-        #: The last session of each face, as its client keeps it.
-        self.sessions: dict[str, dict[str, str]] = {}
-
-    def write(self) -> None:
-        client = self.lab.client()
-        for mode in ("cp", "ap"):
-            for number in range(KEYS):
-                url, key = self.lab.edges[number % len(self.lab.edges)][mode], f"{self.name}-{number}"
-                said = client.post(f"{url}/write/{key}", data=f"{self.name} {number}", timeout=10)
-                said.raise_for_status()
-                self.expected[mode, key] = f"{self.name} {number}"
-                if number % 10 == 0:
-                    client.delete(f"{url}/write/{key}", timeout=10).raise_for_status()
-                    self.expected[mode, key] = None
-                self.sessions[mode] = {name: value for name, value in said.headers.items() if name == "X-Session-Token"}
-
-    def missing(self) -> list[tuple[str, str, str, str]]:
-        """What any edge answers otherwise, with the sessions that were given out."""
-        client, found = self.lab.client(), []
-        for (mode, key), value in self.expected.items():
-            for edge in self.lab.edges:
-                said = client.get(f"{edge[mode]}/read/{key}", headers=self.sessions[mode], timeout=10)
-                if (said.json().get("value"), said.status_code) != ((value, 200) if value is not None else (None, 404)):
-                    found.append((mode, key, edge["zone"], said.text))
-        return found
 
 
 def test_all_that_was_stored_is_there_after_an_upgrade_and_after_a_step_back(released):

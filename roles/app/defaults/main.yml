@@ -1,5 +1,6 @@
 app_replicas: 2
 app_peer_nodes: []
+app_changing_nodes: []
 app_peer_region: ""
 app_secret_key_previous: ""
 app_network_timeout_seconds: 1.0

@@ -29,6 +29,11 @@ argument_specs:
         elements: dict
         default: []
         description: All nodes of the other region, in the form of app_nodes; empty for none. From them this region learns that it is no longer active.
+      app_changing_nodes:
+        type: list
+        elements: str
+        default: []
+        description: Names of those of app_nodes that are joining or leaving. runbooks/change_zones.yml sets it, and no inventory should.
       app_peer_region:
         type: str
         default: ""

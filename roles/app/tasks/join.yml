@@ -2,7 +2,7 @@
 # nothing is done, as that is for `bootstrap`. Gives the fact __app_joined: the names of those to be healed, also of ones that an interrupted run has left.
 - name: Read which nodes do not vote
   ansible.builtin.command: docker exec {{ item }} redis-cli --raw hget holdfast:guard state
-  loop: "{{ app_local_nodes }}"
+  loop: "{{ app_local_nodes | reject('in', app_changing_nodes) }}"  # those are filled when their turn comes
   register: __app_guards
   changed_when: false
 

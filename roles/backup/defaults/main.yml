@@ -9,6 +9,7 @@ backup_metrics_directory: /var/lib/prometheus/node-exporter
 backup_server_port: 8100
 backup_server_directory: /srv/holdfast/restic
 backup_server_keep_days: 35
+backup_server_nodes: []
 backup_server_log_hosts: []
 backup_server_log_days: 400
 backup_server_check_parts: 7

@@ -111,6 +111,11 @@ argument_specs:
         type: int
         default: 35
         description: How long a moment stays restorable, in days; 0 keeps everything.
+      backup_server_nodes:
+        type: list
+        elements: str
+        default: []
+        description: Names of the nodes whose copies are to be new, and are restored in drills. Empty for all that the repositories hold.
       backup_server_log_hosts:
         type: list
         elements: str

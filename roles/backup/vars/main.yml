@@ -69,6 +69,7 @@ __backup_server_settings:
   directory: "{{ backup_server_directory }}"
   repository: "{{ '' if __backup_kind == 'rest' else __backup_repository_base }}"
   hosts: "{{ backup_server_users }}"
+  nodes: "{{ backup_server_nodes }}"
   keep_days: "{{ backup_server_keep_days | int }}"
   log_hosts: "{{ backup_server_log_hosts }}"
   log_days: "{{ backup_server_log_days | int }}"

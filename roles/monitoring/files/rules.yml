@@ -20,6 +20,9 @@ groups:
           ))
       - record: region:nodes:count
         expr: count by (region) (count by (region, node) (node_voting{job="service"}))
+      # What the inventory has, whether it answers or not: of zones that have left nothing is awaited.
+      - record: host_node:watched:count
+        expr: count by (host, node) (label_replace(up{job=~"host|redis"}, "host", "$1", "instance", "(.+)"))
       - record: region_node:breaker_open:bool
         expr: max by (region, node) (circuit_breaker_state{job="service"}) > bool 0
       - record: region_mode:requests:rate30s
@@ -498,6 +501,7 @@ groups:
             time() - max by (region, zone, instance, node) (last_over_time(holdfast_backup_last_success_timestamp_seconds[1d]))
             > on () group_left () 3 * setting:backup_seconds
           ) and on () setting:backup_seconds > 0
+          and on (instance, node) up{job="redis"}
         for: 2m
         labels: {severity: warning}
         annotations:
@@ -519,7 +523,9 @@ groups:
           first: "systemctl status holdfast-backup@{{ $labels.node }}.timer"
           runbook_url: docs/alerts/BackupMissing.md
       - alert: RestoreNotVerified
-        expr: time() - max by (host, node) (last_over_time(holdfast_backup_verified_restore_last_success_timestamp_seconds[1d])) > 8 * 86400
+        expr: |
+          time() - max by (host, node) (last_over_time(holdfast_backup_verified_restore_last_success_timestamp_seconds[1d])) > 8 * 86400
+          and on (host, node) host_node:watched:count
         for: 1h
         labels: {severity: warning}
         annotations:
@@ -565,7 +571,9 @@ groups:
           first: "journalctl -u 'prometheus*' -n 50"
           runbook_url: docs/alerts/MonitoringBroken.md
       - alert: LogsNotArriving
-        expr: time() - max by (host) (last_over_time(holdfast_logs_last_line_timestamp_seconds[1d])) > 600
+        expr: |
+          time() - max by (host) (last_over_time(holdfast_logs_last_line_timestamp_seconds[1d])) > 600
+          and on (host) host_node:watched:count
         for: 5m
         labels: {severity: warning}
         annotations:

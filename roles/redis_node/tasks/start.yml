@@ -1,7 +1,7 @@
 - name: Assert that a majority of nodes stays while this one restarts
   ansible.builtin.import_tasks: majority.yml
-  # A follower serves nobody.
-  when: __redis_node_roles[node.name] == 'primary'
+  # A follower serves nobody, and a node goes on running while another one is started beside it.
+  when: __redis_node_roles[node.name] == 'primary' and node.name in __redis_node_plan.actions | to_json
 
 - name: Start the node and wait until it is healthy
   community.docker.docker_compose_v2:

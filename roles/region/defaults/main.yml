@@ -10,3 +10,4 @@ region_other_nodes: "{{ redis_node_other_region | default([]) }}"
 region_face: "{{ face | default('') }}"
 region_key: "{{ key | default('') }}"
 region_login_host: "{{ host | default('') }}"
+region_changes_nodes: false

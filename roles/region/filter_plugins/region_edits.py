@@ -32,8 +32,9 @@ def _other_nodes(region: str, hosts: Hosts) -> list[str]:
     said = [f"adds {', '.join(more)}"] if more else []
     said += [f"leaves out {', '.join(less)}"] if less else []
     return [
-        f"{region}: the inventory {' and '.join(said)}; {who} the nodes are {', '.join(held)}. No edit can change that: "
-        f"a majority of others may miss writes that a majority of these acknowledged. Put the nodes of {region} back in regions"
+        f"{region}: the inventory {' and '.join(said)}; {who} the nodes are {', '.join(held)}. No edit alone can change that: "
+        f"a majority of others may miss writes that a majority of these acknowledged. Put the nodes of {region} back in regions, "
+        "or run runbooks/change_zones.yml, which changes them one at a time"
     ]
 
 
@@ -71,15 +72,18 @@ def _left_alone(region: str, hosts: Hosts) -> list[str]:
     ]
 
 
-def region_edits(hosts: Hosts) -> list[str]:
+def region_edits(hosts: Hosts, changes_nodes: bool = False) -> list[str]:
     """Cause and cure of each edit that must not be, a line each.
 
     ``hosts``: by name. Of the inventory: ``region``, its ``nodes``, and ``others``, the other region's; ``said``: that of region_recorded.
+    ``changes_nodes``: the run is that of the runbook for it.
     """
+    if not changes_nodes and any(host["said"].get("changing") for host in hosts.values()):
+        return ["A change of zones was begun. End it first by runbooks/change_zones.yml, which also goes back. Nothing was changed."]
     refusals = [line for name, host in hosts.items() for line in _moved(name, host)]
     for region in sorted({host["region"] for host in hosts.values()}):
         here = {name: host for name, host in hosts.items() if host["region"] == region and host["said"]["region"] in ("", region)}
-        refusals += _other_nodes(region, here) + _left_alone(region, here)
+        refusals += ([] if changes_nodes else _other_nodes(region, here)) + _left_alone(region, here)
     return [f"{line}. Nothing was changed." for line in refusals]
 
 

@@ -28,9 +28,12 @@ RETURN = """
 region: {type: str, returned: success, description: "The region that the service was started for; empty where there is none."}
 nodes: {type: list, returned: success, description: The region's nodes that it was started with.}
 peers: {type: list, returned: success, description: Those of the other region.}
+changing: {type: bool, returned: success, description: Whether a change of zones was begun and not ended.}
 guards: {type: dict, returned: success, description: What each of the region's nodes that run here has in its guard.}
 """
 
+#: Role membership writes it.
+CHANGING = Path("/etc/holdfast/changing.json")
 FIELDS = ("state", "region", "region_epoch", "membership_epoch", "nodes")
 LOOK = """
 local g = redis.call('HMGET', KEYS[1], 'state', 'region', 'region_epoch', 'membership_epoch', 'nodes', 'confirmed')
@@ -88,7 +91,7 @@ def main() -> None:
     running = [node for node in nodes if node in containers]
     with ThreadPoolExecutor(max_workers=8) as pool:
         guards = dict(zip(running, pool.map(guard, running), strict=True))
-    module.exit_json(changed=False, region=held.get("REGION", ""), nodes=nodes, peers=peers, guards=guards)
+    module.exit_json(changed=False, region=held.get("REGION", ""), nodes=nodes, peers=peers, guards=guards, changing=CHANGING.exists())
 
 
 if __name__ == "__main__":

@@ -10,6 +10,10 @@ argument_specs:
         type: str
         default: ""
         description: Why, for the audit log.
+      region_changes_nodes:
+        type: bool
+        default: false
+        description: Of recorded. Whether this run may have other nodes than the region. runbooks/change_zones.yml sets it, and no inventory should.
       region_without:
         type: list
         elements: str

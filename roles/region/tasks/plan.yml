@@ -11,11 +11,15 @@
 # An edit that was never deployed would be found out only when the other region is closed.
 - name: Assert that the inventory has the nodes that the region has
   ansible.builtin.assert:
-    that: __region_seen.nodes | sort == region_nodes | map(attribute='name') | sort
+    that: __region_seen.nodes | list | symmetric_difference(region_nodes | map(attribute='name')) is subset(__region_changing | intersect(region_without))
     fail_msg: >-
       The inventory has {{ region_nodes | map(attribute='name') | sort | join(', ') }} in {{ region }}, which runs with
-      {{ __region_seen.nodes | sort | join(', ') }}. Nothing was changed. Put the nodes back in regions, and run this again.
+      {{ __region_seen.nodes | sort | join(', ') }}. Nothing was changed.
+      {{ 'A change of zones was begun: give -e without=' ~ __region_changing | join(',') if __region_changing else 'Put the nodes back in regions' }},
+      and run this again.
     quiet: true
+  vars:
+    __region_changing: "{{ __region_seen.changing | default([]) }}"
 
 - name: Assert that the region can take over
   ansible.builtin.assert:

@@ -29,7 +29,8 @@ __region_unreached: "{{ ansible_play_hosts_all | difference((__region_answers | 
 # Hosts of nodes that are promoted, and that have left the run.
 __region_absent: "{{ region_nodes | rejectattr('name', 'in', region_without) | map(attribute='host') | unique | difference(ansible_play_hosts) }}"
 # Of recorded: what must not be edited and was, of all hosts of the play.
-__region_edits: "{{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, '__region_told'))) | region_edits }}"
+__region_edits: >-
+  {{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, '__region_told'))) | region_edits(region_changes_nodes | bool) }}
 # Of closed: what the hosts that answer say.
 __region_all_said: >-
   {{ ansible_play_hosts | map('extract', hostvars) | selectattr('__region_said', 'defined') | map(attribute='__region_said') | select | list }}

@@ -360,6 +360,10 @@ tests:
       - {series: 'up{job="redis", region="east", zone="a", instance="a1", node="db_g1"}', values: "1x130"}
       - {series: 'up{job="redis", region="east", zone="b", instance="b1", node="db_g2"}', values: "1x130"}
       - {series: 'up{job="redis", region="east", zone="c", instance="c1", node="db_g3"}', values: "1x130"}
+      # e1 has left the region.
+      - {series: 'holdfast_backup_last_success_timestamp_seconds{job="host", region="east", zone="e", instance="e1", node="db_g5"}', values: "600x10 _x120"}
+      - {series: 'holdfast_backup_verified_restore_last_success_timestamp_seconds{job="host", instance="ops1", host="e1", node="db_g5"}', values: "-700000x130"}
+      - {series: 'holdfast_logs_last_line_timestamp_seconds{job="host", instance="ops1", host="e1"}', values: "0x130"}
       # a1 goes on; b1's file vanished with its last backup at 10m; c1 never had one.
       - {series: 'holdfast_backup_last_success_timestamp_seconds{job="host", region="east", zone="a", instance="a1", node="db_g1"}', values: "-700+60x130"}
       - {series: 'holdfast_backup_last_success_timestamp_seconds{job="host", region="east", zone="b", instance="b1", node="db_g2"}', values: "600x10 _x120"}

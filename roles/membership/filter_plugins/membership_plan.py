@@ -1,0 +1,103 @@
+"""Which nodes join and leave: what the inventory has, held against what the hosts were given."""
+
+from __future__ import annotations
+
+from typing import Any
+
+Table = dict[str, dict[str, Any]]
+#: Region -> node -> address:port.
+Places = dict[str, dict[str, str]]
+
+
+def _place(node: dict[str, Any]) -> str:
+    return f"{node['address']}:{node['port']}"
+
+
+def _known(hosts: Table) -> Places:
+    """Where nodes are, by the hosts' services and by the note of a change that was begun."""
+    known: Places = {}
+    for host in hosts.values():
+        for region, places in (*host["note"].get("places", {}).items(), (host["region"], host["nodes"])):
+            known.setdefault(region, {}).update(places)
+    return known
+
+
+def _with_leaving(region: dict[str, Any], places: dict[str, str], leaving: list[str]) -> dict[str, Any]:
+    """A host that the inventory has no more is called by its address."""
+    homes, nodes = {node["address"]: node["host"] for node in region["nodes"]}, list(region["nodes"])
+    for name in leaving:
+        address, _, port = places[name].rpartition(":")
+        nodes.append({"name": name, "host": homes.get(address, address), "address": address, "port": int(port)})
+    return dict(region) | {"nodes": nodes}
+
+
+def _refusal(regions: Table, known: Places, wanted: set[str], changing: set[str], begun: bool) -> str:
+    if len(wanted) < 3 or len(wanted) % 2 == 0:
+        return f"The inventory has {len(wanted)} nodes. Name 3, 5 or 7: fewer survive no loss, an even number no more than one less"
+    for name, region in regions.items():
+        if changing - wanted - set(known.get(name, {})):
+            return f"{name} was never deployed. Change the zones first, and add that region afterwards by playbooks/site.yml"
+        for node in region["nodes"]:
+            if not begun and (was := known.get(name, {}).get(node["name"], _place(node))) != _place(node):
+                return (
+                    f"{node['name']} of {name} is at {was}, and the inventory has it at {_place(node)}. Nodes that stay keep their "
+                    "places. In an inventory of one file, give each host the number of its node: node_number: 3 for db_g3"
+                )
+    if not changing:
+        return f"The inventory has the nodes that run: {', '.join(sorted(wanted))}. Add zones to it, or take some out, and run this again"
+    return "" if wanted - changing else "No node would stay. Change some of them first, and the others in a second run"
+
+
+def _lines(wanted: set[str], changing: set[str], hosts: list[str], without: list[str]) -> list[str]:
+    said = [
+        ("join, one after the other, each with all data before it votes", changing & wanted),
+        ("leave, one after the other; their data is set aside on their hosts", changing - wanted),
+        ("stop serving first; clients that know them by address must have been told", hosts),
+        ("GIVEN UP, with the AP writes that only they have", without),
+        (f"are the nodes then, and CP survives the loss of {len(wanted) // 2}", wanted),
+    ]
+    return [f"{', '.join(sorted(who))}: {what}" for what, who in said if who]
+
+
+def membership_plan(hosts: Table, regions: Table, gone: list[str]) -> dict[str, Any]:
+    """``hosts``: by name, the ``region`` and ``nodes`` of its service, the ``note`` there, and who its nodes know to be ``serving``.
+
+    ``gone``: addresses of hosts that leave and are lost for good. The answer has a ``refusal``, and nothing else unless that is empty.
+    """
+    told = [one for host in hosts.values() for one in host["serving"]]
+    serving = max(told, key=lambda one: one["epoch"])["region"] if told else ""
+    if serving not in regions:
+        return {"refusal": "No region of the inventory serves. Before the first deploy playbooks/site.yml takes any zones"}
+    known, wanted = _known(hosts), {node["name"] for node in regions[serving]["nodes"]}
+    noted = {name for host in hosts.values() for name in host["note"].get("changing", [])}
+    changing = noted.union(*(wanted ^ set(host["nodes"]) for host in hosts.values() if host["nodes"]))
+    if refusal := _refusal(regions, known, wanted, changing, bool(noted)):
+        return {"refusal": refusal}
+    leaving = sorted(changing - wanted)
+    during = {name: _with_leaving(region, known.get(name, {}), leaving) for name, region in regions.items()}
+    outside = {n["host"]: one["nodes"][0]["host"] for one in during.values() for n in one["nodes"] if n["host"] not in hosts}
+    if unknown := sorted(set(gone) - set(outside)):
+        return {"refusal": f"gone names {unknown[0]}. Give addresses of hosts that leave: {', '.join(outside) or 'there is none'}"}
+    without = [node["name"] for node in during[serving]["nodes"] if node["host"] in gone]
+    reached = {address: like for address, like in outside.items() if address not in gone}
+    staying = [node["host"] for node in regions[serving]["nodes"] if node["name"] not in changing]
+    places = {name: {node["name"]: _place(node) for node in region["nodes"]} for name, region in during.items()}
+    return {
+        "refusal": "",
+        "begun": bool(noted),
+        "serving": serving,
+        "asked": max(staying, key=lambda name: bool(hosts[name]["nodes"])),  # one that has the service
+        "wanted": sorted(wanted),
+        "leaving": leaving,
+        "without": without,
+        "leaving_hosts": reached,  # address -> a host of its region, like which it is reached
+        "during": during,
+        "after": regions,
+        "note": {"changing": sorted(changing), "places": places},
+        "lines": _lines(wanted, changing, list(reached), without),
+    }
+
+
+class FilterModule:
+    def filters(self) -> dict[str, Any]:
+        return {"membership_plan": membership_plan}

@@ -1,0 +1,4 @@
+- name: Remove the note of the change
+  ansible.builtin.file:
+    path: "{{ __membership_note_file }}"
+    state: absent

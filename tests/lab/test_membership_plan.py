@@ -1,0 +1,83 @@
+"""What an edit of the zones comes to, from the one file to the plan of runbooks/change_zones.yml."""
+
+import runpy
+
+import pytest
+from ansible.errors import AnsibleError
+from role_modules import load
+from runs import ROOT
+
+PLAN = load("membership", "membership_plan", "filter_plugins").membership_plan
+GIVEN = runpy.run_path(str(ROOT / "plugins/lookup/given_regions.py"))["regions"]
+FOUR_AND_FIVE = ["db_g4", "db_g5"]
+
+
+def at(zone: str) -> str:
+    return f"192.0.2.{ord(zone)}"
+
+
+def regions(east: str, west: str = "w", **numbers: int) -> dict:
+    def hosts(zones: str) -> dict:
+        return {z: {"ansible_host": at(z), "zone": z} | ({"node_number": numbers[z]} if z in numbers else {}) for z in zones}
+
+    return GIVEN({f"region_{name}": {"hosts": hosts(zones)} for name, zones in (("east", east), ("west", west)) if zones})
+
+
+def plan(running: dict, wanted: dict, gone=(), note=None, serving="east") -> dict:
+    """The hosts of `wanted` say what `running` has given them."""
+    hosts = {edge["host"]: {"region": "", "nodes": {}, "note": {}, "serving": []} for one in wanted.values() for edge in one["edges"]}
+    for name, region in running.items():
+        places = {node["name"]: f"{node['address']}:{node['port']}" for node in region["nodes"]}
+        for host in {edge["host"] for edge in region["edges"]} & set(hosts):
+            hosts[host] = {"region": name, "nodes": places, "note": note or {}, "serving": [{"epoch": 1, "region": serving}]}
+    return PLAN(hosts, wanted, list(gone))
+
+
+def test_two_zones_more():
+    made = plan(regions("abc"), regions("abcde"))
+    assert (made["note"]["changing"], made["leaving"], made["asked"]) == (FOUR_AND_FIVE, [], "a")
+    assert made["during"] == made["after"] == regions("abcde")
+    assert plan(regions("abc"), regions("abcde"), serving="west")["asked"] == "w"
+
+
+def test_hosts_that_leave_are_known_by_their_addresses_and_get_no_clients():
+    made = plan(regions("abcde"), regions("abc"))
+    assert (made["leaving"], made["leaving_hosts"]) == (FOUR_AND_FIVE, {at("d"): "a", at("e"): "a"})
+    assert made["during"]["west"] == regions("abcde")["west"], "copies on a host that stays go on until the end"
+    assert made["during"]["east"]["edges"] == regions("abc")["east"]["edges"]
+
+
+def test_only_nodes_of_the_region_that_serves_are_given_up():
+    made = plan(regions("abcde", "vwxyz"), regions("abc", "vwx"), gone=[at("d"), at("z")])
+    assert (made["without"], made["leaving_hosts"]) == (["db_g4"], {at("e"): "a", at("y"): "v"})
+    assert any(line.startswith("db_g4: GIVEN UP") for line in made["lines"])
+
+
+@pytest.mark.parametrize("running", ["abc", "abcde"])
+def test_a_run_that_was_interrupted_goes_on_or_back_whatever_the_hosts_were_given_by_then(running):
+    note = plan(regions("abc"), regions("abcde"))["note"]
+    on, back = (plan(regions(running), regions(zones), note=note) for zones in ("abcde", "abc"))
+    assert on["note"] == back["note"] == note
+    assert (on["leaving"], back["leaving"], list(back["leaving_hosts"])) == ([], FOUR_AND_FIVE, [at("d"), at("e")])
+
+
+def test_zones_in_the_middle_leave_where_the_others_keep_their_numbers():
+    assert "node_number" in plan(regions("abcde"), regions("ace"))["refusal"]
+    assert plan(regions("abcde"), regions("ace", c=3, e=5))["leaving"] == ["db_g2", "db_g4"]
+    with pytest.raises(AnsibleError, match="e would have the node db_g3"):
+        regions("ace", c=3)
+
+
+@pytest.mark.parametrize(
+    ("running", "wanted", "gone", "said"),
+    [
+        (regions("abc"), regions("abcd"), [], "has 4 nodes"),
+        (regions("abc"), regions("abc"), [], "has the nodes that run"),
+        ({}, regions("abc"), [], "Before the first deploy"),
+        (regions("abcde", ""), regions("abc"), [], "west was never deployed"),
+        (regions("abc", ""), regions("abc", "", a=4, b=5, c=6), [], "No node would stay"),
+        (regions("abcde"), regions("abc"), [at("a")], "Give addresses of hosts that leave"),
+    ],
+)
+def test_what_cannot_be_done_is_refused(running, wanted, gone, said):
+    assert said in plan(running, wanted, gone)["refusal"]
