@@ -8,6 +8,7 @@ from conftest import ROOT, Break, break_tree, ids
 
 #: Lowest first. A folder, or a module that stands in none, imports only what is on a line above its own.
 ORDER = """
+locks
 __init__ errors versions moments given_text
 addresses keys telemetry
 settings
@@ -21,7 +22,7 @@ cli
 __main__
 """
 PURE = {"cp.registers", "ap.positions", "versions", "nodes.breaker", "nodes.guard", "keys"}
-PURE_MAY_USE = PURE | {"cp.contract", "errors", "ap.sessions"}  # what an algorithm is told and what it answers with
+PURE_MAY_USE = PURE | {"cp.contract", "errors", "ap.sessions", "locks"}  # what an algorithm is told and what it answers with
 IMPURE = set("asyncio datetime flask http os pathlib queue random redis secrets select socket ssl subprocess time urllib uuid".split())
 FLASK = {"server.api", "server.fast_path", "server.worker"}
 REDIS = {"nodes.link"}

@@ -11,6 +11,7 @@ import re
 from .errors import BadKey, BadValue, ServiceError, TooLarge
 
 MAX_KEY_BYTES = 512
+_CONTROL = re.compile(r"[\x00-\x1f\x7f-\x9f]")
 _BAD_ESCAPE = re.compile(r"%(?![0-9A-Fa-f]{2})")
 _ESCAPE = re.compile(rb"%([0-9A-Fa-f]{2})")
 
@@ -26,6 +27,8 @@ def raw_segments(raw_uri: str) -> list[str]:
 
 
 def _decode(segment: str, error: type[ServiceError], what: str) -> str:
+    if segment.isascii() and "%" not in segment:
+        return segment
     if _BAD_ESCAPE.search(segment):
         raise error(f"the {what} holds a broken percent-escape")
     # A WSGI server hands the raw target over as latin-1 text; unescaped non-ASCII bytes survive that trip.
@@ -46,7 +49,7 @@ def decode_key(segment: str) -> str:
     size = len(key.encode("utf-8"))
     if not 1 <= size <= MAX_KEY_BYTES:
         raise BadKey(f"a key has 1 to {MAX_KEY_BYTES} bytes, this one has {size}")
-    if any(ord(c) < 0x20 or 0x7F <= ord(c) <= 0x9F for c in key):
+    if _CONTROL.search(key):
         raise BadKey("a key holds no control characters")
     return key
 

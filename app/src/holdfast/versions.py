@@ -24,8 +24,9 @@ from __future__ import annotations
 
 import itertools
 import re
-import threading
 from dataclasses import dataclass
+
+from .locks import BriefLock
 
 _TAG = re.compile(r"[0-9a-f]{8}\.[0-9a-f]{16}\.[0-9a-f]{28}")
 _VERSION = re.compile(r"([0-9a-f]{8})\.([0-9a-f]{12})([0-9a-f]{4})\.([A-Za-z0-9_-]{1,64})")
@@ -49,7 +50,7 @@ class Tag:
     writer: str
 
     def __str__(self) -> str:
-        return f"{self.epoch:08x}.{self.counter:016x}.{self.writer}"
+        return _text(self.epoch, self.counter, self.writer)
 
     @staticmethod
     def parse(text: str) -> Tag:
@@ -57,6 +58,10 @@ class Tag:
         if not _TAG.fullmatch(text):
             raise ValueError(f"not a tag: {text!r}")
         return Tag(int(text[:8], 16), int(text[9:25], 16), text[26:])
+
+
+def _text(epoch: int, counter: int, writer: str) -> str:
+    return f"{epoch:08x}.{counter:016x}.{writer}"
 
 
 def epoch_of(tag: str) -> int:
@@ -70,11 +75,11 @@ def next_tag(largest: str, epoch: int, writer: str, clock_ms: int = 0) -> str:
     Raises ValueError if ``largest`` belongs to a higher epoch: such a writer is from the past and must not write.
     """
     if largest == NO_TAG:
-        return str(Tag(epoch, max(1, clock_ms), writer))
+        return _text(epoch, max(1, clock_ms), writer)
     seen = Tag.parse(largest)
     if seen.epoch > epoch:
         raise ValueError(f"tag of epoch {seen.epoch} seen by a writer of epoch {epoch}")
-    return str(Tag(epoch, max(seen.counter + 1, clock_ms), writer))
+    return _text(epoch, max(seen.counter + 1, clock_ms), writer)
 
 
 class WriterIds:
@@ -85,7 +90,7 @@ class WriterIds:
             raise ValueError("process_id must be 16 lower-case hex digits")
         self._process = process_id
         self._count = itertools.count(1)
-        self._lock = threading.Lock()
+        self._lock = BriefLock()
 
     def next(self) -> str:
         with self._lock:

@@ -24,6 +24,9 @@ class Guards:
 
     known = usable
 
+    def members(self) -> tuple[str, ...]:
+        return NAMES
+
     def withheld(self) -> None:
         return None
 

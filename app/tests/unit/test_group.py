@@ -5,6 +5,7 @@ from __future__ import annotations
 import hiredis
 
 from holdfast.nodes import scripts
+from holdfast.nodes.breaker import Breaker
 from holdfast.nodes.command import Answer, Command, Failed, Outcome, plain_command, script_command
 from holdfast.nodes.group import LARGE, MOST, grouped
 from holdfast.nodes.guard import Guard
@@ -32,9 +33,17 @@ def test_each_member_hears_its_own_part() -> None:
     [call] = grouped([one.command, two.command], print)
     assert call.args[2:6] == (4, scripts.GUARD, scripts.CP_STATE, "cp:1")
     assert call.args[6:] == ("cp:2", *OURS.expectation(), "value", "value")
-    assert call.deadline == 2.0
+    assert call.deadline == 1.0, "that of its earliest member"
     call.done(Answer([b"OK", b"t1", b"v", b"x", b"t2", b"d", b""]))
     assert (one.heard, two.heard) == ([Answer([b"OK", b"t1", b"v", b"x"])], [Answer([b"OK", b"t2", b"d", b""])])
+
+
+def test_a_call_that_fails_counts_against_its_node_once_for_each_member() -> None:
+    breaker, asked = Breaker(5, 10, 2, 0), [Asked(f"cp:{n}") for n in range(5)]
+    for one in asked:
+        one.command.watcher = lambda outcome, calls: breaker.record(False, 0, outcome.reason, calls)
+    grouped([one.command for one in asked], print)[0].end(Failed("reset", False))
+    assert (breaker.allows(), breaker.status(0).failures, breaker.status(10).calls) == (False, 5, 0)
 
 
 def test_what_the_node_leaves_for_later_goes_alone() -> None:

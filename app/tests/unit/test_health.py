@@ -278,7 +278,7 @@ def test_what_a_host_says_of_itself() -> None:
 def test_an_open_breaker_says_why_calls_fail() -> None:
     about = {"state": "OPEN", "forced": None, "since": None, "last_failure": "auth"}
     shares = {"reasons": {"auth": 1, "timeout": 3}}
-    given = SimpleNamespace(region="west", nodes=["a"])
+    given = SimpleNamespace(region="west", nodes=["a"], changing=frozenset())
     for breaker, said in ((about, "(auth)"), ({**about, **shares}, "(timeout 75 %, auth 25 %)")):
         [finding] = host.instance({"nodes": {"a": breaker}}, {"a": primary("a")}, given)  # type: ignore[arg-type]
         assert said in finding.what

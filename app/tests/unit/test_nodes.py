@@ -22,7 +22,7 @@ class Link:
         self.outcome = outcome
 
     def submit(self, command: Command) -> None:
-        command.done(self.outcome)
+        command.end(self.outcome)
 
 
 @pytest.fixture

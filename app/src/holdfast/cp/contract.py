@@ -1,4 +1,7 @@
-"""The contract between the algorithms and whatever stores registers (Redis in production, a simulator in tests)."""
+"""The contract between the algorithms and whatever stores registers (Redis in production, a simulator in tests).
+
+Nothing here is changed once it is made. What each request makes is not frozen all the same, which takes thrice as long.
+"""
 
 from __future__ import annotations
 
@@ -9,7 +12,7 @@ from typing import Protocol
 from ..nodes.guard import Guard
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class Register:
     """One key's content on one node. ``value`` is None for tombstones, empty registers and tag-only queries."""
 
@@ -29,7 +32,7 @@ class Query:
     bare: bool = False
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class Store:
     """Keep the larger tag of ``register`` and what is there; the same tag twice is a no-op.
 
@@ -44,7 +47,7 @@ class Store:
 Request = Query | Store
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class Reply:
     """An answer that counts: the node's guard matched in the same atomic step, and what it says is on its disk."""
 

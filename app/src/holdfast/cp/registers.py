@@ -38,11 +38,14 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from dataclasses import dataclass
 from enum import Enum
+from operator import attrgetter
 
 from ..versions import NO_TAG, VALUE, epoch_of, next_tag
 from .contract import Floored, NotDone, Query, Register, Reply, Request, Store
 
 EMPTY = Register(NO_TAG, VALUE, None)
+TAGS, VALUES = Query(want_value=False), Query(want_value=True)
+_TAG_OF = attrgetter("tag")
 #: A read looks for somebody to vouch so often, and starts over so often when the key was collected meanwhile.
 VOUCHES, RESTARTS = 10, 5
 
@@ -53,7 +56,7 @@ class Verdict(Enum):
     UNKNOWN = "outcome_unknown"
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class Decision:
     """The end of an operation. ``register`` is what was written or read (EMPTY: never written)."""
 
@@ -63,7 +66,7 @@ class Decision:
     reasons: tuple[str, ...] = ()
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class Send:
     """Requests to send now; ``phase`` comes back with each reply, so that late ones are told apart."""
 
@@ -108,7 +111,7 @@ class _Operation(ABC):
             self._replies[node] = reply.register
             if self._heard_enough():
                 return self._after_query()
-            if self._hopeless():
+            if self._failed and self._hopeless():
                 self._fail()
             return None
         self._acks.append(node)
@@ -128,7 +131,7 @@ class _Operation(ABC):
         return len(self._replies) >= self.majority
 
     def _largest(self) -> Register:
-        return max(self._replies.values(), key=lambda r: r.tag)
+        return max(self._replies.values(), key=_TAG_OF)
 
     @abstractmethod
     def _after_query(self) -> Send | None:
@@ -169,7 +172,7 @@ class Write(_Operation):
         self._attempts = 0
 
     def start(self) -> Send:
-        return Send(1, self._nodes, Query(want_value=False))
+        return Send(1, self._nodes, TAGS)
 
     def _after_query(self) -> Send | None:
         tag = next_tag(self._largest().tag, self._epoch, self._writer, self._clock_ms)
@@ -240,7 +243,7 @@ class Read(_Operation):
         self._asked: set[str] = set()
 
     def start(self) -> Send:
-        return Send(1, self._nodes, Query(want_value=True))
+        return Send(1, self._nodes, VALUES)
 
     def on_reply(self, node: str, phase: int, reply: Reply | NotDone) -> Send | None:
         if self._querying or self.decision is not None or not self._stored_from <= phase <= self.phase:
@@ -254,7 +257,7 @@ class Read(_Operation):
         return super().on_reply(node, self.phase, reply)
 
     def _heard_enough(self) -> bool:
-        if not super()._heard_enough():
+        if len(self._replies) < self.majority:
             return False
         everybody = len(self._replies) == len(self._nodes)
         return everybody or not self._unsettled_epoch or epoch_of(self._largest().tag) >= self._unsettled_epoch
@@ -332,4 +335,4 @@ class Read(_Operation):
         self._querying = True
         self._replies, self._acks, self._failed, self._target = {}, [], {}, EMPTY
         self._floored, self._vouching, self._members = {}, {}, frozenset()
-        return Send(self.phase, self._nodes, Query(want_value=True))
+        return Send(self.phase, self._nodes, VALUES)

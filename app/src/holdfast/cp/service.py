@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import queue
 import secrets
-import threading
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
+from functools import partial
 
 from ..errors import WITHHELD, Fenced, NoQuorum, NotFound, OutcomeUnknown
+from ..locks import BriefLock
 from ..nodes.guard import unsettled
 from ..nodes.pool import Nodes
 from ..nodes.status import majority
@@ -24,7 +25,7 @@ ATTEMPTS, RAISE_PAUSE_SEC = 6, 0.01
 CONFIRMS = 3
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class CpAnswer:
     version: str
     acks: tuple[str, ...]
@@ -147,7 +148,7 @@ class _Run:
 
     def __init__(self, key: str, operation: Read | Write, storage: RedisRegisters, deadline: float) -> None:
         self._key, self._operation, self._storage, self._deadline = key, operation, storage, deadline
-        self._lock = threading.Lock()
+        self._lock = BriefLock()
         self._ended: queue.SimpleQueue[Exception | None] = queue.SimpleQueue()
 
     def decide(self, send: Send) -> Decision:
@@ -167,26 +168,24 @@ class _Run:
 
     def _send(self, send: Send) -> None:
         for node in send.to:
-            self._storage.send(node, self._key, send.request_to(node), self._deadline, self._receiver(node, send.phase))
+            receive = partial(self._receive, node, send.phase)
+            self._storage.send(node, self._key, send.request_to(node), self._deadline, receive)
 
-    def _receiver(self, node: str, phase: int) -> Callable[[Reply | NotDone], None]:
-        def receive(reply: Reply | NotDone) -> None:
-            following = None
-            with self._lock:
-                if self._operation.decision is not None:
-                    return
-                try:
-                    following = self._operation.on_reply(node, phase, reply)
-                except Exception as problem:
-                    self._ended.put(problem)
-                    return
-                ended = self._operation.decision is not None
-            if ended:
-                self._ended.put(None)
-            elif following is not None:
-                self._send(following)
-
-        return receive
+    def _receive(self, node: str, phase: int, reply: Reply | NotDone) -> None:
+        operation = self._operation
+        with self._lock:
+            if operation.decision is not None:
+                return
+            try:
+                following = operation.on_reply(node, phase, reply)
+            except Exception as problem:
+                self._ended.put(problem)
+                return
+            ended = operation.decision is not None
+        if ended:
+            self._ended.put(None)
+        elif following is not None:
+            self._send(following)
 
 
 def _refuse_if_withheld(why: str | None) -> None:

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from functools import partial
 
 from ..nodes import scripts
-from ..nodes.command import Answer
+from ..nodes.command import Answer, Outcome, register_command
 from ..nodes.guard import RECOVERING, Guard
-from ..nodes.pool import Nodes, Refused, Result
+from ..nodes.pool import Nodes
 from ..versions import VALUE
 from .contract import Floored, NotDone, Query, Register, Reply, Request
 
@@ -25,14 +26,16 @@ class RedisRegisters:
         if guard is None:
             self._send_to_recovering(node, key, request, deadline, done)
             return
-        keys = scripts.cp_keys(key)
         if isinstance(request, Query):
-            args = [*guard.expectation(), query_word(request)]
-            self._nodes.send(node, scripts.CP_QUERY, keys, args, deadline, lambda r: done(_queried(r)))
+            args = (*guard.expectation(), query_word(request))
+            command = register_command(scripts.CP_QUERY, key, args, 0, deadline, partial(_queried, done))
         else:
-            register = request.register
-            args = [*guard.expectation(), register.tag, register.kind, register.value or "", request.vouched]
-            self._nodes.send(node, scripts.CP_STORE, keys, args, deadline, lambda r: done(_stored(r, register)))
+            register, value = request.register, request.register.value or ""
+            args = (*guard.expectation(), register.tag, register.kind, value, request.vouched)
+            command = register_command(
+                scripts.CP_STORE, key, args, len(value), deadline, partial(_stored, done, register)
+            )
+        self._nodes.submit(node, command)
 
     def _send_to_recovering(
         self, node: str, key: str, request: Request, deadline: float, done: Callable[[Reply | NotDone], None]
@@ -56,17 +59,20 @@ def query_word(query: Query) -> str:
     return "held" if query.bare else "value" if query.want_value else "tag"
 
 
-def _queried(result: Result) -> Reply | NotDone:
-    if not isinstance(result, Answer):
-        return _not_done(result)
-    tag, kind, value = (field.decode() for field in result.value)
-    return Reply(Register(tag, kind or VALUE, value if kind == VALUE else None))
+def _queried(done: Callable[[Reply | NotDone], None], outcome: Outcome) -> None:
+    if isinstance(outcome, Answer) and outcome.value[0] == b"OK":
+        _ok, tag, held, value = outcome.value
+        kind = held.decode()
+        done(Reply(Register(tag.decode(), kind or VALUE, value.decode() if kind == VALUE else None)))
+    else:
+        done(_not_done(outcome))
 
 
-def _stored(result: Result, register: Register) -> Reply | NotDone:
-    if isinstance(result, Answer):
-        return floored(result.value) or Reply(register)
-    return _not_done(result)
+def _stored(done: Callable[[Reply | NotDone], None], register: Register, outcome: Outcome) -> None:
+    if isinstance(outcome, Answer) and outcome.value[0] == b"OK":
+        done(floored(outcome.value[1:]) or Reply(register))
+    else:
+        done(_not_done(outcome))
 
 
 def floored(reply: list[bytes]) -> Floored | None:
@@ -76,7 +82,8 @@ def floored(reply: list[bytes]) -> Floored | None:
     return Floored("floor: the key may have been deleted and collected", True, reply[1].decode(), reply[2].decode())
 
 
-def _not_done(result: Result) -> NotDone:
-    if isinstance(result, Refused):
+def _not_done(outcome: Outcome) -> NotDone:
+    """The scripts answer nothing but OK and the refusal of their guard."""
+    if isinstance(outcome, Answer):
         return NotDone("not voting (guard)", True)
-    return NotDone(result.reason, result.certain)  # type: ignore[union-attr]
+    return NotDone(outcome.reason, outcome.certain)

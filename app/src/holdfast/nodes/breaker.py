@@ -11,11 +11,12 @@ The lock is held for state changes only, never during a call.
 
 from __future__ import annotations
 
-import threading
 from collections import Counter, deque
 from collections.abc import Callable
 from dataclasses import dataclass
 from enum import IntEnum
+
+from ..locks import BriefLock
 
 #: So many failures are remembered with their reasons.
 LAST_FAILURES = 50
@@ -27,6 +28,9 @@ class State(IntEnum):
     CLOSED = 0
     HALF_OPEN = 1
     OPEN = 2
+
+
+_CLOSED = State.CLOSED
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,9 +63,9 @@ class Breaker:
         self._window = window_sec
         self._probe = probe_sec
         self._on_change = on_change
-        self._lock = threading.Lock()
-        self._calls: deque[tuple[float, bool]] = deque()
-        self._failures = 0
+        self._lock = BriefLock()
+        self._calls: deque[tuple[float, bool, int]] = deque()
+        self._count = self._failures = 0
         self._reasons: deque[str] = deque(maxlen=LAST_FAILURES)
         self._state = State.CLOSED
         self._since = now
@@ -78,7 +82,7 @@ class Breaker:
 
     def allows(self) -> bool:
         """May an ordinary call go to this node now?"""
-        return self.state is State.CLOSED
+        return self.state is _CLOSED
 
     def force(self, state: State, now: float, until: float) -> None:
         """OPEN or CLOSED until ``until``; again: the newer one holds. ``expire`` must be called to end it."""
@@ -101,8 +105,8 @@ class Breaker:
         if self._forced is not None and now >= self._forced_until:
             self.release(now)
 
-    def record(self, ok: bool, now: float, reason: str | None = None) -> None:
-        """The outcome of an ordinary call that was sent while CLOSED.
+    def record(self, ok: bool, now: float, reason: str | None = None, calls: int = 1) -> None:
+        """The outcome of so many ordinary ``calls`` that were sent while CLOSED.
 
         ``ok`` with a ``reason``: the node is well but refused this one call, which says nothing against the next.
         """
@@ -111,12 +115,13 @@ class Breaker:
                 self._last_failure = reason
             if self._state is not State.CLOSED:
                 return
-            self._calls.append((now, ok))
+            self._calls.append((now, ok, calls))
+            self._count += calls
             if not ok:
-                self._failures += 1
-                self._reasons.append(reason or "")
+                self._failures += calls
+                self._reasons.extend([reason or ""] * calls)
             self._forget(now)
-            if ok or self._failures < self._threshold or self._failures * 2 < len(self._calls):
+            if ok or self._failures < self._threshold or self._failures * 2 < self._count:
                 return
             change = self._move(State.OPEN, now)
         self._on_change(*change)
@@ -152,7 +157,7 @@ class Breaker:
                 self._since if forced is None else self._forced_since,
                 self._last_failure,
                 None if forced is State.OPEN else self._next_probe,
-                len(self._calls),
+                self._count,
                 self._failures,
                 dict(Counter(self._reasons)),
                 forced is not None,
@@ -160,8 +165,9 @@ class Breaker:
 
     def _forget(self, now: float) -> None:
         while self._calls and self._calls[0][0] <= now - self._window:
-            _, ok = self._calls.popleft()
-            self._failures -= not ok
+            _, ok, calls = self._calls.popleft()
+            self._count -= calls
+            self._failures -= 0 if ok else calls
 
     def _move(self, new: State, now: float) -> tuple[State, State, str | None]:
         old, self._state = self._state, new
@@ -170,5 +176,5 @@ class Breaker:
         if new is State.CLOSED:
             self._calls.clear()
             self._reasons.clear()
-            self._failures = 0
+            self._count = self._failures = 0
         return old, new, self._last_failure

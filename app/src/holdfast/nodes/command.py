@@ -6,10 +6,10 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from .scripts import Script
+from .scripts import Script, cp_keys
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class Answer:
     """A command's reply."""
 
@@ -42,12 +42,26 @@ class Command:
     #: Those that this one asks for, and whether it may not be one of them (nodes/group.py).
     members: tuple[Command, ...] = ()
     alone: bool = False
+    #: Is told before ``done`` what came of how many requests: once for a call, whatever it asks for.
+    watcher: Callable[[Outcome, int], None] | None = None
+
+    def end(self, outcome: Outcome) -> None:
+        if self.watcher is not None:
+            self.watcher(outcome, len(self.members) or 1)
+        self.done(outcome)
 
 
 def script_command(script: Script, keys: list[str], args: list[Any], deadline: float, done: Done) -> Command:
     """EVALSHA of ``script``. ``deadline``: seconds, monotonic."""
     words = ("EVALSHA", script.sha, len(keys), *keys, *args)
     return Command(words, script, deadline, done, _size(keys) + _size(args))
+
+
+def register_command(
+    script: Script, key: str, args: tuple[str, ...], size: int, deadline: float, done: Done
+) -> Command:
+    """As ``script_command`` for one register of CP, of which each operation makes several. ``size``: of its value."""
+    return Command(("EVALSHA", script.sha, 3, *cp_keys(key), *args), script, deadline, done, len(key) + size)
 
 
 def plain_command(args: tuple[Any, ...], deadline: float, done: Done, script: Script | None = None) -> Command:

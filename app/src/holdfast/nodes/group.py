@@ -2,12 +2,14 @@
 
 Only requests of the same script under the same guard, that wait for the node at the same time. The call is one atomic
 step. No operation relies on that; it is why a call has a bound: nobody else is served meanwhile. If its answer is lost,
-it is lost for all members, as it would be for those that wait on the connection behind a lost one.
+it is lost for all members, as it would be for those that wait on the connection behind a lost one. Its deadline is
+that of its earliest member, so nothing is sent for an operation that has ended.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from itertools import chain
 
 from .command import Answer, Command, Outcome
 from .scripts import Script
@@ -54,10 +56,10 @@ def _alike(command: Command) -> tuple[object, ...]:
 def _call(script: Script, members: list[Command], again: Callable[[Command], None]) -> Command:
     first = members[0].args
     keys = [member.args[_KEY] for member in members]
-    own = [word for member in members for word in member.args[_OWN:]]
+    own = chain.from_iterable([member.args[_OWN:] for member in members])
     args = ("EVALSHA", script.sha, _KEYS + len(keys), *first[_HEAD:_KEY], *keys, *first[_KEY + 1 : _OWN], *own)
-    deadline = max(member.deadline for member in members)
-    return Command(args, script, deadline, _told(members, again), 0, members=tuple(members))
+    deadline = min([member.deadline for member in members])
+    return Command(args, script, deadline, _told(members, again), 0, members=tuple(members), watcher=members[0].watcher)
 
 
 def _told(members: list[Command], again: Callable[[Command], None]) -> Callable[[Outcome], None]:

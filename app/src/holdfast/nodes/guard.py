@@ -132,8 +132,12 @@ def differing(guards: Iterable[Guard | None], names: Iterable[str], changing: fr
 
 def unsettled(voters: Mapping[str, Guard]) -> int:
     """The region epoch of ``voters`` if all are promoted copies; 0 if one is a member, or there are none."""
-    epochs = {g.region_epoch for g in voters.values() if g.state == PROMOTED}
-    return max(epochs, default=0) if all(g.state == PROMOTED for g in voters.values()) else 0
+    epoch = 0
+    for guard in voters.values():
+        if guard.state != PROMOTED:
+            return 0
+        epoch = max(epoch, guard.region_epoch)
+    return epoch
 
 
 def replica_of_another(node: str) -> Guard:

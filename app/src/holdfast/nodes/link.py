@@ -113,7 +113,7 @@ class NodeLink:
     def submit(self, command: Command) -> None:
         """Queue a command; never blocks. ``done`` is called exactly once, from this link's thread or from here."""
         if self._stopped or self._queue.qsize() >= MAX_QUEUE or not self._has_room(command):
-            command.done(Failed("queue_full", True))
+            command.end(Failed("queue_full", True))
             return
         self._queue.put(command)
         if self._stopped and not self._thread.is_alive():
@@ -149,7 +149,7 @@ class NodeLink:
                 return
             if command is not None:
                 self._leaves(command)
-                command.done(Failed("queue_full", True))
+                command.end(Failed("queue_full", True))
 
     def _take(self) -> tuple[list[Command], bool]:
         """Wait for a command; take what else is queued within the bounds of a batch. False: the end was reached."""
@@ -157,10 +157,11 @@ class NodeLink:
         size = 0
         try:
             command = self._queue.get()
+            now = time.monotonic()
             while command is not None:
                 self._leaves(command)
-                if command.deadline <= time.monotonic():
-                    command.done(Failed("timeout", True))
+                if command.deadline <= now:
+                    command.end(Failed("timeout", True))
                 else:
                     batch.append(command)
                     size += command.size
@@ -181,29 +182,29 @@ class NodeLink:
                     yield from self._packed(command.members)
                     continue
                 LOG.exception("LINK_ERROR", extra={"fields": {"node": self.name}})
-                command.done(Failed("protocol", True))
+                command.end(Failed("protocol", True))
 
     def _exchange(self, batch: list[Command]) -> None:
         connection, failure = self._connected()
         if connection is None:
             for command in batch:
-                command.done(failure)
+                command.end(failure)
             return
         now = time.monotonic()
         live: list[Command] = []
         for command in batch:  # connecting took its time, or the connection is another one
             if command.deadline <= now:
-                command.done(Failed("timeout", True))
+                command.end(Failed("timeout", True))
             elif command.generation not in (None, self.generation):
-                command.done(Failed("reconnected", True))
+                command.end(Failed("reconnected", True))
             else:
                 live.append(command)
         sent = list(self._packed(grouped(live, self.submit)))
         if not sent:
             return
+        latest = max([command.deadline for command in live])  # answers are read while anybody waits for one
         live = [command for command, _data in sent]
         answered = 0
-        latest = max(c.deadline for c in live)
         unknown: list[tuple[Command, Script]] = []
         try:
             # Before, the socket has what was left of the time of the batch before this one.
@@ -216,11 +217,11 @@ class NodeLink:
                 if command.script is not None and outcome == NO_SCRIPT:
                     unknown.append((command, command.script))
                 else:
-                    command.done(outcome)
+                    command.end(outcome)
             again, unknown = unknown, []
             live, answered = [command for command, _script in again], 0
             for command, script in again:
-                self._load_and_repeat(connection, command, script)
+                self._load_and_repeat(connection, command, script, latest)
                 answered += 1
         except Exception as problem:
             # Replies are lost, so the connection is out of step: drop it. What was sent may have been executed.
@@ -230,9 +231,9 @@ class NodeLink:
                 # This thread must live on whatever happens: without it the node is lost to the process.
                 LOG.exception("LINK_ERROR", extra={"fields": {"node": self.name}})
             for command, _script in unknown:
-                command.done(Failed(reason, True))
+                command.end(Failed(reason, True))
             for command in live[answered:]:
-                command.done(Failed(reason, False))
+                command.end(Failed(reason, False))
 
     def _receive(self, connection: Connection, deadline: float) -> Outcome:
         """The next reply. An error reply leaves the connection in step; only lost replies make us drop it."""
@@ -248,12 +249,16 @@ class NodeLink:
             reply = self._replies.gets()
         return classify(reply) if isinstance(reply, Exception) else Answer(reply)
 
-    def _load_and_repeat(self, connection: Connection, command: Command, script: Script) -> None:
+    def _load_and_repeat(self, connection: Connection, command: Command, script: Script, latest: float) -> None:
+        if command.members and command.deadline <= time.monotonic():  # those that still have time go on without it
+            for member in command.members:
+                self.submit(member)
+            return
         load = hiredis.pack_command(("SCRIPT", "LOAD", script.source))
         connection.send_packed_command([load + hiredis.pack_command(command.args)], check_health=False)
-        loaded = self._receive(connection, command.deadline)
-        outcome = self._receive(connection, command.deadline)
-        command.done(loaded if isinstance(loaded, Failed) and loaded.certain else outcome)
+        loaded = self._receive(connection, latest)
+        outcome = self._receive(connection, latest)
+        command.end(loaded if isinstance(loaded, Failed) and loaded.certain else outcome)
 
     def _connected(self) -> tuple[Connection | None, Failed]:
         if self._connection is not None:

@@ -9,6 +9,7 @@ import threading
 import time
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
+from functools import partial
 from typing import Any
 
 from ..settings import Settings
@@ -16,7 +17,7 @@ from ..telemetry.logs import LOG, event
 from ..telemetry.metrics import Metrics
 from . import scripts
 from .breaker import Breaker, State
-from .command import Answer, Failed, script_command
+from .command import Answer, Command, Failed, script_command
 from .guard import VOTING, Guard, GuardBook, recorded, replica_of_another
 from .links import TIMED_OUT, Call, Links, gather
 from .scripts import Script
@@ -76,6 +77,7 @@ class Nodes:
                 self._breaker_changed(name),
             )
         self._links = Links(settings.nodes, settings.redis, settings.network_timeout_sec, self._note_connect)
+        self._watchers = {name: partial(self._heard, name) for name in self.names}
         self._checked: dict[str, float] = {}
         self._asked: dict[str, float] = {}
         #: With another region: the connection on which the node was last seen to be confirmed (see
@@ -132,30 +134,31 @@ class Nodes:
         done: Callable[[Result], None],
     ) -> None:
         """Ask one node. Never blocks; ``done`` is called once, at once if the node's breaker is not closed."""
-        breaker = self.breakers[node]
-        if not breaker.allows():
-            done(Failed("breaker_open", True))
+        self.submit(node, script_command(script, keys, args, deadline, lambda outcome: done(interpret(outcome))))
+
+    def submit(self, node: str, command: Command) -> None:
+        """As ``send``, for who reads the script's reply as it is."""
+        if not self.breakers[node].allows():
+            command.done(Failed("breaker_open", True))
             return
         link = self._links[node]
-        generation = link.generation if self._settings.peers else None
-        if generation is not None and self._confirmed.get(node) != generation:
-            done(Failed("unconfirmed", True))
-            return
-
-        def finish(outcome: Answer | Failed) -> None:
-            reason = outcome.reason if isinstance(outcome, Failed) else None
-            # A node without room for a write still answers reads, which its breaker must not keep away.
-            breaker.record(reason in (None, "oom", "reconnected", *_REPLICA), time.monotonic(), reason)
-            result = interpret(outcome)
-            if reason in _REPLICA:
-                self.learn(node, replica_of_another(node))
-            if isinstance(result, Refused):
-                self.learn(node, result.guard)
-            done(result)
-
-        command = script_command(script, keys, args, deadline, finish)
-        command.generation = generation
+        if self._settings.peers:
+            command.generation = link.generation
+            if self._confirmed.get(node) != command.generation:
+                command.done(Failed("unconfirmed", True))
+                return
+        command.watcher = self._watchers[node]
         link.submit(command)
+
+    def _heard(self, node: str, outcome: Answer | Failed, calls: int) -> None:
+        """What an outcome says of the node itself: for its breaker, and of its guard."""
+        reason = outcome.reason if isinstance(outcome, Failed) else None
+        # A node without room for a write still answers reads, which its breaker must not keep away.
+        self.breakers[node].record(reason in (None, "oom", "reconnected", *_REPLICA), time.monotonic(), reason, calls)
+        if reason in _REPLICA:
+            self.learn(node, replica_of_another(node))
+        elif isinstance(outcome, Answer) and outcome.value[0] == b"GUARD":
+            self.learn(node, Guard.from_fields(outcome.value[1:]))
 
     def call(self, node: str, script: Script, keys: list[str], args: list[Any], deadline: float) -> Result:
         """Ask one node and wait until ``deadline`` (seconds, monotonic)."""

@@ -32,6 +32,7 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 
+from ..locks import BriefLock
 from ..nodes import scripts
 from ..nodes.command import Answer
 from ..nodes.pool import Nodes, Result
@@ -95,7 +96,7 @@ class LimitCounts:
         self._shared_kept = 0
         self._dirty: dict[str, Count] = {}
         self._avoid: dict[str, float] = {}
-        self._lock = threading.Lock()
+        self._lock = BriefLock()
         self._wake = threading.Event()
         self._stop = threading.Event()
         self._shared = True

@@ -11,6 +11,7 @@ import logging
 import sys
 import time
 from datetime import UTC, datetime
+from functools import lru_cache
 from typing import Any, TextIO
 
 from .output import Output
@@ -26,6 +27,16 @@ def event(logger: logging.Logger, level: int, name: str, /, **fields: Any) -> No
         logger.log(level, name, extra={"fields": fields})
 
 
+def _stamp(created: float) -> str:
+    second, micros = divmod(round(created * 1e6), 1_000_000)
+    return f"{_second(second)}.{micros // 1000:03d}+00:00"
+
+
+@lru_cache(maxsize=1)
+def _second(second: int) -> str:
+    return f"{datetime.fromtimestamp(second, UTC):%Y-%m-%dT%H:%M:%S}"
+
+
 class JsonLines(logging.Formatter):
     def __init__(self, stream_name: str, static: dict[str, str]) -> None:
         super().__init__()
@@ -33,12 +44,11 @@ class JsonLines(logging.Formatter):
 
     def line(self, created: float, level: str, name: str, fields: dict[str, Any]) -> str:
         """The entry as text, without its end of line. ``created``: seconds since the Unix epoch."""
-        stamp = datetime.fromtimestamp(created, UTC).isoformat(timespec="milliseconds")
-        return _encode({"ts": stamp, "level": level, **self._static, "event": name, **fields})
+        return _encode({"ts": _stamp(created), "level": level, **self._static, "event": name, **fields})
 
     def format(self, record: logging.LogRecord) -> str:
         entry: dict[str, Any] = {
-            "ts": datetime.fromtimestamp(record.created, UTC).isoformat(timespec="milliseconds"),
+            "ts": _stamp(record.created),
             "level": record.levelname,
             **self._static,
             "event": record.getMessage(),
