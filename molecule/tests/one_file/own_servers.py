@@ -20,6 +20,10 @@ DEPLOY = ROOT / "bin/holdfast-deploy"
 def make_hosts() -> None:
     for command in ("down", "create"):
         subprocess.run([ROOT / "bin/lab", command], env=USERS_ENVIRONMENT, check=True, capture_output=True)
+    _have_all()
+
+
+def _have_all() -> None:
     report = Report("servers", 1)
     hosts.make(report, with_one_more(), machine.host_image(report)[0])
 
@@ -75,6 +79,12 @@ class Own(Lab):
             redis_node_maxmemory_bytes=536870912,
             lab_state_dir=str(paths.STATE),
         )
+
+    def gets_empty(self, name: str) -> None:
+        """Another machine at that host's address, whose key is known."""
+        subprocess.run(["docker", "rm", "--force", "--volumes", name], check=True, capture_output=True)
+        _have_all()
+        shutil.copy(paths.KNOWN_HOSTS, self.home / "known_hosts")
 
     def edits(self, pattern: str, new: str) -> None:
         text, count = re.subn(pattern, new, self.file.read_text(), flags=re.M)

@@ -93,3 +93,15 @@ def test_two_zones_less_and_no_request_fails(user, tmp_path):
         assert ".before-" in user.host(name).check_output("ls /srv/holdfast/redis")
     assert user.host("lab-dr1").check_output("docker ps --all --quiet --filter 'name=db_g[45]'") == ""
     assert UNCHANGED.search(user.types(*SITE))
+
+
+def test_a_zone_moves_to_another_address_and_no_request_fails(user, tmp_path):
+    stored = Stored(user, "moved")
+    stored.write()
+    user.gets_empty("lab-e1")
+    with measured(user, tmp_path):
+        user.edits(re.escape(user.hosts["lab-c1"]["address"]), user.hosts["lab-e1"]["address"])
+        user.types("run", "replace_host", "-i", "mine", "-e", "reason='a test of the lab' host=lab-c1 confirm=lab-c1")
+    has_nodes(user, 3)
+    assert stored.missing() == []
+    assert user.host("lab-c1").check_output("docker ps --quiet --filter name=^app_ --filter name=^db_") == "", "the old machine"

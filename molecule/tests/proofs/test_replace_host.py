@@ -5,6 +5,7 @@ import time
 import uuid
 
 import pytest
+import yaml
 from clients import ROOT, wait_until_ready
 from measured import measured
 from regions import region_status, runbook
@@ -60,3 +61,23 @@ def test_the_last_majority_is_not_touched(lab):
     finally:
         subprocess.run(["docker", "start", "lab-c1"], check=True, capture_output=True)
         wait_until_ready(lab)
+
+
+def test_the_standby_is_lost_with_its_disk_and_follows_again(lab, tmp_path, key):
+    empty("lab-dr1")
+    with measured(lab, tmp_path):
+        replace(lab, "lab-dr1")
+    assert {(one["role"], one["link"]) for one in region_status(lab, OTHER)["peers"].values()} == {("replica", "up")}
+    held = [lab.host("lab-dr1").check_output(f"docker exec db_g{number} redis-cli --raw hget cp:{key} v") for number in (1, 2, 3)]
+    assert held.count("kept") >= 2
+
+
+def test_the_host_for_operations_is_lost_and_the_same_images_go_on(lab, tmp_path):
+    lock = ROOT / ".lab/images.lock.yml"
+    before = yaml.safe_load(lock.read_text())
+    empty("lab-ops1")
+    with measured(lab, tmp_path):
+        replace(lab, "lab-ops1")
+    assert yaml.safe_load(lock.read_text()) == before, "nothing was built anew, so nothing had to restart"
+    for image in ("app", "edge", "redis_node"):
+        lab.host(OTHER).check_output(f"docker pull {before[image]}")

@@ -3,13 +3,15 @@
 import hashlib
 import re
 import shlex
+import subprocess
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 import yaml
 from clients import ROOT, wait_until_ready
 from measured import measured
-from regions import runbook
+from regions import runbook, start_hosts, until
 from rotations import load
 
 BUILDS, FIRST = "lab-ops1", "lab-a1"
@@ -104,3 +106,33 @@ def test_a_version_that_answers_wrongly_goes_back_and_says_why(lab, versions):
     assert done.returncode != 0 and record["verdict"] == "failed"
     assert "Clients are worse off through zone a" in " ".join(done.stdout.split()), done.stdout[-5000:]
     assert versions.run() == before
+
+
+def test_without_the_registry_nothing_is_touched(lab, versions):
+    before = versions.run()
+    versions.build("LABEL io.holdfast.test=never-pulled")
+    lab.host(BUILDS).check_output("systemctl stop docker-registry")
+    try:
+        done, _ = runbook("deploy")
+    finally:
+        lab.host(BUILDS).check_output("systemctl start docker-registry")
+    assert done.returncode != 0 and "If the registry is down, start it" in " ".join(done.stdout.split()), done.stdout[-3000:]
+    assert versions.run() == before
+
+
+def test_a_second_operator_is_refused_and_a_host_that_dies_sends_the_others_back(lab, versions):
+    before = versions.run()
+    versions.build("LABEL io.holdfast.test=interrupted")
+    first = "docker ps --quiet --filter label=io.holdfast.test=interrupted"
+    with ThreadPoolExecutor() as pool:
+        running = pool.submit(runbook, "deploy")
+        until("the first zone gets it", 600, lambda: running.done() or lab.host(FIRST).check_output(first))
+        second, _ = runbook("roll_back", to="previous")
+        subprocess.run(["docker", "kill", "lab-c1"], check=True, capture_output=True)
+        done, record = running.result()
+    start_hosts(lab)
+    assert second.returncode != 0 and "ended in phase 1 Open" in second.stdout, second.stdout[-3000:]
+    assert done.returncode != 0 and record["verdict"] == "failed", done.stdout[-3000:]
+    wait_until_ready(lab)
+    assert versions.run() == before, done.stdout[-3000:]
+    assert runbook("deploy")[0].returncode == 0, "the same command frees the lock of the host that was away"

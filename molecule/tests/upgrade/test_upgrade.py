@@ -76,7 +76,7 @@ def test_all_that_was_stored_is_there_after_an_upgrade_and_after_a_step_back(rel
     after = Stored(released, "after")
     after.write()
     assert after.missing() == []
-    until("the standby follows", 120, lambda: region_status(released, "west")["serving"] is False)
+    until("the standby follows", 120, lambda: {one["link"] for one in region_status(released, "lab-dr1")["nodes"].values()} == {"up"})
 
     said = released.new_play("runbooks/restore_key.yml", face="cp", key="before-1", to=moment, reason="a backup of the released version")
     assert "before 1" in said, "its backups open"
