@@ -1,6 +1,7 @@
 """Ansible starts a process for each task on each host, and each one loads the same plugins and compiles the same templates.
 
-Here plugins are loaded before the processes start, and what one of them has compiled the others take from it.
+Here plugins are loaded before the processes start, and what one of them has compiled the others take from it. Tasks that only compute
+get no process at all: starting one takes longer than they do.
 """
 
 from __future__ import annotations
@@ -13,10 +14,19 @@ from pathlib import Path
 from typing import Any
 
 from ansible import constants
+from ansible._internal._task import TaskContext
 from ansible._internal._templating._jinja_bits import AnsibleEnvironment, _TemplateCompileContext
+from ansible.executor.process.worker import WorkerProcess
+from ansible.executor.task_executor import TaskExecutor
+from ansible.executor.task_result import _RawTaskResult
 from ansible.plugins.loader import action_loader, filter_loader, lookup_loader, test_loader
 
 compile_anew = AnsibleEnvironment.compile
+start_process = WorkerProcess.start
+#: These reach no host and wait for nothing.
+COMPUTING = {
+    f"ansible.builtin.{name}" for name in "assert debug fail include_role include_tasks set_fact set_stats validate_argument_spec".split()
+}
 
 
 def load_plugins() -> None:
@@ -24,6 +34,20 @@ def load_plugins() -> None:
         list(loader.all())
     for loader in (action_loader, lookup_loader):
         list(loader.all(class_only=True))
+
+
+def compute_in_place() -> None:
+    def start(self: Any) -> None:
+        if self._task.action not in COMPUTING or self._task.until or self._task.retries:
+            start_process(self)
+            return
+        task = self._task.copy(exclude_tasks=True)  # as a process has it: what is filled in for one host is not there for the next
+        given = self._host, task, dict(self._task_vars), self._play_context, self._loader, self._shared_loader_obj
+        with TaskContext(task):
+            said = TaskExecutor(*given, self._final_q, self._variable_manager).run()
+        self._final_q.send_task_result(_RawTaskResult(host=self._host, task=task, return_data=said, task_fields=task.dump_attrs()))
+
+    WorkerProcess.start = start
 
 
 def share_templates() -> None:

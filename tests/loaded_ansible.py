@@ -31,6 +31,9 @@ with open(os.devnull, "w") as sys.stdout:  # a first run, for all that is loaded
 shutil.rmtree(sys.argv[1])
 sys.stdout = sys.__stdout__
 VaultSecretsContext._current = GlobalCLIArgs._Singleton__instance = load_options_vars.options_vars = None
+sys.path.append(sys.argv[2])
+import prepared_workers
+prepared_workers.compute_in_place()
 gc.freeze()
 for line in sys.stdin:
     run = json.loads(line)
@@ -103,7 +106,7 @@ def playbook(
 def _load(cwd: Path, env: dict[str, str]) -> "subprocess.Popen[str]":
     place = tempfile.mkdtemp(prefix="ansible-")
     Path(place, "first.yml").write_text(FIRST)
-    command = [sys.executable, "-c", PROGRAM, place]
+    command = [sys.executable, "-c", PROGRAM, place, str(ROOT / "plugins")]
     return subprocess.Popen(command, cwd=cwd, env=env, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
 

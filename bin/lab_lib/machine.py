@@ -93,6 +93,11 @@ def unpacked(report: Report, package: str, suite: str = "", libraries: tuple[str
     return place
 
 
+def _makes_environments(python: str) -> bool:
+    asked = "import ensurepip, sys, venv; sys.exit(sys.version_info < (3, 11))"
+    return bool(shutil.which(python)) and subprocess.run([python, "-c", asked], capture_output=True).returncode == 0
+
+
 def python_environment(report: Report) -> str:
     """Make `.venv` from requirements.txt (pinned and hashed); returns a note for the step's line. Where installed, pip has made it."""
     if paths.INSTALLED:
@@ -102,13 +107,16 @@ def python_environment(report: Report) -> str:
     stamp, digest = paths.VENV / ".requirements", hashlib.sha256((paths.ROOT / "requirements.txt").read_bytes()).hexdigest()
     if stamp.exists() and stamp.read_text() == digest:
         return "there"
-    needed = [] if subprocess.run(["python3", "-c", "import ensurepip, venv"], capture_output=True).returncode == 0 else ["python3-venv"]
+    # Debian's own first: one that was built without optimizations, as pyenv does, takes 1.4 times as long for Ansible's work.
+    python = next(filter(_makes_environments, ("/usr/bin/python3", "python3")), "")
+    needed = [] if python else ["python3-venv"]
     needed += [] if shutil.which("ssh") else ["openssh-client"]
     if needed:
         install(report, needed)
     pip_cure = "check that this machine reaches its Python package index (pip config list), then run the same command again"
     stamp.unlink(missing_ok=True)
-    report.command(["python3", "-m", "venv", str(paths.VENV)], cure="remove .venv, then run the same command again")
+    if not (paths.VENV / "bin/pip").exists():
+        report.command([python or "python3", "-m", "venv", str(paths.VENV)], cure="remove .venv, then run the same command again")
     pip = [f"{paths.VENV}/bin/pip", "install", "--disable-pip-version-check", "--no-compile"]  # most of it is never run
     report.command(
         [*pip, "--require-hashes", "-r", f"{paths.ROOT}/requirements.txt"],

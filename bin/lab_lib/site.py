@@ -22,6 +22,7 @@ COLLECTIONS = {"ANSIBLE_COLLECTIONS_PATH": f"{paths.ROOT}/collections"}
 def playbook_environment() -> dict[str, str]:
     """Our own environment's Ansible first, no colour, whatever the user has set for Ansible elsewhere left out."""
     kept = {name: value for name, value in os.environ.items() if not name.startswith("ANSIBLE_") or name == "ANSIBLE_STRATEGY"}
+    kept.pop("PYTHONDONTWRITEBYTECODE", None)  # .venv is compiled as it is used: with this each process would compile Ansible anew
     return {**kept, "PATH": f"{paths.VENV}/bin:{os.environ['PATH']}", "ANSIBLE_NOCOLOR": "1", "PYTHONUNBUFFERED": "1"}
 
 

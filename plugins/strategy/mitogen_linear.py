@@ -27,6 +27,7 @@ with contextlib.suppress(ImportError):  # another ansible-core than ours, which 
 
     prepared_workers.load_plugins()
     prepared_workers.share_templates()
+    prepared_workers.compute_in_place()
 
 
 def with_its_file(error: AnsibleParserError) -> AnsibleParserError:

@@ -1,11 +1,9 @@
 """Hosts of the first released version are upgraded to this tree with their old inventory, while clients write and read."""
 
 import datetime
-import io
 import json
 import subprocess
 import sys
-import tarfile
 import time
 from pathlib import Path
 
@@ -13,8 +11,8 @@ import pytest
 from backed_up import WANTED, nodes, with_nodes
 from clients import ROOT, USERS_ENVIRONMENT, play, wait_until_ready
 from conftest import Lab
+from measured import measured
 from regions import region_status, until
-from rotations import load
 from stored import Stored
 
 #: Inventories, data, backups, sessions and tokens made by this commit open in every later version.
@@ -46,8 +44,7 @@ def released(tmp_path_factory):
     packed = subprocess.run(["git", "archive", RELEASED], cwd=ROOT, capture_output=True)
     assert packed.returncode == 0, f"this checkout does not have the commit {RELEASED}: fetch the whole history"
     root = tmp_path_factory.mktemp("released")
-    with tarfile.open(fileobj=io.BytesIO(packed.stdout)) as archive:
-        archive.extractall(root, filter="data")
+    subprocess.run(["tar", "--extract", "--directory", root], input=packed.stdout, check=True)
     subprocess.run([ROOT / "bin/lab", "down"], env=USERS_ENVIRONMENT, check=True, capture_output=True)
     made = subprocess.run([sys.executable, root / "bin/lab"], cwd=root, env=USERS_ENVIRONMENT, capture_output=True, text=True)
     assert made.returncode == 0, made.stdout[-4000:]
@@ -55,7 +52,7 @@ def released(tmp_path_factory):
     subprocess.run([root / "bin/lab", "down"], env=USERS_ENVIRONMENT, check=True, capture_output=True)
 
 
-def test_all_that_was_stored_is_there_after_an_upgrade_and_after_a_step_back(released):
+def test_all_that_was_stored_is_there_after_an_upgrade_and_after_a_step_back(released, tmp_path):
     wait_until_ready(released)
     before = Stored(released, "before")
     before.write()
@@ -70,7 +67,7 @@ def test_all_that_was_stored_is_there_after_an_upgrade_and_after_a_step_back(rel
     released.client().post(lost, data="overwritten by mistake", timeout=10).raise_for_status()
     before.expected["cp", "before-1"] = "overwritten by mistake"
 
-    with load(released):
+    with measured(released, tmp_path):
         released.new_play("playbooks/site.yml")
     assert before.missing() == []
     after = Stored(released, "after")
@@ -81,7 +78,8 @@ def test_all_that_was_stored_is_there_after_an_upgrade_and_after_a_step_back(rel
     said = released.new_play("runbooks/restore_key.yml", face="cp", key="before-1", to=moment, reason="a backup of the released version")
     assert "before 1" in said, "its backups open"
 
-    with load(released):
-        released.old_play("playbooks/site.yml", WANTED)
+    # Not measured: the released playbooks close an edge's ports while they replace it.
+    released.old_play("playbooks/site.yml", WANTED)
+    wait_until_ready(released)
     assert before.missing() == []
     assert after.missing() == [], "the released version reads what this one stored"

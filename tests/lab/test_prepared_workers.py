@@ -1,0 +1,36 @@
+"""Tasks that only compute run without a process of their own, and come to the same as with Ansible's own strategy."""
+
+import os
+import re
+import subprocess
+
+from runs import ROOT
+
+PLAY = """
+- hosts: all
+  gather_facts: false
+  vars: {shared: []}
+  tasks:
+    - ansible.builtin.debug: {msg: "process {{ lookup('ansible.builtin.pipe', 'echo $PPID') }}"}
+    - ansible.builtin.set_fact: {"of_{{ item }}": "{% set _ = shared.append(item) %}{{ shared }}"}
+      loop: ["{{ inventory_hostname }}", all]
+    - no_log: "{{ inventory_hostname == 'one' }}"
+      block:
+        - ansible.builtin.assert: {that: false, fail_msg: "secret of {{ inventory_hostname }}"}
+      rescue:
+        - ansible.builtin.debug: {msg: "{{ [of_one | default(0), of_two | default(0), of_all, shared] | string }}"}
+    - ansible.builtin.fail: {msg: "{{ not_there }}"}
+      when: inventory_hostname == 'two'
+"""
+
+
+def test_they_say_the_same_and_nothing_of_one_host_reaches_the_next(tmp_path):
+    (tmp_path / "play.yml").write_text(PLAY)
+    command = [ROOT / ".venv/bin/ansible-playbook", "-i", "one,two", "-c", "local", "--forks=1", tmp_path / "play.yml"]
+    said = []
+    for strategy, processes in (("linear", 2), ("mitogen_linear", 1)):
+        done = subprocess.run(command, cwd=ROOT, env=os.environ | {"ANSIBLE_STRATEGY": strategy}, capture_output=True, text=True)
+        assert done.returncode == 2 and len(set(re.findall(r"process \d+", done.stdout))) == processes, done.stdout + done.stderr
+        said.append(sorted(re.sub(r"process \d+", "", done.stdout).splitlines()))
+    assert said[0] == said[1]
+    assert "secret of two" in done.stdout and "'not_there' is undefined" in done.stdout
