@@ -52,7 +52,7 @@
       ansible.builtin.set_fact: {region_changes_nodes: true}
 
 - name: 2 Preflight
-  hosts: leaving
+  hosts: &leaving "{{ 'leaving' if 'leaving' in groups | default([]) else '!all' }}"
   become: true
   any_errors_fatal: true
   tags: always
@@ -96,7 +96,7 @@
         app_changing_nodes: "{{ __membership_plan.note.changing }}"
 
 - name: 4 Prepare
-  hosts: leaving
+  hosts: *leaving
   become: true
   any_errors_fatal: true
   tags: always
@@ -167,7 +167,7 @@
       ansible.builtin.include_role: {name: drill, tasks_from: client}
 
 - name: 7 Release
-  hosts: leaving
+  hosts: *leaving
   become: true
   any_errors_fatal: true
   tags: always

@@ -104,12 +104,12 @@
     is_first: "{{ inventory_hostname == __versions_first }}"
     is_asked: "{{ inventory_hostname in groups.versions_serving }}"
     drill_changed: "{{ groups.versions_serving[:groups.versions_serving.index(inventory_hostname) + 1] | map('extract', hostvars, 'zone') | list }}"
+    zone_before: "{{ {'preflight_passed': true} | combine(__versions_from | versions_values(inventory_hostname)) }}"
     preflight_passed: true
   tasks:
     - name: Record how this zone goes back
       ansible.builtin.include_role: {name: evidence, tasks_from: undo}
       vars:
-        zone_before: "{{ {'preflight_passed': true} | combine(__versions_from | versions_values(inventory_hostname)) }}"
         evidence_undo:
           - {role: edge, tasks_from: main, serial: 1, vars: "{{ zone_before }}"}
           - {role: app, tasks_from: main, serial: 1, vars: "{{ zone_before }}"}

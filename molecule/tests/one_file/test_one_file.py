@@ -61,6 +61,7 @@ def test_a_standby_and_public_names_are_an_edit(user):
     both = "{hosts: {lab-a1: {}, lab-dr1: {}}}"
     user.edits("monitors: .*", f"monitors: {both}\n    name_servers: {both}")
     user.edits("public_domain: .*", "public_domain: holdfast.test")
+    user.says("small", app_replicas=1)  # six zones with two of each face keep two processors busy before any client comes
     user.types(*SITE)
     has_nodes(user, 3)
 

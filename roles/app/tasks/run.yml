@@ -34,8 +34,9 @@
   rescue:
     - name: Read what the containers said last that did not start
       ansible.builtin.shell:
+        executable: /bin/bash
         cmd: >-
-          docker ps --all --filter name=^app_ --format {% raw %}'{{.Names}} {{.Status}}'{% endraw %} | grep -v '(healthy)'
+          set -o pipefail; docker ps --all --filter name=^app_ --format {% raw %}'{{.Names}} {{.Status}}'{% endraw %} | sed '/(healthy)/d'
           | while read -r name status; do echo "$name ($status): $(docker logs --tail 1 "$name" 2>&1 | cut -c 1-300)"; done
       register: __app_said
       changed_when: false

@@ -7,10 +7,11 @@
 
 - name: Read what they have logged as an error
   ansible.builtin.shell:
+    executable: /bin/bash
     cmd: >-
-      for name in {{ __app_services | join(' ') }}; do
+      set -o pipefail; for name in {{ __app_services | join(' ') }}; do
       docker logs --since "$(docker inspect --format {% raw %}'{{.State.StartedAt}}'{% endraw %} $name)" $name 2>&1
-      | grep -E '"level": ?"(ERROR|CRITICAL)"' | tail -n 1 | cut -c 1-300 | sed "s/^/$name: /"; done
+      | sed -En '/"level": ?"(ERROR|CRITICAL)"/p' | tail -n 1 | cut -c 1-300 | sed "s/^/$name: /"; done
   register: __app_errors
   changed_when: false
   check_mode: false

@@ -1,6 +1,6 @@
 # Whether SSH lets somebody into region_login_host, from the control machine: its key is compared as ever, and nothing is accepted. Needs no host that answers.
 - name: Read how the host greets
-  ansible.builtin.shell:
+  ansible.builtin.command:
     cmd: >-
       ssh -oBatchMode=yes -oConnectTimeout=10 -oControlMaster=no -oControlPath=none -oPreferredAuthentications=none
       {{ __region_ways[0][2] }} {{ '-p ' ~ __region_ways[0][1] if __region_ways[0][1] else '' }} {{ __region_ways[0][0] | quote }} true
@@ -15,5 +15,5 @@
 - name: Assert that it answers, with the key that is known
   ansible.builtin.assert:
     that: not __region_login_fault
-    fail_msg: "{{ __region_login_fault }} Nothing was changed."
+    fail_msg: "{{ __region_login_fault | trim }} Nothing was changed."
     quiet: true

@@ -46,10 +46,10 @@ __region_login_fault: >-
   {{ region_login_host }} shows another SSH key than line {{ __region_login_old[1] }} of {{ __region_login_old[0] }} has, which is that of the machine before.
   See at its console that the new key is its own. Then remove the old one, and put the new one there:
   ssh-keygen -f {{ __region_login_old[0] }} -R {{ __region_login_address }}.
-  {%- elif 'Host key verification failed' in __region_greeting.stderr -%}
+  {% elif 'Host key verification failed' in __region_greeting.stderr -%}
   The SSH key of {{ region_login_host }} ({{ __region_login_address }}) is not known. Put it into your known_hosts, from a source that you trust: its console,
   or your provider's API.
-  {%- elif 'Permission denied' not in __region_greeting.stderr and __region_greeting.rc != 0 -%}
+  {% elif 'Permission denied' not in __region_greeting.stderr and __region_greeting.rc != 0 -%}
   {{ region_login_host }} does not answer to SSH at {{ __region_login_address }}: {{ __region_greeting.stderr_lines | last | default('no word') }}.
   Have it run, with the address and the user that the inventory gives it.
-  {%- endif -%}
+  {% endif -%}

@@ -22,7 +22,7 @@
         timeout: "{{ upkeep_boot_seconds | int }}"
 
     - name: Wait for its services
-      ansible.builtin.command: systemctl is-system-running --wait
+      ansible.builtin.command: timeout {{ upkeep_boot_seconds | int }} systemctl is-system-running --wait
       register: __upkeep_running
       changed_when: false
       failed_when: __upkeep_running.stdout not in ['running', 'degraded']

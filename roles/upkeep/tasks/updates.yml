@@ -9,7 +9,8 @@
   retries: 2
   delay: 5
 
-- name: Read what would be installed
+# The module does not name the packages.
+- name: Read what would be installed  # noqa: command-instead-of-module
   ansible.builtin.command: apt-get --simulate --quiet dist-upgrade
   register: __upkeep_upgrade
   changed_when: false

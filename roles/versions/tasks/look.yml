@@ -11,7 +11,7 @@
       - --no-trunc  # with the digest of each image
       - --filter=label=com.docker.compose.project=holdfast
       - --filter=label=com.docker.compose.oneoff=False
-      - !unsafe '--format={{.Names}} {{.Image}} {{.Label "io.holdfast.version"}}'
+      - --format={% raw %}{{.Names}} {{.Image}} {{.Label "io.holdfast.version"}}{% endraw %}
   register: __versions_seen
   changed_when: false
   check_mode: false
