@@ -174,6 +174,16 @@
   ansible.builtin.import_playbook: ../playbooks/monitoring.yml
 
 - name: 6 Verify
+  hosts: zones
+  become: true
+  any_errors_fatal: true
+  tags: always
+  tasks:
+    - name: Assert that the copies of its nodes follow them again
+      ansible.builtin.include_role: {name: upkeep, tasks_from: back}
+      when: __upkeep_plan.votes and inventory_hostname != host and upkeep_nodes | intersect(__upkeep_plan.nodes) | length > 0 and not ansible_check_mode
+
+- name: 6 Verify
   hosts: *host
   become: true
   any_errors_fatal: true

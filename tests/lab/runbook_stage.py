@@ -273,6 +273,7 @@ class Stage:
             "evidence_directory": f"{place}/evidence",
             "drill_directory": str(place),
             "drill_urls": {},
+            "upkeep_nodes": ["db_g2"],
             "monitors_there": ["o1"],
             "rotation_handout_directory": "tokens",
             "restore_host_nodes": [{"name": "db_g1"}],

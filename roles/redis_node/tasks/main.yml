@@ -24,3 +24,7 @@
 - name: Give the nodes their limits
   ansible.builtin.import_tasks: limits.yml
   when: not ansible_check_mode
+
+- name: Have followers find their namesakes
+  ansible.builtin.include_tasks: moved.yml
+  when: __redis_node_moved | length > 0

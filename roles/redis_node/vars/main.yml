@@ -73,3 +73,12 @@ __redis_node_follow: "{{ lookup('ansible.builtin.file', 'follow.sh') }}"
 # The host's nodes that are primaries and run, after observe: replicas write nothing of their own.
 __redis_node_writable: >-
   {{ __redis_node_live.results | selectattr('rc', 'eq', 0) | selectattr('stdout', 'match', 'master') | map(attribute='item.name') | list }}
+
+# Namesakes that the host's followers look for at another place than the inventory has, after observe.
+__redis_node_moved: >-
+  {%- set moved = [] -%}
+  {%- for live in __redis_node_live.results if live.stdout | default('') is match('slave') and live.item.name in __redis_node_namesakes -%}
+  {%- set there = __redis_node_namesakes[live.item.name] -%}
+  {%- if live.stdout_lines[1:3] != [there.address, there.port | string] -%}{%- set _ = moved.append(there) -%}{%- endif -%}
+  {%- endfor -%}
+  {{ moved }}

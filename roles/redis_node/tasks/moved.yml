@@ -1,0 +1,13 @@
+# A follower reads whom it follows at its start only. It gives up its copy for the new place only if the node there votes: an empty one would empty it.
+- name: Have followers follow a namesake that has another address now
+  ansible.builtin.shell:
+    cmd: |
+      set -eu
+      state=$(docker exec {{ item.name | quote }} timeout 3 redis-cli -e --raw -h {{ item.address | quote }} -p {{ item.port }} \
+        hget holdfast:guard state) || exit 0
+      test "$state" != member || docker exec {{ item.name | quote }} redis-cli -e replicaof {{ item.address | quote }} {{ item.port }}
+  loop: "{{ __redis_node_moved }}"
+  loop_control:
+    label: "{{ item.name }}"
+  register: __redis_node_followed
+  changed_when: __redis_node_followed.stdout == 'OK'
