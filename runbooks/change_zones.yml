@@ -3,7 +3,7 @@
 # When to use: you have added zones to the inventory, or taken some out, and changed nothing else since the last playbooks/site.yml.
 # When not to use: a zone stays and gets another machine (replace_host.yml); a standby region is added (playbooks/site.yml).
 # Users see: nothing. Clients that know edges by address must stop using those that leave before you begin.
-# Duration: about ten minutes, and a minute more for each 100,000 keys. Every instance of the service is replaced twice.
+# Duration: a quarter of an hour, and the time to copy all data for each node that joins or leaves. Every instance of the service is replaced twice.
 # Inverse: change_zones.yml (with the inventory as it was)
 # Command: ansible-playbook runbooks/change_zones.yml -i inventories/<env> -e 'reason="survive the loss of two zones"'
 #

@@ -4,6 +4,7 @@ import os
 import re
 import shutil
 import subprocess
+import sys
 import time
 from dataclasses import replace
 from pathlib import Path
@@ -13,8 +14,6 @@ from clients import ROOT, USERS_ENVIRONMENT
 from conftest import PORTS, Lab
 from lab_lib import hosts, machine, paths
 from lab_lib.report import Report
-
-DEPLOY = ROOT / "bin/holdfast-deploy"
 
 
 def make_hosts() -> None:
@@ -40,6 +39,7 @@ class Own(Lab):
 
     def __init__(self, place: Path) -> None:
         self.place, self.home, self.file = place, place / "home", place / "mine/hosts.yml"
+        self.deploy = self.home / "holdfast/bin/holdfast-deploy"
         self.home.mkdir(exist_ok=True)
         self.kept, self.ssh_options = self.home / "holdfast-mine", ""
         self.where = {"cwd": place, "env": USERS_ENVIRONMENT | {"HOME": str(self.home), "PATH": os.environ["PATH"]}}
@@ -56,10 +56,15 @@ class Own(Lab):
         east = yaml.safe_load(self.file.read_text())["all"]["children"]["zones"]["children"]["region_east"]["hosts"].values()
         return [{"zone": one["zone"]} | {face: f"https://{one['ansible_host']}:{port}" for face, port in PORTS.items()} for one in east]
 
+    def installs(self) -> None:
+        """The last commit, from its git URL, with an Ansible of its own."""
+        subprocess.run([sys.executable, "-m", "venv", self.deploy.parents[1]], check=True)
+        subprocess.run([self.deploy.with_name("pip"), "install", "--quiet", "--no-compile", f"git+{ROOT.as_uri()}"], check=True)
+
     def types(self, *arguments: str, fails: bool = False) -> str:
         started = time.monotonic()
         with (self.place / "said").open("w") as out:
-            code = subprocess.run([DEPLOY, *arguments], stdout=out, stderr=out, stdin=subprocess.DEVNULL, **self.where).returncode
+            code = subprocess.run([self.deploy, *arguments], stdout=out, stderr=out, stdin=subprocess.DEVNULL, **self.where).returncode
         said = (self.place / "said").read_text()
         print(f"{' '.join(arguments[:2])}: {time.monotonic() - started:.0f} s")
         assert bool(code) == fails, said[-5000:]

@@ -1,6 +1,6 @@
 """Three empty servers and one file of decisions come to a service, get a standby, grow to five zones and shrink again.
 
-Each test goes on where the one before has ended. The lab's hosts are made anew for them, and removed.
+Holdfast is installed by pip. Each test goes on where the one before has ended. The lab's hosts are made anew for them, and removed.
 """
 
 import re
@@ -10,7 +10,7 @@ import pytest
 from clients import ROOT, USERS_ENVIRONMENT
 from lab_lib import hosts, paths
 from measured import measured
-from own_servers import DEPLOY, Own, make_hosts
+from own_servers import Own, make_hosts
 from regions import region_status
 from rotations import kill_at
 from stored import Stored
@@ -25,7 +25,9 @@ UNCHANGED = re.compile(r"Run playbooks/site.yml +changed=0 ")
 @pytest.fixture(scope="module")
 def user(tmp_path_factory):
     make_hosts()
-    yield Own(tmp_path_factory.mktemp("user"))
+    own = Own(tmp_path_factory.mktemp("user"))
+    own.installs()
+    yield own
     subprocess.run([ROOT / "bin/lab", "down"], env=USERS_ENVIRONMENT, check=True, capture_output=True)
 
 
@@ -72,7 +74,7 @@ def test_two_zones_more_though_the_run_is_killed_and_no_request_fails(user, tmp_
     with nobody_woken(user), measured(user, tmp_path):
         user.edits("^(?=        region_west:)", "".join(user.line(name, zone) for name, zone in MORE.items()))
         assert "runbooks/change_zones.yml" in user.types(*SITE, fails=True)
-        kill_at("Wait for the change, or", [DEPLOY, *CHANGE], **user.where)
+        kill_at("Wait for the change, or", [user.deploy, *CHANGE], **user.where)
         assert "A change of zones was begun" in user.types(*SITE, fails=True)
         user.types(*CHANGE)
     has_nodes(user, 5)
