@@ -125,7 +125,7 @@ def lab(monkeypatch):
     monkeypatch.setattr(hosts, "read_inventory", lambda: hosts.Lab("192.0.2.0/24", "admin", found, "east"))
     monkeypatch.setattr(drills, "READY_SECONDS", 0)
     said = {"east": "ready", "west": "standby"}
-    monkeypatch.setattr(roundtrip, "health", lambda edge, _mode: said[edge.region])
+    monkeypatch.setattr(roundtrip, "health", lambda edge, _mode, _client=None: said[edge.region])
     return said
 
 
@@ -165,7 +165,7 @@ def test_an_edge_that_is_not_ready_serves_nobody(lab, capsys, east):
 def test_an_edge_that_missed_one_look_is_looked_at_again(lab, monkeypatch):
     monkeypatch.setattr(drills, "READY_SECONDS", 20)
     looks = iter(["no answer", "ready"])
-    monkeypatch.setattr(roundtrip, "health", lambda edge, _mode: next(looks) if edge.region == "east" else "standby")
+    monkeypatch.setattr(roundtrip, "health", lambda edge, _mode, _client=None: next(looks) if edge.region == "east" else "standby")
     drills._expect(hosts.read_inventory(), "east", drill("dr_failback"))
 
 

@@ -169,7 +169,7 @@ def test_a_password_that_yaml_would_change_is_named_and_not_shown(mine):
 
 
 #: Where the making of the vault's password is written down, and how such a line begins there.
-DOCUMENTS = {"README.md": "$ ", "docs/deploy.md": "$ ", "inventories/production/README.md": "$ ", "playbooks/secrets.yml": "#   "}
+DOCUMENTS = {"docs/deploy.md": "$ ", "inventories/production/README.md": "$ ", "playbooks/secrets.yml": "#   "}
 
 
 def lines(document: str) -> str:

@@ -41,6 +41,7 @@ FOUND: dict[str, Any] = {
     "__region_seen": {"region": "west", "epoch": 3, "nodes": {}, "peers": {}},
     "__region_unreached": ["a1.east.example.net"],
     "__restore_epoch": 3,
+    "ansible_play_hosts": [],
     "dns_failover_epoch": 3,
     "item": NODE | {0: {"stat": {"exists": False}}, 1: {"stdout": "a run"}},
     "monitoring_fault": {"kind": "power", "at": "2026-05-01T10:14:59.000Z"},

@@ -59,7 +59,7 @@ def verdict(place) -> dict:
 
 def test_the_projects_own_runbooks_pass_and_one_that_ansible_does_not_take_fails(tmp_path):
     shutil.copytree(ROOT / "runbooks", tmp_path / "runbooks")
-    for name in ("roles", "plugins", "ansible.cfg"):
+    for name in ("roles", "playbooks", "plugins", "ansible.cfg"):
         (tmp_path / name).symlink_to(ROOT / name)
     sound = verdict(tmp_path)
     assert sound["verdict"] == "PASS" and "restore_node.yml: a node lost its data" in sound["evidence"]["inventory"], sound

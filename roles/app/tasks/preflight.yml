@@ -62,6 +62,7 @@
 
 - name: Assert that no run went back from these settings
   ansible.builtin.include_role: {name: versions, tasks_from: agreed}
+  when: versions_known | default([]) | selectattr('left', 'defined') | length > 0
 
 - name: Assert that the secrets are strong
   ansible.builtin.assert:

@@ -1,7 +1,6 @@
 # For playbooks: an inventory that still has the settings from which a run went back would bring them again. Changes nothing.
 - name: Read which settings the inventory comes to
   ansible.builtin.include_role: {name: app, tasks_from: version}
-  when: versions_known | selectattr('left', 'defined') | length > 0
 
 - name: Assert that no run went back from these settings
   ansible.builtin.fail:
@@ -11,4 +10,4 @@
       runbooks/deploy.yml brings them and has clients judge them.
   vars:
     __versions_again: "{{ versions_known | versions_again(__app_version.wanted.settings, inventory_hostname) }}"
-  when: versions_known | selectattr('left', 'defined') | length > 0 and __versions_again | length > 0
+  when: __versions_again | length > 0
