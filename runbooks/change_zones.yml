@@ -121,11 +121,14 @@
   tasks:
     - name: Renew the lock, and record which nodes the region gets
       ansible.builtin.import_role: {name: evidence, tasks_from: record}
-      vars: {evidence_facts: {nodes: "{{ __membership_plan.wanted }}", given_up: "{{ __membership_plan.without }}"}}
+      vars: {evidence_facts: {nodes: "{{ __membership_plan.wanted }}", without: "{{ __membership_plan.without }}"}}
 
     - name: Let one node after the other join or leave
       ansible.builtin.include_role: {name: membership, tasks_from: change}
       when: inventory_hostname == __membership_plan.asked and not ansible_check_mode
+
+    - name: Note which have left
+      ansible.builtin.import_role: {name: membership, tasks_from: left}
 
     - name: Record that the regions are those of the inventory
       ansible.builtin.set_fact:

@@ -61,6 +61,13 @@ def test_a_run_that_was_interrupted_goes_on_or_back_whatever_the_hosts_were_give
     assert (on["leaving"], back["leaving"], list(back["leaving_hosts"])) == ([], FOUR_AND_FIVE, [at("d"), at("e")])
 
 
+def test_nodes_that_have_left_are_not_waited_for_unless_they_join_again():
+    note = plan(regions("abcde"), regions("abc"))["note"] | {"left": FOUR_AND_FIVE}
+    on, back = (plan(regions("abc"), regions(zones), note=note) for zones in ("abc", "abcde"))
+    assert on["without"] == FOUR_AND_FIVE and "GIVEN UP" not in str(on["lines"])
+    assert back["without"] == back["note"]["left"] == []
+
+
 def test_zones_in_the_middle_leave_where_the_others_keep_their_numbers():
     assert "node_number" in plan(regions("abcde"), regions("ace"))["refusal"]
     assert plan(regions("abcde"), regions("ace", c=3, e=5))["leaving"] == ["db_g2", "db_g4"]

@@ -284,5 +284,11 @@ def test_an_open_breaker_says_why_calls_fail() -> None:
         assert said in finding.what
 
 
+def test_a_change_of_zones_is_told_until_it_has_ended() -> None:
+    given = SimpleNamespace(region="west", nodes=["a"], changing=frozenset({"d"}))
+    [finding] = host.instance({"nodes": {"d": {"state": "OPEN"}}}, {"a": primary("a")}, given)
+    assert "runbooks/change_zones.yml" in finding.next
+
+
 def test_every_code_says_whether_it_can_wait_and_what_clients_notice() -> None:
     assert all(severity in ("critical", "warning") and notice.endswith(".") for severity, notice in CODES.values())

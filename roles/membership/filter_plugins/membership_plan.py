@@ -79,6 +79,8 @@ def membership_plan(hosts: Table, regions: Table, gone: list[str]) -> dict[str, 
     if unknown := sorted(set(gone) - set(outside)):
         return {"refusal": f"gone names {unknown[0]}. Give addresses of hosts that leave: {', '.join(outside) or 'there is none'}"}
     without = [node["name"] for node in during[serving]["nodes"] if node["host"] in gone]
+    # They have handed everything over, and a run that was interrupted may have removed them since.
+    left = [name for name in leaving if any(name in host["note"].get("left", []) for host in hosts.values())]
     reached = {address: like for address, like in outside.items() if address not in gone}
     staying = [node["host"] for node in regions[serving]["nodes"] if node["name"] not in changing]
     places = {name: {node["name"]: _place(node) for node in region["nodes"]} for name, region in during.items()}
@@ -89,11 +91,11 @@ def membership_plan(hosts: Table, regions: Table, gone: list[str]) -> dict[str, 
         "asked": max(staying, key=lambda name: bool(hosts[name]["nodes"])),  # one that has the service
         "wanted": sorted(wanted),
         "leaving": leaving,
-        "without": without,
+        "without": sorted({*without, *left}),
         "leaving_hosts": reached,  # address -> a host of its region, like which it is reached
         "during": during,
         "after": regions,
-        "note": {"changing": sorted(changing), "places": places},
+        "note": {"changing": sorted(changing), "places": places, "left": left},
         "lines": _lines(wanted, changing, list(reached), without),
     }
 

@@ -14,6 +14,7 @@ argument_specs:
   preflight: *main
   begin: *main
   change: *main
+  left: *main
   # These also run on hosts that the inventory has no more, and need nothing of it.
   drain: &leaving
     short_description: What has left a region is stopped

@@ -1,7 +1,7 @@
 # By it a later run finds the nodes that leave, and playbooks know that they must wait.
 - name: Write which nodes are changing, and where all are
   ansible.builtin.copy:
-    content: "{{ __membership_plan.note | to_nice_json }}\n"
+    content: "{{ __membership_plan.note | combine(__membership_since | default({})) | to_nice_json }}\n"
     dest: "{{ __membership_note_file }}"
     owner: root
     group: root
