@@ -100,3 +100,4 @@
   tasks:
     - name: Record it, so that there is a way back to it
       ansible.builtin.import_role: {name: versions, tasks_from: note}
+      when: ansible_limit is not defined and not ansible_check_mode  # all hosts must have it, and empty ones have no Docker to ask

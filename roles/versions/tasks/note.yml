@@ -11,6 +11,4 @@
   ansible.builtin.include_tasks: record.yml
   vars:
     __versions_images: "{{ __versions_hosts.values() | map(attribute='images') | unique }}"
-  when:
-    - ansible_limit is not defined and not ansible_check_mode
-    - __versions_images | length == 1 and __versions_images[0].values() | map('length') | unique == [1]
+  when: __versions_images | length == 1 and __versions_images[0].values() | map('length') | unique == [1]
