@@ -36,16 +36,21 @@ def load_plugins() -> None:
         list(loader.all(class_only=True))
 
 
+def run_in_place(worker: Any) -> None:
+    """What the worker's process would do."""
+    task = worker._task.copy(exclude_tasks=True)  # as a process has it: what is filled in for one host is not there for the next
+    given = worker._host, task, dict(worker._task_vars), worker._play_context, worker._loader, worker._shared_loader_obj
+    with TaskContext(task):
+        said = TaskExecutor(*given, worker._final_q, worker._variable_manager).run()
+    worker._final_q.send_task_result(_RawTaskResult(host=worker._host, task=task, return_data=said, task_fields=task.dump_attrs()))
+
+
 def compute_in_place() -> None:
     def start(self: Any) -> None:
-        if self._task.action not in COMPUTING or self._task.until or self._task.retries:
+        if self._task.action in COMPUTING and not (self._task.until or self._task.retries):
+            run_in_place(self)
+        else:
             start_process(self)
-            return
-        task = self._task.copy(exclude_tasks=True)  # as a process has it: what is filled in for one host is not there for the next
-        given = self._host, task, dict(self._task_vars), self._play_context, self._loader, self._shared_loader_obj
-        with TaskContext(task):
-            said = TaskExecutor(*given, self._final_q, self._variable_manager).run()
-        self._final_q.send_task_result(_RawTaskResult(host=self._host, task=task, return_data=said, task_fields=task.dump_attrs()))
 
     WorkerProcess.start = start
 

@@ -115,20 +115,15 @@ class ActionModule(ActionBase):
         return call.run(tmp, task_vars) | {"taken": True, "taken_over": {}, "lock": {}}
 """
 #: Ansible's own strategy, but that tasks run in its process: a process for each would take most of the time.
-HERE = """
-from ansible._internal import _task
-from ansible.executor.process.worker import WorkerProcess, _RawTaskResult
-from ansible.executor.task_executor import TaskExecutor
+HERE = f"""
+import sys
+from ansible.executor.process.worker import WorkerProcess
 from ansible.plugins import strategy
 from ansible.plugins.strategy.linear import StrategyModule as Linear
+sys.path.append({str(ROOT / "plugins")!r})
+from prepared_workers import run_in_place
 class Here(WorkerProcess):
-    def start(self):
-        self._task = self._task.copy()  # as a process of its own has it: what is filled in for a host is not there for the next
-        given = self._host, self._task, self._task_vars, self._play_context, self._loader, self._shared_loader_obj
-        with _task.TaskContext(self._task):
-            said = TaskExecutor(*given, self._final_q, self._variable_manager).run()
-        result = _RawTaskResult(host=self._host, task=self._task, return_data=said, task_fields=self._task.dump_attrs())
-        self._final_q.send_task_result(result)
+    start = run_in_place
 class StrategyModule(Linear):
     def run(self, *arguments, **named):
         strategy.WorkerProcess = Here

@@ -43,6 +43,11 @@ def parse_peers(flat: list[bytes]) -> dict[str, Position]:
     return peers
 
 
+def raw_position(flat: list[bytes], origin: str) -> str:
+    """That of one origin as the node has it, for a script that compares it; '' for none."""
+    return dict(zip(flat[::2], flat[1::2], strict=True)).get(origin.encode(), b"").decode()
+
+
 def staleness(node: str, nodes: Iterable[str], peers: Mapping[str, Position], now_ms: int) -> dict[str, int | None]:
     """For each other node the lag of ``node`` behind it in ms; None is unknown (also when the clock went back)."""
     lags: dict[str, int | None] = {}

@@ -21,7 +21,7 @@ from ..telemetry.audit import Audit
 from ..telemetry.logs import LOG, event
 from .collector import fence
 from .counters import Counters
-from .positions import Next, Position, between, judge
+from .positions import Next, Position, between, judge, raw_position
 
 #: Keys of a full merge's first page, before anything is known of how large the values are.
 FIRST_PAGE = 8
@@ -117,8 +117,7 @@ class Puller:
         keys = [scripts.GUARD, scripts.AP_STATE, scripts.PEERS, scripts.PARKED, scripts.OUTBOX]
         fields, now, _seq, _parked, _outbox, peers = self._ask(self._local, scripts.AP_STATUS, keys, [])
         guard = self._admit(self._local, fields)
-        raw = dict(zip(peers[::2], peers[1::2], strict=True)).get(self.origin.encode(), b"").decode()
-        return _local(guard, int(now), raw)
+        return _local(guard, int(now), raw_position(peers, self.origin))
 
     def _pull(self, after: int, local: _Local) -> _Pulled:
         ahead, self._ahead = self._ahead, None

@@ -16,7 +16,6 @@ from collections.abc import Callable
 from ..nodes import scripts
 from ..nodes.command import Answer
 from ..nodes.guard import PROMOTED, Guard
-from ..nodes.look import as_counted
 from ..nodes.pool import Nodes
 from ..repair.driver import RepairNodes
 from ..repair.merge_ap import ApMerge, Unread
@@ -86,8 +85,9 @@ class BackgroundSettle:
                 LOG.exception("SETTLE_ERROR")
 
     def _settle(self) -> None:
+        counted = self._settings.only(self._nodes.guards.members())
         try:
-            members = settle_region(as_counted(self._settings), frozenset(), self._progress, self._say)
+            members = settle_region(counted, frozenset(), self._progress, self._say)
         except Stopped as why:
             if str(why) != self._complaint:
                 self._complaint = str(why)

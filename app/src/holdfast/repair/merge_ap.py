@@ -18,7 +18,7 @@ from collections.abc import Callable
 from typing import Any
 
 from ..ap.collect import Marks, highest
-from ..ap.positions import Position
+from ..ap.positions import Position, raw_position
 from ..nodes import scripts
 from ..nodes.command import Answer
 from ..nodes.guard import RECOVERING, Guard
@@ -101,7 +101,7 @@ class ApMerge:
         for _attempt in range(5):  # the zone's replicator moves it too
             _guard, now, *_, peers = self._ask(self._target, scripts.AP_STATUS, _STATUS_KEYS, [])
             last = str(Position(theirs.incarnation, head, int(now)))
-            if self._apply(self._target, self._guard, origin, _position(peers, origin), last, []):
+            if self._apply(self._target, self._guard, origin, raw_position(peers, origin), last, []):
                 return merged
         raise Unread("its position kept moving")
 
@@ -116,7 +116,7 @@ class ApMerge:
             theirs = Guard.from_fields(fields)
             if theirs is None or theirs.region_epoch != self._guard.region_epoch or theirs.node != origin:
                 raise Unread("it is not a node of this region epoch")
-            held = _position(peers, self._target)
+            held = raw_position(peers, self._target)
             if self._apply(origin, theirs, self._target, held, closed, []) and self._end_copies(origin, theirs):
                 return theirs
         raise Unread("its position kept moving")
@@ -176,10 +176,6 @@ class ApMerge:
             raise Unread(f"{node}: guard changed")
         rest: list[Any] = outcome.value[1:]
         return rest
-
-
-def _position(peers: list[bytes], origin: str) -> str:
-    return dict(zip(peers[::2], peers[1::2], strict=True)).get(origin.encode(), b"").decode()
 
 
 _STATUS_KEYS = [scripts.GUARD, scripts.AP_STATE, scripts.PEERS, scripts.PARKED, scripts.OUTBOX]
