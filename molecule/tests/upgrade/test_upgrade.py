@@ -26,9 +26,9 @@ class Released(Lab):
         super().__init__(root=root)
         self.root, self.inventory = root, root / "inventories/lab"
 
-    def old_play(self, playbook: str, variables: dict[str, object]) -> None:
+    def old_play(self, playbook: str, variables: dict[str, object], *options: str) -> None:
         """Run a playbook of the released version with its own Ansible."""
-        command = [self.root / ".venv/bin/ansible-playbook", playbook, "-i", "inventories/lab", "-e", json.dumps(variables)]
+        command = [self.root / ".venv/bin/ansible-playbook", playbook, "-i", "inventories/lab", "-e", json.dumps(variables), *options]
         done = subprocess.run(command, cwd=self.root, env=USERS_ENVIRONMENT, capture_output=True, text=True)
         assert done.returncode == 0, done.stdout[-4000:] + done.stderr[-1000:]
 
@@ -79,6 +79,7 @@ def test_all_that_was_stored_is_there_after_an_upgrade_and_after_a_step_back(rel
     assert "before 1" in said, "its backups open"
 
     # Not measured: the released playbooks close an edge's ports while they replace it.
+    released.old_play("playbooks/hosts.yml", WANTED, "--tags", "docker_engine")
     released.old_play("playbooks/site.yml", WANTED)
     wait_until_ready(released)
     assert before.missing() == []

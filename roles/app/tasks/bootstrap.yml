@@ -1,17 +1,18 @@
 # Gives the nodes of a new region their identity, once. A blank node beside others becomes one that does not vote.
-- name: Install the image
-  ansible.builtin.import_tasks: install.yml
+# The other hosts get the image in their turn: writing it holds up a node's disk, which must not happen to a majority at once.
+- name: Have the first host of the region that is here do it
+  when: inventory_hostname == app_nodes | map(attribute='host') | select('in', ansible_play_hosts) | first
+  block:
+    - name: Install the image
+      ansible.builtin.import_tasks: install.yml
 
-- name: Write the service's configuration
-  ansible.builtin.import_tasks: configure.yml
+    - name: Write the service's configuration
+      ansible.builtin.import_tasks: configure.yml
 
-- name: Give new nodes their identity
-  ansible.builtin.command:
-    cmd: docker compose run --rm --no-deps --no-TTY --entrypoint holdfast app_cp_1 bootstrap
-    chdir: /opt/holdfast
-  register: __app_bootstrap
-  changed_when: (__app_bootstrap.stdout | from_json).changed
-  when:
-    - not ansible_check_mode
-    # Once for each region: by the first of its hosts that is here.
-    - inventory_hostname == app_nodes | map(attribute='host') | select('in', ansible_play_hosts) | first
+    - name: Give new nodes their identity
+      ansible.builtin.command:
+        cmd: docker compose run --rm --no-deps --no-TTY --entrypoint holdfast app_cp_1 bootstrap
+        chdir: /opt/holdfast
+      register: __app_bootstrap
+      changed_when: (__app_bootstrap.stdout | from_json).changed
+      when: not ansible_check_mode

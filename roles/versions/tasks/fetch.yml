@@ -7,8 +7,10 @@
   changed_when: false
   failed_when: false  # 1: it is missing
 
+# One host after the other: writing an image holds up a node's disk, which must not happen to a majority at once.
 - name: Pull them
-  ansible.builtin.command: docker pull --quiet {{ item | quote }}
+  ansible.builtin.shell: docker pull --quiet {{ item | quote }} && sync --file-system /var/lib
+  throttle: 1
   loop: "{{ __versions_images.results | rejectattr('rc', 'eq', 0) | map(attribute='item') }}"
   register: __versions_pulled
   changed_when: __versions_pulled.rc == 0
