@@ -1,7 +1,7 @@
 """Ansible starts a process for each task on each host, and each one loads the same plugins and compiles the same templates.
 
-Here plugins are loaded before the processes start, and what one of them has compiled the others take from it. Tasks that only compute
-get no process at all: starting one takes longer than they do.
+Here plugins are loaded before the processes start, and what one of them has compiled the others take from it. Tasks that only compute,
+or are skipped, get no process at all: starting one takes longer than they do.
 """
 
 from __future__ import annotations
@@ -16,6 +16,7 @@ from typing import Any
 from ansible import constants
 from ansible._internal._task import TaskContext
 from ansible._internal._templating._jinja_bits import AnsibleEnvironment, _TemplateCompileContext
+from ansible.errors import AnsibleError
 from ansible.executor.process.worker import WorkerProcess
 from ansible.executor.task_executor import TaskExecutor
 from ansible.executor.task_result import _RawTaskResult
@@ -45,9 +46,18 @@ def run_in_place(worker: Any) -> None:
     worker._final_q.send_task_result(_RawTaskResult(host=worker._host, task=task, return_data=said, task_fields=task.dump_attrs()))
 
 
+def is_skipped(worker: Any) -> bool:
+    task = worker._task
+    if not task.when or task.loop is not None:  # a loop has a condition for each item
+        return False
+    with TaskContext(task), contextlib.suppress(AnsibleError):  # the process comes to that error too, and reports it
+        return not task._resolve_conditional(task.when, worker._task_vars)
+    return False
+
+
 def compute_in_place() -> None:
     def start(self: Any) -> None:
-        if self._task.action in COMPUTING and not (self._task.until or self._task.retries):
+        if (self._task.action in COMPUTING and not (self._task.until or self._task.retries)) or is_skipped(self):
             run_in_place(self)
         else:
             start_process(self)

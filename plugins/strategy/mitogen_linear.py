@@ -20,7 +20,8 @@ from pathlib import Path
 from ansible.errors import AnsibleParserError
 from ansible.plugins.strategy.linear import StrategyModule as Linear
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+ROOT = Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(ROOT / "plugins"))
 
 with contextlib.suppress(ImportError):  # another ansible-core than ours, which does without
     import prepared_workers
@@ -36,7 +37,7 @@ def with_its_file(error: AnsibleParserError) -> AnsibleParserError:
     if place is None or str(place) in said:
         return error
     if isinstance(place, bytes):  # what a vault holds, and not where
-        program = shlex.quote(str(Path(__file__).resolve().parents[2] / "bin/vault-password"))
+        program = shlex.quote(str(ROOT / "bin/vault-password"))
         cure = f'In each new shell, say where its password is: export ANSIBLE_VAULT_PASSWORD_FILE="$({program})"'
         return AnsibleParserError(f"The vault cannot be opened: {said} {cure}")
     if "codec can't" in said:
@@ -69,6 +70,10 @@ else:
             """Runs a play. Every task forks: what is in memory by now is kept out of the children's garbage collection."""
             gc.collect()
             gc.freeze()
+            # Ansible has one place for each host, so a task would wait until the process of the one before is cleared away.
+            self._workers.extend([None] * (self._tqm._forks - len(self._workers)))
+            for ours in ROOT.glob("playbooks/vars/*.yml"):  # as vars_files they would be read anew for each task and host
+                self._loader.load_from_file(str(ours), unsafe=True, trusted_as_template=True)
             try:
                 return super().run(*args, **kwargs)
             except AnsibleParserError as error:

@@ -1,4 +1,4 @@
-"""Tasks that only compute run without a process of their own, and come to the same as with Ansible's own strategy."""
+"""Tasks that only compute, or are skipped, run without a process of their own, and come to the same as with Ansible's own strategy."""
 
 import os
 import re
@@ -19,6 +19,13 @@ PLAY = """
         - ansible.builtin.assert: {that: false, fail_msg: "secret of {{ inventory_hostname }}"}
       rescue:
         - ansible.builtin.debug: {msg: "{{ [of_one | default(0), of_two | default(0), of_all, shared] | string }}"}
+    - ansible.builtin.command: echo ran
+      when: inventory_hostname == 'two'
+      register: asked
+    - ansible.builtin.debug: {msg: "{{ asked.stdout | default(asked) }}"}
+    - ansible.builtin.command: echo ran
+      when: no_such_switch
+      ignore_errors: true
     - ansible.builtin.fail: {msg: "{{ not_there }}"}
       when: inventory_hostname == 'two'
 """
@@ -34,3 +41,11 @@ def test_they_say_the_same_and_nothing_of_one_host_reaches_the_next(tmp_path):
         said.append(sorted(re.sub(r"process \d+", "", done.stdout).splitlines()))
     assert said[0] == said[1]
     assert "secret of two" in done.stdout and "'not_there' is undefined" in done.stdout
+
+
+def test_throttle_holds_though_there_are_more_places_than_hosts(tmp_path):
+    alone = f"mkdir {tmp_path}/taken && sleep 0.3 && rmdir {tmp_path}/taken"
+    (tmp_path / "play.yml").write_text(f"- hosts: all\n  tasks: [ansible.builtin.ping: , {{shell: {alone}, throttle: 1}}]")
+    command = [ROOT / ".venv/bin/ansible-playbook", "-i", "one,two,three", "-c", "local", tmp_path / "play.yml"]
+    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
+    assert done.returncode == 0 and done.stdout.count("changed=1") == 3, done.stdout + done.stderr
