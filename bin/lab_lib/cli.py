@@ -6,6 +6,7 @@ import os
 import subprocess
 import sys
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 
 from . import hosts, machine, nodes, paths, roundtrip, secrets_files, site
 from .paths import LAB
@@ -81,14 +82,15 @@ def _lock() -> None:
 
 
 def _create(report: Report) -> hosts.Lab:
-    with report.step(f"Make the Python environment ({paths.shown(paths.VENV)})") as step:
-        step.note = machine.python_environment(report)
+    environment = ThreadPoolExecutor(1).submit(machine.python_environment, report)  # the next steps do without it
     with report.step("Start the Docker Engine") as step:
         step.note = machine.engine(report)
     with report.step("Have the Debian base image") as step:
         step.note = machine.base_image(report)
     with report.step("Have the image of the hosts") as step:
         image, step.note = machine.host_image(report)
+    with report.step(f"Make the Python environment ({paths.shown(paths.VENV)})") as step:
+        step.note = environment.result()
     with report.step(f"Make secrets and tokens ({paths.shown(paths.STATE)})") as step:
         step.note = secrets_files.make()
     with report.step("Read inventories/lab") as step:

@@ -8,6 +8,7 @@ import shutil
 import signal
 import subprocess
 import tempfile
+import threading
 import time
 from pathlib import Path
 
@@ -21,6 +22,7 @@ ENGINE_PID = paths.STATE / "dockerd.pid"
 ENGINE_LOG = paths.STATE / "dockerd.log"
 OVERCOMMIT = Path("/proc/sys/vm/overcommit_memory")
 KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg"
+INSTALLING = threading.Lock()  # `apt-get update` does not wait for another one
 MIRROR_CURE = "check that this machine reaches its Debian mirror (apt-get update), then run the same command again"
 
 
@@ -50,8 +52,9 @@ def install(report: Report, packages: list[str]) -> None:
     env = {**os.environ, "DEBIAN_FRONTEND": "noninteractive"}
     cause = f"Debian packages could not be installed: {' '.join(packages)}"
     apt = ["apt-get", "-q", "-o", "Acquire::Retries=3", "-o", "DPkg::Lock::Timeout=120"]
-    report.command([*apt, "update"], cause=cause, cure=MIRROR_CURE, env=env)
-    report.command([*apt, "install", "-y", "--no-install-recommends", *packages], cause=cause, cure=MIRROR_CURE, env=env)
+    with INSTALLING:
+        report.command([*apt, "update"], cause=cause, cure=MIRROR_CURE, env=env)
+        report.command([*apt, "install", "-y", "--no-install-recommends", *packages], cause=cause, cure=MIRROR_CURE, env=env)
 
 
 @functools.cache

@@ -52,6 +52,7 @@ class Report:
         self.total, self.number = total, 0
         self.started = time.monotonic()
         self.live = sys.stdout.isatty()
+        self.streaming: set[subprocess.Popen[str]] = set()
         if threading.current_thread() is threading.main_thread():
             signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))  # so `stream` ends what it has started
 
@@ -88,6 +89,7 @@ class Report:
         process = subprocess.Popen(  # type: ignore[call-overload]
             argv, text=True, errors="replace", stdout=subprocess.PIPE, stderr=subprocess.STDOUT, **options
         )
+        self.streaming.add(process)
         try:
             for line in process.stdout:
                 self.log.write(line)
@@ -100,6 +102,7 @@ class Report:
                 self.log.write(process.communicate(timeout=ENDING_SECONDS)[0] or "")
             raise
         finally:
+            self.streaming.discard(process)
             if process.poll() is None:
                 process.terminate()
                 process.wait(timeout=30)

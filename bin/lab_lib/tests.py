@@ -7,8 +7,10 @@ import subprocess
 import threading
 import time
 from collections import defaultdict
-from concurrent.futures import ThreadPoolExecutor
+from collections.abc import Callable, Iterable
+from concurrent.futures import Future, ThreadPoolExecutor, wait
 from pathlib import Path
+from typing import NamedTuple
 
 from . import machine, paths, site
 from .report import Problem, Report, Step, last_lines
@@ -29,6 +31,7 @@ def pytest(*arguments: str) -> list[str]:
 
 # Four processes, a file of tests to each at a time. On two cores too: most of these tests wait for something. Those that measure run alone.
 FOUR = ("-n", "4", "--dist", "loadfile")
+ALONE = pytest("-m", "alone", "app/tests/integration")
 
 # What the programs need that are unpacked and not installed.
 LIBRARIES = {
@@ -75,7 +78,7 @@ STAGES: dict[str, list[list[str]]] = {
         *(pytest("-n", "2", "-m", "not long", tests) for tests in ("tests/repositories", "tests/restores")),
     ],
     "simulation": [["env", "SIMULATION_SEEDS=4000", *pytest("app/tests/simulation")]],
-    "integration": [pytest(*FOUR, "-m", "not (alone or long)", "app/tests/integration"), pytest("-m", "alone", "app/tests/integration")],
+    "integration": [pytest(*FOUR, "-m", "not (alone or long)", "app/tests/integration"), ALONE],
     # Molecule remembers, outside the checkout, that it has made hosts which may be gone since.
     "molecule": [tool("molecule", "reset"), molecule(without=("firewall", "quick_try", "zone_loss"))],
     # What takes longer than a change should wait for: on a lab that it makes and leaves.
@@ -92,8 +95,16 @@ STAGES: dict[str, list[list[str]]] = {
         pytest("--durations=0", "molecule/tests/proofs"),
     ],
 }
-FAST = ["lint", "policy", "unit", "simulation", "integration"]
+FAST = ["policy", "unit", "integration", "lint", "simulation"]
 ALL = [*FAST, "molecule"]
+#: These only compute, and have no limit of time. Where they come after integration, they run beside it on what it leaves of the processors.
+PATIENT = ("lint", "simulation")
+
+
+class Ran(NamedTuple):
+    command: list[str]
+    code: int
+    lines: list[str]
 
 
 def main(arguments: list[str], usage: str) -> int:
@@ -108,17 +119,24 @@ def main(arguments: list[str], usage: str) -> int:
     report = Report("test", len(chosen) + 1)
     passed, failed = [], []
     seconds: defaultdict[str, float] = defaultdict(float)
+    beside = ThreadPoolExecutor(2)
     try:
         with report.step("Have what the tests need") as step:
             step.note = _prepare(report)
         ahead = _images_ahead() if "molecule" in chosen else None
+        later = chosen[chosen.index("integration") :] if "integration" in chosen else []
+        begun = {
+            name: [beside.submit(_command, report, ["chrt", "--idle", "0", *one]) for one in STAGES[name]]
+            for name in PATIENT
+            if name in later
+        }
         for name in chosen:
             if ahead and name == "molecule":
                 ahead.join()
             try:
                 with report.step(name) as step:
-                    step.note = _run(report, step, name, seconds)
-                passed.append(f"{name} {step.seconds:.0f} s")
+                    step.note = _judge(name, _run(report, step, name, begun), defaultdict(float) if name in begun else seconds)
+                passed.append(f"{name} beside them" if name in begun else f"{name} {step.seconds:.0f} s")
             except Problem as problem:
                 failed.append(f"{name} {step.seconds:.0f} s")
                 report.fail(problem)
@@ -128,6 +146,10 @@ def main(arguments: list[str], usage: str) -> int:
     except KeyboardInterrupt:
         print("\nStopped.")
         return 130
+    finally:
+        beside.shutdown(wait=False, cancel_futures=True)
+        for process in list(report.streaming):  # of a run that was stopped
+            process.terminate()
     if seconds:
         print(
             "\nSlowest tests:",
@@ -141,7 +163,8 @@ def main(arguments: list[str], usage: str) -> int:
 
 
 def _prepare(report: Report) -> str:
-    note = machine.python_environment(report)
+    (paths.VENV / "bin").mkdir(parents=True, exist_ok=True)
+    environment = ThreadPoolExecutor(1).submit(machine.python_environment, report)
     server = paths.VENV / "bin" / "redis-server"
     packages = [] if shutil.which("wrk") else ["wrk"]  # loads app/benchmarks
     if not any(shutil.which(name) for name in ("chromium-headless-shell", "chromium")):  # opens the reports of drills
@@ -171,7 +194,7 @@ def _prepare(report: Report) -> str:
         server.symlink_to("/usr/bin/redis-check-rdb")
     _name_server(report)
     _edge(report)
-    return note
+    return environment.result()
 
 
 def _edge(report: Report) -> None:
@@ -226,25 +249,37 @@ def _images_ahead() -> threading.Thread:
     return thread
 
 
-def _run(report: Report, step: Step, name: str, seconds: defaultdict[str, float]) -> str:
-    """Run a stage; returns what it counted, and adds to ``seconds`` what its slowest tests took."""
+def _command(report: Report, command: list[str], say: Callable[[str], None] | None = None) -> Ran:
     env = site.playbook_environment() | {"PYTHONPATH": f"{paths.ROOT}/app/src", "PY_COLORS": "0", "NO_COLOR": "1"}
-    env["ANSIBLE_NOCOLOR"] = "1"
+    lines: list[str] = []
 
-    def run(command: list[str]) -> tuple[list[str], int, list[str]]:
-        lines: list[str] = []
+    def on_line(line: str) -> None:
+        lines.append(line)
+        if say:
+            say(line.strip()[:60])
 
-        def on_line(line: str) -> None:
-            lines.append(line)
-            if took := DURATION.match(line.strip()):
-                seconds[took[2]] += float(took[1])
-            step.say(line.strip()[:60])
+    return Ran(command, report.stream(command, on_line, cwd=paths.ROOT, env=env, stdin=subprocess.DEVNULL), lines)
 
-        return command, report.stream(command, on_line, cwd=paths.ROOT, env=env, stdin=subprocess.DEVNULL), lines
 
-    ran = ThreadPoolExecutor(2).map(run, STAGES[name]) if name == "lint" else map(run, STAGES[name])
+def _run(report: Report, step: Step, name: str, begun: dict[str, list[Future[Ran]]]) -> Iterable[Ran]:
+    """The commands of a stage, unless they were ``begun`` before."""
+
+    def run(command: list[str]) -> Ran:
+        if command == ALONE:
+            wait([one for stage in begun.values() for one in stage])
+        return _command(report, command, step.say)
+
+    if name in begun:
+        return [one.result() for one in begun[name]]
+    return ThreadPoolExecutor(2).map(run, STAGES[name]) if name == "lint" else map(run, STAGES[name])
+
+
+def _judge(name: str, ran: Iterable[Ran], seconds: defaultdict[str, float]) -> str:
+    """Returns what a stage counted, and adds to ``seconds`` what its slowest tests took."""
     broken, counts = [], []
     for command, code, lines in ran:
+        for took in filter(None, (DURATION.match(line.strip()) for line in lines)):
+            seconds[took[2]] += float(took[1])
         if name != "lint":
             counts += COUNTS.findall(lines[-1] if lines else "")
         if code != 0:

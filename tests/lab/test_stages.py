@@ -40,3 +40,15 @@ def test_the_slowest_tests_are_named_with_all_their_time(tmp_path, monkeypatch, 
     assert float(line.split()[0]) >= 0.4
     assert re.search(r"^passed: unit \d+ s; failed: nothing; 0 min in all$", said, re.M), said
     assert "test_quick" not in said and said.endswith("1 passed, 0 failed\n")
+
+
+def test_a_stage_beside_the_others_fails_the_run_and_ends_before_what_measures(tmp_path, monkeypatch, capsys):
+    alone = ["test", "-e", f"{tmp_path}/ended"]
+    lint = f"cd {tmp_path}; until [ -e begun ]; do sleep 0.1; done; sleep 0.5; touch ended; chrt --pid $$; exit 3"
+    monkeypatch.setattr(tests, "Report", lambda name, total: report.Report(name, total, tmp_path))
+    monkeypatch.setattr(tests, "_prepare", lambda _report: "there")
+    monkeypatch.setattr(tests, "ALONE", alone)
+    monkeypatch.setattr(tests, "STAGES", {"integration": [["touch", f"{tmp_path}/begun"], alone], "lint": [["sh", "-c", lint]]})
+    assert tests.main(["integration", "lint"], "") == 1
+    said = capsys.readouterr().out
+    assert re.search(r"^passed: integration \d+ s; failed: lint", said, re.M) and "SCHED_IDLE" in said, said

@@ -72,11 +72,11 @@ def test_a_failing_seed_replays_by_the_printed_command() -> None:
     problem, _, command = said.partition("\nreplay with a trace: ")
     root = Path(__file__).resolve().parents[3]
     arguments = [sys.executable, *shlex.split(command)[1:]]
-    done = subprocess.run(arguments, cwd=root, capture_output=True, text=True, timeout=60)
+    done = subprocess.run(arguments, cwd=root, capture_output=True, text=True)
     assert done.returncode == 1, done.stderr
     assert problem.partition(": ")[2] in done.stdout
     assert "FAULT" in done.stdout
-    fine = subprocess.run([*arguments[:-1]], cwd=root, capture_output=True, text=True, timeout=60)
+    fine = subprocess.run([*arguments[:-1]], cwd=root, capture_output=True, text=True)
     assert fine.returncode == 0, "the same seed of the whole code is fine"
 
 
