@@ -9,7 +9,7 @@ import signal
 import subprocess
 import sys
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 from clients import ROOT, wait_until_ready
@@ -17,6 +17,18 @@ from clients import ROOT, wait_until_ready
 #: Writes and as many reads a second, on each face.
 RATE = int(os.environ.get("PROBE_REQUESTS", "40")) // 4
 SLOWEST_MS = 500
+#: The weight of all containers together, where no systemd shares the processors out between services and users.
+SHARES = Path("/sys/fs/cgroup/cpu/docker/cpu.shares")
+
+
+@contextmanager
+def hosts_first() -> Iterator[None]:
+    """In real life the control machine is another one. Here each of Ansible's processes would weigh as much as all hosts together."""
+    with ExitStack() as afterwards:
+        if os.access(SHARES, os.W_OK):
+            afterwards.callback(SHARES.write_text, SHARES.read_text())
+            SHARES.write_text(str(8 * 1024))
+        yield
 
 
 @contextmanager
@@ -34,7 +46,8 @@ def measured(lab, place: Path, slowest_ms: float = SLOWEST_MS) -> Iterator[None]
     ]
     client = subprocess.Popen([*holdfast, "run", *targets, *given, "--out", record, *how], env=env, stdout=subprocess.DEVNULL)
     try:
-        yield
+        with hosts_first():
+            yield
     finally:
         client.send_signal(signal.SIGTERM)
         client.wait(timeout=60)
