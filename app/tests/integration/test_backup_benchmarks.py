@@ -34,7 +34,7 @@ def measured(name: str, *arguments: str) -> Any:
     return json.loads(done.stdout.splitlines()[-1])
 
 
-@pytest.mark.alone
+@pytest.mark.long
 def test_a_small_restore_is_measured_and_a_slow_one_shows(tmp_path: Path) -> None:
     small = ("--sizes", "5", "--rounds", "1", "--directory", str(tmp_path))
     plain, slow = measured("restore.py", *small), measured("restore.py", *small, "--slower", "3")

@@ -17,7 +17,7 @@ CONNECTIONS = 64
 RUN = Path(__file__).resolve().parents[2] / "benchmarks" / "run.py"
 
 
-@pytest.mark.alone
+@pytest.mark.long
 def test_quick_run() -> None:
     if shutil.which("wrk") is None:
         pytest.fail("this test needs wrk (Debian: apt-get install wrk)")
