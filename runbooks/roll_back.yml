@@ -66,7 +66,7 @@
       vars:
         evidence_name: "{{ to }}"
         evidence_confirmed: "{{ to }}"
-        evidence_plan: ["every zone runs {{ __versions_to.version }}, one after the other"]
+        evidence_plan: ["every zone runs {{ __versions_to.version }}, one of each region after the other"]
 
 - name: 4 Prepare
   hosts: zones
@@ -99,13 +99,22 @@
       vars: {images_recorded: "{{ __versions_to }}"}
       when: __versions_any and not ansible_check_mode
 
+# One zone of each region at a time, so the region that serves never waits for the other.
 - name: 5 Switch
-  hosts: zones
+  hosts: "{{ turns | flatten or 'zones' }}"
   become: true
-  serial: "{{ rollout_hosts_at_once | default(1) }}"
+  serial: "{{ rollout_hosts_at_once | default(turns | map('length') | list or 1) }}"
   any_errors_fatal: true
   tags: always
-  vars: {preflight_passed: true}
+  vars:
+    preflight_passed: true
+    turns: >-
+      {%- set turns, met = {}, [] -%}
+      {%- for name in (groups.zones if hostvars is defined and ansible_limit is not defined else []) -%}
+      {%- set _ = met.append(hostvars[name].region) -%}
+      {%- set _ = turns.setdefault(met.count(met[-1]), []).append(name) -%}
+      {%- endfor -%}
+      {{ turns.values() | list }}
   tasks:
     - name: Replace the instances
       ansible.builtin.include_role: {name: app}

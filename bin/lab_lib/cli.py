@@ -145,7 +145,7 @@ def _start_page(monitor: hosts.Host) -> str:
 
 
 #: Room for the commands below, whose path may be long.
-WIDE = max(54, len(f"{LAB} ssh lab-a1 sudo holdfast health"))
+WIDE = max(54, len(f"{LAB} ssh lab-a1 sudo holdfast health") + 2)
 NEXT = f"""
 Try next:
   {LAB + " ssh lab-a1 sudo holdfast health":<{WIDE}} what is wrong anywhere, if anything is

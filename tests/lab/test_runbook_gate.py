@@ -84,6 +84,12 @@ def test_a_runbook_without_a_reason_is_refused(stage):
         assert refused.code == 2 and not refused.called and "Say in some words why" in refused.said, refused.said
 
 
+def test_going_back_takes_one_zone_of_each_region_at_a_time(stage):
+    whole = stage.whole("roll_back")
+    steps = [f"{entry} {host}" for _, entry, host in whole.called if entry in ("app/main", "app/ready")]
+    assert steps == ["app/main a1", "app/main d1", "app/ready a1", "app/ready d1", "app/main b1", "app/ready b1"], whole.said
+
+
 def test_healing_asks_only_if_something_can_be_healed(stage):
     alike = {"__region_differences": {"healable": 0, "unread": {}, "causes": []}}
     done, refused, *wrong = stage.runs(
