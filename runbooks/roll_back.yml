@@ -1,4 +1,4 @@
-# The service goes back to a version that ran before, with the settings that it had, zone after zone. Hosts still have its image: nothing is built.
+# The service goes back to a version that ran before, with the settings that it had. Hosts still have its image: nothing is built.
 #
 # When to use: clients are worse off since a new version or new settings came. runbooks/deploy.yml goes back by itself while it runs.
 # When not to use: something broke without a change (`sudo holdfast health` says what), or data is wrong (restore_region.yml).
@@ -8,6 +8,7 @@
 # Command: ansible-playbook runbooks/roll_back.yml -i inventories/<env> -e to=previous -e 'reason="writes fail since the new release"'
 #
 # to=previous is what ran before; to=<version> one of those in versions.lock.yml beside the inventory. With --check it shows what would change.
+# Each zone serves meanwhile with one instance less of each face. rollout_hosts_at_once=1 takes one zone at a time.
 # Nodes and secrets stay as they are. If settings go back, correct the inventory afterwards: until then playbooks refuse to bring the others again.
 - name: 1 Open
   hosts: all
@@ -66,7 +67,7 @@
       vars:
         evidence_name: "{{ to }}"
         evidence_confirmed: "{{ to }}"
-        evidence_plan: ["every zone runs {{ __versions_to.version }}, one of each region after the other"]
+        evidence_plan: ["every zone runs {{ __versions_to.version }}, first one of each region, then two at a time"]
 
 - name: 4 Prepare
   hosts: zones
@@ -99,7 +100,7 @@
       vars: {images_recorded: "{{ __versions_to }}"}
       when: __versions_any and not ansible_check_mode
 
-# One zone of each region at a time, so the region that serves never waits for the other.
+# One zone shows that the version still runs, then two go at a time. Both regions side by side, so the one that serves never waits for the other.
 - name: 5 Switch
   hosts: "{{ turns | flatten or 'zones' }}"
   become: true
@@ -112,7 +113,7 @@
       {%- set turns, met = {}, [] -%}
       {%- for name in (groups.zones if hostvars is defined and ansible_limit is not defined else []) -%}
       {%- set _ = met.append(hostvars[name].region) -%}
-      {%- set _ = turns.setdefault(met.count(met[-1]), []).append(name) -%}
+      {%- set _ = turns.setdefault(met.count(met[-1]) // 2, []).append(name) -%}
       {%- endfor -%}
       {{ turns.values() | list }}
   tasks:

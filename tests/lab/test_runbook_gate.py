@@ -84,7 +84,7 @@ def test_a_runbook_without_a_reason_is_refused(stage):
         assert refused.code == 2 and not refused.called and "Say in some words why" in refused.said, refused.said
 
 
-def test_going_back_takes_one_zone_of_each_region_at_a_time(stage):
+def test_going_back_begins_with_one_zone_of_each_region(stage):
     whole = stage.whole("roll_back")
     steps = [f"{entry} {host}" for _, entry, host in whole.called if entry in ("app/main", "app/ready")]
     assert steps == ["app/main a1", "app/main d1", "app/ready a1", "app/ready d1", "app/main b1", "app/ready b1"], whole.said
