@@ -75,7 +75,7 @@ def test_two_zones_more_though_the_run_is_killed_and_no_request_fails(user, tmp_
         user.edits("^(?=        region_west:)", "".join(user.line(name, zone) for name, zone in MORE.items()))
         assert "runbooks/change_zones.yml" in user.types(*SITE, fails=True)
         kill_at("Wait for the change, or", [user.deploy, *CHANGE], **user.where)
-        assert "A change of zones was begun" in user.types(*SITE, fails=True)
+        assert "runs change_zones on lab-b1" in user.types(*SITE, fails=True)
         user.types(*CHANGE)
     has_nodes(user, 5)
     assert stored.missing() == []
