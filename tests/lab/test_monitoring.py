@@ -77,6 +77,15 @@ def test_every_host_container_and_node_is_watched(files):
     assert all(target["labels"]["instance"] for targets in jobs.values() for target in targets)
 
 
+def test_names_are_missed_only_where_there_are_name_servers(files, tmp_path):
+    for place, samples in ((files, [{"labels": "{}", "value": 1}]), (written(tmp_path, monitoring_name_servers=[]), [])):
+        asked = {"expr": 'count(ALERTS{alertname="JobMissing", job="dns", alertstate="firing"})', "eval_time": "7m", "exp_samples": samples}
+        rules = [f"{place}/settings.yml", f"{ROLE}/files/rules.yml"]
+        (tmp_path / "test.yml").write_text(yaml.safe_dump({"rule_files": rules, "tests": [{"promql_expr_test": [asked]}]}))
+        done = program("promtool", "promtool", "test", "rules", tmp_path / "test.yml")
+        assert done.returncode == 0, done.stdout + done.stderr
+
+
 def test_the_rules_fire_when_they_should_and_stay_quiet_else():
     done = program("promtool", "promtool", "test", "rules", ROOT / "tests/lab/alerts/rules_test.yml")
     assert done.returncode == 0, done.stdout + done.stderr

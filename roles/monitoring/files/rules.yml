@@ -440,7 +440,8 @@ groups:
       - alert: JobMissing
         expr: |
           absent(up{job="host"}) or absent(up{job="service"}) or absent(up{job="redis"}) or absent(up{job="edge"})
-          or absent(up{job="edge_probe"}) or absent(up{job="dns"}) or absent(up{job="alertmanager"})
+          or absent(up{job="edge_probe"}) or absent(up{job="alertmanager"})
+          or (absent(up{job="dns"}) unless on () setting:name_servers == 0)
         for: 5m
         labels: {severity: warning}
         annotations:
