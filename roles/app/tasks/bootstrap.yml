@@ -1,7 +1,11 @@
 # Gives the nodes of a new region their identity, once. A blank node beside others becomes one that does not vote.
 # The other hosts get the image in their turn: writing it holds up a node's disk, which must not happen to a majority at once.
-- name: Have the first host of the region that is here do it
-  when: inventory_hostname == app_nodes | map(attribute='host') | select('in', ansible_play_hosts) | first
+- name: Choose the first host of the region that is here
+  ansible.builtin.set_fact:
+    __app_bootstraps: "{{ inventory_hostname == app_nodes | map(attribute='host') | select('in', ansible_play_hosts) | first }}"
+
+- name: Have that host do it
+  when: __app_bootstraps
   block:
     - name: Install the image
       ansible.builtin.import_tasks: install.yml
