@@ -136,6 +136,25 @@ def test_a_raised_membership_epoch_costs_no_failed_request(cluster: Cluster) -> 
             assert app.read("k").json["value"] == str(epoch)
 
 
+def test_a_write_waits_for_a_raise_though_a_dead_node_is_remembered_at_the_old_epoch(cluster: Cluster) -> None:
+    app = cluster.run("serve", "cp", NETWORK_TIMEOUT_SEC="8")
+    assert app.write("k", "1").status == 200
+    cluster.nodes["db_g1"].kill()
+    wait_for("it is missed", lambda: app.read("k") and app.metric('circuit_breaker_state{node="db_g1"}') == 2)
+    first, second = (cluster.nodes[name].client() for name in ("db_g2", "db_g3"))
+
+    def looks() -> int:
+        return second.info("commandstats")["cmdstat_evalsha"]["calls"]
+
+    first.hset("holdfast:guard", "membership_epoch", 2)
+    before = looks()
+    with ThreadPoolExecutor(1) as client:
+        written = client.submit(app.write, "k", "2")
+        wait_for("the write waits, or has given up", lambda: written.done() or looks() > before + 20)
+        second.hset("holdfast:guard", "membership_epoch", 2)
+    assert written.result().status == 200, written.result().json
+
+
 def test_deletes_do_not_come_back_from_a_lagging_node(cluster: Cluster) -> None:
     app = cluster.run("serve", "cp")
     app.write("k", "1")

@@ -27,8 +27,11 @@ class Nodes:
     def __init__(self, looks: int) -> None:
         self.guards, self.left = GuardBook("east", NAMES), looks
         self.held = {name: Guard(MEMBER, "east", name, 1, 1, "") for name in ("b", "c")}
-        for name, guard in self.held.items():
-            self.guards.learn(name, guard)
+        for name in NAMES:  # a is remembered as it was last seen
+            self.guards.learn(name, Guard(MEMBER, "east", name, 1, 1, ""))
+
+    def answering(self, name: str) -> bool:
+        return name in self.held
 
     def raise_epoch(self, name: str) -> None:
         self.held[name] = replace(self.held[name], membership_epoch=2)
@@ -51,7 +54,9 @@ class Registers:
         if node == "c" and not isinstance(request, Query):
             self.nodes.raise_epoch("c")
         held = self.nodes.held.get(node)
-        if held is not None and held == self.voters.get(node):
+        if held is None:
+            done(NotDone("connect", certain=True))
+        elif held == self.voters.get(node):
             done(Reply(EMPTY if isinstance(request, Query) else request.register))
         else:
             self.nodes.guards.learn(node, held)

@@ -57,10 +57,17 @@ def test_belief_follows_the_majority_not_the_highest() -> None:
 def test_a_raise_under_way_is_told_from_no_majority() -> None:
     made = book(guard("a", 1, 2), guard("b"), guard("c", state=RECOVERING))
     assert made.config() is None
-    assert made.raising()
+    assert made.raising(lambda _: True)
     made.learn("b", guard("b", 1, 2))
-    assert not made.raising()
-    assert not book(guard("a"), None, None).raising()
+    assert not made.raising(lambda _: True)
+    assert not book(guard("a"), None, None).raising(lambda _: True)
+
+
+def test_a_node_that_is_gone_hides_no_raise() -> None:
+    made = book(guard("a", 1, 2), guard("b"), guard("c"))
+    assert not made.raising(lambda _: True), "b and c can serve"
+    assert made.raising(lambda node: node != "c")
+    assert not made.raising(lambda node: node == "a"), "no raise gives this one a majority"
 
 
 def test_only_a_recovering_node_of_this_region_and_epoch_is_sent_stores() -> None:

@@ -109,13 +109,15 @@ class CpService:
                 since = book.version
                 decision = self._confirm(key, operation, decision, epoch, deadline)
             remaining = deadline - time.monotonic()
-            # More than once: settling moves every guard twice in a row.
-            news = book.version != version
-            if decision.verdict is not Verdict.NO_QUORUM or remaining <= 0 or not (news or book.raising()):
+            if decision.verdict is not Verdict.NO_QUORUM or remaining <= 0:
+                break
+            # In this order: the end of a raise is news. More than once: settling moves every guard twice in a row.
+            if not (book.raising(self._nodes.answering) or book.version != version):
                 break
             if attempt:
                 time.sleep(min(RAISE_PAUSE_SEC, remaining))
-            self._nodes.refresh(remaining / 4)
+            if not self._guards_are_level(deadline):
+                break
         if decision is None:  # the loop runs at least once
             raise NoQuorum("no attempt was made")
         if decision.verdict is Verdict.NO_QUORUM:
@@ -127,16 +129,22 @@ class CpService:
 
         Some nodes may not have it yet. It is waited for: whether the write counts cannot be said before.
         """
-        while (remaining := deadline - time.monotonic()) > 0:
-            self._nodes.refresh(remaining / 4)
-            if not self._nodes.guards.raising():
-                break
-            time.sleep(RAISE_PAUSE_SEC)
+        if not self._guards_are_level(deadline):
+            return decision
         names, voters = self._nodes.guards.quorum()
-        if time.monotonic() >= deadline or not voters or next(iter(voters.values())).region_epoch != epoch:
+        if not voters or next(iter(voters.values())).region_epoch != epoch:
             return decision
         send = write.again(names)
         return self._run(key, write, send, RedisRegisters(self._nodes, voters), deadline) if send else decision
+
+    def _guards_are_level(self, deadline: float) -> bool:
+        """Look at the guards until no raise is under way. False if that leaves no time."""
+        while (remaining := deadline - time.monotonic()) > 0:
+            self._nodes.refresh(remaining / 4)
+            if not self._nodes.guards.raising(self._nodes.answering):
+                return time.monotonic() < deadline
+            time.sleep(RAISE_PAUSE_SEC)
+        return False
 
     def _run(self, key: str, operation: Read | Write, send: Send, storage: RedisRegisters, deadline: float) -> Decision:
         return _Run(key, operation, storage, deadline).decide(send)

@@ -276,14 +276,18 @@ class GuardBook:
         """(region epoch, membership epoch) a majority of nodes agree on, or None."""
         return next(((g.region_epoch, g.membership_epoch) for g in self.quorum()[1].values()), None)
 
-    def raising(self) -> bool:
-        """No pair has a majority, but enough members are at two membership epochs: it is being raised just now."""
-        if self.config() is not None:
+    def raising(self, answering: Callable[[str], bool]) -> bool:
+        """Too few voters answer, but enough members do, at two membership epochs: it is being raised just now.
+
+        A node that is gone is remembered at the old epoch, where it may make a majority that can do nothing.
+        """
+        names, voters = self.quorum()
+        if sum(map(answering, voters)) > len(names) // 2:
             return False
         with self._lock:
             known = dict(self._known)
-        members = [g for n, g in known.items() if g is not None and self.is_ours(n, g)]
-        return len(members) > len(self.members()) // 2 and len({g.membership_epoch for g in members}) > 1
+        members = [g for n, g in known.items() if g is not None and self.is_ours(n, g) and answering(n)]
+        return len(members) > len(names) // 2 and len({g.membership_epoch for g in members}) > 1
 
     def highest_region_epoch(self) -> int:
         """The highest region epoch seen in any guard whatever its state, or voting in the other region; or 0."""
