@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from itertools import product
+
 import pytest
 from linearizability import INFINITY, Op, linearizable
 
@@ -86,6 +88,7 @@ def test_deadline_in_phase_one_is_no_quorum_and_in_phase_two_unknown() -> None:
         ((SURE, LOST), Verdict.UNKNOWN),
         ((reg(2), SURE, SURE), Verdict.UNKNOWN),
         ((SURE, reg(2), SURE), Verdict.UNKNOWN),
+        ((SURE, SURE, reg(2)), Verdict.UNKNOWN),
         ((SURE, reg(2), reg(2)), Verdict.SUCCESS),
     ],
 )
@@ -100,6 +103,20 @@ def test_a_store_that_surely_happened_nowhere_is_no_quorum(
         operation.on_reply(node, 2, reply)
     assert operation.decision is not None
     assert operation.decision.verdict is verdict
+
+
+@pytest.mark.parametrize("count", [3, 4, 5])
+def test_a_write_that_all_nodes_have_answered_does_not_wait_for_its_deadline(count: int) -> None:
+    nodes = tuple("abcde"[:count])
+    for replies in product((SURE, LOST, reg(2)), repeat=count):
+        operation = Write(nodes, 1, "1" * 28, VALUE, "new")
+        for node in nodes:
+            operation.on_reply(node, 1, reg(1))
+        for node, reply in zip(nodes, replies, strict=True):
+            operation.on_reply(node, 2, reply)
+        assert operation.decision is not None, replies
+        assert (operation.decision.verdict is Verdict.SUCCESS) == (replies.count(reg(2)) > count // 2), replies
+        assert (operation.decision.verdict is Verdict.NO_QUORUM) == (replies.count(SURE) == count), replies
 
 
 def test_read_answers_when_the_majority_agrees_and_writes_back_when_not() -> None:

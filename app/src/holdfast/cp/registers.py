@@ -117,6 +117,8 @@ class _Operation(ABC):
         self._acks.append(node)
         if len(self._acks) >= self.majority:
             self._succeed()
+        elif self._failed and self._hopeless():
+            self._fail()
         return None
 
     def on_deadline(self) -> None:
