@@ -9,6 +9,7 @@ import subprocess
 import sys
 import threading
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -63,7 +64,8 @@ def other(tmp_path, monkeypatch):
     monkeypatch.setattr(MODULE, "STATE", state)
     monkeypatch.setattr(MODULE, "PORT", made.port)
     monkeypatch.setattr(MODULE, "PATIENCE_SEC", 10)
-    monkeypatch.setattr(MODULE.time, "sleep", lambda _: None)
+    slept: list[float] = []
+    monkeypatch.setattr(MODULE, "time", SimpleNamespace(sleep=slept.append, monotonic=lambda: sum(slept)))
     yield made
     made.close()
 

@@ -105,12 +105,14 @@ def test_two_names_of_one_server_are_refused(shared: Cluster, command: str) -> N
 def test_a_list_of_nodes_that_nobody_answers_at_is_refused(shared: Cluster) -> None:
     ports = [free_port() for _ in range(3)]
     nodes = ",".join(f"db_g{i}=127.0.0.1:{p}" for i, p in enumerate(ports, 1))
-    said = refused_start("serve", shared.env("cp") | {"NODES": nodes})
+    names = "db_g1=nowhere.invalid:6379,db_g2=nowhere.invalid:6380,db_g3=nowhere.invalid:6381"
+    envs = [shared.env("cp") | {"NODES": given} for given in (nodes, names)]
+    with ThreadPoolExecutor() as both:  # each waits for its nodes first
+        said, of_names = both.map(lambda env: refused_start("serve", env), envs)
     assert "NODES: no node answered" in said
     for i, port in enumerate(ports, 1):
         assert f"db_g{i} at 127.0.0.1:{port}" in said
-    nodes = "db_g1=nowhere.invalid:6379,db_g2=nowhere.invalid:6380,db_g3=nowhere.invalid:6381"
-    assert "db_g3 at nowhere.invalid:6381" in refused_start("serve", shared.env("cp") | {"NODES": nodes})
+    assert "db_g3 at nowhere.invalid:6381" in of_names
 
 
 def test_a_node_that_is_away_does_not_stop_the_start(cluster: Cluster) -> None:

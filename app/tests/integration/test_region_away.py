@@ -33,8 +33,9 @@ def threads_at_rest(app: App) -> int:
     return last
 
 
-@pytest.mark.alone
-@pytest.mark.parametrize("how", ["gone", "hangs"])
+@pytest.mark.parametrize(
+    "how", [pytest.param("gone", marks=pytest.mark.long), pytest.param("hangs", marks=pytest.mark.alone)]
+)
 def test_another_region_that_is_away_costs_nothing(regions: Regions, how: str) -> None:
     app = regions.west.run("serve", "cp")
     pulls = regions.west.run("replicate", "ap")

@@ -4,6 +4,7 @@ import socket
 import ssl
 import time
 import uuid
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 import requests
@@ -95,15 +96,16 @@ def test_certificate_is_the_labs_and_nothing_old_is_spoken(lab, edge, mode):
 def test_replica_is_found_again_after_it_was_made_anew(lab, mode):
     """A container made anew has another address; until it is ready the other replica answers."""
     edge, host = lab.edges[0], lab.host(lab.serving[0])
-    gone = f"app_{mode}_1"
-    host.check_output(f"cd /opt/holdfast && docker compose up -d --no-deps --force-recreate --pull never {gone} >/dev/null 2>&1 &")
-    failed, seen, end = [], set(), time.monotonic() + 45
-    while time.monotonic() < end and (len(seen) < 2 or time.monotonic() < end - 25):
+    anew = f"cd /opt/holdfast && docker compose up -d --no-deps --force-recreate --pull never app_{mode}_1"
+
+    def answering() -> str:
         answer = lab.client("read").get(f"{edge[mode]}/read/nothing-{uuid.uuid4()}", timeout=5)
-        if answer.status_code != 404:
-            failed.append(answer.text)
-        if time.monotonic() > end - 30:
-            seen.add(answer.cookies.get("HOLDFAST_REPLICA"))
-        time.sleep(0.1)
-    assert not failed
-    assert len(seen) == 2
+        assert answer.status_code == 404, answer.text
+        return answer.cookies.get("HOLDFAST_REPLICA", "")
+
+    with ThreadPoolExecutor() as beside:
+        made = beside.submit(host.check_output, anew)
+        until(120, answering, lambda _: made.done())
+    made.result()
+    for replica in (f"{edge['zone']}-{mode}-{number}" for number in (1, 2)):
+        assert until(45, answering, replica.__eq__) == replica
