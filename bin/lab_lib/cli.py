@@ -99,6 +99,8 @@ def _create(report: Report) -> hosts.Lab:
     with report.step("Start the hosts") as step:
         machine.keep_overcommit()
         step.note = hosts.make(report, lab, image)
+        for name in lab.builders:
+            machine.share_base_image(report, name)
     return lab
 
 

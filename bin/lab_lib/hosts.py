@@ -38,6 +38,7 @@ class Lab:
     hosts: list[Host]
     active_at_first: str = ""
     monitors: tuple[Host, ...] = ()
+    builders: tuple[str, ...] = ()
 
 
 def ansible(program: str) -> Path:
@@ -68,7 +69,8 @@ def read_inventory() -> Lab:
     decided = next(iter(variables.values()))
     watching = _members(data, "monitors") if decided.get("monitoring_wanted", True) else set()
     monitors = tuple(host for host in hosts if host.name in watching)
-    return Lab(f"{prefix}.0/24", "admin", hosts, str(decided.get("region_active_at_first", "")), monitors)
+    builders = tuple(sorted(_members(data, "operations")))
+    return Lab(f"{prefix}.0/24", "admin", hosts, str(decided.get("region_active_at_first", "")), monitors, builders)
 
 
 def address_prefix() -> str:

@@ -214,6 +214,20 @@ def base_image(report: Report) -> str:
     return "built"
 
 
+def share_base_image(report: Report, host: str) -> None:
+    """A base image that could not be pulled here cannot on an empty host either. Its files go where the role images would make them anew."""
+    pulled = report.command(["docker", "image", "inspect", "-f", "{{len .RepoDigests}}", BASE_IMAGE], cure="run the same command again")
+    if pulled.strip() != "0" or subprocess.run(["docker", "exec", host, "test", "-e", "/usr/bin/docker"]).returncode == 0:
+        return
+    pack = f"made=$(docker create {BASE_IMAGE} true); trap 'docker rm $made' EXIT; docker export $made"
+    keep = "mkdir -p /var/lib/holdfast/build && cd /var/lib/holdfast/build && cat > base.part && tar -tf base.part etc/debian_version"
+    report.command(
+        ["sh", "-ec", f"{pack} | docker exec -i {host} sh -c '{keep} && mv base.part base.tar'"],
+        cause=f"the base image could not be copied to {host}",
+        cure="run the same command again",
+    )
+
+
 def host_image(report: Report) -> tuple[str, str]:
     """Build the image of a lab host, named by the hash of what it is made from; returns (image, note)."""
     packages = (paths.HOST_IMAGE / "cached-packages.txt").read_text().split()
