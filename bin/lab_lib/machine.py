@@ -215,7 +215,7 @@ def base_image(report: Report) -> str:
 
 
 def share_base_image(report: Report, host: str) -> None:
-    """A base image that could not be pulled here cannot on an empty host either. Its files go where the role images would make them anew."""
+    """A base image that could not be pulled here cannot on an empty host either. Its files go where the role images would make them."""
     pulled = report.command(["docker", "image", "inspect", "-f", "{{len .RepoDigests}}", BASE_IMAGE], cure="run the same command again")
     if pulled.strip() != "0" or subprocess.run(["docker", "exec", host, "test", "-e", "/usr/bin/docker"]).returncode == 0:
         return
