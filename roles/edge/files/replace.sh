@@ -12,12 +12,20 @@ remove_stand_in() {
     docker rm --force "$stand_in" > /dev/null 2>&1 || true
 }
 
+give_up() {
+    # The next run then finds the file changed and comes here again. Else it would put this edge in the old one's place untried.
+    echo "# This edge did not start." >> /opt/holdfast/edge.yaml
+    echo "$1 The old one goes on. Correct the edge's variables, and run the same command again." >&2
+    exit 1
+}
+
 [ -n "$(docker ps --quiet --filter name='^edge$')" ] || exit 0
 trap remove_stand_in EXIT
 remove_stand_in  # of a run that was killed
 
 # Ports on the loopback address: Docker then lets connections to them through to the container.
-docker compose run --detach --no-deps --name "$stand_in" --publish 127.0.0.1::5001 --publish 127.0.0.1::5002 edge > /dev/null
+docker compose run --detach --no-deps --name "$stand_in" --publish 127.0.0.1::5001 --publish 127.0.0.1::5002 edge > /dev/null ||
+    give_up "Docker does not start the new edge."
 for _ in {1..60}; do
     read -r health address < <(docker inspect --format '{{.State.Health.Status}} {{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}' "$stand_in")
     [ "$health" != healthy ] || break
@@ -25,8 +33,7 @@ for _ in {1..60}; do
 done
 if [ "$health" != healthy ]; then
     docker logs --tail 5 "$stand_in" >&2
-    echo "The new edge does not get healthy: $health. The old one goes on." >&2
-    exit 1
+    give_up "The new edge does not get healthy: $health."
 fi
 
 # New connections only, and before Docker's own translation (priority -100).
