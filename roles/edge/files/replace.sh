@@ -1,6 +1,7 @@
 #!/bin/bash
 # Replaces the zone's edge by what its Compose file says now, and refuses no connection meanwhile: the old edge must let go of its ports before the new
 # one can have them, so a stand-in of the new kind takes what arrives in between. If that one does not get healthy, the old edge is left alone.
+# The running edge is compared with the file, so a run that failed or was killed after it had written the file is made up for.
 #   replace.sh ADDRESS CP_PORT AP_PORT
 set -euo pipefail
 cd /opt/holdfast
@@ -13,15 +14,16 @@ remove_stand_in() {
 }
 
 give_up() {
-    # The next run then finds the file changed and comes here again. Else it would put this edge in the old one's place untried.
-    echo "# This edge did not start." >> /opt/holdfast/edge.yaml
     echo "$1 The old one goes on. Correct the edge's variables, and run the same command again." >&2
     exit 1
 }
 
-[ -n "$(docker ps --quiet --filter name='^edge$')" ] || exit 0
-trap remove_stand_in EXIT
+made_from=$(docker ps --filter name='^edge$' --format '{{.Label "com.docker.compose.config-hash"}}')
+[ -n "$made_from" ] || exit 0  # none runs, so nobody is refused
 remove_stand_in  # of a run that was killed
+wanted=$(docker compose config --hash edge)
+[ "$wanted" != "edge $made_from" ] || exit 0
+trap remove_stand_in EXIT
 
 # Ports on the loopback address: Docker then lets connections to them through to the container.
 docker compose run --detach --no-deps --name "$stand_in" --publish 127.0.0.1::5001 --publish 127.0.0.1::5002 edge > /dev/null ||
@@ -48,3 +50,4 @@ table ip holdfast_edge {
 RULES
 sleep 1  # what has arrived at the old edge is taken before it closes its ports
 docker compose up --detach --no-deps --wait edge
+echo "The edge is replaced."

@@ -13,7 +13,6 @@
     owner: root
     group: root
     mode: "0644"
-  register: __edge_container
   when: not ansible_check_mode or edge_image != ''
 
 - name: Read the checksums of the certificate and of what the edge trusts

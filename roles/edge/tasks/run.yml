@@ -1,6 +1,8 @@
-- name: Start the new edge without refusing a connection
+- name: Start a new edge without refusing a connection, if the one that runs is of another kind
   ansible.builtin.script: replace.sh {{ edge_bind_address }} {{ edge_cp_port | int }} {{ edge_ap_port | int }}
-  when: __edge_container is changed and not ansible_check_mode
+  register: __edge_replaced
+  changed_when: "'The edge is replaced' in __edge_replaced.stdout"
+  when: not ansible_check_mode
 
 - name: Start the edge and wait until it is healthy
   community.docker.docker_compose_v2:
