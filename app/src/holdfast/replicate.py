@@ -18,6 +18,7 @@ from typing import Any
 from .ap.collector import ApTombstoneCollector
 from .ap.counters import Counters
 from .ap.divergence_check import DivergenceCheck
+from .ap.outbox_watch import OutboxWatch
 from .ap.positions import trim_point
 from .ap.puller import ADMITTED, Puller, Skip
 from .ap.staleness_watch import StalenessWatch
@@ -34,6 +35,7 @@ from .telemetry.audit import Audit
 from .telemetry.logs import LOG, event
 from .telemetry.metrics import CONTENT_TYPE, Metrics
 
+#: The rest after a round that has fetched all there was: what is written meanwhile comes as one batch.
 POLL_SEC = 0.05
 LEASE_MS = 5000
 
@@ -46,6 +48,7 @@ class Replicator:
         origins = tuple(n for n in nodes.names if n != settings.local_node)
         self._counters = Counters(metrics, origins, audit)
         self._pullers = [Puller(o, settings, nodes, self._counters, audit) for o in origins]
+        self._outboxes = {o: OutboxWatch(o, settings) for o in origins}
         self._owner = f"{settings.zone}-{secrets.token_hex(8)}"
         self._held = threading.Event()
         self._stop = threading.Event()
@@ -63,12 +66,16 @@ class Replicator:
         )
 
     def start(self) -> None:
+        for outbox in self._outboxes.values():
+            outbox.start()
         for thread in self._threads:
             thread.start()
 
     def stop(self) -> None:
         """Finish the running rounds and give the lease back."""
         self._stop.set()
+        for outbox in self._outboxes.values():
+            outbox.stop()
         for thread in self._threads:
             thread.join(timeout=5)
         self._take_lease(length_ms=1)
@@ -76,23 +83,26 @@ class Replicator:
     def _pull(self, puller: Puller) -> None:
         complaint = ""
         while not self._stop.is_set():
-            more = False
-            if self._held.is_set():
-                try:
-                    more = puller.step(self._held)
-                    complaint = ""
-                except Skip as why:
-                    self._counters.errors.labels(puller.origin).inc()
-                    if str(why) != complaint:
-                        complaint = str(why)
-                        event(LOG, 30, "REPLICATION_PAUSED", origin=puller.origin, why=complaint)
-                    self._stop.wait(POLL_SEC * 5)
-                except Exception:
-                    self._counters.errors.labels(puller.origin).inc()
-                    LOG.exception("REPLICATION_ERROR", extra={"fields": {"origin": puller.origin}})
-                    self._stop.wait(1.0)
-            if not more:
-                self._stop.wait(POLL_SEC)
+            if not self._held.wait(POLL_SEC * 5):
+                continue
+            try:
+                more = puller.step(self._held)
+            except Skip as why:
+                self._counters.errors.labels(puller.origin).inc()
+                if str(why) != complaint:
+                    complaint = str(why)
+                    event(LOG, 30, "REPLICATION_PAUSED", origin=puller.origin, why=complaint)
+                self._stop.wait(POLL_SEC * 6)
+            except Exception:
+                self._counters.errors.labels(puller.origin).inc()
+                LOG.exception("REPLICATION_ERROR", extra={"fields": {"origin": puller.origin}})
+                self._stop.wait(1.0)
+            else:
+                complaint = ""
+                if not more:
+                    self._stop.wait(POLL_SEC)
+                if puller.idle is not None:
+                    self._outboxes[puller.origin].wait(*puller.idle)
 
     def _keep_house(self) -> None:
         """Each second: the lease, parked entries whose time has come, the trimming of our own outbox."""

@@ -84,10 +84,13 @@ class Puller:
         self._mark = 0  # the local node's, when the full merge began (ap/collect.py)
         #: What the last round left, so that neither a long backlog nor an idle origin needs a look in each round.
         self._known: _Local | None = None
+        #: After a round that found nothing new: (sequence number, monotonic time). No other round is needed before the
+        #: origin has an entry behind that number, or the time has come.
+        self.idle: tuple[int, float] | None = None
 
     def step(self, held: threading.Event) -> bool:
         """One round. True if there may be more at once. Raises Skip."""
-        local, self._known = self._known, None
+        local, self._known, self.idle = self._known, None, None
         if local is None or (self._ahead is None and time.monotonic() >= local.until):
             local = self._look()
         raw = local.position
@@ -105,6 +108,7 @@ class Puller:
             else:
                 position = Position(incarnation, cursor.sequence, pulled.asked_ms)
                 self._known = _local(local.guard, self._apply(local.guard, raw, position, []), str(position))
+            self.idle = (cursor.sequence, self._known.until)
             return False
         last = pulled.sequences[-1]
         position = Position(incarnation, last, pulled.asked_ms if last == pulled.head else cursor.caught_up_ms)

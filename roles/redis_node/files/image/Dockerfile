@@ -5,7 +5,7 @@ LABEL org.opencontainers.image.title="Holdfast node" \
 RUN apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get upgrade -y \
  && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends redis-server redis-tools prometheus-redis-exporter \
- && rm -rf /var/lib/apt/lists/* /var/lib/redis /etc/redis \
+ && apt-get clean && rm -rf /var/lib/apt/lists/* /var/lib/redis /etc/redis \
  && useradd --system --uid 10002 --user-group --no-create-home --home-dir /data --shell /usr/sbin/nologin node \
  && install -d -o 10002 -g 10002 -m 0700 /data
 COPY --chmod=0755 redis-node redis-cli /usr/local/bin/

@@ -1,0 +1,12 @@
+"""`replicate` that looks at a quiet zone once an hour by itself: ``python rare_beats.py replicate``."""
+
+from __future__ import annotations
+
+import sys
+
+from holdfast import cli
+from holdfast.ap import puller
+
+if __name__ == "__main__":
+    puller.BEAT_MS = 3_600_000
+    sys.exit(cli.main(sys.argv[1:]))

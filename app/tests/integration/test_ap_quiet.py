@@ -1,0 +1,49 @@
+"""A zone that has nothing new is waited for, and not asked all the time."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from cluster import App, Cluster, wait_for
+
+RARE_BEATS = (str(Path(__file__).with_name("rare_beats.py")),)
+
+
+def counted(cluster: Cluster, command: str, what: str = "calls") -> int:
+    """On the origin."""
+    return int(cluster.nodes["db_g1"].client().info("commandstats").get(f"cmdstat_{command}", {}).get(what, 0))
+
+
+def arrives(cluster: Cluster, app: App, key: str) -> None:
+    assert app.write(key, "x").status == 200
+    wait_for(f"{key} has arrived", lambda: cluster.nodes["db_g2"].client().exists(f"ap:{key}"))
+
+
+def test_a_write_ends_the_wait_and_so_does_the_end_of_the_process(cluster: Cluster) -> None:
+    app = cluster.run("serve", "ap", "db_g1", NETWORK_TIMEOUT_SEC="5")
+    replicator = cluster.run("replicate", "ap", "db_g2", launch=RARE_BEATS, NETWORK_TIMEOUT_SEC="5")
+
+    def waits() -> bool:
+        return bool(cluster.nodes["db_g1"].client().info("clients")["blocked_clients"])
+
+    for key in ("first", "second"):
+        wait_for("it waits at the origin", waits)
+        pulled = counted(cluster, "xrange")
+        looks = counted(cluster, "evalsha")
+        wait_for("some more of the looks of each second", lambda n=looks: counted(cluster, "evalsha") > n + 4)
+        assert counted(cluster, "xrange") == pulled
+        arrives(cluster, app, key)
+    wait_for("it waits again", waits)
+    replicator.stop()
+    assert replicator.process.returncode == 0
+
+
+def test_a_node_with_the_rights_of_the_first_release_is_asked_instead(cluster: Cluster) -> None:
+    cluster.nodes["db_g1"].client().execute_command("ACL", "SETUSER", "service", "-xread")
+    app = cluster.run("serve", "ap", "db_g1", NETWORK_TIMEOUT_SEC="5")
+    cluster.run("replicate", "ap", "db_g2", launch=RARE_BEATS, NETWORK_TIMEOUT_SEC="5")
+    wait_for("the wait is refused", lambda: counted(cluster, "xread", "rejected_calls"))
+    arrives(cluster, app, "first")
+    pulled = counted(cluster, "xrange")
+    wait_for("it goes on asking", lambda: counted(cluster, "xrange") > pulled + 20)
+    assert counted(cluster, "xread", "rejected_calls") < 10, "it does not try to wait after each of these"
