@@ -8,7 +8,7 @@ FROM ${BASE_IMAGE} AS with_python
 RUN apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get upgrade -y \
  && apt-get install -y --no-install-recommends python3 \
- && rm -rf /var/lib/apt/lists/*
+ && apt-get clean && rm -rf /var/lib/apt/lists/*
 
 FROM with_python AS build
 RUN apt-get update \

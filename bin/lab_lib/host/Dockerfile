@@ -16,7 +16,9 @@ RUN apt-get update \
  && install -D -m 0644 /tmp/keys.conf /etc/systemd/system/ssh.service.d/keys.conf && rm /tmp/keys.conf
 
 ARG CACHED_PACKAGES=""
-RUN DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends --download-only ${CACHED_PACKAGES}
+# Debian's image for Docker would throw them away after the first installation.
+RUN rm -f /etc/apt/apt.conf.d/docker-clean \
+ && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends --download-only ${CACHED_PACKAGES}
 
 STOPSIGNAL SIGRTMIN+3
 ENTRYPOINT ["/sbin/init"]

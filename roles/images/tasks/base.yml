@@ -35,7 +35,14 @@
 
         - name: Create the root file system
           ansible.builtin.command:
-            argv: [mmdebstrap, --quiet, --variant=minbase, --include=ca-certificates, "{{ images_base_suite }}", "{{ images_build_directory }}/base.tar"]
+            argv:
+              - mmdebstrap
+              - --quiet
+              - --variant=minbase
+              - --include=ca-certificates
+              - --dpkgopt={{ lookup('ansible.builtin.file', role_path ~ '/files/slim.cfg') }}
+              - "{{ images_base_suite }}"
+              - "{{ images_build_directory }}/base.tar"
             creates: "{{ images_build_directory }}/base.tar"
 
         - name: Import the root file system as the base image

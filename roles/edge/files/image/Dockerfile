@@ -5,7 +5,7 @@ LABEL org.opencontainers.image.title="Holdfast edge" \
 RUN apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get upgrade -y \
  && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends haproxy \
- && rm -rf /var/lib/apt/lists/* /etc/haproxy \
+ && apt-get clean && rm -rf /var/lib/apt/lists/* /etc/haproxy \
  && usermod --uid 10003 haproxy && groupmod --gid 10003 haproxy
 USER 10003:10003
 EXPOSE 5001 5002
