@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import Any
 
 import pytest
-from cluster import TOKENS, Cluster, quote
+from cluster import TOKENS, Cluster, quote, wait_for
 from werkzeug.test import create_environ, run_wsgi_app
 
 from holdfast import settings
@@ -85,7 +85,7 @@ class Ways:
         self.flask = create_app(runtime, self._operations())
         operations = self._operations()
         self.beside = create_app(runtime, operations)
-        self.fast = answers(operations, runtime.settings.trusted_proxy_count)
+        self.fast = answers(runtime, operations)
 
     def _operations(self) -> Operations:
         """With counters of its own, which stay in memory: otherwise each way would see what the other has used up."""
@@ -173,6 +173,19 @@ def test_both_ways_are_alike(ways: Ways) -> None:
         limited += through_flask.status == 429
     assert fast > 30, "the table must mostly be simple requests"
     assert limited >= 2, "the table must reach a limit"
+
+
+def test_both_ways_tell_of_health_alike(ways: Ways) -> None:
+    def status(target: str) -> int:
+        through_flask = ways.by_wsgi(ways.flask, "GET", target, {}, b"")
+        assert ways.by_fast("GET", target, {}, b"") == through_flask
+        assert not through_flask.audit
+        return through_flask.status
+
+    wait_for("it is ready", lambda: ways.runtime.not_ready() is None)
+    assert (status("/health"), status("/health/live")) == (200, 200)
+    ways.runtime.drain()
+    assert (status("/health"), status("/health/live")) == (503, 200)
 
 
 def test_both_ways_count_in_the_same_counters(ways: Ways) -> None:

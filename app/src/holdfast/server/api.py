@@ -15,9 +15,9 @@ from ..errors import BadRequest, Internal, MethodNotAllowed, NotFound, ServiceEr
 from ..keys import raw_segments
 from ..telemetry.logs import LOG
 from ..telemetry.metrics import CONTENT_TYPE
-from . import auth, breakers
+from . import auth, breakers, readiness
 from .openapi import document
-from .operations import OPERATIONS, Asked, Operations, failed
+from .operations import OPERATIONS, Answered, Asked, Operations, failed
 from .runtime import Runtime
 
 #: Endpoints for which a request is identified and counted here. The others are open, or `operations` do it.
@@ -70,19 +70,11 @@ def _install_routes(app: Flask, runtime: Runtime, operations: Operations) -> Non
 
     @app.get("/health", **options)
     def health() -> ResponseReturnValue:
-        reason = runtime.not_ready()
-        about = {
-            "mode": runtime.settings.mode,
-            "zone": runtime.settings.zone,
-            "version": runtime.settings.version,
-        }
-        if reason is None:
-            return {"status": "READY", **about}
-        return {"status": "NOT_READY", **about, "reason": reason}, 503, {"Retry-After": "1"}
+        return _response(readiness.ready(runtime))
 
     @app.get("/health/live", **options)
     def live() -> ResponseReturnValue:
-        return {"status": "LIVE"}
+        return _response(readiness.live(runtime))
 
     @app.get("/metrics", **options)
     def metrics() -> ResponseReturnValue:
@@ -130,7 +122,10 @@ def _answered(operations: Operations) -> Response:
         int(length) if length.isdecimal() else None if chunked else 0,
         environ["wsgi.input"].read,
     )
-    done = operations.answer(asked)
+    return _response(operations.answer(asked))
+
+
+def _response(done: Answered) -> Response:
     return Response(done.body, done.status, done.headers)
 
 
@@ -139,8 +134,7 @@ def _install_endings(app: Flask, runtime: Runtime) -> None:
 
     @app.errorhandler(ServiceError)
     def refused(error: ServiceError) -> Response:
-        done = failed(mode, error)
-        return Response(done.body, done.status, done.headers)
+        return _response(failed(mode, error))
 
     @app.errorhandler(HTTPException)
     def http_failed(problem: HTTPException) -> ResponseReturnValue:

@@ -18,10 +18,11 @@ from ..keys import raw_segments
 
 if TYPE_CHECKING:
     from .operations import Answered, Operations
+    from .runtime import Runtime
 
 MAX_LINE, MAX_HEAD, MAX_HEADERS = 4096, 8192, 40
 _HEAD = re.compile(
-    rb"(GET(?= /r)|POST(?= /w)|DELETE(?= /w)) (/(?:read|write)/[!-~]*) HTTP/1\.1\r\n"
+    rb"(GET(?= /[rh])|POST(?= /w)|DELETE(?= /w)) (/(?:read|write)/[!-~]*|/health(?:/live)?) HTTP/1\.1\r\n"
     rb"((?:[A-Za-z][A-Za-z0-9-]*:[\t -~]*\r\n)+)\r\n"
 )
 _HEADER = re.compile(r"([A-Za-z0-9-]+):[\t ]*([^\r]*)\r\n")
@@ -65,12 +66,15 @@ def simple(data: bytes) -> Head | None:
     return Head(method, target, headers, match.end(), int(length), connection == "keep-alive")
 
 
-def answers(operations: Operations, trusted_proxies: int) -> Callable[[Head, bytes, str], Answered]:
+def answers(runtime: Runtime, operations: Operations) -> Callable[[Head, bytes, str], Answered]:
     """What answers a simple request: its head, its whole body, and the peer's address."""
     # Here, as the worker reads this module before it has patched the standard library.
     from werkzeug.http import parse_list_header
 
     from .operations import OPERATIONS, Asked
+    from .readiness import ROUTES
+
+    trusted_proxies = runtime.settings.trusted_proxy_count
 
     def client(header: str, peer: str) -> str:
         """What ProxyFix makes of X-Forwarded-For: the entry the outermost trusted proxy appended."""
@@ -78,6 +82,8 @@ def answers(operations: Operations, trusted_proxies: int) -> Callable[[Head, byt
         return (values[-trusted_proxies] or peer) if len(values) >= trusted_proxies else peer
 
     def answer(head: Head, body: bytes, peer: str) -> Answered:
+        if head.target in ROUTES:
+            return ROUTES[head.target](runtime)
         segments = raw_segments(head.target)
         forwarded = head.headers.get("x-forwarded-for")
         if forwarded is not None and trusted_proxies:

@@ -1,7 +1,8 @@
 """The server of `holdfast serve`: gunicorn's gevent worker made short. ``master`` has what concerns its master.
 
-Each connection is a greenlet. A plain request for /read or /write (``fast_path.simple``) goes straight to
-``operations``; every other byte goes through gunicorn's own parser and Flask, and the connection comes back afterwards.
+Each connection is a greenlet. A plain request for /read, /write or /health (``fast_path.simple``) goes straight to
+``operations`` or ``readiness``; every other byte goes through gunicorn's own parser and Flask, and the connection comes
+back afterwards.
 Limits: REQUEST_SEC to send a request and to take an answer, KEEPALIVE_SEC between requests, CONNECTIONS at once in a
 worker.
 
@@ -312,7 +313,7 @@ class Server(BaseApplication):  # type: ignore[misc]
         self.runtime = Runtime(self.settings, self.shared)
         operations = Operations(self.runtime)
         app = create_app(self.runtime, operations)
-        self.fast = fast_path.answers(operations, self.settings.trusted_proxy_count)
+        self.fast = fast_path.answers(self.runtime, operations)
         self.failure = partial(failure, self.settings.mode)
         self.runtime.start()
         return app
