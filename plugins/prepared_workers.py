@@ -13,7 +13,6 @@ import os
 from pathlib import Path
 from typing import Any
 
-from ansible import constants
 from ansible._internal._task import TaskContext
 from ansible._internal._templating._jinja_bits import AnsibleEnvironment, _TemplateCompileContext
 from ansible.errors import AnsibleError
@@ -65,9 +64,9 @@ def compute_in_place() -> None:
     WorkerProcess.start = start
 
 
-def share_templates() -> None:
-    """In Ansible's own temporary directory, which is the user's alone and goes with the run."""
-    place = Path(constants.DEFAULT_LOCAL_TMP) / "templates"
+def share_templates(directory: str) -> None:
+    """`directory` must be the user's alone: what is in it is run."""
+    place = Path(directory) / "templates"
     place.mkdir(mode=0o700, exist_ok=True)
 
     def compile_once(self: Any, source: Any, name: Any = None, filename: Any = None, raw: bool = False, defer_init: bool = False) -> Any:

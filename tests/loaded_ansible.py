@@ -1,7 +1,8 @@
 """ansible-playbook for tests that start it often: loaded once for each set of settings, and forked for each run.
 
 A run has its own arguments, directory and environment. Ansible reads ansible.cfg and the variables ANSIBLE_* when it is loaded, so
-runs share a process only if theirs are the same. What needs signals or a terminal starts the program itself.
+runs share a process only if theirs are the same. All share the modules that Ansible has packed, and the templates that it has compiled.
+What needs signals or a terminal starts the program itself.
 """
 
 import atexit
@@ -18,22 +19,33 @@ from loaded_python import python
 ROOT = Path(__file__).resolve().parents[1]
 #: Reads runs, a line each, and says the exit code of each.
 PROGRAM = """
-import atexit, gc, json, os, shutil, signal, sys, tempfile, warnings
+import atexit, gc, hashlib, json, os, shutil, signal, sys, tempfile, warnings
 from ansible import constants
 from ansible.cli.playbook import PlaybookCLI
+from ansible.executor import module_common
 from ansible.parsing.vault import VaultSecretsContext
 from ansible.utils.context_objects import GlobalCLIArgs
 from ansible.utils.path import cleanup_tmp_file
 from ansible.utils.vars import load_options_vars
 warnings.filterwarnings("ignore", "AnsibleCollectionFinder has already been configured")
+first, plugins, kept = sys.argv[1:]
+def packed_once(pack=module_common._find_module_utils, **given):
+    "By what is in the module: Ansible goes by its name, which two roles may share."
+    own, constants.DEFAULT_LOCAL_TMP = constants.DEFAULT_LOCAL_TMP, f"{kept}/{hashlib.sha256(given['b_module_data']).hexdigest()}"
+    try:
+        return pack(**given)
+    finally:
+        constants.DEFAULT_LOCAL_TMP = own
+module_common._find_module_utils = packed_once
 with open(os.devnull, "w") as sys.stdout:  # a first run, for all that is loaded on the way
-    PlaybookCLI(["ansible-playbook", "-i", "localhost,", "-c", "local", sys.argv[1] + "/first.yml"]).run()
-shutil.rmtree(sys.argv[1])
+    PlaybookCLI(["ansible-playbook", "-i", "localhost,", "-c", "local", first + "/first.yml"]).run()
+shutil.rmtree(first)
 sys.stdout = sys.__stdout__
 VaultSecretsContext._current = GlobalCLIArgs._Singleton__instance = load_options_vars.options_vars = None
-sys.path.append(sys.argv[2])
+sys.path.append(plugins)
 import prepared_workers
 prepared_workers.compute_in_place()
+prepared_workers.share_templates(kept)
 gc.freeze()
 for line in sys.stdin:
     run = json.loads(line)
@@ -47,8 +59,7 @@ for line in sys.stdin:
         for number, name in enumerate(run["output"], 1):
             os.dup2(os.open(name, os.O_WRONLY | os.O_APPEND), number)
         constants.DEFAULT_VAULT_PASSWORD_FILE = constants.config.get_config_value("DEFAULT_VAULT_PASSWORD_FILE")
-        packed, constants.DEFAULT_LOCAL_TMP = constants.DEFAULT_LOCAL_TMP, tempfile.mkdtemp(prefix="ansible-local-")
-        shutil.copytree(packed, constants.DEFAULT_LOCAL_TMP, dirs_exist_ok=True)  # Ansible's own modules, of the first run
+        constants.DEFAULT_LOCAL_TMP = tempfile.mkdtemp(prefix="ansible-local-")
         atexit.unregister(cleanup_tmp_file)
         atexit.register(cleanup_tmp_file, constants.DEFAULT_LOCAL_TMP)
         sys.argv, sys.executable = run["command"], run["env"]["ANSIBLE_PYTHON_INTERPRETER"]
@@ -75,6 +86,7 @@ FIRST = """
 """
 #: Variables with which a shell may steer the programs under test.
 STEERING = ("ANSIBLE_", "AWS_", "RESTIC_")
+KEPT = tempfile.TemporaryDirectory(prefix="ansible-kept-")
 #: Processes that wait for a run, by their settings.
 waiting: defaultdict[str, list["subprocess.Popen[str]"]] = defaultdict(list)
 
@@ -106,7 +118,7 @@ def playbook(
 def _load(cwd: Path, env: dict[str, str]) -> "subprocess.Popen[str]":
     place = tempfile.mkdtemp(prefix="ansible-")
     Path(place, "first.yml").write_text(FIRST)
-    command = [sys.executable, "-c", PROGRAM, place, str(ROOT / "plugins")]
+    command = [sys.executable, "-c", PROGRAM, place, str(ROOT / "plugins"), KEPT.name]
     return subprocess.Popen(command, cwd=cwd, env=env, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
 

@@ -1,5 +1,6 @@
 """What the tests of all scenarios share: the lab as `bin/lab status --json` tells it, its hosts over SSH, its edges over TLS."""
 
+import functools
 import json
 import ssl
 import subprocess
@@ -67,10 +68,15 @@ def lab(ssh_options) -> Lab:
     return Lab(ssh_options)
 
 
+@functools.cache
+def _as_collected() -> Lab:
+    return Lab()
+
+
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     """`host_name`: every host; `serving_name`: every host of a zone with an edge; `mode`: both faces."""
     if {"host_name", "serving_name", "edge"} & set(metafunc.fixturenames):
-        lab = Lab()
+        lab = _as_collected()
         if "host_name" in metafunc.fixturenames:
             metafunc.parametrize("host_name", sorted(lab.hosts))
         if "serving_name" in metafunc.fixturenames:

@@ -12,11 +12,13 @@ author: Holdfast
 
 import contextlib
 import gc
+import json
 import os
 import shlex
 import sys
 from pathlib import Path
 
+from ansible import constants
 from ansible.errors import AnsibleParserError
 from ansible.plugins.strategy.linear import StrategyModule as Linear
 
@@ -27,7 +29,7 @@ with contextlib.suppress(ImportError):  # another ansible-core than ours, which 
     import prepared_workers
 
     prepared_workers.load_plugins()
-    prepared_workers.share_templates()
+    prepared_workers.share_templates(constants.DEFAULT_LOCAL_TMP)  # which goes with the run
     prepared_workers.compute_in_place()
 
 
@@ -46,7 +48,7 @@ def with_its_file(error: AnsibleParserError) -> AnsibleParserError:
 
 
 try:
-    from ansible_mitogen import affinity, transport_config
+    from ansible_mitogen import affinity, planner, transport_config
     from ansible_mitogen.strategy import StrategyMixin
 except ImportError:
     StrategyModule = Linear
@@ -62,6 +64,21 @@ else:
         return split_at_spaces(interpreter, **others)
 
     transport_config.parse_python_path = parse_python_path
+    search_collections = planner._load_collections
+
+    def find_collections_once(invocation):
+        """Mitogen loads every collection that there is to learn where it lies, in each task that uses one of them."""
+        found = Path(constants.DEFAULT_LOCAL_TMP) / "collections.json"
+        if found.exists():
+            invocation._extra_sys_paths.update(json.loads(found.read_text()))
+            return
+        search_collections(invocation)
+        draft = found.with_suffix(f".{os.getpid()}")
+        with contextlib.suppress(OSError):  # a full disk
+            draft.write_text(json.dumps(sorted(invocation._extra_sys_paths)))
+            draft.replace(found)
+
+    planner._load_collections = find_collections_once
 
     class StrategyModule(StrategyMixin, Linear):
         """Linear order, mitogen's transport."""

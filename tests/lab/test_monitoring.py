@@ -86,8 +86,19 @@ def test_names_are_missed_only_where_there_are_name_servers(files, tmp_path):
         assert done.returncode == 0, done.stdout + done.stderr
 
 
-def test_the_rules_fire_when_they_should_and_stay_quiet_else():
-    done = program("promtool", "promtool", "test", "rules", ROOT / "tests/lab/alerts/rules_test.yml")
+@pytest.mark.parametrize(("unit", "evaluated"), [("s", "15s"), ("m", "1m"), pytest.param("m", "15s", marks=pytest.mark.long)])
+def test_the_rules_fire_when_they_should_and_stay_quiet_else(tmp_path, unit, evaluated):
+    """Cases whose samples are minutes apart last for hours."""
+    place = ROOT / "tests/lab/alerts"
+    whole = yaml.safe_load((place / "rules_test.yml").read_text())
+    assert {case["interval"][-1] for case in whole["tests"]} == {"s", "m"}
+    part = {
+        "rule_files": [str(place / name) for name in whole["rule_files"]],
+        "evaluation_interval": evaluated,
+        "tests": [case for case in whole["tests"] if case["interval"].endswith(unit)],
+    }
+    (tmp_path / "test.yml").write_text(yaml.safe_dump(part))
+    done = program("promtool", "promtool", "test", "rules", tmp_path / "test.yml")
     assert done.returncode == 0, done.stdout + done.stderr
 
 

@@ -19,7 +19,7 @@ Rule = Callable[[Path], list[str]]
 Break = tuple[Rule, str, str, str]
 
 
-class Loader(yaml.SafeLoader):
+class Loader(yaml.CSafeLoader):
     """PyYAML's safe loader; `!vault` and other tags become what they hold."""
 
 
