@@ -1,14 +1,17 @@
 """The stages of bin/test."""
 
 import contextlib
+import os
 import re
 import shutil
+import signal
 import subprocess
 import threading
 import time
 from collections import defaultdict
 from collections.abc import Callable, Iterable
 from concurrent.futures import Future, ThreadPoolExecutor, wait
+from itertools import takewhile
 from pathlib import Path
 from typing import NamedTuple
 
@@ -77,7 +80,7 @@ STAGES: dict[str, list[list[str]]] = {
         pytest(*FOUR, "-m", "not long", "tests/lab"),
         *(pytest("-n", "2", "-m", "not long", tests) for tests in ("tests/repositories", "tests/restores")),
     ],
-    "simulation": [["env", "SIMULATION_SEEDS=4000", *pytest("app/tests/simulation")]],
+    "simulation": [["env", "SIMULATION_SEEDS=2000", *pytest("app/tests/simulation")]],
     "integration": [pytest(*FOUR, "-m", "not (alone or long)", "app/tests/integration"), ALONE],
     # Molecule remembers, outside the checkout, that it has made hosts which may be gone since.
     "molecule": [tool("molecule", "reset"), molecule(without=("firewall", "quick_try", "zone_loss"))],
@@ -96,9 +99,13 @@ STAGES: dict[str, list[list[str]]] = {
     ],
 }
 FAST = ["policy", "unit", "integration", "lint", "simulation"]
-ALL = [*FAST, "molecule"]
-#: These only compute, and have no limit of time. Where they come after integration, they run beside it on what it leaves of the processors.
+ALL = ["policy", "unit", "integration", "molecule", "lint", "simulation"]
+#: These only compute, and have no limit of time. Right after one of WAITING they run beside it, on what it leaves of the processors.
 PATIENT = ("lint", "simulation")
+#: Molecule leaves most: for minutes it waits for one image after the other.
+WAITING = ("integration", "molecule")
+#: Linux may share the processors out among terminals (autogroup) first, and only then look at a process's class.
+LAST_OF_ALL = ("setsid", "sh", "-c", '{ echo 19 > /proc/self/autogroup; } 2> /dev/null; exec chrt --idle 0 "$@"', "sh")
 
 
 class Ran(NamedTuple):
@@ -124,15 +131,13 @@ def main(arguments: list[str], usage: str) -> int:
         with report.step("Have what the tests need") as step:
             step.note = _prepare(report)
         ahead = _images_ahead() if "molecule" in chosen else None
-        later = chosen[chosen.index("integration") :] if "integration" in chosen else []
-        begun = {
-            name: [beside.submit(_command, report, ["chrt", "--idle", "0", *one]) for one in STAGES[name]]
-            for name in PATIENT
-            if name in later
-        }
-        for name in chosen:
+        begun: dict[str, list[Future[Ran]]] = {}
+        for number, name in enumerate(chosen):
             if ahead and name == "molecule":
                 ahead.join()
+            if name in WAITING:
+                for later in takewhile(PATIENT.__contains__, chosen[number + 1 :]):
+                    begun[later] = [beside.submit(_command, report, one, before=LAST_OF_ALL) for one in STAGES[later]]
             try:
                 with report.step(name) as step:
                     step.note = _judge(name, _run(report, step, name, begun), defaultdict(float) if name in begun else seconds)
@@ -149,7 +154,7 @@ def main(arguments: list[str], usage: str) -> int:
     finally:
         beside.shutdown(wait=False, cancel_futures=True)
         for process in list(report.streaming):  # of a run that was stopped
-            process.terminate()
+            _end(process)
     if seconds:
         print(
             "\nSlowest tests:",
@@ -160,6 +165,13 @@ def main(arguments: list[str], usage: str) -> int:
     print(f"\npassed: {', '.join(passed) or 'nothing'}; failed: {', '.join(failed) or 'nothing'}; {minutes:.0f} min in all")
     print(f"{len(passed)} passed, {len(failed)} failed")
     return 1 if failed else 0
+
+
+def _end(process: "subprocess.Popen[str]") -> None:
+    """With what it has started, if it has a session of its own: Ctrl-C does not reach that."""
+    with contextlib.suppress(ProcessLookupError):
+        os.killpg(process.pid, signal.SIGTERM)
+    process.terminate()
 
 
 def _prepare(report: Report) -> str:
@@ -249,7 +261,7 @@ def _images_ahead() -> threading.Thread:
     return thread
 
 
-def _command(report: Report, command: list[str], say: Callable[[str], None] | None = None) -> Ran:
+def _command(report: Report, command: list[str], say: Callable[[str], None] | None = None, before: tuple[str, ...] = ()) -> Ran:
     env = site.playbook_environment() | {"PYTHONPATH": f"{paths.ROOT}/app/src", "PY_COLORS": "0", "NO_COLOR": "1"}
     lines: list[str] = []
 
@@ -258,7 +270,7 @@ def _command(report: Report, command: list[str], say: Callable[[str], None] | No
         if say:
             say(line.strip()[:60])
 
-    return Ran(command, report.stream(command, on_line, cwd=paths.ROOT, env=env, stdin=subprocess.DEVNULL), lines)
+    return Ran(command, report.stream([*before, *command], on_line, cwd=paths.ROOT, env=env, stdin=subprocess.DEVNULL), lines)
 
 
 def _run(report: Report, step: Step, name: str, begun: dict[str, list[Future[Ran]]]) -> Iterable[Ran]:

@@ -52,3 +52,14 @@ def test_a_stage_beside_the_others_fails_the_run_and_ends_before_what_measures(t
     assert tests.main(["integration", "lint"], "") == 1
     said = capsys.readouterr().out
     assert re.search(r"^passed: integration \d+ s; failed: lint", said, re.M) and "SCHED_IDLE" in said, said
+
+
+def test_in_a_whole_run_it_is_beside_molecule(tmp_path, monkeypatch, capsys):
+    meet = "touch {}; timeout 60 sh -c 'until [ -e {} ]; do sleep 0.1; done'"
+    said = {"integration": "test ! -e lint", "molecule": meet.format("molecule", "lint"), "lint": meet.format("lint", "molecule")}
+    monkeypatch.setattr(tests, "Report", lambda name, total: report.Report(name, total, tmp_path))
+    monkeypatch.setattr(tests, "_prepare", lambda _report: "there")
+    monkeypatch.setattr(tests, "_images_ahead", lambda: None)
+    monkeypatch.setattr(tests, "STAGES", {name: [["sh", "-c", f"cd {tmp_path}; {said.get(name, 'true')}"]] for name in tests.ALL})
+    assert tests.main([], "") == 0
+    assert "lint beside them, simulation beside them; failed: nothing" in capsys.readouterr().out

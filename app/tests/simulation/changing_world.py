@@ -23,8 +23,8 @@ LAST_RESORT = "left to repair --all --confirm"
 #: What a test can take away: a seed in which the checker finds that, and within how many it must have.
 CONTROLS = {
     "two nodes at once": (13, 500),
-    "next node before the keys are level": (33, 500),
-    "collected beside a new node": (23, 500),
+    "next node before the keys are level": (43, 500),
+    "collected beside a new node": (59, 500),
 }
 
 

@@ -27,7 +27,7 @@ CONTROLS = {
     "one-node reads": (0, 50),
     "repeated tags": (20, 50),
     "voting blank node": (5, 100),
-    "no write-back": (3, 150),
+    "no write-back": (28, 150),
     "answers before the disk": (5, 300),
     "guard checked when connecting": (13, 1000),
     "epoch not raised": (1464, 2500),

@@ -81,7 +81,8 @@ def run_seeds(run: Run, wanted: int, controls: frozenset[str] = frozenset(), mos
     workers = os.cpu_count() or 1
     with ProcessPoolExecutor(workers) as pool:
         starts: Iterator[int] = iter(range(0, most, BATCH))
-        running = [pool.submit(_batch, run, s, controls) for s, _ in zip(starts, range(workers * 2), strict=False)]
+        at_once = min(workers * 2, -(-wanted // BATCH))
+        running = [pool.submit(_batch, run, next(starts), controls) for _ in range(at_once)]
         while running:
             part = running.pop(0).result()
             total.busy, total.quiet = total.busy + part.busy, total.quiet + part.quiet
@@ -91,8 +92,9 @@ def run_seeds(run: Run, wanted: int, controls: frozenset[str] = frozenset(), mos
             total.faults += part.faults
             total.seen += part.seen
             total.problems += part.problems
-            following = next(starts, None)
-            if total.busy >= wanted or total.problems or following is None:
+            if total.busy + len(running) * BATCH >= wanted or total.problems:
+                continue
+            if (following := next(starts, None)) is None:
                 continue
             running.append(pool.submit(_batch, run, following, controls))
     return total
