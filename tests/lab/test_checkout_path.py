@@ -36,7 +36,7 @@ def checkout(tmp_path):
     return place
 
 
-@pytest.mark.parametrize("strategy", ["mitogen_linear", "linear"])
+@pytest.mark.parametrize("strategy", ["mitogen_linear", pytest.param("linear", marks=pytest.mark.long)])
 def test_the_secrets_are_made_there(checkout, strategy):
     """On this machine by its own Python, as preflight does what it looks at here."""
     home = checkout.parent

@@ -176,6 +176,7 @@ def test_numbers_that_cannot_be_made_are_said_and_nothing_is_brought(tmp_path, m
     assert [warning.split(":")[0] for warning in warned[2:]] == ["holdfast evidence report", "holdfast evidence index"]
 
 
+@pytest.mark.long
 def test_an_interrupted_drill_stops_its_client_and_says_that_it_did_not_succeed(tmp_path):
     runs = Runs(tmp_path)
     file, before = runs.place / "scraped" / METRICS.FILE, time.time() - 5

@@ -141,7 +141,8 @@ def test_refused_before_anything(runs, arguments, options, refusal):
     assert not runs.records() and not runs.lock()
 
 
-@pytest.mark.parametrize("confirm", [pytest.param("west", marks=pytest.mark.long), ""])
+@pytest.mark.long
+@pytest.mark.parametrize("confirm", ["west", ""])
 def test_a_wrong_or_no_name_stops_before_the_switch(runs, confirm):
     code, said = runs.run(confirm=confirm)
     assert code == 2 and "so nothing was changed" in said and "Switch" not in said, said

@@ -61,7 +61,7 @@ def checked(inventory: Path, place: Path, **given):
     return playbook(place / "roles.yml", "-i", inventory, "--tags", "none_of_them", "-e", json.dumps(given))
 
 
-@pytest.mark.parametrize("shape", ["three", "standby", "example"])
+@pytest.mark.parametrize("shape", ["three", *(pytest.param(shape, marks=pytest.mark.long) for shape in ("standby", "example"))])
 def test_every_role_is_given_what_it_needs(shapes, shape, tmp_path):
     done = checked(shapes / shape, tmp_path)
     assert done.returncode == 0, done.stdout + done.stderr
@@ -191,7 +191,7 @@ def test_the_minutes_lost_are_those_of_the_backups(shapes, tmp_path):
     assert "up to 2 minutes of writes" in playbook("playbooks/preflight.yml", *given, ANSIBLE_SSH_EXECUTABLE=str(tmp_path / "ssh")).stdout
 
 
-@pytest.mark.parametrize("shape", ["three", "standby", "example"])
+@pytest.mark.parametrize("shape", ["standby", *(pytest.param(shape, marks=pytest.mark.long) for shape in ("three", "example"))])
 def test_the_whole_site_can_be_read(shapes, shape):
     done = playbook("playbooks/site.yml", "-i", shapes / shape, "--syntax-check")
     assert done.returncode == 0, done.stdout + done.stderr

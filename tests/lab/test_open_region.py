@@ -96,6 +96,7 @@ def test_after_a_power_cut_of_everything(regions, stage, ssh):
     assert done.records[0]["facts"]["opening"]["why"] == "unconfirmed", json.dumps(done.records[0])
 
 
+@pytest.mark.long
 def test_a_region_that_serves_out_of_sight_is_not_closed(regions, stage, ssh):
     """West was fenced for a move; east took over, and the network between them is cut. Only east's own hosts know."""
     assert regions.west.region("fence", "--epoch", "2", "--reason", "planned", "--copies", "10")[0] == 0

@@ -112,12 +112,13 @@ def test_it_says_where_it_is(deploy):
     assert deploy("where").strip() == str(deploy.place / "holdfast_deploy")
 
 
-def test_its_playbooks_and_runbooks_can_be_read(deploy):
+@pytest.mark.parametrize(("named", "least"), [("dr_failover.yml", 1), pytest.param("*.yml", 21, marks=pytest.mark.long)])
+def test_its_playbooks_and_runbooks_can_be_read(deploy, named, least):
     tree = deploy.place / "holdfast_deploy"
-    books = sorted([*tree.glob("playbooks/*.yml"), *tree.glob("runbooks/*.yml")])
+    books = sorted([*tree.glob(f"playbooks/{named}"), *tree.glob(f"runbooks/{named}")])
     said = deploy("site", *books, "--syntax-check")
     assert [line for line in said.splitlines() if line] == [f"playbook: {book}" for book in [tree / "playbooks/site.yml", *books]]
-    assert len(books) > 20
+    assert len(books) >= least
 
 
 def test_secrets_are_made_for_a_new_inventory(deploy):

@@ -78,10 +78,10 @@ def test_a_wrong_command_is_refused_in_words_before_anything_is_touched(stage, r
         assert "Nothing was changed." in refused.said and "is undefined" not in refused.said, refused.said
 
 
-def test_a_runbook_without_a_reason_is_refused(stage):
-    for runbook in RUNBOOKS:
-        refused = stage.run(runbook, without=("reason",))
-        assert refused.code == 2 and not refused.called and "Say in some words why" in refused.said, refused.said
+@pytest.mark.parametrize("runbook", EACH)
+def test_a_runbook_without_a_reason_is_refused(stage, runbook):
+    refused = stage.run(runbook, without=("reason",))
+    assert refused.code == 2 and not refused.called and "Say in some words why" in refused.said, refused.said
 
 
 def test_going_back_begins_with_one_zone_of_each_region(stage):
@@ -162,6 +162,7 @@ def test_no_runbook_runs_unwatched(tmp_path):
     assert refused.code == 2 and not refused.called and "holdfast_evidence is not enabled" in refused.said, refused.said
 
 
+@pytest.mark.long
 def test_control_with_the_gate_open_a_later_phase_is_reached(tmp_path):
     """Ansible alone moves the public names after a phase 1 that two hosts did not pass."""
     shutil.copytree(ROOT / "plugins", tmp_path / "open/plugins")

@@ -114,7 +114,7 @@ DIGITS = "48210937564820193746"
 @pytest.mark.parametrize(
     ("encrypted", "text", "kept"),
     [
-        (True, "---\n# Ask on-call before you change one.\n", {}),
+        pytest.param(True, "---\n# Ask on-call before you change one.\n", {}, marks=pytest.mark.long),
         pytest.param(
             True,
             FIRST,

@@ -109,9 +109,8 @@ def trusted(value: Any) -> Any:
 @pytest.mark.parametrize(
     ("typed", "text"),
     [
-        (True, "Yes"),
         (False, "false"),
-        *(pytest.param(*pair, marks=pytest.mark.long) for pair in ((True, "true"), (False, "off"), (False, "0"))),
+        *(pytest.param(*pair, marks=pytest.mark.long) for pair in ((True, "Yes"), (True, "true"), (False, "off"), (False, "0"))),
     ],
 )
 def test_switches(render, typed, text):

@@ -57,6 +57,7 @@ def verdict(place) -> dict:
     return item
 
 
+@pytest.mark.long
 def test_the_projects_own_runbooks_pass_and_one_that_ansible_does_not_take_fails(tmp_path):
     shutil.copytree(ROOT / "runbooks", tmp_path / "runbooks")
     for name in ("roles", "playbooks", "plugins", "ansible.cfg"):

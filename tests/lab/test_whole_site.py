@@ -102,6 +102,7 @@ def test_what_does_not_fit_comes_in_one_table(servers):
     assert "3 of 4 hosts" in said and not (servers.inventory / "group_vars").exists(), said
 
 
+@pytest.mark.long
 def test_a_host_that_is_down_does_not_hold_up_a_running_system(servers):
     servers.edit("ansible_host: 127.0.0.13", "ansible_host: 127.0.0.13, ansible_port: 2223")
     record = servers.host.etc / "holdfast/redis/db_g1/role"
@@ -111,12 +112,16 @@ def test_a_host_that_is_down_does_not_hold_up_a_running_system(servers):
     assert code == 4 and "Left out:" in said and "firewall_admin_networks is empty" in said, said
 
 
-def test_the_password_of_sudo_is_asked_for_once(servers_with_sudo):
+def test_the_password_of_sudo_is_asked_for_and_tried(servers_with_sudo):
     code, said = servers_with_sudo.site("--accept-host-keys")
     assert code == 2 and said.count("sudo wants a password") == 3 and "ansible_become_password" in said, said
     code, said = servers_with_sudo.site(typed={"Password of sudo": "wrong one"})
     assert code == 2 and said.count("refuses this password of sudo") == 3, said
-    code, said = servers_with_sudo.site("-e", NOBODY, typed={"Password of sudo on a1, b1, c1:": "right one"})
+
+
+@pytest.mark.long
+def test_the_password_of_sudo_is_asked_for_once(servers_with_sudo):
+    code, said = servers_with_sudo.site("--accept-host-keys", "-e", NOBODY, typed={"Password of sudo on a1, b1, c1:": "right one"})
     assert code == 2 and "firewall_admin_networks is empty" in said and "right one" not in said, said
 
 

@@ -103,6 +103,7 @@ def archived(tmp_path, monkeypatch) -> Iterator[Archived]:
         server.wait(30)
 
 
+@pytest.mark.long
 def test_each_line_is_found_until_it_is_too_old(archived):
     """Late lines too, of which the day's own last copy knows nothing."""
     days = []

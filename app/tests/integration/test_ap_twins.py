@@ -75,6 +75,7 @@ def test_two_values_under_one_version_are_found_reported_and_one_stays_everywher
     assert sum(e["entries"] for e in lines if "entries" in e) == count
 
 
+@pytest.mark.long
 def test_negative_control_digests_without_values_do_not_see_it(cluster: Cluster) -> None:
     apps = [cluster.run("serve", "ap", z) for z in ZONES]
     launch = broken("digest_without_values")

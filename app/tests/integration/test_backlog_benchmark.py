@@ -14,7 +14,7 @@ from cluster import SRC
 BENCHMARK = Path(__file__).resolve().parents[2] / "benchmarks" / "backlog.py"
 
 
-@pytest.mark.alone
+@pytest.mark.long
 def test_a_small_backlog_drains_and_is_measured(tmp_path: Path) -> None:
     done = subprocess.run(
         [sys.executable, str(BENCHMARK), "--entries", "20000", "--json", "--directory", str(tmp_path)],

@@ -147,6 +147,7 @@ def test_it_ends_in_time_and_says_what_is_lost(app: Unread) -> None:
     assert int(lost[1]) > 2000
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("app", ["plain"], indirect=True)
 def test_control_a_worker_that_waits_for_the_reader_gives_no_sign(app: Unread) -> None:
     """Its master kills it, unless the master waits as well."""

@@ -13,18 +13,17 @@ from probe_lines import LAYOUT, MONO, WALL
 
 from holdfast.probe.records import encode, stamp
 
-LINES = 1_000_000
 RATE = 50.0
-FAULT, BACK = 1000.0, 1020.0  # seconds after the probe's begin
+FAULT, BACK = 200.0, 220.0  # seconds after the probe's begin
 
 
-@pytest.fixture(scope="module")
-def directory(tmp_path_factory: pytest.TempPathFactory) -> Path:
+@pytest.fixture
+def directory(tmp_path: Path, count: int) -> Path:
     """Two faces, each written and read 50 times a second; with every line as long as the probe makes it."""
-    directory = tmp_path_factory.mktemp("huge")
+    directory = tmp_path
     writers = ["a-cp", "a-ap"]
     targets = [{"zone": "a", "mode": w[2:], "url": "https://kv.example:5001", "writer": w} for w in writers]
-    seconds = LINES / RATE / 6  # of 6 lines: two faces, each a write, a read, and what became of the write
+    seconds = count / RATE / 6  # of 6 lines: two faces, each a write, a read, and what became of the write
     run = {"type": "run", "run": "abc", "prefix": "__drill:", "registers": 76, "start": at(0), "m0": MONO}
     run |= {"targets": targets, "rate": RATE, "read_rate": RATE, "timeout": 3.0, "format": 1}
     with (directory / "probe.jsonl").open("w") as out:
@@ -60,9 +59,10 @@ def directory(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return write(directory, record(phases=[switch], fault={"kind": "power", "at": at(FAULT)}))
 
 
-def test_a_million_lines(directory: Path) -> None:
+@pytest.mark.parametrize("count", [100_000, pytest.param(1_000_000, marks=pytest.mark.long)])
+def test_a_long_drill(directory: Path, count: int) -> None:
     with (directory / "probe.jsonl").open() as lines:
-        assert sum(1 for _ in lines) > 0.98 * LINES
+        assert sum(1 for _ in lines) > count - 2 * RATE * (BACK - FAULT + 1), "refused writes have no last line"
     command = [sys.executable, "-m", "holdfast", "evidence", "report", str(directory)]
     child = os.posix_spawn(sys.executable, command, dict(os.environ))
     _, status, used = os.wait4(child, 0)

@@ -66,6 +66,7 @@ def test_two_processes_share_one_limit_within_the_documented_overshoot(cluster: 
     assert all(a.metric("rate_limiter_shared") == 1 for a in apps)
 
 
+@pytest.mark.long
 def test_control_without_nodes_each_process_grants_the_limit(cluster: Cluster) -> None:
     """The negative control of the test above, and the fallback: nobody shares, nobody is turned away wrongly."""
     apps = [cluster.run("serve", "cp", zone, RATE_LIMITS=f"{LIMIT} per day") for zone in ("db_g1", "db_g2")]

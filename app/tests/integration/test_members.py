@@ -200,7 +200,7 @@ def test_what_cannot_be_is_refused_and_nothing_is_changed(growing: Cluster) -> N
     assert [node.client().hgetall("holdfast:guard") for node in growing.nodes.values()] == before
 
 
-@pytest.mark.parametrize("reached", [THREE, FIVE])
+@pytest.mark.parametrize("reached", [pytest.param(THREE, marks=pytest.mark.long), FIVE])
 def test_the_standby_takes_over_before_the_change_has_ended(regions: Regions, reached) -> None:
     west, east = add_nodes(regions.west), add_nodes(regions.east)
     for name in FIVE[3:]:

@@ -50,7 +50,7 @@ def test_a_healthy_service_keeps_its_contract(shared: Cluster, tmp_path: Path, m
     assert_unharmed(app)
 
 
-@pytest.mark.parametrize("mode", ["cp", "ap"])
+@pytest.mark.parametrize("mode", ["cp", pytest.param("ap", marks=pytest.mark.long)])
 def test_a_service_without_nodes_answers_only_errors_of_the_contract(
     cluster: Cluster, tmp_path: Path, mode: str
 ) -> None:
@@ -69,7 +69,9 @@ def test_a_service_without_nodes_answers_only_errors_of_the_contract(
     assert app.metric(f'app_requests_total{{mode="{mode}",operation="write",status="success"}}') == 0
 
 
-@pytest.mark.parametrize("lie", ["body", "status", "acceptance"])
+@pytest.mark.parametrize(
+    "lie", ["body", *(pytest.param(lie, marks=pytest.mark.long) for lie in ("status", "acceptance"))]
+)
 def test_negative_control_a_contract_that_is_not_kept_is_noticed(shared: Cluster, tmp_path: Path, lie: str) -> None:
     app = shared.run("serve", "cp", RATE_LIMITS="unlimited")
     told = app.request("GET", "/openapi.json").json

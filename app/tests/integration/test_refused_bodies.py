@@ -92,6 +92,7 @@ def test_a_sender_that_drips_is_cut_off(app: App, case: str) -> None:
     assert dripping(app, case, 15) < 10
 
 
+@pytest.mark.long
 def test_control_without_the_bound_all_is_read(boundless: App) -> None:
     assert fast(boundless, "no token") >= OFFERED
     assert dripping(boundless, "too large", 10) >= 10

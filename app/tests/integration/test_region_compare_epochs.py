@@ -57,7 +57,8 @@ def unfence(region: Region, epoch: int) -> None:
 @pytest.mark.parametrize(
     ("how", "known"),
     [
-        *(("no move", True), ("unfenced", True), ("adopted", True)),
+        ("adopted", True),
+        *(pytest.param(how, True, marks=pytest.mark.long) for how in ("no move", "unfenced")),
         *(pytest.param(how, False, marks=pytest.mark.long) for how in ("unfenced", "adopted")),
     ],
 )
@@ -142,7 +143,7 @@ def two_regions(regions: Regions) -> dict[str, App]:
     return apps
 
 
-@pytest.mark.parametrize("stays", ["east", "west"])
+@pytest.mark.parametrize("stays", [pytest.param("east", marks=pytest.mark.long), "west"])
 def test_of_two_regions_the_one_that_stays_keeps_what_it_acknowledged(
     regions: Regions, tmp_path: Path, stays: str
 ) -> None:

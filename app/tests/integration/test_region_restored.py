@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from backups import moment as shown
 from cluster import App, wait_for
 from regions import NAMES
@@ -214,6 +215,7 @@ def test_what_was_not_put_back_is_refused_and_nothing_is_changed(east: Restorabl
     east.adopt(3, *to, "--without", "db_g3", "--confirm", "east")
 
 
+@pytest.mark.long
 def test_control_a_node_that_was_not_put_back_brings_all_back_when_it_is_taken(east: Restorable) -> None:
     """What the refusals above keep away: the same, with the mark of a restore forged on the third node."""
     cp, ap = start(east)

@@ -14,6 +14,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
+import pytest
 from cluster import App, wait_for
 from regions import NAMES, Regions
 from test_probe import token
@@ -109,6 +110,7 @@ def test_a_promotion_makes_no_session_read_say_what_is_not_so(regions: Regions) 
     assert not around_a_promotion(regions, enough).lies
 
 
+@pytest.mark.long
 def test_control_promises_that_are_not_looked_into_are_found(regions: Regions) -> None:
     around_a_promotion(regions, lambda sessions: bool(sessions.lies), (str(HERE / "broken_sessions.py"),))
 
@@ -118,6 +120,7 @@ def early(out: Path) -> list[dict[str, Any]]:
     return [r for r in lines(out) if r.get("op") == "session_read" and r.get("seen") == 0]
 
 
+@pytest.mark.long
 def test_the_probe_takes_an_honest_not_found_after_a_promotion_for_one(regions: Regions, tmp_path: Path) -> None:
     west, east, out = west_serves(regions), east_waits(regions), tmp_path / "probe.jsonl"
     names = {n: regions.proxies.path(west[n].port) for n in NAMES}

@@ -65,7 +65,7 @@ def drill(regions: Regions, place: Path, rate: float) -> tuple[dict[str, Any], f
     return said, lag
 
 
-@pytest.mark.alone
+@pytest.mark.long
 def test_a_link_that_carries_everything_loses_next_to_nothing(regions: Regions, tmp_path: Path) -> None:
     said, lag = drill(regions, tmp_path / "drill", 0.0)
     assert said["rpo_seconds"] < 0.5, said

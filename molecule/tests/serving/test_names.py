@@ -138,6 +138,7 @@ def zone_a(lab):
     wait_until_ready(lab)
 
 
+@pytest.mark.parametrize("server", [SERVERS[0], pytest.param(SERVERS[1], marks=pytest.mark.long)], indirect=True)
 def test_a_dead_edge_leaves_both_servers_within_ten_seconds_and_returns(lab, addresses, east, zone_a, server):
     dead = addresses["lab-a1"]
     zone_a.check_output("docker kill edge")
