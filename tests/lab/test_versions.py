@@ -54,6 +54,12 @@ def test_a_version_is_named_after_image_and_settings_and_gives_itself_again(tmp_
     assert rendered(tmp_path / "4", app_image=image("a"), **tuned["settings"]) == tuned, "what is recorded brings it back"
 
 
+def test_a_change_of_zones_is_no_version(tmp_path):
+    """Else the way back would lead to nodes that are joining or leaving."""
+    during = rendered(tmp_path / "during", app_image=image("a"), app_changing_nodes=["db_g1"])
+    assert during == rendered(tmp_path / "after", app_image=image("a"))
+
+
 def test_a_host_of_the_release_before_says_what_it_was_given():
     """So the first new version has a way back."""
     template = subprocess.run(["git", "show", "f06a5c5:roles/app/templates/app.yaml.j2"], cwd=ROOT, capture_output=True, text=True)
