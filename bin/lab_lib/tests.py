@@ -168,7 +168,7 @@ def main(arguments: list[str], usage: str) -> int:
 
 
 def _end(process: "subprocess.Popen[str]") -> None:
-    """With what it has started, if it has a session of its own: Ctrl-C does not reach that."""
+    """With what it has started, if it leads a process group: Ctrl-C does not reach that."""
     with contextlib.suppress(ProcessLookupError):
         os.killpg(process.pid, signal.SIGTERM)
     process.terminate()
