@@ -53,14 +53,15 @@ def service_acl() -> str:
 _HANDED_OUT: set[int] = set()
 _KERNELS = int(Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split()[0])
 _THERE = range(10_000, _KERNELS) or range(10_000, 65_536)
-#: Of two processes side by side each has every other port.
-_HALF = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0")[2:]) % 2
+#: Processes side by side share none.
+_PROCESSES = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))
+_OURS = _THERE[int(os.environ.get("PYTEST_XDIST_WORKER", "gw0")[2:]) % _PROCESSES :: _PROCESSES]
 
 
 def free_port() -> int:
     """A port that nobody listens on, never the same one twice, and never one that the tests beside this one get."""
     while True:
-        port = random.choice(_THERE[_HALF::2])
+        port = random.choice(_OURS)
         with socket.socket() as s, contextlib.suppress(OSError):
             s.bind(("127.0.0.1", port))
             if port not in _HANDED_OUT:

@@ -78,7 +78,7 @@ def test_after_a_power_cut_of_everything_a_region_serves_and_the_other_one_lists
     wait_for("east sees that it is over", lambda: east.states() == ["fenced"] * 3)
     for app in old:
         for key in ("k", "never arrived"):  # AP: the write may have been another node's
-            wait_for(key, lambda a=app, k=key: a.read(k).json["value"] == "acknowledged by west")
+            wait_for(key, lambda a=app, k=key: a.read(k).json.get("value") == "acknowledged by west")
     code, told, lines = compare(east, tmp_path / "lost.jsonl")
     assert (code, told["complete"]) == (4, True), told
     found = {(line["face"], line["key"]): line["class"] for line in lines}
