@@ -131,7 +131,7 @@ class Operations:
         try:
             fields, headers = self._serve(asked, noted)
             code = "success"
-            answered = Answered(200, headers, (_json(fields) + "\n").encode())
+            answered = in_json(200, fields, headers)
         except ServiceError as error:
             code, answered = error.code, failed(self._mode, error)
         except _Busy:
@@ -169,7 +169,7 @@ class Operations:
         if cp is not None:
             got = cp.read(key)
             body |= {"value": got.value, "version": got.version, "staleness_ms": 0, "stale": False}
-            return body | {"source": "majority"}, _headers()
+            return body | {"source": "majority"}, usual_headers()
         sessions = self._runtime.http_sessions()
         answer, more = sessions.read(key, asked.header("x-session-token"), asked.header("cookie"))
         require_found(answer)
@@ -177,7 +177,7 @@ class Operations:
         body |= {"stale": answer.stale, "source": answer.source}
         if answer.read_your_writes is not None:
             body["read_your_writes"] = answer.read_your_writes
-        return body, [*_headers(), *more]
+        return body, [*usual_headers(), *more]
 
     def _write(
         self, asked: Asked, noted: _Noted, key: str, value: str | None
@@ -187,11 +187,11 @@ class Operations:
         if cp is not None:
             done = cp.delete(key) if value is None else cp.write(key, value)
             noted.version = done.version
-            return self._about(key) | {"version": done.version, "acks": list(done.acks)}, _headers()
+            return self._about(key) | {"version": done.version, "acks": list(done.acks)}, usual_headers()
         sessions = self._runtime.http_sessions()
         written, more = sessions.write(key, value, asked.header("x-session-token"), asked.header("cookie"))
         noted.version = written.version
-        return self._about(key) | {"version": written.version, "acks": list(written.acks)}, [*_headers(), *more]
+        return self._about(key) | {"version": written.version, "acks": list(written.acks)}, [*usual_headers(), *more]
 
     def _about(self, key: str) -> dict[str, Any]:
         return {"status": "SUCCESS", "mode": self._mode, "key": key}
@@ -257,7 +257,11 @@ class Operations:
         )
 
 
-def _headers() -> list[tuple[str, str]]:
+def in_json(status: int, fields: dict[str, Any], headers: list[tuple[str, str]]) -> Answered:
+    return Answered(status, headers, (_json(fields) + "\n").encode())
+
+
+def usual_headers() -> list[tuple[str, str]]:
     return [("Content-Type", "application/json"), ("Cache-Control", "no-store")]
 
 
@@ -268,9 +272,9 @@ def failure(mode: str, error: ServiceError) -> dict[str, Any]:
 
 def failed(mode: str, error: ServiceError) -> Answered:
     """The whole answer that an error becomes."""
-    headers = _headers()
+    headers = usual_headers()
     if error.retry_after is not None:
         headers.append(("Retry-After", str(error.retry_after)))
     if isinstance(error, Unauthorized):
         headers.append(("WWW-Authenticate", 'Bearer realm="holdfast"'))
-    return Answered(error.status, headers, (_json(failure(mode, error)) + "\n").encode())
+    return in_json(error.status, failure(mode, error), headers)

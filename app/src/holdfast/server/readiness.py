@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Callable
 
-from .operations import Answered
+from .operations import Answered, in_json, usual_headers
 from .runtime import Runtime
 
 
@@ -13,17 +12,12 @@ def ready(runtime: Runtime) -> Answered:
     settings, reason = runtime.settings, runtime.not_ready()
     about = {"mode": settings.mode, "zone": settings.zone, "version": settings.version}
     if reason is None:
-        return _answer(200, {"status": "READY", **about})
-    return _answer(503, {"status": "NOT_READY", **about, "reason": reason}, ("Retry-After", "1"))
+        return in_json(200, {"status": "READY", **about}, usual_headers())
+    return in_json(503, {"status": "NOT_READY", **about, "reason": reason}, [*usual_headers(), ("Retry-After", "1")])
 
 
 def live(_runtime: Runtime) -> Answered:
-    return _answer(200, {"status": "LIVE"})
-
-
-def _answer(status: int, fields: dict[str, str], *more: tuple[str, str]) -> Answered:
-    headers = [("Content-Type", "application/json"), ("Cache-Control", "no-store"), *more]
-    return Answered(status, headers, (json.dumps(fields, separators=(",", ":")) + "\n").encode())
+    return in_json(200, {"status": "LIVE"}, usual_headers())
 
 
 ROUTES: dict[str, Callable[[Runtime], Answered]] = {"/health": ready, "/health/live": live}
