@@ -17,7 +17,8 @@ from .paths import LAB
 from .report import Problem, Report
 
 BASE_IMAGE = "debian:trixie-slim"
-SLIM = paths.ROOT / "roles/images/files/slim.cfg"
+#: As role images makes it.
+SLIM = (f"--dpkgopt={paths.ROOT}/roles/images/files/slim.cfg", '--aptopt=Acquire::Languages "none"')
 ROOM_BYTES = 10 * 1024**3
 ENGINE_PID = paths.STATE / "dockerd.pid"
 ENGINE_LOG = paths.STATE / "dockerd.log"
@@ -205,7 +206,7 @@ def base_image(report: Report) -> str:
     archive = paths.STATE / "base.tar"
     try:
         report.command(
-            ["mmdebstrap", "--variant=minbase", "--include=ca-certificates", f"--dpkgopt={SLIM}", "trixie", str(archive)],
+            ["mmdebstrap", "--variant=minbase", "--include=ca-certificates", *SLIM, "trixie", str(archive)],
             cause="the Debian base image could not be pulled, nor built from packages",
             cure=MIRROR_CURE,
         )

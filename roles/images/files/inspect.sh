@@ -19,6 +19,14 @@ for name, version in sorted({(d.metadata["Name"], d.version) for d in distributi
 ' < /dev/null
 done
 
+# Only the sources of security updates, in either of apt's formats: the others are twenty times as long, and say nothing here.
+only=$(mktemp --directory)
+cat /etc/apt/sources.list /etc/apt/sources.list.d/*.list 2> /dev/null | grep -e -security > "$only/security.list" || true
+for file in /etc/apt/sources.list.d/*.sources; do
+    [ ! -f "$file" ] || awk -v RS= -v ORS='\n\n' '/-security/' "$file" >> "$only/security.sources"
+done
+export APT_CONFIG="$only.conf"
+echo "Dir::Etc::SourceList /dev/null; Dir::Etc::SourceParts $only; Acquire::Languages none;" > "$APT_CONFIG"
 apt-get --quiet=2 --option APT::Update::Error-Mode=any update < /dev/null >&2
 if ! apt-cache policy < /dev/null | grep --quiet '[a-z]-security/'; then
     echo "the image has no source of Debian's security updates in /etc/apt" >&2

@@ -41,6 +41,7 @@
               - --variant=minbase
               - --include=ca-certificates
               - --dpkgopt={{ lookup('ansible.builtin.file', role_path ~ '/files/slim.cfg') }}
+              - --aptopt=Acquire::Languages "none"
               - "{{ images_base_suite }}"
               - "{{ images_build_directory }}/base.tar"
             creates: "{{ images_build_directory }}/base.tar"
