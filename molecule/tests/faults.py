@@ -106,6 +106,7 @@ docker exec db_g2 redis-cli -e acl load
 docker exec db_g2 redis-cli -e client kill user service"""
 #: What runs in the node's container from now on reads a clock that is three seconds ahead.
 AHEAD = r"""set -e
+apt-get update --quiet
 apt-get install --yes --quiet --no-install-recommends tcc libc6-dev
 docker stop db_g2
 top=$(docker inspect --format '{{.GraphDriver.Data.UpperDir}}' db_g2); mkdir -p $top/etc
@@ -142,12 +143,12 @@ END"""
 
 FAULTS = [
     Fault("a killed node", "lab-b1", on("lab-b1", "docker kill db_g2"), "NodeDown", "NodeDown", "db_g2", short=True),
-    Fault("a paused node", "lab-c1", on("lab-c1", "docker pause db_g3"), "NodeDown", "NodeDown", "db_g3", short=True),
+    Fault("a paused node", "lab-c1", on("lab-c1", "docker pause db_g3"), "NodeDown", "NodeDown", "db_g3"),
     Fault(
         "a node without its data", "lab-b1", on("lab-b1", "docker exec db_g2 redis-cli flushall"), "NodeNotVoting", node="db_g2", short=True
     ),
     Fault("a stopped replicator", "lab-c1", on("lab-c1", "docker stop app_replicate"), "ContainerDown", "HighStaleness", short=True),
-    Fault("a stopped edge", "lab-b1", on("lab-b1", "docker kill edge"), "ContainerDown", "EdgeDown", zone="b", short=True),
+    Fault("a stopped edge", "lab-b1", on("lab-b1", "docker kill edge"), "ContainerDown", "EdgeDown", zone="b"),
     Fault("a wrong password", "lab-b1", on("lab-b1", LOCK_OUT), "NodeDown", "CircuitBreakerOpen", "db_g2"),
     Fault("an expired certificate", "lab-b1", _expire, "NodeDown", "NodeDown", "db_g2", typed="-e confirm=leaves"),
     Fault(

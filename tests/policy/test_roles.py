@@ -20,6 +20,7 @@ NEGATIVE = re.compile(r"_(no|not|without|disable|disabled|skip|dont)_")
 CONDITIONS = {"when", "that", "until", "failed_when", "changed_when"}
 MESSAGES = {"fail_msg", "success_msg", "msg"}
 PACKAGE_LOCK_SECONDS = 900
+LAB_PACKAGES = "bin/lab_lib/host/cached-packages.txt"
 
 
 def specs(role: Path) -> dict[str, dict[str, Any]]:
@@ -194,6 +195,21 @@ def packages_wait_for_other_installers(root: Path) -> list[str]:
     ]
 
 
+def the_lab_has_every_package(root: Path) -> list[str]:
+    """Its hosts know no others."""
+    known = set((root / LAB_PACKAGES).read_text().split())
+    wrong = []
+    for role in roles(root):
+        own = load(role / "vars/main.yml") if (role / "vars/main.yml").exists() else {}
+        for path, task in role_tasks(role):
+            named = task.get("ansible.builtin.apt", {}).get("name", [])
+            texts = [str([named] if "{{" not in str(named) else named)]
+            texts += [str(own[variable]) for variable in re.findall(r"__\w+_packages", texts[0])]
+            wanted = {name for listed in re.findall(r"\[([^][]*)\]", " ".join(texts)) for name in re.findall(r"'([^']+)'", listed)}
+            wrong += [f"{role.name}/{path.name}: {name} is not in {LAB_PACKAGES}" for name in sorted(wanted - known)]
+    return wrong
+
+
 def tasks_start_with_a_verb(root: Path) -> list[str]:
     wrong = []
     for role in roles(root):
@@ -219,6 +235,7 @@ RULES = [
     failures_are_not_hidden,
     secrets_are_not_shown,
     packages_wait_for_other_installers,
+    the_lab_has_every_package,
     tasks_start_with_a_verb,
 ]
 
@@ -256,6 +273,8 @@ GOOD = {
     "roles/lamp/templates/lamp.j2": "{{ lamp_password }} {{ lamp_watts | int }}\n",
     "roles/lamp/handlers/main.yml": "- name: Restart the lamp\n",
     "roles/lamp/README.md": "",
+    "roles/lamp/vars/main.yml": "__lamp_packages: [lamp, shade]\n",
+    LAB_PACKAGES: "lamp\n",
     "playbooks/site.yml": "- tasks:\n    - ansible.builtin.import_role: {name: lamp, tasks_from: preflight}\n",
 }
 MAIN, DEFAULTS, META = "roles/lamp/tasks/main.yml", "roles/lamp/defaults/main.yml", "roles/lamp/meta/argument_specs.yml"
@@ -285,6 +304,9 @@ BREAKS: list[Break] = [
     (secrets_are_not_shown, MAIN, "      no_log: true\n", ""),
     (secrets_are_not_shown, MAIN, "  diff: false\n", ""),
     (packages_wait_for_other_installers, MAIN, ", lock_timeout: 900", ""),
+    (the_lab_has_every_package, MAIN, "name: lamp,", "name: bulb,"),
+    (the_lab_has_every_package, MAIN, "name: lamp,", "name: \"{{ ['lamp'] + (['bulb'] if lamp_is_on | bool else []) }}\","),
+    (the_lab_has_every_package, MAIN, "name: lamp,", 'name: "{{ __lamp_packages }}",'),
     (tasks_start_with_a_verb, MAIN, "Write it", "Ensure it"),
     (tasks_start_with_a_verb, "roles/lamp/handlers/main.yml", "Restart the", "Bounce the"),
 ]

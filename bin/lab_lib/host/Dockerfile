@@ -1,5 +1,6 @@
 # A Debian host for the lab: systemd as PID 1, an SSH server, sudo and Python, like a fresh cloud instance.
-# What the playbooks install is only downloaded here, so that five hosts do not fetch it five times.
+# What the playbooks install is only downloaded here, so that five hosts do not fetch it five times. Until `apt-get update` a host knows no other
+# package: to read Debian's whole list takes apt longer than most installations.
 ARG BASE_IMAGE=debian:trixie-slim
 FROM ${BASE_IMAGE}
 
@@ -16,9 +17,17 @@ RUN apt-get update \
  && install -D -m 0644 /tmp/keys.conf /etc/systemd/system/ssh.service.d/keys.conf && rm /tmp/keys.conf
 
 ARG CACHED_PACKAGES=""
-# Debian's image for Docker would throw them away after the first installation.
-RUN rm -f /etc/apt/apt.conf.d/docker-clean \
- && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends --download-only ${CACHED_PACKAGES}
+# apt has checked them against Debian's signature. Of two sources of one package it takes the first.
+RUN apt-get install -y --no-install-recommends --download-only ${CACHED_PACKAGES} \
+ && mkdir /var/cache/lab && cd /var/cache/lab \
+ && for deb in ../apt/archives/*.deb; do \
+      name=$(basename "$deb" | tr -d %) && mv "$deb" "$name" && dpkg-deb --field "$name" \
+      && printf 'Filename: ./%s\nSize: %s\nSHA256: %.64s\n\n' "$name" "$(stat -c %s "$name")" "$(sha256sum "$name")" || exit; \
+    done > Packages \
+ && echo 'deb [trusted=yes] file:/var/cache/lab ./' > /tmp/lab.list \
+ && apt-get update -o Dir::Etc::SourceList=/tmp/lab.list -o Dir::Etc::SourceParts=/dev/null \
+ && touch /etc/apt/sources.list && cat /etc/apt/sources.list >> /tmp/lab.list && mv /tmp/lab.list /etc/apt/sources.list \
+ && apt-get clean
 
 STOPSIGNAL SIGRTMIN+3
 ENTRYPOINT ["/sbin/init"]
