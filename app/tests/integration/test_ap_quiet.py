@@ -2,9 +2,14 @@
 
 from __future__ import annotations
 
+import threading
+import time
 from pathlib import Path
 
 from cluster import App, Cluster, wait_for
+
+from holdfast import settings
+from holdfast.ap.outbox_watch import OutboxWatch
 
 RARE_BEATS = (str(Path(__file__).with_name("rare_beats.py")),)
 
@@ -14,28 +19,39 @@ def counted(cluster: Cluster, command: str, what: str = "calls") -> int:
     return int(cluster.nodes["db_g1"].client().info("commandstats").get(f"cmdstat_{command}", {}).get(what, 0))
 
 
+def waited_at(cluster: Cluster) -> bool:
+    return bool(cluster.nodes["db_g1"].client().info("clients")["blocked_clients"])
+
+
 def arrives(cluster: Cluster, app: App, key: str) -> None:
     assert app.write(key, "x").status == 200
     wait_for(f"{key} has arrived", lambda: cluster.nodes["db_g2"].client().exists(f"ap:{key}"))
 
 
-def test_a_write_ends_the_wait_and_so_does_the_end_of_the_process(cluster: Cluster) -> None:
+def test_a_write_ends_the_wait(cluster: Cluster) -> None:
     app = cluster.run("serve", "ap", "db_g1", NETWORK_TIMEOUT_SEC="5")
     replicator = cluster.run("replicate", "ap", "db_g2", launch=RARE_BEATS, NETWORK_TIMEOUT_SEC="5")
-
-    def waits() -> bool:
-        return bool(cluster.nodes["db_g1"].client().info("clients")["blocked_clients"])
-
     for key in ("first", "second"):
-        wait_for("it waits at the origin", waits)
+        wait_for("it waits at the origin", lambda: waited_at(cluster))
         pulled = counted(cluster, "xrange")
         looks = counted(cluster, "evalsha")
         wait_for("some more of the looks of each second", lambda n=looks: counted(cluster, "evalsha") > n + 4)
         assert counted(cluster, "xrange") == pulled
         arrives(cluster, app, key)
-    wait_for("it waits again", waits)
+    wait_for("it waits again", lambda: waited_at(cluster))
     replicator.stop()
     assert replicator.process.returncode == 0
+
+
+def test_a_stop_ends_a_wait_of_an_hour(cluster: Cluster) -> None:
+    watch = OutboxWatch("db_g1", settings.load(cluster.env("ap", "db_g2", NETWORK_TIMEOUT_SEC="5")))
+    watch.start()
+    waiting = threading.Thread(target=watch.wait, args=(0, time.monotonic() + 3600), daemon=True)
+    waiting.start()
+    wait_for("it waits at the origin", lambda: waited_at(cluster))
+    assert waiting.is_alive()
+    watch.stop()
+    wait_for("the wait has ended", lambda: not waiting.is_alive())
 
 
 def test_a_node_with_the_rights_of_the_first_release_is_asked_instead(cluster: Cluster) -> None:
