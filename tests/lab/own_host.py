@@ -44,7 +44,10 @@ class OwnHost:
         users += ["sshd:x:65533:65534::/run/sshd:/usr/sbin/nologin", "backup:x:34:34:backup:/run:/bin/sh", ""]
         (self.etc / "passwd").write_text("\n".join(users))
         (self.etc / "ssh/sshd_config.d").mkdir(parents=True, exist_ok=True)
-        assert self.run("mkdir", "/run/sshd").returncode == self.run("ssh-keygen", "-A").returncode == 0
+        key = self.etc / "ssh/ssh_host_ed25519_key"
+        key.unlink(missing_ok=True)
+        subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], check=True)
+        assert self.run("mkdir", "/run/sshd").returncode == 0
 
     def start(self, *command: str | Path, **options: Any) -> subprocess.Popen[str]:
         """A command on the host."""

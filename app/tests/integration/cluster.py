@@ -97,8 +97,15 @@ USUAL = ("-m", "holdfast")
 
 
 def loaded() -> str:
-    """A Python that has loaded most of the service. Not its metrics: they are made as they are loaded."""
-    parts = "server.worker server.master region.compare_command region.promotion repair.bootstrap ap.sessions"
+    """A Python that has loaded the commands."""
+    commands = (f"{package}.command" for package in ("backup", "compare", "region", "repair"))
+    parts = ("cli", "replicate", "region.compare_command", "repair.bootstrap", *commands)
+    return python(*(f"holdfast.{part}" for part in parts), path=str(SRC))
+
+
+def loaded_server() -> str:
+    """One that has loaded most of `serve`. Not its metrics: they are made as they are loaded."""
+    parts = "cli server.worker server.master nodes.start_check region.serving ap.sessions"
     names = (*(f"holdfast.{part}" for part in parts.split()), "flask", "limits", "gunicorn.workers.ggevent")
     return python(*names, path=str(SRC))
 
@@ -183,6 +190,7 @@ class Node:
             socket_timeout=10,
             retry=Retry(NoBackoff(), 0),
             protocol=2,
+            driver_info=None,  # to look its own version up takes longer than most questions
             **options,
         )
 
@@ -227,7 +235,8 @@ class App:
             if launch:
                 self.process = subprocess.Popen([sys.executable, *launch, command], env=env, stdout=out, stderr=out)
             else:
-                self.process = Started(loaded(), [*USUAL, command], env, out.fileno())
+                ready = loaded_server() if command == "serve" else loaded()
+                self.process = Started(ready, [*USUAL, command], env, out.fileno())
         try:
             wait_for(f"{command} is live", self._live)
         except AssertionError:

@@ -40,13 +40,16 @@ def assert_unharmed(app: App) -> None:
     assert not broken
 
 
+@pytest.mark.parametrize(("examples", "requests"), [(20, 100), pytest.param(60, 200, marks=pytest.mark.long)])
 @pytest.mark.parametrize("mode", ["cp", "ap"])
-def test_a_healthy_service_keeps_its_contract(shared: Cluster, tmp_path: Path, mode: str) -> None:
+def test_a_healthy_service_keeps_its_contract(
+    shared: Cluster, tmp_path: Path, mode: str, examples: int, requests: int
+) -> None:
     # A deadline that a busy machine does not break: here any 5xx is a failure.
     app = shared.run("serve", mode, RATE_LIMITS="unlimited", NETWORK_TIMEOUT_SEC="10")
-    code, made, said = schemathesis(f"http://127.0.0.1:{app.port}/openapi.json", tmp_path, 60)
+    code, made, said = schemathesis(f"http://127.0.0.1:{app.port}/openapi.json", tmp_path, examples)
     assert code == 0, said
-    assert made > 200, said
+    assert made > requests, said
     assert_unharmed(app)
 
 
