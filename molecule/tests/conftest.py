@@ -75,13 +75,16 @@ def _as_collected() -> Lab:
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     """`host_name`: every host; `serving_name`: every host of a zone with an edge; `mode`: both faces."""
+    further = [pytest.mark.long] if metafunc.definition.get_closest_marker("first_is_enough") else []
+
+    def each(argument: str, cases: dict[str, object]) -> None:
+        if argument in metafunc.fixturenames:
+            marked = [pytest.param(case, id=name, marks=further if number else []) for number, (name, case) in enumerate(cases.items())]
+            metafunc.parametrize(argument, marked)
+
     if {"host_name", "serving_name", "edge"} & set(metafunc.fixturenames):
         lab = _as_collected()
-        if "host_name" in metafunc.fixturenames:
-            metafunc.parametrize("host_name", sorted(lab.hosts))
-        if "serving_name" in metafunc.fixturenames:
-            metafunc.parametrize("serving_name", lab.serving)
-        if "edge" in metafunc.fixturenames:
-            metafunc.parametrize("edge", lab.edges, ids=[edge["zone"] for edge in lab.edges])
-    if "mode" in metafunc.fixturenames:
-        metafunc.parametrize("mode", list(PORTS))
+        each("host_name", {name: name for name in sorted(lab.hosts)})
+        each("serving_name", {name: name for name in lab.serving})
+        each("edge", {edge["zone"]: edge for edge in lab.edges})
+    each("mode", {mode: mode for mode in PORTS})

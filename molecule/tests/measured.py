@@ -32,8 +32,8 @@ def hosts_first() -> Iterator[None]:
 
 
 @contextmanager
-def measured(lab, place: Path, slowest_ms: float = SLOWEST_MS) -> Iterator[None]:
-    """No request fails meanwhile, and of a hundred 99 are answered within that time."""
+def measured(lab, place: Path) -> Iterator[None]:
+    """No request fails meanwhile, and of a hundred 99 are answered within SLOWEST_MS."""
     wait_until_ready(lab)
     record = place / "probe.jsonl"
     holdfast = [sys.executable, "-m", "holdfast", "probe"]
@@ -60,4 +60,4 @@ def measured(lab, place: Path, slowest_ms: float = SLOWEST_MS) -> Iterator[None]
     assert sum(one["offered"] for one in seen.values()) > report["seconds"] * RATE, "the control: the client got through"
     for what, one in seen.items():
         assert one["availability"] == 1.0, (what, one["outcomes"])
-        assert one["latency_ms"]["p99"] < slowest_ms, (what, one["latency_ms"])
+        assert one["latency_ms"]["p99"] < SLOWEST_MS, (what, one["latency_ms"])

@@ -75,10 +75,20 @@ def test_returned_region_serves_nobody(lab, failed_over):
     until("every edge of east says fenced", 90, closed)
 
 
-def test_a_deploy_keeps_west_primary(lab, failed_over):
+def test_a_deploy_keeps_west_primary_and_removes_a_replica_too_many(lab, failed_over):
+    host = lab.host("lab-dr1")
+
+    def containers() -> list[str]:
+        return sorted(host.check_output("docker ps --all --format '{{.Names}}={{.ID}}'").split())
+
+    before = containers()
+    third = "{services: {app_cp_3: {extends: {file: /opt/holdfast/app.yaml, service: app_cp_2}, container_name: app_cp_3}}}"
+    host.check_output("echo %s | docker compose --project-name holdfast --file - up --detach", third)
+    assert len(containers()) == len(before) + 1
     for playbook in ("zones", "names"):
         done = play(f"playbooks/{playbook}.yml", "--limit", "lab-dr1")
         assert done.returncode == 0, done.stdout[-3000:]
+    assert containers() == before
     assert {n["role"] for n in region_status(lab, "lab-dr1")["nodes"].values()} == {"primary"}
     assert health(lab, west(lab, "cp")) == "ready"
 

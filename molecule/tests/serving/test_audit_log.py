@@ -67,6 +67,7 @@ def knock(lab, host_name: str, user: str, key: str) -> int:
     return done.returncode
 
 
+@pytest.mark.first_is_enough
 def test_logins_are_on_record_refused_ones_too(lab, host_name, tmp_path):
     stranger = f"stranger-{uuid.uuid4().hex[:8]}"
     subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", tmp_path / "key"], check=True)
@@ -104,6 +105,7 @@ def test_a_refused_token_is_on_record_and_nothing_else_of_the_request(lab, edge,
     assert "AUTHENTICATION_FAILURE" in logged, "docker logs no longer shows what on-call expects there"
 
 
+@pytest.mark.first_is_enough
 def test_the_file_is_for_root_and_adm_and_survives_rotation_and_a_stopped_rsyslog(lab, serving_name):
     host = lab.host(serving_name)
     file = host.file(FILE)

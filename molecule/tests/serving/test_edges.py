@@ -93,6 +93,7 @@ def test_certificate_is_the_labs_and_nothing_old_is_spoken(lab, edge, mode):
         old.wrap_socket(socket.create_connection((host, int(port)), timeout=5), server_hostname=host)
 
 
+@pytest.mark.first_is_enough
 def test_replica_is_found_again_after_it_was_made_anew(lab, mode):
     """A container made anew has another address; until it is ready the other replica answers."""
     edge, host = lab.edges[0], lab.host(lab.serving[0])

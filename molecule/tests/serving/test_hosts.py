@@ -40,6 +40,7 @@ def test_ssh_wants_a_key_and_offers_nothing_else(lab, host_name):
     assert host.check_output("passwd --status root").split()[1] == "L"
 
 
+@pytest.mark.first_is_enough
 def test_nobody_comes_in_as_root(lab, host_name):
     """Not even with a key that root trusts."""
     host, key = lab.host(host_name), lab.data["ssh"]["key_file"]
@@ -53,6 +54,7 @@ def test_nobody_comes_in_as_root(lab, host_name):
         host.check_output("rm ~root/.ssh/authorized_keys")
 
 
+@pytest.mark.first_is_enough
 def test_failed_logins_shut_nobody_out(lab, host_name, tmp_path):
     """OpenSSH punishes the address, and with it all who come from there, runbooks included."""
     subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", tmp_path / "wrong"], check=True)

@@ -15,6 +15,8 @@ DOMAIN = "holdfast.test"
 SERVERS = ["lab-ops1", "lab-dr1"]
 TYPES = {"A": 1, "NS": 2, "SOA": 6, "TXT": 16, "AAAA": 28}
 REFUSED, NO_SUCH_NAME = 5, 3
+#: With every change. The other one is among the proofs.
+ONE_SERVER = pytest.mark.parametrize("server", [SERVERS[0], pytest.param(SERVERS[1], marks=pytest.mark.long)], indirect=True)
 
 
 def exchange(address: str, packet: bytes, tcp: bool) -> bytes:
@@ -138,7 +140,7 @@ def zone_a(lab):
     wait_until_ready(lab)
 
 
-@pytest.mark.parametrize("server", [SERVERS[0], pytest.param(SERVERS[1], marks=pytest.mark.long)], indirect=True)
+@ONE_SERVER
 def test_a_dead_edge_leaves_both_servers_within_ten_seconds_and_returns(lab, addresses, east, zone_a, server):
     dead = addresses["lab-a1"]
     zone_a.check_output("docker kill edge")
@@ -158,6 +160,7 @@ def test_a_dead_edge_leaves_both_servers_within_ten_seconds_and_returns(lab, add
     print(f"back after {time.monotonic() - started:.1f} s")
 
 
+@ONE_SERVER
 def test_a_zone_that_is_not_ready_leaves_though_its_edge_answers(lab, addresses, east, zone_a, server):
     """Its edge hands /health to another zone and says 200; only the CP face is harmed, so only that name changes."""
     harmed = addresses["lab-a1"]
@@ -264,7 +267,9 @@ def test_two_regions_under_one_epoch_are_refused(addresses, tmp_path):
     assert "1000" not in "".join(ask(addresses["lab-dr1"], f"epoch.{DOMAIN}", "TXT")[1])
 
 
+@pytest.mark.long
 def test_a_server_that_is_down_is_not_moved_and_is_seen_to_be_down(lab, addresses, tmp_path):
+    """tests/lab has this with a scripted gdnsd."""
     host = lab.host("lab-dr1")
     before = ask(addresses["lab-dr1"], f"epoch.{DOMAIN}", "TXT")[1]
     host.check_output("systemctl stop gdnsd")

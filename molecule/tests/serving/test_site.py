@@ -45,8 +45,6 @@ def test_check_mode_works_and_finds_nothing_to_change(lab):
     assert re.findall(r"^lab-\S+ .*changed=(\d+)", done.stdout, re.MULTILINE) == ["0", "0"], done.stdout[-4000:]
 
 
-def test_a_second_run_changes_nothing(lab):
-    """On one zone and the operations host, which is every role."""
-    done = play("playbooks/site.yml", "--limit", "lab-c1,lab-ops1")
-    assert done.returncode == 0, done.stdout[-4000:]
-    assert re.findall(r"^lab-\S+ .*changed=(\d+)", done.stdout, re.MULTILINE) == ["0", "0"], done.stdout[-4000:]
+def test_a_second_run_changes_nothing(second_run):
+    assert second_run.returncode == 0, second_run.stdout[-4000:]
+    assert re.findall(r"^lab-\S+ .*changed=(\d+)", second_run.stdout, re.MULTILINE) == ["0", "0"], second_run.stdout[-4000:]
