@@ -32,8 +32,12 @@ def pytest(*arguments: str) -> list[str]:
     return [PYTHON, "-m", "pytest", "-q", "-ra", "--color=no", "--durations=20", *arguments]
 
 
-# Four processes, a file of tests to each at a time. On two cores too: most of these tests wait for something. Those that measure run alone.
-FOUR = ("-n", "4", "--dist", "loadfile")
+def processes(count: int) -> tuple[str, ...]:
+    """A file of tests to each at a time. More of them than cores: most of these tests wait for something."""
+    return "-n", str(count), "--dist", "loadfile"
+
+
+#: Those that measure.
 ALONE = pytest("-m", "alone", "app/tests/integration")
 
 # What the programs need that are unpacked and not installed.
@@ -65,7 +69,7 @@ def molecule(without: tuple[str, ...]) -> list[str]:
 
 STAGES: dict[str, list[list[str]]] = {
     "lint": [
-        tool("ansible-lint", "--offline", "-q", "roles"),  # the longest first: two of these run at a time
+        tool("ansible-lint", "--offline", "-q", "roles"),
         tool("ansible-lint", "--offline", "-q", "--exclude", "roles/"),
         tool("ruff", "check", "."),
         tool("ruff", "format", "--check", "."),
@@ -76,12 +80,11 @@ STAGES: dict[str, list[list[str]]] = {
     ],
     "policy": [pytest("tests/policy")],
     "unit": [
-        pytest(*FOUR, "app/tests/unit"),
-        pytest(*FOUR, "-m", "not long", "tests/lab"),
-        *(pytest("-n", "2", "-m", "not long", tests) for tests in ("tests/repositories", "tests/restores")),
+        pytest(*processes(4), "-m", "not long", "tests/lab"),
+        *(pytest("-n", "2", "-m", "not long", tests) for tests in ("app/tests/unit", "tests/repositories", "tests/restores")),
     ],
     "simulation": [["env", "SIMULATION_SEEDS=2000", *pytest("app/tests/simulation")]],
-    "integration": [pytest(*FOUR, "-m", "not (alone or long)", "app/tests/integration"), ALONE],
+    "integration": [pytest(*processes(5), "-m", "not (alone or long)", "app/tests/integration"), ALONE],
     # Molecule remembers, outside the checkout, that it has made hosts which may be gone since.
     "molecule": [tool("molecule", "reset"), molecule(without=("firewall", "quick_try", "zone_loss"))],
     # What takes longer than a change should wait for: on a lab that it makes and leaves.
@@ -100,6 +103,8 @@ STAGES: dict[str, list[list[str]]] = {
 }
 FAST = ["policy", "unit", "integration", "lint", "simulation"]
 ALL = ["policy", "unit", "integration", "molecule", "lint", "simulation"]
+#: Two of their commands run at a time. The longest stands first.
+IN_PAIRS = ("lint", "unit")
 #: These only compute, and have no limit of time. Right after one of WAITING they run beside it, on what it leaves of the processors.
 PATIENT = ("lint", "simulation")
 #: Molecule leaves most: for minutes it waits for one image after the other.
@@ -130,17 +135,16 @@ def main(arguments: list[str], usage: str) -> int:
     try:
         with report.step("Have what the tests need") as step:
             step.note = _prepare(report)
-        ahead = _images_ahead() if "molecule" in chosen else None
         begun: dict[str, list[Future[Ran]]] = {}
         for number, name in enumerate(chosen):
-            if ahead and name == "molecule":
-                ahead.join()
+            ahead = _images_ahead() if name == "integration" and "molecule" in chosen[number:] else None
             if name in WAITING:
                 for later in takewhile(PATIENT.__contains__, chosen[number + 1 :]):
                     begun[later] = [beside.submit(_command, report, one, before=LAST_OF_ALL) for one in STAGES[later]]
             try:
                 with report.step(name) as step:
-                    step.note = _judge(name, _run(report, step, name, begun), defaultdict(float) if name in begun else seconds)
+                    ran = _run(report, step, name, begun, ahead)
+                    step.note = _judge(name, ran, defaultdict(float) if name in begun else seconds)
                 passed.append(f"{name} beside them" if name in begun else f"{name} {step.seconds:.0f} s")
             except Problem as problem:
                 failed.append(f"{name} {step.seconds:.0f} s")
@@ -243,7 +247,7 @@ def _name_server(report: Report) -> None:
 
 
 def _images_ahead() -> threading.Thread:
-    """Have the engine and the images of the lab's hosts meanwhile, which is mostly waiting for packages.
+    """Have the engine and the images of the lab's hosts made on what the integration tests leave of the processors.
 
     What fails here fails again, and is told, in the stage that needs them.
     """
@@ -273,17 +277,19 @@ def _command(report: Report, command: list[str], say: Callable[[str], None] | No
     return Ran(command, report.stream([*before, *command], on_line, cwd=paths.ROOT, env=env, stdin=subprocess.DEVNULL), lines)
 
 
-def _run(report: Report, step: Step, name: str, begun: dict[str, list[Future[Ran]]]) -> Iterable[Ran]:
+def _run(report: Report, step: Step, name: str, begun: dict[str, list[Future[Ran]]], ahead: threading.Thread | None) -> Iterable[Ran]:
     """The commands of a stage, unless they were ``begun`` before."""
 
     def run(command: list[str]) -> Ran:
         if command == ALONE:
             wait([one for stage in begun.values() for one in stage])
+            if ahead:
+                ahead.join()
         return _command(report, command, step.say)
 
     if name in begun:
         return [one.result() for one in begun[name]]
-    return ThreadPoolExecutor(2).map(run, STAGES[name]) if name == "lint" else map(run, STAGES[name])
+    return ThreadPoolExecutor(2).map(run, STAGES[name]) if name in IN_PAIRS else map(run, STAGES[name])
 
 
 def _judge(name: str, ran: Iterable[Ran], seconds: defaultdict[str, float]) -> str:
