@@ -18,7 +18,9 @@ RUN apt-get update \
 
 ARG CACHED_PACKAGES=""
 # apt has checked them against Debian's signature. Of two sources of one package it takes the first.
-RUN apt-get install -y --no-install-recommends --download-only ${CACHED_PACKAGES} \
+# Debian's image for Docker would have apt read its lists anew at each call (docker-clean).
+RUN rm -f /etc/apt/apt.conf.d/docker-clean \
+ && apt-get install -y --no-install-recommends --download-only ${CACHED_PACKAGES} \
  && mkdir /var/cache/lab && cd /var/cache/lab \
  && for deb in ../apt/archives/*.deb; do \
       name=$(basename "$deb" | tr -d %) && mv "$deb" "$name" && dpkg-deb --field "$name" \
