@@ -247,7 +247,7 @@ def _name_server(report: Report) -> None:
 
 
 def _images_ahead() -> threading.Thread:
-    """Have the engine and the images of the lab's hosts made on what the integration tests leave of the processors.
+    """Have the engine and the images of the lab's hosts made beside the integration tests, which leave the processors idle at times.
 
     What fails here fails again, and is told, in the stage that needs them.
     """
