@@ -3,11 +3,13 @@
 import tempfile
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from subprocess import CompletedProcess
 
 import pytest
 from clients import play
+from measured import hosts_first
 
-#: What these files try with every change harms neither host of the second run, and is not timed.
+#: What these files try with every change harms neither host of the second run, and measures nothing.
 BESIDE_THE_SECOND_RUN = "alert_pages audit_log edges hosts images monitoring_pages registry".split()
 
 
@@ -23,9 +25,14 @@ def pytest_collection_modifyitems(items: list[pytest.Function]) -> None:
 @pytest.fixture(scope="session", autouse=True)
 def second_run_begun(request):
     """On one zone and the operations host, which is every role."""
+
+    def run() -> CompletedProcess[str]:
+        with hosts_first():  # or the service misses its own deadlines in the tests beside it
+            return play("playbooks/site.yml", "--limit", "lab-c1,lab-ops1")
+
     wanted = any("second_run" in item.fixturenames for item in request.session.items)
     with ThreadPoolExecutor() as beside:
-        yield beside.submit(play, "playbooks/site.yml", "--limit", "lab-c1,lab-ops1") if wanted else None
+        yield beside.submit(run) if wanted else None
 
 
 @pytest.fixture

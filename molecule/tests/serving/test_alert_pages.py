@@ -2,7 +2,9 @@
 
 import re
 import shlex
+from collections.abc import Iterable
 
+import pytest
 from clients import ROOT
 
 #: What an alert fills in.
@@ -20,6 +22,7 @@ OTHERS = ("lab-ops1", "lab-dr1")
 #: The lab has no backups and keeps no time, and no runbook is at work.
 NOT_HERE = r"chronyc|holdfast-backup|runbook\.lock"
 MISSING = r"not found|could not be found|no such|unknown|usage|unrecognized|invalid"
+TIMED_OUT = 124
 
 
 def first_commands() -> dict[str, str]:
@@ -29,20 +32,27 @@ def first_commands() -> dict[str, str]:
     return {name: re.sub(r"<([\w ]+)>", lambda label: NAMES[label[1]], command) for name, command in there.items()}
 
 
-def problems(lab, host_name: str, commands: dict[str, str]) -> dict[str, str]:
-    """What each command that does not work there says. All are typed at once: a connection for each would take most of the time."""
-    script = "".join(f"echo '=== {name}'; ({command}) 2>&1 < /dev/null | tail -c 300; echo\n" for name, command in commands.items())
-    said = lab.host(host_name).run(f"timeout 60 bash -c {shlex.quote(script)}").stdout
-    told = dict(part.split("\n", 1) for part in said.split("=== ")[1:])
-    assert told.keys() == commands.keys(), said[-1000:]
-    return {name: text for name, text in told.items() if re.search(MISSING, text, re.I)}
+def problems(lab, host_name: str, commands: Iterable[str], limit_sec: int = 120) -> dict[str, str]:
+    """What each command that does not work there says. The limit is for one that never ends, not for a slow machine."""
+    wrong = {}
+    for command in sorted(set(commands)):
+        done = lab.host(host_name).run(f"timeout {limit_sec} bash -c {shlex.quote(command)} 2>&1 < /dev/null")
+        assert done.rc != TIMED_OUT, f"{command} does not end on {host_name}"
+        if re.search(MISSING, said := done.stdout[-300:], re.I):
+            wrong[command] = said
+    return wrong
 
 
 def test_the_first_command_of_each_page_can_be_typed(lab):
     commands = first_commands()
     assert len(commands) > 25
-    left = problems(lab, "lab-a1", commands)
+    left = problems(lab, "lab-a1", commands.values())
     for host_name in OTHERS:
-        left = problems(lab, host_name, {name: commands[name] for name in left}) if left else left
-    assert left == {}
-    assert problems(lab, "lab-a1", {"control": "docker logs nobody"})
+        left = problems(lab, host_name, left)
+    assert {page: left[command] for page, command in commands.items() if command in left} == {}
+
+
+def test_a_command_that_is_wrong_or_never_ends_is_noticed(lab):
+    assert problems(lab, "lab-a1", ["docker logs nobody"])
+    with pytest.raises(AssertionError, match="does not end"):
+        problems(lab, "lab-a1", ["journalctl --follow"], limit_sec=1)

@@ -24,12 +24,14 @@ def entries(lab, host_name: str, word: str = "", **wanted: str) -> list[dict]:
 
 
 def wait_for(look) -> list[dict]:
-    """What ``look`` returns, once there is something."""
+    """What ``look`` returns, once there is something. A look takes time: only one that began too late shows that the line is late."""
     end = time.monotonic() + WITHIN_SEC
-    while not (found := look()):
-        assert time.monotonic() < end, f"not on record within {WITHIN_SEC} s"
+    while True:
+        began = time.monotonic()
+        if found := look():
+            return found
+        assert began < end, f"not on record within {WITHIN_SEC} s"
         time.sleep(0.3)
-    return found
 
 
 def now() -> str:
