@@ -32,9 +32,11 @@ SHUT = [6, "{}", "holdfast region: only no node of the other region shows that i
 COPY = {"reachable": True, "role": "replica", "link": "up"}
 
 
-def hand_over(place, monkeypatch, peers=(COPY, COPY), **answers):
+def hand_over(place, monkeypatch, peers=(COPY, COPY), entry="hand_over", **answers):
     """(exit code, which commands were run, what was said) with three hosts, and a play after it."""
     shutil.copytree(ROOT / "roles/region", place / "roles/region")
+    for after_the_fence in ("start", "export"):
+        (place / f"roles/region/tasks/{after_the_fence}.yml").write_text("[]")
     for path in (place / "roles/region").rglob("*.yml"):
         path.write_text(path.read_text().replace("/opt/holdfast", str(place)))
     (place / "docker").write_text(DOCKER)
@@ -44,7 +46,7 @@ def hand_over(place, monkeypatch, peers=(COPY, COPY), **answers):
         json.dumps({"region": "east", "nodes": {}, "peers": {f"db_g{n}": peer for n, peer in enumerate(peers, 1)}})
     )
     monkeypatch.setenv("PATH", str(place), prepend=":")
-    task = {"ansible.builtin.import_role": {"name": "region", "tasks_from": "hand_over"}, "name": "Hand over"}
+    task = {"ansible.builtin.import_role": {"name": "region", "tasks_from": entry}, "name": "Hand over"}
     given = {"region": "east", "region_other": "west", "region_epoch": 7, "region_reason": "a planned move", "region_nodes": []}
     given |= {"region_export_file": str(place / "export")}
     after = {"name": "Go on", "ansible.builtin.debug": {"msg": "WENT ON"}}
@@ -108,3 +110,13 @@ def test_a_service_that_stopped_meanwhile_does_not_keep_the_region_closed(tmp_pa
     code, asked, said = hand_over(tmp_path, monkeypatch, **answers)
     assert code != 0 and asked == ["fence", "fence", "fence by run", "unfence by run"], said
     assert "The fence did not end in time. Nothing was moved, and east serves again." in said
+
+
+@pytest.mark.parametrize(("entry", "waits"), [("fence", False), ("come_back", True)])
+def test_a_busy_host_is_waited_for_only_while_no_client_waits(tmp_path, monkeypatch, entry, waits):
+    """Its fence would take a minute. A take-over cannot spend that; on the way back the other region serves."""
+    (tmp_path / "timeout").write_text('#!/bin/sh\n[ "$1" -gt 60 ] || exit 124\nshift\nexec "$@"\n')
+    (tmp_path / "timeout").chmod(0o755)
+    code, _asked, said = hand_over(tmp_path, monkeypatch, entry=entry, fence=FENCED)
+    assert (code == 0) == waits, said
+    assert ("The fence did not end within 20 s on one" in said) != waits, said

@@ -1,4 +1,6 @@
 __region_fence: [holdfast, region, fence, --epoch, "{{ region_epoch | int }}", --reason, "{{ region_reason }}"]
+# Clients wait meanwhile, and a host that hangs must not keep them waiting.
+__region_fence_seconds: 20
 __region_unfence: [region, unfence, --epoch, "{{ region_epoch | int }}"]
 __region_open: >-
   {{ ['timeout', '60', '/usr/local/sbin/holdfast', 'region', 'open', '--accept-data-loss', region_accept_data_loss_seconds | float | string]
