@@ -6,11 +6,18 @@ import time
 
 import pytest
 from clients import ROOT, play, wait_until_ready
+from measured import hosts_first
 from regions import EVIDENCE, REGION, health, judge, region_status, runbook, start_hosts, until, west
 
 #: Two processors may do the work of all hosts: a client that asks more often would measure them.
 CLIENT = {"drill": True, "drill_writes_per_second": 20, "drill_reads_per_second": 5}
 EAST = (("lab-a1", "db_g1"), ("lab-b1", "db_g2"), ("lab-c1", "db_g3"))
+
+
+@pytest.fixture(scope="module", autouse=True)
+def control_machine_apart():
+    with hosts_first():
+        yield
 
 
 @pytest.fixture(scope="module")
