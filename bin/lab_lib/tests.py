@@ -102,12 +102,12 @@ STAGES: dict[str, list[list[str]]] = {
     ],
 }
 FAST = ["policy", "unit", "integration", "lint", "simulation"]
-ALL = ["policy", "unit", "integration", "molecule", "lint", "simulation"]
+ALL = ["policy", "unit", "integration", "lint", "molecule", "simulation"]
 #: Two of their commands run at a time. The longest stands first.
 IN_PAIRS = ("lint", "unit")
 #: These only compute, and have no limit of time. Right after one of WAITING they run beside it, on what it leaves of the processors.
 PATIENT = ("lint", "simulation")
-#: Molecule leaves most: for minutes it waits for one image after the other.
+#: Each leaves about a fifth: tests wait for what the service does in its own time, and molecule for one image after the other.
 WAITING = ("integration", "molecule")
 #: Linux may share the processors out among terminals (autogroup) first, and only then look at a process's class.
 LAST_OF_ALL = ("setsid", "sh", "-c", '{ echo 19 > /proc/self/autogroup; } 2> /dev/null; exec chrt --idle 0 "$@"', "sh")
