@@ -27,7 +27,7 @@ def second_run_begun(request):
     """On one zone and the operations host, which is every role."""
 
     def run() -> CompletedProcess[str]:
-        with hosts_first():  # or the service misses its own deadlines in the tests beside it
+        with hosts_first():  # the service has deadlines of its own in the tests beside it
             return play("playbooks/site.yml", "--limit", "lab-c1,lab-ops1")
 
     wanted = any("second_run" in item.fixturenames for item in request.session.items)
