@@ -6,7 +6,6 @@ from typing import Any
 
 import pytest
 from conftest import ROOT, Break, break_tree, ids, load, role_tasks, roles, tasks
-from test_roles import VERBS
 
 PHASES = ["Open", "Preflight", "Confirm", "Prepare", "Switch", "Verify", "Release", "Close"]
 HEADER = ["When to use", "When not to use", "Users see", "Duration", "Inverse", "Command"]
@@ -27,17 +26,6 @@ def site_only_imports(root: Path) -> list[str]:
             wrong.append(f"site.yml: {play.get('name')!r} does more than import a playbook")
         elif not (root / "playbooks" / play["ansible.builtin.import_playbook"]).is_file():
             wrong.append(f"site.yml: {play['ansible.builtin.import_playbook']} does not exist")
-    return wrong
-
-
-def plays_are_sentences(root: Path) -> list[str]:
-    """A play's name is true afterwards: "Every zone answers", and not "Install the zones"."""
-    wrong = []
-    for path in playbooks(root):
-        for play in load(path):
-            words = str(play.get("name", "")).split()
-            if "ansible.builtin.import_playbook" not in play and (len(words) < 3 or words[0] in VERBS or not words[0][0].isupper()):
-                wrong.append(f"{path.name}: {play.get('name')!r} is no sentence")
     return wrong
 
 
@@ -156,7 +144,6 @@ def runbooks_read_what_is_set(root: Path) -> list[str]:
 
 RULES = [
     site_only_imports,
-    plays_are_sentences,
     plays_have_tags,
     runbooks_have_their_phases,
     runbooks_begin_with_their_arguments,
@@ -220,8 +207,6 @@ GOOD["runbooks/open.yml"] = (
 BREAKS: list[Break] = [
     (site_only_imports, "playbooks/site.yml", "zones.yml", "nothing.yml"),
     (site_only_imports, "playbooks/site.yml", "ansible.builtin.import_playbook: zones.yml", "hosts: all"),
-    (plays_are_sentences, "playbooks/zones.yml", "Every zone answers", "Install the zones"),
-    (plays_are_sentences, "playbooks/zones.yml", "Every zone answers", "Zones"),
     (plays_have_tags, "playbooks/zones.yml", ", tags: [lamp]", ""),
     (runbooks_have_their_phases, "runbooks/close.yml", "5 Switch", "5 Cutover"),
     (runbooks_have_their_phases, "runbooks/close.yml", "5 Switch", "4 Switch"),

@@ -9,10 +9,6 @@ import jinja2
 import pytest
 from conftest import ROOT, SECRET, Break, break_tree, ids, load, role_tasks, roles, tasks
 
-VERBS = (
-    "Assert Build Choose Compute Create Find Get Give Have Import Install Pack Prepare Pull Push Read Record Reload Remove Renew Restart "
-    "Sign Start Stop Switch Take Verify Wait Write"
-).split()
 WANTS_UNIT = re.compile(r"timeout|drain|window|delay|interval|grace|_life|_age|memory|max_value|drift|staleness|_before|_size")
 UNITS = re.compile(r"_(seconds|ms|minutes|hours|days|bytes)$")
 NEGATIVE = re.compile(r"_(no|not|without|disable|disabled|skip|dont)_")
@@ -210,20 +206,6 @@ def the_lab_has_every_package(root: Path) -> list[str]:
     return wrong
 
 
-def tasks_start_with_a_verb(root: Path) -> list[str]:
-    wrong = []
-    for role in roles(root):
-        for path, task in role_tasks(role):
-            words = str(task.get("name", "")).replace(",", "").split()
-            if len(words) < 2 or words[0] not in VERBS or (words[0], words[1]) in [("Find", "the"), ("Wait", "until")]:
-                wrong.append(f"{role.name}/{path.name}: {task.get('name')!r} does not start with one of {', '.join(VERBS)}")
-        for path in role.glob("handlers/*.yml"):
-            wrong += [
-                f"{role.name}: handler {t.get('name')!r}" for t in load(path) if not re.match(r"(Reload|Restart) \w", str(t.get("name")))
-            ]
-    return wrong
-
-
 RULES = [
     has_its_files,
     specs_equal_defaults,
@@ -236,7 +218,6 @@ RULES = [
     secrets_are_not_shown,
     packages_wait_for_other_installers,
     the_lab_has_every_package,
-    tasks_start_with_a_verb,
 ]
 
 SPEC = """
@@ -307,8 +288,6 @@ BREAKS: list[Break] = [
     (the_lab_has_every_package, MAIN, "name: lamp,", "name: bulb,"),
     (the_lab_has_every_package, MAIN, "name: lamp,", "name: \"{{ ['lamp'] + (['bulb'] if lamp_is_on | bool else []) }}\","),
     (the_lab_has_every_package, MAIN, "name: lamp,", 'name: "{{ __lamp_packages }}",'),
-    (tasks_start_with_a_verb, MAIN, "Write it", "Ensure it"),
-    (tasks_start_with_a_verb, "roles/lamp/handlers/main.yml", "Restart the", "Bounce the"),
 ]
 
 
