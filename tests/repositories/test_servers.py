@@ -2,11 +2,18 @@
 
 import json
 import os
+import subprocess
+import sys
 from pathlib import Path
+from subprocess import PIPE
 
 import pytest
 from far import ROOT, Host, load
 from servers import KINDS, served
+
+sys.path.insert(0, str(ROOT / "molecule/tests"))
+
+from authority import Authority, pem
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="servers run as users of their own, and files are root's, which needs root")
 
@@ -50,6 +57,22 @@ def test_a_backup_goes_to_the_server_and_comes_back(host, server, tmp_path):
     for arguments in ({}, {"check": True}):
         code, said = host.play("access", "repository", **arguments)
         assert code == 0 and "changed=0" in said, said
+
+
+def test_the_hosts_own_cas_count_only_where_that_is_wanted(server, host, tmp_path):
+    """As with a public S3 service: the host trusts the server's certificate, and backup_ca_file has another CA."""
+    if not server.ca:
+        pytest.skip("SFTP has no certificates")
+    (tmp_path / "other.pem").write_text(pem(Authority("Holdfast").certificate))
+    public = Host(tmp_path, server.url, host.variables["backup_access"], str(tmp_path / "other.pem"))
+    public.env["SSL_CERT_FILE"] = server.ca
+    assert public.play("access", backup_trusts_system_cas=True)[0] == 0
+    assert len(public.snapshots()) == 1
+    assert public.play("access")[0] == 0
+    with subprocess.Popen([public.programs / "holdfast-restic", public.access, "cat", "config"], env=public.env, stderr=PIPE) as restic:
+        refusal = restic.stderr.readline().decode()  # it would try again for minutes
+        restic.kill()
+    assert server.stranger in refusal
 
 
 def gets_nowhere(host, server, why: str, monkeypatch, capsys) -> None:

@@ -1,4 +1,5 @@
 backup_access: {}
+backup_trusts_system_cas: false
 backup_data_directory: /srv/holdfast/redis
 backup_store_directory: /srv/holdfast/backup
 backup_aof_minutes: 4

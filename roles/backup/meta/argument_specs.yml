@@ -54,7 +54,11 @@ argument_specs:
       backup_ca_file: &ca_file
         type: path
         required: true
-        description: The CA of the server's certificate, on the control machine (PEM). Empty for an S3 server that every Debian host trusts.
+        description: The CA of the server's certificate, on the control machine (PEM). Empty for the host's own CAs alone.
+      backup_trusts_system_cas: &system_cas
+        type: bool
+        default: false
+        description: Whether the host's own CAs, such as the public ones, are trusted beside backup_ca_file.
       backup_data_directory:
         type: path
         default: /srv/holdfast/redis
@@ -91,6 +95,7 @@ argument_specs:
       backup_repository: *repository
       backup_access: *access
       backup_ca_file: *ca_file
+      backup_trusts_system_cas: *system_cas
       backup_repository_password: *repository_password
       backup_server_secret: *server_secret
       backup_metrics_directory: *metrics_directory
@@ -140,6 +145,7 @@ argument_specs:
       backup_repository: *repository
       backup_access: *access
       backup_ca_file: *ca_file
+      backup_trusts_system_cas: *system_cas
       backup_repository_password: *repository_password
       backup_server_secret: *server_secret
   drill: &drill

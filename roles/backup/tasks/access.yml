@@ -24,7 +24,7 @@
   ansible.builtin.file:
     path: "{{ __backup_access_directory }}/{{ item }}"
     state: absent
-  loop: "{{ ['ca.pem', 's3_credentials', 'ssh_config', 'ssh_key', 'known_hosts'] | difference(__backup_access_files | map(attribute='name')) }}"
+  loop: "{{ ['ca.pem', 'system_cas', 's3_credentials', 'ssh_config', 'ssh_key', 'known_hosts'] | difference(__backup_access_files | map(attribute='name')) }}"
 
 - name: Write the program that starts restic with it
   ansible.builtin.copy:

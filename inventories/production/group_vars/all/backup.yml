@@ -7,5 +7,5 @@ backup_wanted: true
 # (zones/backup.yml, operations/backup.yml), and read in docs/backup.md what the other side must have, or a host can remove its copies.
 backup_repository: "rest:https://ops1.example.net:{{ backup_server_port }}/"
 
-# The CA of the server's certificate is the private one. For an S3 server whose certificate every Debian host trusts:
-# backup_ca_file: ""
+# Hosts trust Holdfast's CA, and for S3 also their own (public) CAs. For an S3 server with a certificate from another private CA:
+# backup_ca_file: /path/on/the/control/machine/ca.pem
