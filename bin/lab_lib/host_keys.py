@@ -9,6 +9,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from . import ssh_failures
 from .reach import LOOK_SECONDS, Way
 
 
@@ -46,8 +47,7 @@ def _fetch(way: Way) -> Key | None:
 
 def _file(way: Way) -> Path:
     """Where ssh looks for that host's key, by the user's own configuration too."""
-    done = subprocess.run([*way.ssh(), "-G", way.address], capture_output=True, text=True, timeout=LOOK_SECONDS)
-    return Path(next(line.split()[1] for line in done.stdout.splitlines() if line.startswith("userknownhostsfile "))).expanduser()
+    return Path(ssh_failures.settings(way.ssh(), way.address)["userknownhostsfile"][0].split()[0]).expanduser()
 
 
 def keep(keys: Sequence[Key]) -> None:

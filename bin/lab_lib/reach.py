@@ -3,10 +3,14 @@
 import concurrent.futures
 import re
 import shlex
+import shutil
 import subprocess
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Any
+
+from . import ssh_failures
+from .report import Problem
 
 #: How long a host may take until it answers, and then until it has said everything.
 ANSWER_SECONDS, LOOK_SECONDS = 10, 40
@@ -17,7 +21,6 @@ ls /etc/holdfast/redis/*/role > /dev/null 2>&1 && echo used
 [ -d /etc/holdfast ] || echo new
 if [ "$(id -u)" = 0 ] || sudo -n true 2> /dev/null; then echo root; elif command -v sudo > /dev/null; then echo sudo; fi
 """
-UNKNOWN = "its SSH key is unknown here"
 
 
 @dataclass(frozen=True)
@@ -32,13 +35,15 @@ class Way:
     arguments: str
     over_ssh: bool  # by a key; else only Ansible itself can tell
     by_sudo: bool  # with a password that the inventory does not have, if with one
+    checks_key: bool  # the inventory may turn Ansible's host key checking off
 
     def ssh(self, *options: str) -> list[str]:
         """The command but for the address, with what Ansible puts first: of each option the first counts."""
-        given = [f"-o{option}" for option in ("LogLevel=ERROR", "BatchMode=yes", *options, "StrictHostKeyChecking=yes")]
+        checking = f"StrictHostKeyChecking={'yes' if self.checks_key else 'no'}"
+        given = [f"-o{option}" for option in ("LogLevel=ERROR", "BatchMode=yes", *options, checking)]
         given += ["-p", str(self.port)] if self.port else []
         given += ["-l", self.user] if self.user else []
-        given += ["-i", self.key, "-oIdentitiesOnly=yes"] if self.key else []
+        given += ["-i", self.key] if self.key else []
         return ["ssh", f"-oConnectTimeout={ANSWER_SECONDS}", *given, *shlex.split(self.arguments)]
 
 
@@ -57,6 +62,8 @@ class Seen:
 
 def look(ways: Sequence[Way]) -> list[Seen]:
     """All are asked at once. Changes nothing."""
+    if any(way.over_ssh for way in ways) and not shutil.which("ssh"):
+        raise Problem("this machine has no ssh", "install it: sudo apt-get install openssh-client")
     with concurrent.futures.ThreadPoolExecutor(max_workers=32) as pool:
         return list(pool.map(_look, ways))
 
@@ -66,11 +73,10 @@ def _look(way: Way) -> Seen:
         return Seen(way)
     code, said, problem = run(way, "sh", LOOK)
     if code == 255:
-        return Seen(way, *_refused(way, problem), away=True)
+        return Seen(way, *ssh_failures.explain(way.ssh(), way.name, way.address, problem), away=True)
     if "system " not in said:
-        return Seen(
-            way, f"runs no command of {way.user or 'its user'}", "as root there, give that user a shell: chsh -s /bin/bash", away=True
-        )
+        wrong = f"runs no command of {way.user or 'its user'}: {ssh_failures.summary(said + problem)}"
+        return Seen(way, wrong, "set ansible_user to a user with a shell and a password that has not expired", away=True)
     found = said.splitlines()
     system = next(line.removeprefix("system ") for line in found if line.startswith("system "))
     seen: dict[str, Any] = {"used": "used" in found, "new": "new" in found and "python" in found}
@@ -98,19 +104,6 @@ def run(way: Way, command: str, given: str) -> tuple[int, str, str]:
     except subprocess.TimeoutExpired:
         return 255, "", f"no answer within {LOOK_SECONDS} s"
     return done.returncode, done.stdout, done.stderr
-
-
-def _refused(way: Way, problem: str) -> tuple[str, str]:
-    """What is wrong and the cure, from the words of ssh."""
-    if "HOST IDENTIFICATION HAS CHANGED" in problem:
-        forget = re.search("ssh-keygen -f .*", problem)  # as Debian's ssh says it, with file and name
-        return "its SSH key is another one than before", f"only if it was installed anew: {forget[0] if forget else 'remove the old one'}"
-    if "host key is known for" in problem:
-        return UNKNOWN, "answer yes at a terminal, or add --accept-host-keys"
-    reason = (problem.strip().splitlines() or ["it said nothing"])[-1].strip()
-    if "Permission denied" in reason:
-        return f"lets nobody in: {reason}", f"put the public half of {way.key or 'your SSH key'} into ~/.ssh/authorized_keys there"
-    return f"does not answer: {reason}", f"start it, or correct its ansible_host in the inventory ({way.address})"
 
 
 def try_password(found: Sequence[Seen], password: str) -> list[Seen]:
