@@ -10,6 +10,35 @@
         msg: "{{ shape_lines }}"
       run_once: true
 
+- name: Check the inventory itself
+  hosts: zones:operations
+  gather_facts: false
+  any_errors_fatal: true
+  tags: always
+  vars_files: [vars/shape.yml]
+  tasks:
+    # A tool that rewrites the file turns the YAML alias into a second copy, which later edits then miss.
+    - name: Assert that given_groups agrees with the groups
+      ansible.builtin.assert:
+        that: >-
+          given_hosts[inventory_hostname].ansible_host | default('') == ansible_host
+          and given_hosts[inventory_hostname].zone | default('') == zone | default('')
+          and given_hosts | difference(groups.zones + groups.operations) | length == 0
+        fail_msg: >-
+          given_groups and the inventory's groups differ, at
+          {{ given_hosts | difference(groups.zones + groups.operations) | join(', ') or inventory_hostname }}.
+          Make the same edit in both, or join them again: write `children: &groups` below all, and `given_groups: *groups`.
+        quiet: true
+      when: given_groups is defined
+
+    - name: Assert that the vault has the keys of the backup server
+      ansible.builtin.assert:
+        that: backup_keys_missing | length == 0
+        fail_msg: >-
+          backup_access needs {{ backup_keys_missing | join(' and ') }}. holdfast-deploy site asks for them at a terminal.
+          Or add them yourself: ansible-vault edit {{ inventory_dir }}/group_vars/all/vault.yml
+        quiet: true
+
 - name: Every host answers
   hosts: zones:operations
   gather_facts: false
@@ -57,6 +86,23 @@
         that: values_wrong | length == 0
         fail_msg: "{{ values_wrong | join('. ') }}."
         quiet: true
+    # Binding would not tell: role baseline sets ip_nonlocal_bind.
+    - name: Read the host's own addresses
+      ansible.builtin.command: cat /proc/net/fib_trie
+      register: routes
+      changed_when: false
+      check_mode: false
+    - name: Assert that the host has the address on which its services listen
+      ansible.builtin.assert:
+        that: ansible_host in own_addresses
+        fail_msg: >-
+          {{ inventory_hostname }} does not have the address {{ ansible_host }}, only {{ own_addresses | join(', ') or 'loopback' }}.
+          Its services would listen where no packet arrives. Use its own address as ansible_host, from a machine that reaches it:
+          NAT is not supported.
+        quiet: true
+      vars:
+        own_addresses: "{{ routes.stdout | regex_findall('-- (?!127[.])([0-9.]+)\n(?: +/.*\n)*? +/32 host LOCAL') | unique }}"
+      when: binds_own_address and ansible_host is match('(?!127[.])[0-9.]+$')
     - name: Assert that each service gets its certificate
       ansible.builtin.assert:
         that: certificates_hidden | length == 0

@@ -12,6 +12,9 @@
     vault_file: "{{ inventory_dir }}/group_vars/all/vault.yml"
     password_file: "{{ lookup('ansible.builtin.config', 'DEFAULT_VAULT_PASSWORD_FILE') | default('', true) }}"
     tokens_dir: "{{ kept_directory }}/tokens"
+    owner_file: "{{ kept_directory }}/inventory"
+    # What holdfast-deploy site has asked for, as JSON: keys of a backup server elsewhere.
+    given: "{{ lookup('ansible.builtin.env', 'HOLDFAST_GIVEN_SECRETS') | default('{}', true) | from_json }}"
     names:
       - vault_app_secret_key
       - vault_redis_node_service_password
@@ -60,12 +63,34 @@
       loop: "{{ names }}"
       run_once: true
 
+    # Tokens that are there would be taken over: staging's admin token would be production's.
+    - name: Assert that the state directory is not another inventory's
+      ansible.builtin.assert:
+        that: not in_use or owner == inventory_dir | realpath
+        fail_msg: >-
+          {{ kept_directory }} holds the tokens or the CA of {{ owner or 'another inventory' }}. Give this inventory a directory of its own: set
+          production_state_dir in its variables. If they do belong to this inventory: echo {{ inventory_dir | realpath | quote }} > {{ owner_file | quote }}
+        quiet: true
+      vars:
+        in_use: "{{ q('ansible.builtin.fileglob', tokens_dir ~ '/*') | length > 0 or (pki_ca_key_file is file and held.vault_pki_ca_passphrase is undefined) }}"
+        owner: "{{ lookup('ansible.builtin.file', owner_file) if owner_file is file else '' }}"
+      run_once: true
+      when: held.vault_app_api_tokens is undefined
+
     - name: Create the directory of the clients' tokens
       ansible.builtin.file:
         path: "{{ tokens_dir }}"
         state: directory
         mode: "0700"
       run_once: true
+
+    - name: Record whose state directory it is
+      ansible.builtin.copy:
+        content: "{{ inventory_dir | realpath }}\n"
+        dest: "{{ owner_file }}"
+        mode: "0644"
+      run_once: true
+      when: held.vault_app_api_tokens is undefined
 
     - name: Write the clients' tokens
       ansible.builtin.copy:
@@ -100,7 +125,7 @@
       run_once: true
       when: >-
         vault_file is not file or vault_file is not vaulted_file or held.vault_app_api_tokens is undefined
-        or (names + names_previous) | difference(held.keys()) | length > 0
+        or (names + names_previous + given | list) | difference(held.keys()) | length > 0
 
     - name: Write where the secrets are
       ansible.builtin.debug:

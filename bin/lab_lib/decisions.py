@@ -1,15 +1,23 @@
-"""What only its user knows of an installation: each answer is read from text, and refused with cause and cure."""
+"""The answers to `init`: each is read in the forms that providers and other tools print, or refused with the reason and the fix."""
 
 import ipaddress
+import os
 import re
 from collections import Counter
 from dataclasses import dataclass
 
 from .report import Problem
 
-LABEL = "[a-z0-9]([a-z0-9-]*[a-z0-9])?"
-#: Forms of a repository of backups outside the hosts, as role backup takes them.
-REPOSITORY = re.compile(r"s3:https://[^/@\s]+/\S+|sftp:(//)?[A-Za-z0-9._-]+@[A-Za-z0-9.-]+:\S+")
+LABEL = "[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?"
+#: Of regions and zones. They become parts of group names, HAProxy server names and DNS records.
+PLACE = re.compile("[a-z0-9]([a-z0-9_-]{0,48}[a-z0-9])?")
+#: Ansible would confuse a host of such a name with the group, or with the control machine.
+RESERVED = re.compile("all|ungrouped|localhost|zones|operations|monitors|name_servers|holdfast")
+#: As role backup has them; a test compares the two.
+REPOSITORIES = {
+    "s3": r"^s3:https://[^/@\s]+/[a-z0-9][a-z0-9.-]+(/[^/?#\s]+)*/?$",
+    "sftp": r"^sftp:(//[A-Za-z0-9._-]+@[A-Za-z0-9.-]+(:[0-9]+)?//[^/\s]\S*|[A-Za-z0-9._-]+@[A-Za-z0-9.-]+:/\S*)$",
+}
 HOST_CURE = "write NAME,ADDRESS,REGION,ZONE, such as a1.example.net,192.0.2.11,east,a"
 
 
@@ -25,7 +33,7 @@ class Host:
 
 @dataclass(frozen=True)
 class Decisions:
-    """Networks are lists, `any` is everybody. No domain: no public names. No backups: they go to the operations host."""
+    """Networks are lists, `any` is everybody. No key: ssh finds one. No domain: no DNS records. No backups: to the operations host."""
 
     hosts: list[Host]
     user: str
@@ -37,33 +45,46 @@ class Decisions:
 
 
 def host(text: str) -> Host:
-    fields = [field.strip() for field in text.split(",")]
+    fields = re.split(r"\s*[,;]\s*|\s+", text.strip().lower())
+    if len(fields) == 4 and not any(fields[2:]):  # a row of a table, for the operations host
+        del fields[2:]
     if len(fields) == 4 and fields[3] and not fields[0]:
         raise Problem(f"zone {fields[3]} has no host", HOST_CURE)
     if len(fields) not in (2, 4) or not all(fields):
         raise Problem(f"{text!r} is no host", f"{HOST_CURE}; NAME,ADDRESS for a host of its own for operations")
     name, address, *place = fields
-    if not re.fullmatch(rf"{LABEL}(\.{LABEL})*", name) or name == "localhost":
-        raise Problem(f"{name!r} is no name of a host", "write it as DNS has it, in lower case")
+    name = name.removesuffix(".")
+    if not re.fullmatch(rf"{LABEL}(\.{LABEL})*", name) or len(name) > 253:
+        raise Problem(f"{name!r} is not a valid host name", "it goes into certificates, so use letters, digits, - and dots only")
+    if RESERVED.fullmatch(name):
+        raise Problem(f"{name} is a name that Ansible or the inventory already uses", f"call the host something else, such as {name}1")
+    for kind, value, example in zip(("region", "zone"), place, ("eu-central-1", "eu-central-1a"), strict=False):
+        if not PLACE.fullmatch(value) or value == "none":
+            raise Problem(f"{value!r} is not a valid {kind} name", f"use up to 50 letters, digits, - and _, such as {example}")
+    return Host(name, _address(address, name), *place)
+
+
+def _address(text: str, name: str) -> str:
     try:
-        known = ipaddress.IPv4Address(address)
+        address = ipaddress.IPv4Interface(text).ip  # `ip address` prints the prefix length too
     except ValueError:
-        raise Problem(f"{address!r} of {name} is no IPv4 address", "write the host's own, such as 192.0.2.11") from None
-    if known.is_loopback or known.is_unspecified or known.is_multicast:
-        raise Problem(f"{address} of {name} is reached by no other host", "write the address that the others reach") from None
-    if place and not re.fullmatch("[a-z][a-z0-9]*", place[0]):
-        raise Problem(f"{place[0]!r} is no name of a region", "write small letters and digits, such as east")
-    if place and not re.fullmatch(LABEL, place[1]):
-        raise Problem(f"{place[1]!r} is no name of a zone", "write small letters, digits and -, such as a")
-    return Host(name, address, *place)
+        raise Problem(f"{text!r} of {name} is no IPv4 address", "write the host's own, such as 192.0.2.11") from None
+    if address.is_loopback or address.is_unspecified or address.is_multicast or address.is_link_local or address.is_reserved:
+        raise Problem(f"{address} of {name} is reached by no other host", "write the address that the others reach")
+    return str(address)
 
 
 def hosts(given: list[Host]) -> list[Host]:
     """All of them together."""
-    for what in ("name", "address", "zone"):
-        [(value, count)] = Counter(getattr(one, what) for one in given if getattr(one, what)).most_common(1) or [("", 0)]
+    keys = {
+        "name": [one.name for one in given],
+        "address": [one.address for one in given],
+        "zone": [f"{one.zone} of {one.region}" for one in given if one.zone],
+    }
+    for what, values in keys.items():
+        [(value, count)] = Counter(values).most_common(1) or [("", 0)]
         if count > 1:
-            raise Problem(f"{count} hosts have the {what} {value}", f"give each host {what} of its own")
+            raise Problem(f"{count} hosts have the {what} {value}", f"give each host its own {what}")
     regions = Counter(one.region for one in given if one.region)
     if not regions:
         raise Problem("no host has a zone", HOST_CURE)
@@ -82,44 +103,75 @@ def hosts(given: list[Host]) -> list[Host]:
 
 
 def user(text: str) -> str:
-    if not re.fullmatch(r"[A-Za-z_][A-Za-z0-9_.-]*", text):
-        raise Problem(f"{text!r} is no name of a user", "write the one that may log in with SSH and become root, such as admin")
+    if "@" in text:
+        fix = f"write the user alone: {text.partition('@')[0]}. If the @ is part of the name, set ansible_user in hosts.yml afterwards"
+        raise Problem(f"{text!r} looks like user@host", fix)
+    if not re.fullmatch(r"\w[\w.-]*", text, re.ASCII):
+        raise Problem(f"{text!r} is no name of a user", "write the one that may log in with SSH and become root, such as admin or root")
     return text
 
 
 def key(text: str) -> str:
-    if not re.fullmatch(r"[^\s{}][^\n{}]*", text) or text.endswith(".pub"):
-        raise Problem(f"{text!r} is no private SSH key", "write the path of the private half, such as ~/.ssh/id_ed25519")
-    return text
+    """Empty where ssh finds the key by itself: in an agent, by its configuration, or under a default name."""
+    if text.lower() in ("", "none", "agent"):
+        return ""
+    if text.startswith(("-----", "ssh-", "ecdsa-")) and " " in text:
+        raise Problem("this is a key's text, not its path", "write the path of the private key, such as ~/.ssh/id_ed25519, or agent")
+    if text.lower().endswith(".ppk"):
+        raise Problem(f"{text} is a PuTTY key, which ssh cannot read", "convert it: puttygen KEY.ppk -O private-openssh -o KEY")
+    if not text.isprintable() or re.search("[{}]", text):
+        raise Problem(f"{text!r} is no private SSH key", "write its path, such as ~/.ssh/id_ed25519, or agent")
+    # Without the private key beside it, the public key tells ssh which of an agent's keys to use.
+    if os.path.isfile(os.path.expanduser(private := text.removesuffix(".pub"))):
+        text = private
+    return text if text.startswith("~") else os.path.abspath(text)
 
 
 def domain(text: str) -> str:
-    if text == "none":
+    if text.lower() in ("", "none"):
         return ""
-    if not re.fullmatch(rf"({LABEL}\.)+{LABEL}", text):
-        raise Problem(f"{text!r} is no domain", "write one of your own in lower case, such as kv.example.net, or none")
-    return text
+    name = re.sub("^https?://", "", text.lower()).rstrip("/").removesuffix(".")
+    try:
+        name = name.encode("idna").decode()
+    except UnicodeError:
+        name = ""
+    if not re.fullmatch(rf"({LABEL}\.)+(?![0-9]+$){LABEL}", name) or len(f"epoch.{name}") > 253:
+        raise Problem(f"{text!r} is no domain", "write one of your own, such as kv.example.net (clients use cp.kv.example.net), or none")
+    return name
 
 
 def networks(text: str) -> list[str]:
-    """With commas between them."""
+    """Separated by commas or spaces."""
     found = []
-    for each in text.split(","):
+    for each in re.split(r"[,;\s]+", text.strip(",; ")):
         try:
-            found.append(str(ipaddress.ip_network(each.strip(), strict=False)))
+            given = ipaddress.ip_interface(each)
         except ValueError:
-            raise Problem(f"{each.strip()!r} is no network", "write 192.0.2.0/24, or an address") from None
-    return found
+            raise Problem(f"{each!r} is no network", "write 192.0.2.0/24 or a single address; 0.0.0.0/0 is everybody") from None
+        if given.ip != given.network.network_address:
+            fix = f"write {given.ip} for that address alone, or {given.network} for all {given.network.num_addresses:,} addresses"
+            raise Problem(f"{each} is ambiguous: it has host bits set", fix)
+        found.append(str(given.network))
+    return list(dict.fromkeys(found))
 
 
 def clients(text: str) -> list[str]:
-    return ["any"] if text == "any" else networks(text)
+    return ["any"] if text.lower() in ("any", "all") else networks(text)
 
 
 def backups(text: str) -> str:
-    if text == "operations":
+    if text.lower() == "operations":
         return ""
-    if not REPOSITORY.fullmatch(text):
-        cure = "write s3:https://host/bucket or sftp:user@host:/path, without a password, or operations for the operations host"
-        raise Problem(f"{re.sub(':[^:@/]+@', ':***@', text)!r} is no place for backups", cure)
-    return text
+    repository = re.sub(r"^s3:(?!//|https?:)", "s3:https://", text)  # restic's short form
+    repository = re.sub(r"^(?=[\w.-]+@[\w.-]+:/)", "sftp:", repository)  # scp's
+    if any(re.match(form, repository) for form in REPOSITORIES.values()) and "{" not in repository:
+        return repository
+    if text.startswith("s3://"):
+        fix = "s3://bucket names no server. Write s3:https://HOST/bucket, such as s3:https://s3.eu-central-1.amazonaws.com/bucket"
+    elif text.startswith("s3:http:"):
+        fix = "the access keys need TLS. Write s3:https://host/bucket"
+    elif text.startswith("sftp:"):
+        fix = "write sftp:user@host:/path or sftp://user@host:port//path, with an absolute path and without a password"
+    else:
+        fix = "write s3:https://host/bucket or sftp:user@host:/path, without a password, or operations for the operations host"
+    raise Problem(f"{re.sub(r':(?!//)[^:@]+@', ':***@', text)!r} is no place for backups", fix)

@@ -6,6 +6,7 @@ Hosts that have something of Holdfast are left to playbooks/preflight.yml: their
 import concurrent.futures
 import ipaddress
 import json
+import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
@@ -31,6 +32,7 @@ class Needs:
     ports: list[int]
     data_bytes: int
     directory: str
+    binds_address: bool  # a service listens on the address by which Ansible reaches the host
 
 
 def of_regions(regions: Mapping[str, Any]) -> Iterator[Row]:
@@ -63,13 +65,16 @@ def of_hosts(seen: Sequence[Seen], needs: Mapping[str, Needs]) -> list[Row]:
         code, said, problem = reach.run(host.way, "python3 -", f"{program}\nimport json\n{call}\n")
         if code != 0:
             return [(host.way.name, f"cannot be looked at: {problem.strip().rpartition(chr(10))[2]}", "have python3 work there")]
-        return [(host.way.name, *row) for row in _judge(json.loads(said.splitlines()[-1]), own)]
+        return [(host.way.name, *row) for row in _judge(json.loads(said.splitlines()[-1]), own, host.way.address)]
 
     with concurrent.futures.ThreadPoolExecutor(max_workers=32) as pool:
         return [row for rows in pool.map(ask, new) for row in rows]
 
 
-def _judge(found: Mapping[str, Any], needs: Needs) -> Iterator[tuple[str, str]]:
+def _judge(found: Mapping[str, Any], needs: Needs, address: str) -> Iterator[tuple[str, str]]:
+    if needs.binds_address and re.fullmatch(r"(?!127\.)[0-9.]+", address) and address not in found["addresses"]:
+        wrong = f"does not have the address {address}, only {', '.join(found['addresses']) or 'loopback'}"
+        yield wrong, "use its own address as ansible_host, from a machine that reaches it: NAT is not supported"
     for port in found["taken"]:
         yield f"port {port} is taken", f"stop what listens there: sudo ss -ltnp sport = :{port}"
     less = ", or lower redis_node_maxmemory_bytes" if needs.data_bytes else ""

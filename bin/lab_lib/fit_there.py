@@ -2,6 +2,7 @@
 
 import errno
 import os
+import re
 import shutil
 import socket
 from concurrent.futures import ThreadPoolExecutor
@@ -20,6 +21,11 @@ def is_taken(address: str, port: int) -> bool:
     return False
 
 
+def addresses() -> list[str]:
+    """The IPv4 addresses of the host's interfaces, but for loopback. Binding would not tell: ip_nonlocal_bind allows any address."""
+    return sorted(set(re.findall(r"-- (?!127\.)(\S+)\n(?: +/.*\n)*? +/32 host LOCAL", Path("/proc/net/fib_trie").read_text())))
+
+
 def is_reached(place: tuple[str, int]) -> bool:
     """Nothing listens there yet: a refusal is the answer that is hoped for."""
     try:
@@ -34,6 +40,7 @@ def look(address: str, ports: list[int], directory: str, others: list[tuple[str,
     with ThreadPoolExecutor(32) as pool:
         reached = pool.map(is_reached, others)
     return {
+        "addresses": addresses(),
         "taken": [port for port in ports if is_taken(address, port)],
         "memory": os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES"),
         "disk": shutil.disk_usage(nearest).free,

@@ -1,6 +1,8 @@
 """Write an inventory of one file: what only its user knows. playbooks/group_vars makes the rest of it."""
 
 import argparse
+import contextlib
+import itertools
 import json
 import re
 import shutil
@@ -15,8 +17,8 @@ from .report import Problem
 
 #: Option, how its text is read, and what a terminal is asked.
 ASKED: list[tuple[str, Callable[[str], Any], str]] = [
-    ("user", decisions.user, "User of SSH, who may become root"),
-    ("key", decisions.key, "That user's private SSH key (~/.ssh/id_ed25519)"),
+    ("user", decisions.user, "SSH user: root, or one who may use sudo"),
+    ("key", decisions.key, "That user's private SSH key (~/.ssh/id_ed25519), or agent to let ssh find it"),
     ("domain", decisions.domain, "Domain of the public names (kv.example.net), or none: clients are given the edges' addresses"),
     ("admins", decisions.networks, "Networks of administrators, this machine's among them (203.0.113.0/24)"),
     ("clients", decisions.clients, "Networks of clients (192.0.2.0/24), or any"),
@@ -25,7 +27,8 @@ ASKED: list[tuple[str, Callable[[str], Any], str]] = [
 HOSTS = "Host as NAME,ADDRESS,REGION,ZONE; an empty line ends them"
 #: What YAML takes for something else than text.
 WORDS = re.compile("true|false|yes|no|on|off|null|y|n", re.I)
-NEXT = """{about} This deploys it, and asks first for what is missing:
+NEXT = """{about} Its CA, tokens and run records will be in {state}.
+This deploys it, and first asks for what is missing or says where it goes:
   {name} site -i {folder}"""
 ACCESS = {
     "s3": '{s3_key_id: "{{ vault_backup_s3_key_id }}", s3_secret_key: "{{ vault_backup_s3_secret_key }}"}',
@@ -40,20 +43,46 @@ def main(arguments: list[str], name: str) -> int:
     if folder.exists() and any(folder.iterdir()):
         raise Problem(f"{folder} is there already", "edit its hosts.yml, or name another folder")
     try:
-        written = None if given.example else text(_decide(given))
-        if written is None:
-            shutil.copytree(paths.ROOT / "inventories" / "production", folder, dirs_exist_ok=True)
+        decided = None if given.example else _decide(given)
+        folder.mkdir(parents=True, exist_ok=True)
+        state = given.state_directory or _claim_state_directory(folder, "production" if given.example else folder.resolve().name)
+        if decided:
+            (folder / "hosts.yml").write_text(text(decided, state))
         else:
-            folder.mkdir(parents=True, exist_ok=True)
-            (folder / "hosts.yml").write_text(written)
+            _copy_example(folder, state)
     except OSError as problem:
         raise Problem(f"{folder} cannot be written: {problem.strerror or problem}", "name a folder where you may write") from None
     except (KeyboardInterrupt, EOFError):
         print("\nStopped. Nothing was written.")
         return 130
     about = f"{folder} has the example. Make it yours: {folder}/README.md says how." if given.example else f"{folder}/hosts.yml is written."
-    print(NEXT.format(about=about, folder=folder, name=name))
+    print(NEXT.format(about=about, folder=folder, name=name, state=state))
     return 0
+
+
+def _claim_state_directory(folder: Path, name: str) -> str:
+    """A directory in the home directory that no other inventory uses. playbooks/secrets.yml reads and writes the same owner file."""
+    owner = f"{folder.resolve()}\n"
+    for suffix in itertools.chain([""], (f"-{number}" for number in itertools.count(2))):
+        state = Path.home() / f"holdfast-{name}{suffix}"
+        if not state.exists() or ((state / "inventory").is_file() and (state / "inventory").read_text() == owner):
+            break
+    with contextlib.suppress(OSError):  # the inventory may be written for another machine
+        state.mkdir(mode=0o700, exist_ok=True)
+        (state / "inventory").write_text(owner)
+    return f"~/{state.name}"
+
+
+def _state_variable(state: str) -> str:
+    """With the home directory looked up when a playbook runs: the inventory is shared, and home directories differ."""
+    value = re.sub("^~/", "{{ lookup('ansible.builtin.env', 'HOME') }}/", state)
+    return f"production_state_dir: {json.dumps(value, ensure_ascii=False)}"
+
+
+def _copy_example(folder: Path, state: str) -> None:
+    shutil.copytree(paths.ROOT / "inventories" / "production", folder, dirs_exist_ok=True)
+    settings = folder / "group_vars/all/production.yml"
+    settings.write_text(re.sub("(?m)^production_state_dir: .*", lambda _: _state_variable(state), settings.read_text()))
 
 
 def _parser(name: str) -> argparse.ArgumentParser:
@@ -62,6 +91,8 @@ def _parser(name: str) -> argparse.ArgumentParser:
     parser.add_argument("folder", type=_folder, help="that gets the file hosts.yml")
     parser.add_argument("--example", action="store_true", help="copy the full example instead, in which every setting has a comment")
     parser.add_argument("--host", action="append", metavar="NAME,ADDRESS,REGION,ZONE", help="once for each; the first region serves first")
+    about = "for the CA, tokens and run records; by default ~/holdfast-FOLDER, with a number if another inventory has that"
+    parser.add_argument("--state-directory", type=_state_directory, metavar="DIRECTORY", help=about)
     for option, _, question in ASKED:
         parser.add_argument(f"--{option}", help=question)
     return parser
@@ -73,13 +104,19 @@ def _folder(text: str) -> Path:
     return Path(text)
 
 
+def _state_directory(text: str) -> str:
+    if not re.fullmatch(r"(~/)?[\w ./-]+", text):
+        raise argparse.ArgumentTypeError(f"{text!r} cannot be used: write letters, digits, - and _")
+    return text if text.startswith("~/") else str(Path(text).absolute())
+
+
 def _decide(given: argparse.Namespace) -> Decisions:
     missing = [f"--{name}" for name in ("host", *(name for name, *_ in ASKED)) if getattr(given, name) is None]
     if missing and not sys.stdin.isatty():
         raise Problem(f"{', '.join(missing)} is missing", "give the option; without a terminal nobody can be asked")
     hosts = decisions.hosts([decisions.host(each) for each in given.host]) if given.host else _ask_hosts()
     answers = {
-        name: read(getattr(given, name)) if getattr(given, name) is not None else _ask(question, read) for name, read, question in ASKED
+        name: _ask(question, read) if getattr(given, name) is None else read(getattr(given, name).strip()) for name, read, question in ASKED
     }
     return Decisions(hosts=hosts, **answers)
 
@@ -100,8 +137,8 @@ def _ask_hosts() -> list[Host]:
     return decisions.hosts(found)
 
 
-def text(decided: Decisions) -> str:
-    """The inventory."""
+def text(decided: Decisions, state: str) -> str:
+    """The inventory. Nothing follows from the order of its keys or the name of its folder: tools rewrite the one, and people the other."""
     zones = [host for host in decided.hosts if host.zone]
     regions = list(dict.fromkeys(host.region for host in zones))
     operations = next((host for host in decided.hosts if not host.zone), zones[0])
@@ -116,10 +153,11 @@ def text(decided: Decisions) -> str:
     ]
     for region in regions:
         lines += [f"        region_{region}:", "          hosts:"]
+        members = [host for host in zones if host.region == region]
+        numbers = {zone: number for number, zone in enumerate(sorted(host.zone for host in members), 1)}
         lines += [
-            f"            {_yaml(host.name)}: {{ansible_host: {host.address}, zone: {_yaml(host.zone)}}}"
-            for host in zones
-            if host.region == region
+            f"            {_yaml(host.name)}: {{ansible_host: {host.address}, zone: {_yaml(host.zone)}, node_number: {numbers[host.zone]}}}"
+            for host in members
         ]
     own = "{}" if operations.zone else f"{{ansible_host: {operations.address}}}"
     lines += [
@@ -128,12 +166,15 @@ def text(decided: Decisions) -> str:
     ]
     if decided.domain and len(regions) > 1:
         lines.append(f"    name_servers: {_members(watching)}  # have the domain delegated to them")
+    key = f", ansible_ssh_private_key_file: {_yaml(decided.key)}" if decided.key else ""
     lines += [
         "    holdfast:",
         "      children: {zones: {}, operations: {}}",
-        f"      vars: {{ansible_user: {_yaml(decided.user)}, ansible_ssh_private_key_file: {_yaml(decided.key)}}}",
+        f"      vars: {{ansible_user: {_yaml(decided.user)}{key}}}",
         "  vars:",
         "    given_groups: *groups  # the hosts above",
+        f"    main_region: {_yaml(regions[0])}  # serves first, and has one node per host; the standby mirrors its nodes",
+        f"    {_state_variable(state)}  # CA, tokens, run records",
         f"    public_domain: {_yaml(decided.domain)}",
         f"    firewall_admin_networks: {json.dumps(decided.admins)}",
         f"    served_networks: {json.dumps(decided.clients)}  # of clients",
@@ -150,4 +191,4 @@ def _members(hosts: list[Host]) -> str:
 
 def _yaml(value: str) -> str:
     """As text: JSON's form is one of YAML's."""
-    return value if re.fullmatch(r"[A-Za-z~/][\w./~@-]*", value) and not WORDS.fullmatch(value) else json.dumps(value)
+    return value if re.fullmatch(r"[A-Za-z~/][\w./~@-]*", value) and not WORDS.fullmatch(value) else json.dumps(value, ensure_ascii=False)

@@ -27,9 +27,16 @@ class Inventory:
     ca_file: Path
     token_file: Path  # of runbooks and drills; it may write
     tokens_directory: Path  # to be handed out to clients
+    backup_keys_missing: list[str]  # vault variables
+    backup_host_keys_missing: bool
     shape: list[str]
+    advice: list[str]
     needs: dict[str, fit.Needs]
     wrong: list[fit.Row]  # what can be told without a host
+
+    @property
+    def lacks_secrets(self) -> bool:
+        return not self.has_secrets or bool(self.backup_keys_missing)
 
     @property
     def client(self) -> Client:

@@ -6,14 +6,15 @@ can be worked on.
 
 import argparse
 import getpass
+import json
 import os
 import shlex
 import subprocess
 import sys
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from . import fit, host_keys, own_inventory, paths, reach, roundtrip, site
+from . import backup_keys, fit, host_keys, own_inventory, paths, reach, roundtrip, site, ssh_failures
 from .own_inventory import Inventory
 from .reach import Seen
 from .report import Problem, Report
@@ -55,7 +56,7 @@ def run(given: argparse.Namespace, words: Sequence[str], name: str, environment:
         return None
     again = f"{name} {shlex.join(['site', *words])}"
     where = "".join(f" -i {shlex.quote(each)}" for each in given.inventory)
-    report = Report("site", 3 if inventory.has_secrets else 4, inventory.logs_directory)
+    report = Report("site", 4 if inventory.lacks_secrets else 3, inventory.logs_directory)
     environment = environment | {"ANSIBLE_NOCOLOR": "1", "PYTHONUNBUFFERED": "1"}
     try:
         password = _look(report, inventory, given.accept_host_keys, again)
@@ -69,7 +70,7 @@ def run(given: argparse.Namespace, words: Sequence[str], name: str, environment:
     except Problem as problem:
         report.fail(problem)
         return problem.code
-    except KeyboardInterrupt:
+    except (KeyboardInterrupt, EOFError):
         print(f"\nStopped. This goes on where it was: {again}")
         return INTERRUPTED
     token = inventory.tokens_directory / "write"  # until it was handed out
@@ -86,22 +87,25 @@ def _look(report: Report, inventory: Inventory, accept_keys: bool, again: str) -
     password = _settle(inventory, seen, again)
     if not any(host.used for host in seen):
         print("\n".join(["", *inventory.shape, ""]))
+    if inventory.advice:
+        print("\n".join([*inventory.advice, ""]))
     return password
 
 
 def _have_secrets(report: Report, inventory: Inventory, words: Sequence[str], again: str, environment: dict[str, str]) -> dict[str, str]:
     """Make them where none are, with the vault's password. Returns the variable that names its place."""
     password = {name: value for name, value in environment.items() if name == "ANSIBLE_VAULT_PASSWORD_FILE"}
-    if not inventory.has_secrets:
+    if inventory.lacks_secrets:
         done = subprocess.run([paths.ROOT / "bin/vault-password"], env=environment, capture_output=True, text=True)
         if done.returncode != 0:
             raise Problem("the vault's password cannot be made", "the line above says why", done.stderr.strip())
         password = {"ANSIBLE_VAULT_PASSWORD_FILE": done.stdout.strip()}
-    if password and "ANSIBLE_VAULT_PASSWORD_FILE" not in os.environ and (inventory.vault_file.exists() or not inventory.has_secrets):
+    if password and "ANSIBLE_VAULT_PASSWORD_FILE" not in os.environ and (inventory.vault_file.exists() or inventory.lacks_secrets):
         print(f"The vault's password is in {password['ANSIBLE_VAULT_PASSWORD_FILE']}. Keep a copy of it elsewhere.")
-    if not inventory.has_secrets:
+    if inventory.lacks_secrets:
+        given = {"HOLDFAST_GIVEN_SECRETS": json.dumps(backup_keys.ask(inventory.backup_keys_missing))}
         with report.step("Make the secrets") as step:
-            site.play(report, step, [f"{paths.ROOT}/playbooks/secrets.yml", *words], again, env=environment | password)
+            site.play(report, step, [f"{paths.ROOT}/playbooks/secrets.yml", *words], again, env=environment | password | given)
         print(f"The secrets are in {inventory.vault_file}, clients' tokens in {inventory.tokens_directory}. Keep a copy of both elsewhere.")
     return password
 
@@ -119,7 +123,7 @@ def _settle(inventory: Inventory, seen: list[Seen], again: str) -> str:
         seen = [host for host in seen if not host.wants_password] + tried
     wrong = [host for host in seen if host.wrong]
     running = any(host.used for host in seen)
-    unfit = ([] if running else inventory.wrong) + fit.of_hosts(seen, inventory.needs)
+    unfit = ([] if running else inventory.wrong) + fit.of_hosts(seen, inventory.needs) + list(_backup_access(inventory))
     rows = sorted([*unfit, *((host.way.name, host.wrong, host.cure) for host in wrong)])
     if not rows:
         return password
@@ -134,9 +138,18 @@ def _settle(inventory: Inventory, seen: list[Seen], again: str) -> str:
     raise Problem(f"{cause} was touched", f"do that, then: {again}", table, code)
 
 
+def _backup_access(inventory: Inventory) -> Iterator[fit.Row]:
+    if inventory.backup_keys_missing and not sys.stdin.isatty():
+        add = "add them with ansible-vault edit" if inventory.vault_file.exists() else "write them as `name: value` into"
+        yield "backups", f"{', '.join(inventory.backup_keys_missing)} not set", f"run this at a terminal, or {add} {inventory.vault_file}"
+    if inventory.backup_host_keys_missing:
+        fix = "put the line from its /etc/ssh/ssh_host_ed25519_key.pub into host_keys of backup_access in the inventory"
+        yield "backups", "the SFTP server's host key is not known", fix
+
+
 def _with_keys(seen: list[Seen], accept: bool) -> list[Seen]:
     """Hosts whose keys are unknown are looked at again, once somebody has said yes to them."""
-    unknown = [host.way for host in seen if host.wrong == reach.UNKNOWN]
+    unknown = [host.way for host in seen if host.wrong == ssh_failures.UNKNOWN]
     if not unknown or not (accept or sys.stdin.isatty()):
         return seen
     found = dict(zip(unknown, host_keys.fetch(unknown), strict=True))

@@ -4,8 +4,10 @@
 # follows from them. Not from hostvars, which is not there where one host's variables are read for another.
 given_groups: "{{ undef(hint='the inventory does not set this, nor given_groups, from which it would follow: see inventories/production/README.md') }}"
 given_hosts: "{{ ([given_groups.operations.hosts] + given_groups.zones.children.values() | map(attribute='hosts') | list) | combine }}"
-regions: "{{ lookup('given_regions', given_groups.zones.children) }}"
-region_active_at_first: "{{ given_groups.zones.children | first | regex_replace('^region_', '') }}"
+# Inventories without main_region depend on the order of their keys; preflight advises them to set it.
+main_region_assumed: "{{ main_region | default(given_groups.zones.children | first | regex_replace('^region_', '')) | string }}"
+regions: "{{ lookup('given_regions', given_groups.zones.children, main=main_region_assumed) }}"
+region_active_at_first: "{{ main_region_assumed }}"
 region_rpo_seconds: 300
 host_networks: "{{ given_hosts.values() | map(attribute='ansible_host') | list }}"
 # Without a domain there are no public names, and clients are given the edges' addresses.
@@ -23,7 +25,9 @@ backup_repository: "{{ operations_repository }}"
 drills_allowed: false
 
 # What the control machine keeps, outside the checkout: the CA, the runbooks' records and tokens. Each inventory has a directory of its own.
-kept_directory: "{{ production_state_dir | default(lookup('ansible.builtin.env', 'HOME') ~ '/holdfast-' ~ inventory_dir | basename) }}"
+# The default is for inventories that name none; playbooks/secrets.yml refuses a directory that belongs to another inventory.
+folder_state_directory: "{{ lookup('ansible.builtin.env', 'HOME') }}/holdfast-{{ inventory_dir | basename }}"
+kept_directory: "{{ production_state_dir | default(folder_state_directory) | expanduser }}"
 pki_ca_file: "{{ kept_directory }}/pki/ca.pem"
 pki_ca_key_file: "{{ kept_directory }}/pki/ca.key"
 evidence_directory: "{{ kept_directory }}/evidence"
@@ -59,6 +63,11 @@ baseline_extra_ca_certificates: "{{ extra_ca_certificates }}"
 # Where the nodes of both regions are, and what they connect from.
 node_addresses: "{{ regions.values() | map(attribute='nodes') | flatten | map(attribute='address') | unique }}"
 
+# Whether a service listens on ansible_host, which must then be an address of the host itself.
+binds_own_address: >-
+  {{ ansible_host is defined and ansible_host in ([redis_node_bind_address, edge_bind_address] if 'zones' in group_names else [])
+                                                 + ([exporters_bind_address] if exporters_monitors else []) }}
+
 # Names and addresses by which a host is reached. A name that is missing fails the TLS check of whoever uses it.
 pki_subject_alternative_names: "{{ host_names }}"
 host_names:
@@ -92,6 +101,8 @@ backup_server_wanted: "{{ backup_wanted | bool and backup_repository is match('r
 backup_repository_password: "{{ vault_backup_repository_password }}"
 backup_server_secret: "{{ vault_backup_server_secret }}"
 backup_ca_file: "{{ pki_ca_file }}"
+# An S3 service usually has a publicly trusted certificate. An inventory that names another CA trusts that one alone.
+backup_trusts_system_cas: "{{ backup_repository is match('s3:') and backup_ca_file == pki_ca_file }}"
 # Where hosts are backed up, their audit logs are archived beside the backups for so many days; 0 for not at all.
 logs_archive_days: 400
 logs_archive_wanted: "{{ backup_wanted | bool and logs_archive_days | int > 0 }}"
@@ -115,14 +126,15 @@ monitor_certificates: "{{ [{'name': 'monitoring', 'owner': 10003}] if exporters_
 monitor_pki_roles: >-
   {{ ([{'role': 'exporters'}] if exporters_monitors else []) + ([{'role': 'logs'}] if logs_collector else []) + logs_collector_pki_roles | default([]) }}
 
-# Where audit logs are collected: {region: monitor}. Hosts of a region without a monitor send theirs to the first of all.
+# Where audit logs are collected: {region: monitor}. Hosts of a region without a monitor send theirs to the monitor outside the regions, else the first.
 logs_monitors: >-
   {%- set found = {} -%}
   {%- for name in monitors_there -%}
   {%- set _ = found.setdefault(hostvars[name].region | default(''), name) -%}
   {%- endfor -%}
   {{ found }}
-logs_monitor: "{{ logs_monitors[region | default('')] | default(logs_monitors.values() | first | default('')) }}"
+logs_fallback_monitor: "{{ logs_monitors[''] | default(logs_monitors.values() | first | default('')) }}"
+logs_monitor: "{{ logs_monitors[region | default('')] | default(logs_fallback_monitor) }}"
 logs_collector: "{{ {'name': logs_monitor, 'address': hostvars[logs_monitor].ansible_host} if logs_monitors else {} }}"
 logs_port: 6514
 logs_hides_addresses: "{{ region | default('') not in logs_monitors }}"

@@ -8,7 +8,7 @@ logs_bind_address: "{{ ansible_host }}"
 logs_senders: >-
   {%- set found = [] -%}
   {%- for name in (groups.zones + groups.operations) | unique -%}
-  {%- if logs_monitors[hostvars[name].region | default('')] | default(logs_monitors.values() | first) == inventory_hostname -%}
+  {%- if logs_monitors[hostvars[name].region | default('')] | default(logs_fallback_monitor) == inventory_hostname -%}
   {%- set _ = found.append(name) -%}
   {%- endif -%}
   {%- endfor -%}

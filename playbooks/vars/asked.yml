@@ -6,10 +6,11 @@ asked_hosts: >-
   {%- set host = hostvars[name] -%}
   {%- set key = host.ansible_ssh_private_key_file | default(host.ansible_private_key_file | default('')) -%}
   {%- set _ = found.append({
-        'name': name, 'address': host.ansible_host | default(name), 'port': host.ansible_port | default(0) | int,
+        'name': name, 'address': host.ansible_host | default(name), 'port': host.ansible_ssh_port | default(host.ansible_port) | default(0) | int,
         'arguments': [host.ansible_ssh_args | default(asked_ssh_options[0]), host.ansible_ssh_common_args | default(asked_ssh_options[1]),
                       host.ansible_ssh_extra_args | default(asked_ssh_options[2])] | select | join(' '),
-        'user': host.ansible_user | default(''), 'key': key | expanduser if key else '',
+        'user': host.ansible_ssh_user | default(host.ansible_user) | default(''), 'key': key | expanduser if key else '',
+        'checks_key': host.ansible_ssh_host_key_checking | default(host.ansible_host_key_checking) | default(true) | bool,
         'over_ssh': host.ansible_connection | default('ssh') in ['ssh', 'smart'] and host.ansible_password is undefined and host.ansible_ssh_pass is undefined,
         'by_sudo': host.ansible_become_method | default('sudo') == 'sudo' and host.ansible_become_password is undefined
                    and host.ansible_become_pass is undefined and host.ansible_sudo_pass is undefined}) -%}
@@ -23,7 +24,8 @@ asked_needs: >-
   {%- set ports = nodes | map(attribute='port') | list + ([host.edge_cp_port, host.edge_ap_port] if nodes else [])
                   + ([host.registry_port] + ([host.backup_server_port] if host.backup_server_wanted | bool else []) if name in groups.operations else []) -%}
   {%- set _ = found.update({name: {'ports': ports | map('int') | list, 'directory': host.redis_node_data_directory if nodes else '/srv/holdfast',
-                                   'data_bytes': nodes | length * host.redis_node_maxmemory_bytes | default(1073741824) | int}}) -%}
+                                   'data_bytes': nodes | length * host.redis_node_maxmemory_bytes | default(1073741824) | int,
+                                   'binds_address': host.binds_own_address}}) -%}
   {%- endfor -%}
   {{ found }}
 asked_ssh_options: >-
@@ -41,4 +43,7 @@ asked:
   ca_file: "{{ pki_ca_file }}"
   token_file: "{{ drill_authorization_file }}"
   tokens_directory: "{{ rotation_handout_directory }}"
+  backup_keys_missing: "{{ backup_keys_missing }}"
+  backup_host_keys_missing: "{{ backup_kind == 'sftp' and backup_accesses | map(attribute='host_keys', default=[]) | reject | list | length > 0 }}"
   shape: "{{ shape_summary }}"
+  advice: "{{ shape_advice }}"

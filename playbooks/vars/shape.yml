@@ -41,4 +41,24 @@ shape_summary: >-
                         ~ ', ports 5001 (CP) and 5002 (AP).']
      + (['', 'This does not survive:'] + shape_limits | map('regex_replace', '^', '  ') | list if shape_limits else [])
      + ['', 'A standby region and an operations host may be added at any time. Zones are added and taken out by runbooks/change_zones.yml.'] }}
-shape_lines: "{{ shape_summary + ['', 'This deploys it, and each later edit of the inventory:  ' ~ shape_command] }}"
+# What an inventory of one file leaves to the order of its keys or to the name of its folder.
+shape_unpinned: >-
+  {{ ((['  main_region: ' ~ main_region_assumed] if main_region is undefined and regions | length > 1 else [])
+      + (['  production_state_dir: ' ~ kept_directory] if production_state_dir is undefined and kept_directory == folder_state_directory else []))
+     if given_groups is defined else [] }}
+shape_advice: >-
+  {{ ['Add this below vars in hosts.yml, so that reordering the file or renaming its folder changes nothing:'] + shape_unpinned if shape_unpinned else [] }}
+
+# Keys of a backup server elsewhere that backup_access refers to, and that the vault lacks.
+backup_kind: "{{ backup_repository.split(':') | first if backup_wanted | bool else '' }}"
+backup_accesses: "{{ (groups.zones + groups.operations) | map('extract', hostvars) | map(attribute='backup_access', default={}) }}"
+backup_keys_missing: >-
+  {%- set missing = [] -%}
+  {%- for key in {'s3': ['s3_key_id', 's3_secret_key'], 'sftp': ['ssh_key']}[backup_kind] | default([])
+      if backup_access is defined and key in backup_access and backup_access[key] is undefined
+         and q('ansible.builtin.varnames', '^vault_backup_' ~ key ~ '$') == [] -%}
+  {%- set _ = missing.append('vault_backup_' ~ key) -%}
+  {%- endfor -%}
+  {{ missing }}
+
+shape_lines: "{{ shape_summary + shape_advice + ['', 'This deploys it, and each later edit of the inventory:  ' ~ shape_command] }}"

@@ -14,15 +14,16 @@ DOCUMENTATION = """
 name: given_regions
 short_description: Nodes and edges of each region, from the inventory's groups
 description:
-  - Each region has the nodes db_g1, db_g2 and so on, in the order of its zones' names, and as many as the first region has hosts.
+  - Each region has the nodes db_g1, db_g2 and so on, in the order of its zones' names, and as many as the main region has hosts.
   - A host with node_number has the node of that number, so that nodes keep their hosts when zones come and go.
   - A region of fewer hosts has several nodes on each, at the ports above 6379.
 options:
   _terms: {type: list, elements: dict, required: true, description: The children of the inventory's group zones.}
+  main: {type: str, description: The region that has one node per host. By default the first one.}
 author: Holdfast
 """
 EXAMPLES = """
-regions: "{{ lookup('given_regions', given_groups.zones.children) }}"
+regions: "{{ lookup('given_regions', given_groups.zones.children, main=main_region) }}"
 """
 RETURN = """
 _raw: {description: As regions in inventories/production/group_vars/all/regions.yml., type: list, elements: dict}
@@ -30,9 +31,13 @@ _raw: {description: As regions in inventories/production/group_vars/all/regions.
 PORT = 6379
 
 
-def regions(groups: dict[str, Any]) -> dict[str, Any]:
-    numbers = sorted(_edges(next(iter(groups.values()))["hosts"]))
-    return {group.removeprefix("region_"): _region(_edges(given["hosts"]), numbers) for group, given in groups.items()}
+def regions(groups: dict[str, Any], main: str = "") -> dict[str, Any]:
+    """The main region comes first, however the inventory is laid out."""
+    edges = {group.removeprefix("region_"): _edges(given["hosts"]) for group, given in groups.items()}
+    main = main or next(iter(edges))
+    if main not in edges:
+        raise AnsibleError(f"main_region is {main}, and the inventory has no group region_{main}. Set it to one of: {', '.join(edges)}.")
+    return {name: _region(edges[name], sorted(edges[main])) for name in sorted(edges, key=lambda name: name != main)}
 
 
 def _edges(hosts: dict[str, Any]) -> dict[int, dict[str, Any]]:
@@ -66,4 +71,4 @@ class LookupModule(LookupBase):
     """Ansible's way to find it."""
 
     def run(self, terms: list[Any], variables: Any = None, **options: Any) -> list[dict[str, Any]]:
-        return [regions(groups) for groups in terms]
+        return [regions(groups, str(options.get("main", ""))) for groups in terms]

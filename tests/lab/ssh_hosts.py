@@ -27,7 +27,7 @@ printf %s "$prompt" > /dev/tty; read -r given < /dev/tty
 class Servers:
     """Three servers, and the user of an inventory who has never spoken to them."""
 
-    def __init__(self, place: Path, user: str = "root") -> None:
+    def __init__(self, place: Path, user: str = "root", **answers: str) -> None:
         self.host, self.home, key = OwnHost(place / "own"), place / "home", place / "key"
         self.home.mkdir()
         (self.host.etc / "own").mkdir()
@@ -38,7 +38,7 @@ class Servers:
         self.system("debian", 13)
         path = "-oSetEnv=PATH=/etc/own:/usr/bin:/bin"
         self.server = self.host.serve_ssh("-f/dev/null", path, "-oHostKey=/etc/ssh/ssh_host_ed25519_key", known=key.with_suffix(".pub"))
-        given = arguments(self.inventory, ZONES, user=user, key=str(key), admins="127.0.0.1")
+        given = arguments(self.inventory, ZONES, user=user, key=str(key), admins="127.0.0.1", **answers)
         subprocess.run([ROOT / "bin/holdfast-deploy", "init", *given], check=True, capture_output=True)
         self.edit("192.0.2.1", "127.0.0.1")
         more = f"ansible_port: 2222, ansible_ssh_common_args: -o UserKnownHostsFile={self.known}"

@@ -1,12 +1,15 @@
 """The generator of an inventory of one file: it asks, and refuses with cause and cure what could not work."""
 
 import io
+import re
+import shutil
 import sys
 
 import pytest
 import yaml
-from lab_lib import new_inventory
+from lab_lib import decisions, new_inventory
 from lab_lib.report import Problem
+from loaded_ansible import ROOT
 from test_one_file import OPTIONS, STANDBY, ZONES, arguments
 
 A, B, C = ZONES
@@ -22,8 +25,11 @@ A, B, C = ZONES
         ([A, B, "c1.example.net,127.0.0.1,east,c"], {}, "127.0.0.1 of c1.example.net is reached by no other host"),
         ([A, B, ",,east,c"], {}, "zone c has no host"),
         ([A, B, "c1.example.net,192.0.2.13,east"], {}, "is no host"),
-        ([A, B, "C1,192.0.2.13,east,c"], {}, "'C1' is no name of a host"),
-        ([A, B, "c1.example.net,192.0.2.13,far-east,c"], {}, "'far-east' is no name of a region"),
+        ([A, B, "c_1,192.0.2.13,east,c"], {}, "'c_1'"),
+        ([A, B, C, "operations,192.0.2.20"], {}, "operations"),
+        ([A, B, "c1.example.net,169.254.0.13,east,c"], {}, "169.254.0.13"),
+        ([A, B, "c1.example.net,192.0.2.13,far:east,c"], {}, "'far:east'"),
+        ([A, B, C, "d1,192.0.2.21,none,d"], {}, "'none'"),
         (["ops1.example.net,192.0.2.20"], {}, "no host has a zone"),
         ([A, B, C, "ops1,192.0.2.20", "ops2,192.0.2.21"], {}, "two hosts are for operations alone"),
         ([A, "d1,192.0.2.21,west,d", "g1,192.0.2.31,north,g"], {}, "there are 3 regions: east, west, north"),
@@ -33,8 +39,17 @@ A, B, C = ZONES
         (ZONES, {"admins": "any"}, "'any' is no network"),
         (ZONES, {"clients": "10.0.0.0/8,everybody"}, "'everybody' is no network"),
         (ZONES, {"user": "the admin"}, "'the admin' is no name of a user"),
-        (ZONES, {"key": "~/.ssh/id_ed25519.pub"}, "is no private SSH key"),
-        (ZONES, {"domain": "KV.example.net"}, "'KV.example.net' is no domain"),
+        (ZONES, {"admins": "192.0.2.5/2"}, "192.0.2.5/2"),
+        (ZONES, {"clients": "10.1.2.3/8"}, "10.1.2.3/8"),
+        (ZONES, {"user": "root@192.0.2.11"}, "root@192.0.2.11"),
+        (ZONES, {"key": "~/.ssh/id.ppk"}, "id.ppk"),
+        (ZONES, {"key": "{{ 7 * 7 }}"}, "{{ 7 * 7 }}"),
+        (ZONES, {"domain": "*.kv.example.net"}, "*.kv.example.net"),
+        (ZONES, {"domain": "192.0.2.11"}, "192.0.2.11"),
+        (ZONES, {"backups": "s3://bucket/prefix"}, "s3://bucket/prefix"),
+        (ZONES, {"backups": "s3:https://key:sec/ret@s3.example.net/bucket"}, "'s3:https://key:***@s3.example.net/bucket'"),
+        (ZONES, {"backups": "s3:https://s3.example.net/Bucket"}, "Bucket"),
+        (ZONES, {"backups": "sftp:backup@192.0.2.9:relative"}, "relative"),
         (ZONES, {"backups": "sftp:backup:hunter2@192.0.2.9:/x"}, "'sftp:backup:***@192.0.2.9:/x' is no place for backups"),
         (ZONES, {"domain": ""}, "--domain is missing"),
         ([], {}, "--host is missing"),
@@ -46,6 +61,55 @@ def test_what_could_not_work_is_refused(tmp_path, monkeypatch, hosts, given, sai
         new_inventory.main(arguments(tmp_path / "mine", hosts, **given), "init")
     assert said in refused.value.cause and refused.value.cure
     assert not (tmp_path / "mine").exists()
+
+
+@pytest.mark.parametrize(
+    ("question", "typed", "meant"),
+    [
+        ("host", "IP-10-0-1-5.Example.NET., 10.0.1.5/24, eu-central-1, 1", ("ip-10-0-1-5.example.net", "10.0.1.5", "eu-central-1", "1")),
+        ("host", "a1\t192.0.2.11\tGRA11\tUS-ASHBURN-AD-1\r", ("a1", "192.0.2.11", "gra11", "us-ashburn-ad-1")),
+        ("host", "ops;192.0.2.20;;", ("ops", "192.0.2.20")),
+        ("user", "root", "root"),
+        ("user", "1password.ci", "1password.ci"),
+        *(("key", typed, "") for typed in ("", "none", "Agent")),
+        ("key", "~/.ssh/only-in-the-agent.pub", "~/.ssh/only-in-the-agent.pub"),
+        *(("domain", typed, "kv.example.net") for typed in ("KV.example.net.", "https://kv.example.net/")),
+        ("domain", "kv.bücher.example", "kv.xn--bcher-kva.example"),
+        ("domain", "None", ""),
+        ("networks", "192.0.2.5 10.0.0.0/255.0.0.0; 2001:db8::/32,", ["192.0.2.5/32", "10.0.0.0/8", "2001:db8::/32"]),
+        ("clients", "ALL", ["any"]),
+        ("backups", "s3:s3.eu-central-1.amazonaws.com/bucket/x", "s3:https://s3.eu-central-1.amazonaws.com/bucket/x"),
+        ("backups", "u1@store.example.net:/backups", "sftp:u1@store.example.net:/backups"),
+        ("backups", "sftp://u1@store.example.net//backups", "sftp://u1@store.example.net//backups"),
+    ],
+)
+def test_the_usual_forms_are_understood(question, typed, meant):
+    assert getattr(decisions, question)(typed) == (decisions.Host(*meant) if question == "host" else meant)
+
+
+def test_a_key_is_found_from_any_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "key").touch()
+    assert decisions.key("key") == decisions.key("key.pub") == str(tmp_path / "key")
+
+
+def test_repositories_have_the_forms_of_the_role():
+    forms = yaml.safe_load((ROOT / "roles/backup/vars/main.yml").read_text())["__backup_forms"]
+    assert decisions.REPOSITORIES.items() <= forms.items()
+
+
+@pytest.mark.parametrize("example", [False, True])
+def test_folders_of_the_same_name_get_state_directories_of_their_own(tmp_path, monkeypatch, example):
+    monkeypatch.setenv("HOME", str(tmp_path))
+
+    def state(parent):
+        folder = tmp_path / parent / "production"
+        shutil.rmtree(folder, ignore_errors=True)
+        assert new_inventory.main([*arguments(folder, ZONES, **{"state-directory": ""}), *["--example"] * example], "init") == 0
+        written = folder / ("group_vars/all/production.yml" if example else "hosts.yml")
+        return re.findall(r'production_state_dir: "\{\{.*HOME.*\}\}/(.*)"', written.read_text())
+
+    assert [state(parent) for parent in ("one", "two", "one")] == [[f"holdfast-production{end}"] for end in ("", "-2", "")]
 
 
 def test_what_is_there_is_kept(tmp_path):
@@ -64,8 +128,8 @@ def test_a_terminal_is_asked_for_what_is_missing_until_it_can_be_used(tmp_path, 
     assert new_inventory.main(arguments(tmp_path / "mine", [], admins=""), "init") == 0
     assert [question.split()[0] for question in asked] == ["Host"] * 5 + ["Networks"] * 2
     assert "'10.0.0.0/99' is no network" in capsys.readouterr().out
-    assert new_inventory.main(arguments(tmp_path / "same", ZONES), "init") == 0
-    assert (tmp_path / "mine/hosts.yml").read_text() == (tmp_path / "same/hosts.yml").read_text()
+    assert new_inventory.main(arguments(tmp_path / "same/mine", ZONES), "init") == 0
+    assert (tmp_path / "mine/hosts.yml").read_text() == (tmp_path / "same/mine/hosts.yml").read_text()
 
 
 def test_text_stays_text(tmp_path):
@@ -82,7 +146,7 @@ def test_text_stays_text(tmp_path):
 
 @pytest.mark.parametrize(
     ("backups", "keys"),
-    [("s3:https://s3.example.net/b", {"s3_key_id", "s3_secret_key"}), ("sftp:b@192.0.2.9:/b", {"ssh_key", "host_keys"})],
+    [("s3:https://s3.example.net/bucket", {"s3_key_id", "s3_secret_key"}), ("sftp:b@192.0.2.9:/b", {"ssh_key", "host_keys"})],
 )
 def test_a_place_elsewhere_needs_keys(tmp_path, backups, keys):
     assert new_inventory.main(arguments(tmp_path / "mine", ZONES, **(OPTIONS | {"backups": backups})), "init") == 0

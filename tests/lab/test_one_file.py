@@ -1,6 +1,7 @@
 """An inventory of one file: what its user decided is enough for every role, in each shape that it may have."""
 
 import json
+import re
 import shutil
 from pathlib import Path
 
@@ -31,7 +32,9 @@ ROLES = {
 
 
 def arguments(place: Path, hosts: list[str], **given: str) -> list[str]:
-    return [str(place), *(f"--host={host}" for host in hosts), *(f"--{name}={value}" for name, value in (OPTIONS | given).items() if value)]
+    """With a state directory, as init would otherwise make one in the real home directory."""
+    options = {"state-directory": f"~/holdfast-{place.name}"} | OPTIONS | given
+    return [str(place), *(f"--host={host}" for host in hosts), *(f"--{name}={value}" for name, value in options.items() if value)]
 
 
 @pytest.fixture(scope="module")
@@ -120,6 +123,65 @@ def test_a_standby_region(shapes, tmp_path):
     assert b1["drill_resolvers"] == ["192.0.2.11", "198.51.100.11"]
 
 
+def test_nothing_follows_from_the_order_of_keys_or_the_name_of_the_folder(tmp_path):
+    """A tool sorts the keys, which puts the smaller standby and its monitor first; and somebody renames folder and zone."""
+    hosts = [f"m{n},192.0.2.{n},eu-west-1,{n}" for n in (1, 2, 3)] + ["d1,192.0.2.4,eu-central-1,1", "ops,192.0.2.5"]
+    assert new_inventory.main(arguments(tmp_path / "mine", hosts, backups="s3:s3.example.net/bucket"), "init") == 0
+    add_vault(tmp_path / "mine")
+    (tmp_path / "mine").rename(tmp_path / "renamed")
+    file = tmp_path / "renamed/hosts.yml"
+    file.write_text(json.dumps(yaml.safe_load(file.read_text().replace('zone: "1"', 'zone: "9"')), sort_keys=True))
+    names = "regions region_active_at_first kept_directory logs_monitor backup_trusts_system_cas"
+    m1 = resolve(tmp_path / "renamed", names, tmp_path / "playbooks")["m1"]
+    homes = {region: {node["name"]: node["host"] for node in held["nodes"]} for region, held in m1["regions"].items()}
+    assert homes["eu-west-1"] == {"db_g1": "m1", "db_g2": "m2", "db_g3": "m3"}
+    assert homes["eu-central-1"] == dict.fromkeys(homes["eu-west-1"], "d1")
+    assert (m1["region_active_at_first"], m1["logs_monitor"]) == ("eu-west-1", "ops")
+    assert m1["kept_directory"] == f"{Path.home()}/holdfast-mine" and m1["backup_trusts_system_cas"]
+
+
+def test_an_inventory_that_an_earlier_init_wrote_means_the_same(shapes, tmp_path):
+    names = "regions region_active_at_first kept_directory"
+    shutil.copytree(shapes / "standby", tmp_path / "standby")
+    file = tmp_path / "standby/hosts.yml"
+    file.write_text(re.sub(r", node_number: \d|    (main_region|production_state_dir): .*\n", "", file.read_text()))
+    earlier, now = (resolve(place / "standby", names, tmp_path / name) for name, place in (("earlier", tmp_path), ("now", shapes)))
+    assert earlier == now
+    said = without_hosts(tmp_path / "standby", tmp_path).stdout
+    assert "main_region: east" in said and f"production_state_dir: {Path.home()}/holdfast-standby" in said, said
+
+
+def test_an_edit_of_one_copy_of_the_hosts_is_refused(shapes, tmp_path):
+    shutil.copytree(shapes / "three", tmp_path / "three")
+    file = tmp_path / "three/hosts.yml"
+    file.write_text(json.dumps(yaml.safe_load(file.read_text())).replace("192.0.2.12", "192.0.2.22", 1))
+    done = without_hosts(tmp_path / "three", tmp_path)
+    assert done.returncode == 2 and "given_groups" in done.stdout and "UNREACHABLE" not in done.stdout, done.stdout
+
+
+def test_preflight_names_the_place_of_missing_backup_keys(tmp_path):
+    assert new_inventory.main(arguments(tmp_path / "mine", ZONES, backups="s3:s3.example.net/bucket"), "init") == 0
+    add_vault(tmp_path / "mine")
+    done = without_hosts(tmp_path / "mine", tmp_path, "-e", "vault_backup_s3_key_id=given")
+    assert done.returncode == 2 and f"ansible-vault edit {tmp_path}/mine/group_vars/all/vault.yml" in done.stdout, done.stdout
+    assert "vault_backup_s3_secret_key" in done.stdout and "vault_backup_s3_key_id" not in done.stdout
+
+
+def without_hosts(inventory: Path, place: Path, *given: str):
+    """Preflight, as far as it gets where ssh reaches nobody."""
+    (place / "ssh").write_text("#!/bin/sh\nexit 255\n")
+    (place / "ssh").chmod(0o755)
+    return playbook("playbooks/preflight.yml", "-i", inventory, *given, ANSIBLE_SSH_EXECUTABLE=str(place / "ssh"))
+
+
+def test_the_manual_names_every_port(shapes, tmp_path):
+    """Those who build security groups have only that table."""
+    hosts = resolve(shapes / "example", "firewall_openings", tmp_path / "playbooks").values()
+    opened = {int(port) for host in hosts for opening in host["firewall_openings"] for port in opening["ports"]}
+    rows = re.findall(r"(?m)^\| (\d[^|]*)\|", (ROOT / "inventories/production/README.md").read_text())
+    assert {int(port) for port in re.findall(r"\d+", " ".join(rows))} == opened | {22}
+
+
 def test_the_example(shapes, tmp_path):
     hosts = resolve(shapes / "example", NAMES, tmp_path / "playbooks")
     a1, operations = hosts["a1.east.example.net"], hosts["ops1.example.net"]
@@ -174,21 +236,16 @@ def test_a_standby_of_one_host_and_an_operations_host(tmp_path):
     ],
 )
 def test_preflight_shows_what_it_comes_to_before_it_asks_a_host(shapes, shape, said, unsaid, tmp_path):
-    """No host is there: what ssh would do is not done."""
-    (tmp_path / "ssh").write_text("#!/bin/sh\nexit 255\n")
-    (tmp_path / "ssh").chmod(0o755)
-    done = playbook("playbooks/preflight.yml", "-i", shapes / shape, ANSIBLE_SSH_EXECUTABLE=str(tmp_path / "ssh"))
+    done = without_hosts(shapes / shape, tmp_path)
     shown, _, after = done.stdout.partition("PLAY [Every host answers]")
     assert done.returncode == 4 and "UNREACHABLE" in after, done.stdout
     assert [text for text in said if text not in shown] == [] and [text for text in unsaid if text in shown] == [], shown
+    assert "production_state_dir" not in shown and "main_region" not in shown
     assert f"playbooks/site.yml -i {shapes / shape}" in shown
 
 
 def test_the_minutes_lost_are_those_of_the_backups(shapes, tmp_path):
-    (tmp_path / "ssh").write_text("#!/bin/sh\nexit 255\n")
-    (tmp_path / "ssh").chmod(0o755)
-    given = ["-i", shapes / "three", "-e", "backup_aof_minutes=2"]
-    assert "up to 2 minutes of writes" in playbook("playbooks/preflight.yml", *given, ANSIBLE_SSH_EXECUTABLE=str(tmp_path / "ssh")).stdout
+    assert "up to 2 minutes of writes" in without_hosts(shapes / "three", tmp_path, "-e", "backup_aof_minutes=2").stdout
 
 
 @pytest.mark.parametrize("shape", ["standby", *(pytest.param(shape, marks=pytest.mark.long) for shape in ("three", "example"))])

@@ -82,6 +82,17 @@ def test_an_inventory_of_one_file_gets_the_same(mine):
     assert set(vault(mine)) == wanted() and (mine / "holdfast-mine/tokens/runbooks").is_file()
 
 
+def test_the_tokens_of_another_inventory_are_not_taken_over(mine):
+    """Both name the same state directory. The advice for tokens that do belong to the inventory is followed as printed."""
+    shutil.copytree(mine / "inventories/mine", mine / "inventories/staging")
+    assert run(mine, "ansible-playbook", "playbooks/secrets.yml", "-i", f"{mine}/inventories/staging").returncode == 0
+    done = make(mine)
+    assert done.returncode == 2 and "production_state_dir" in done.stdout and f"{mine}/inventories/staging" in done.stdout, done.stdout
+    assert not (mine / "inventories/mine/group_vars/all/vault.yml").exists()
+    subprocess.run(re.findall(r"echo \S+ > [\w/.-]+", done.stdout)[-1], shell=True, check=True)
+    assert make(mine).returncode == 0
+
+
 def test_a_second_run_replaces_nothing_and_adds_what_is_missing(mine):
     assert make(mine).returncode == 0
     first = vault(mine)

@@ -4,6 +4,9 @@ import re
 import subprocess
 
 import pytest
+import yaml
+from ansible.parsing.vault import VaultLib, VaultSecret
+from host_variables import add_vault
 from lab_lib import whole_site
 from lab_lib.report import Problem
 from ssh_hosts import Servers
@@ -26,8 +29,18 @@ def servers_with_sudo(tmp_path):
     found.close()
 
 
-def test_unknown_keys_need_a_yes(servers):
+@pytest.fixture
+def servers_with_bucket(tmp_path):
+    found = Servers(tmp_path, backups="s3:s3.example.net/bucket")
+    yield found
+    found.close()
+
+
+def test_unknown_keys_need_a_yes(servers_with_bucket):
+    """And without a terminal the place of the bucket's keys is named."""
+    servers = servers_with_bucket
     code, said = servers.site()
+    assert re.search("vault_backup_s3_secret_key.*mine/group_vars/all/vault.yml", said), said
     assert code == 4 and said.count("its SSH key is unknown here") == 3 and "--accept-host-keys" in said, said
     assert not servers.known.exists()
     code, said = servers.site(typed={"(yes/no)": "no"})
@@ -36,9 +49,10 @@ def test_unknown_keys_need_a_yes(servers):
     assert not servers.known.exists() and not (servers.home / ".holdfast-vault-password").exists()
 
 
-def test_from_a_yes_to_what_preflight_refuses(servers):
-    """One question; then secrets, and the playbook as far as it goes here. The second time nothing is asked or made."""
-    code, said = servers.site("-e", NOBODY, typed={"(yes/no)": "yes"})
+def test_from_a_yes_to_what_preflight_refuses(servers_with_bucket):
+    """The questions; then secrets, and the playbook as far as it goes here. The second time nothing is asked or made."""
+    servers = servers_with_bucket
+    code, said = servers.site("-e", NOBODY, typed={"(yes/no)": "yes", "key ID": "AKEYOFOURS", "secret access key": "its+secret/part"})
     assert code == 2 and "firewall_admin_networks is empty" in said, said
     assert "no standby: losing the region" in said and "Make the secrets" in said, said
     password = servers.home / ".holdfast-vault-password"
@@ -47,7 +61,10 @@ def test_from_a_yes_to_what_preflight_refuses(servers):
     assert again in said and "Log: " in said, said
     [*_, log] = sorted((servers.home / "holdfast-mine/log").iterdir())
     assert str(log) in said and "TASK [firewall : Assert that somebody may administer the host]" in log.read_text()
-    assert "TASK [" not in said
+    assert "TASK [" not in said and "its+secret/part" not in said + log.read_text()
+    opener = VaultLib([("default", VaultSecret(password.read_bytes().strip()))])
+    vault = yaml.safe_load(opener.decrypt((servers.inventory / "group_vars/all/vault.yml").read_bytes()))
+    assert (vault["vault_backup_s3_key_id"], vault["vault_backup_s3_secret_key"]) == ("AKEYOFOURS", "its+secret/part")
     held = servers.known.read_text(), password.read_text(), (servers.inventory / "group_vars/all/vault.yml").read_text()
     code, said = servers.site("-e", NOBODY)
     assert code == 2 and "firewall_admin_networks is empty" in said and "Make the secrets" not in said, said
@@ -83,8 +100,9 @@ def test_all_that_is_missing_comes_at_once(servers):
 
 def test_what_does_not_fit_comes_in_one_table(servers):
     """The servers share one network, where the port of their SSH server is taken, and one way is closed."""
-    servers.edit("zone: c}", "zone: b, edge_cp_port: 2222}\n            d1: {ansible_host: localhost, zone: d}")
-    servers.edit("zone: a}", f"zone: a, redis_node_maxmemory_bytes: {1 << 50}}}")
+    servers.edit("zone: c, node_number: 3}", "zone: b, edge_cp_port: 2222}\n            d1: {ansible_host: localhost, zone: d}")
+    servers.edit("zone: a,", f"zone: a, redis_node_maxmemory_bytes: {1 << 50},")
+    servers.edit("zone: b, node_number: 2", "zone: b")
     rule = "table ip t { chain c { type filter hook output priority 0; ip daddr 127.0.0.12 tcp dport 6379 drop; }; }"
     assert servers.host.run("nft", rule).returncode == 0
     code, said = servers.site("--accept-host-keys")
@@ -100,6 +118,19 @@ def test_what_does_not_fit_comes_in_one_table(servers):
     ):
         assert re.search(f"^ *{row}", said, re.M), f"{row}\n{said}"
     assert "3 of 4 hosts" in said and not (servers.inventory / "group_vars").exists(), said
+
+
+def test_an_address_behind_nat_is_refused(servers):
+    """By the first table, and by preflight for those who run Ansible themselves. 192.0.2.12 leads to the host, which has 10.0.0.12."""
+    servers.edit("127.0.0.12", "192.0.2.12")
+    nat = "table ip t { chain c { type nat hook output priority -100; ip daddr 192.0.2.12 dnat to 10.0.0.12; }; }"
+    made = servers.host.run("sh", "-ec", f"ip address add 10.0.0.12/32 dev lo; ip route add 192.0.2.12 dev lo; nft '{nat}'")
+    assert made.returncode == 0, made.stderr
+    code, said = servers.site("--accept-host-keys")
+    assert code == 2 and re.search(r"^ *b1 .*192\.0\.2\.12.* 10\.0\.0\.12 ", said, re.M) and "1 of 3 hosts" in said, said
+    add_vault(servers.inventory)
+    code, said = servers.site("--limit", "b1")
+    assert code == 2 and re.search(r"fatal: \[b1\].*192\.0\.2\.12.* 10\.0\.0\.12", said), said
 
 
 @pytest.mark.long

@@ -25,6 +25,8 @@ def make_hosts() -> None:
 def _have_all() -> None:
     report = Report("servers", 1)
     hosts.make(report, with_one_more(), machine.host_image(report)[0])
+    for host in with_one_more().hosts:  # as providers hand servers out
+        subprocess.run(["docker", "exec", host.name, "sh", "-c", "install -D -m 600 -t ~root/.ssh ~admin/.ssh/authorized_keys"], check=True)
 
 
 def with_one_more() -> hosts.Lab:
@@ -53,7 +55,8 @@ class Own(Lab):
     @property
     def edges(self) -> list[dict[str, str]]:
         """Of the first region, as the inventory is now."""
-        east = yaml.safe_load(self.file.read_text())["all"]["children"]["zones"]["children"]["region_east"]["hosts"].values()
+        first, *_ = yaml.safe_load(self.file.read_text())["all"]["children"]["zones"]["children"].values()
+        east = first["hosts"].values()
         return [{"zone": one["zone"]} | {face: f"https://{one['ansible_host']}:{port}" for face, port in PORTS.items()} for one in east]
 
     def installs(self) -> None:
@@ -97,4 +100,4 @@ class Own(Lab):
         self.file.write_text(text)
 
     def line(self, name: str, zone: str) -> str:
-        return f"            {name}: {{ansible_host: {self.hosts[name]['address']}, zone: {zone}}}\n"
+        return f"            {name}: {{ansible_host: {self.hosts[name]['address']}, zone: '{zone}'}}\n"

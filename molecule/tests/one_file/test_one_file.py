@@ -1,6 +1,7 @@
 """Three empty servers and one file of decisions come to a service, get a standby, grow to five zones and shrink again.
 
-Holdfast is installed by pip. Each test goes on where the one before has ended. The lab's hosts are made anew for them, and removed.
+Holdfast is installed by pip, logs in as root, and has a provider's names for regions and zones.
+Each test goes on where the one before has ended. The lab's hosts are made anew for them, and removed.
 """
 
 import re
@@ -16,9 +17,10 @@ from rotations import kill_at
 from stored import Stored
 from watched import nobody_woken
 
-SERVERS, MORE = {"lab-a1": "a", "lab-b1": "b", "lab-c1": "c"}, {"lab-ops1": "d", "lab-e1": "e"}
+SERVERS, MORE = {"lab-a1": "1", "lab-b1": "2", "lab-c1": "3"}, {"lab-ops1": "4", "lab-e1": "5"}
+REGION = "eu-central-1"
 SITE = ("site", "-i", "mine", "--accept-host-keys")
-CHANGE = ("run", "change_zones", "-i", "mine", "-e", "reason='a test of the lab' confirm=east")
+CHANGE = ("run", "change_zones", "-i", "mine", "-e", f"reason='a test of the lab' confirm={REGION}")
 UNCHANGED = re.compile(r"Run playbooks/site.yml +changed=0 ")
 
 
@@ -32,8 +34,8 @@ def user(tmp_path_factory):
 
 
 def test_from_empty_servers_to_a_service(user):
-    given = [f"--host={name},{user.hosts[name]['address']},east,{zone}" for name, zone in SERVERS.items()]
-    given += ["--user=admin", f"--key={paths.SSH_KEY}", f"--admins={hosts.address_prefix()}.1"]
+    given = [f"--host={name},{user.hosts[name]['address']},{REGION},{zone}" for name, zone in SERVERS.items()]
+    given += ["--user=root", f"--key={paths.SSH_KEY}", f"--admins={hosts.address_prefix()}.1"]
     user.types("init", "mine", *given, "--domain=none", "--clients=any", "--backups=operations")
     assert len(user.file.read_text().splitlines()) <= 30
     user.says_that_hosts_are_containers()
@@ -47,6 +49,8 @@ def test_from_empty_servers_to_a_service(user):
         session = {name: value for name, value in written.headers.items() if name == "X-Session-Token"}
         read = client.get(f"{url}/read/greeting", headers=session, timeout=10)
         assert read.json()["value"] == f"from {url}", (written.text, read.text)
+    for command in ("verify", "health"):
+        user.types(command, "-i", "mine")
     assert UNCHANGED.search(user.types("site", "-i", "mine"))
 
 
@@ -59,7 +63,7 @@ def has_nodes(user, count: int) -> None:
 
 
 def test_a_standby_and_public_names_are_an_edit(user):
-    user.edits("^(?=    operations:)", f"        region_west:\n          hosts:\n{user.line('lab-dr1', 'w')}")
+    user.edits("^(?=    operations:)", f"        region_west:\n          hosts:\n{user.line('lab-dr1', '1')}")
     both = "{hosts: {lab-a1: {}, lab-dr1: {}}}"
     user.edits("monitors: .*", f"monitors: {both}\n    name_servers: {both}")
     user.edits("public_domain: .*", "public_domain: holdfast.test")

@@ -100,7 +100,7 @@ argument_specs:
         type: list
         elements: str
         default: []
-        description: Zones whose edges are not answered, because somebody has seen that they are dead. Nobody looks at the edges with this provider.
+        description: Zones whose edges are not answered, because they are known to be down; this provider has no health checks. A name counts in both regions.
   preflight: *main
   point:
     short_description: Moves the public names to another region, on this server
