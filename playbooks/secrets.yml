@@ -72,7 +72,9 @@
           production_state_dir in its variables. If they do belong to this inventory: echo {{ inventory_dir | realpath | quote }} > {{ owner_file | quote }}
         quiet: true
       vars:
-        in_use: "{{ q('ansible.builtin.fileglob', tokens_dir ~ '/*') | length > 0 or (pki_ca_key_file is file and held.vault_pki_ca_passphrase is undefined) }}"
+        in_use: >-
+          {{ (tokens_dir is directory and q('ansible.builtin.fileglob', tokens_dir ~ '/*') | length > 0)
+             or (pki_ca_key_file is file and held.vault_pki_ca_passphrase is undefined) }}
         owner: "{{ lookup('ansible.builtin.file', owner_file) if owner_file is file else '' }}"
       run_once: true
       when: held.vault_app_api_tokens is undefined
