@@ -7,6 +7,14 @@
   become: true
   tags: [exporters, monitoring]
   tasks:
+    # Before the role's argument validation, which cannot explain a Go template in a receiver.
+    - name: Check the monitors' settings
+      ansible.builtin.include_role:
+        name: monitoring
+        tasks_from: preflight
+        apply: {tags: [monitoring]}
+      when: inventory_hostname in monitors_there and not preflight_passed | default(false) | bool
+
     - name: Show them to the monitors
       ansible.builtin.include_role:
         name: exporters
@@ -17,6 +25,8 @@
       ansible.builtin.include_role:
         name: monitoring
         apply: {tags: [monitoring]}
+      vars:
+        preflight_passed: true
       when: inventory_hostname in monitors_there
 
 - name: A Prometheus of your own finds its files on the control machine, where one is named

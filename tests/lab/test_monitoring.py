@@ -37,6 +37,7 @@ def written(place: Path, **more: Any) -> Path:
         "monitoring_password": "people's",
         "monitoring_receivers": RECEIVERS,
         "monitoring_heartbeat_url": "http://127.0.0.1:1/beat",
+        "__monitoring_templates": {},
     } | more
     tasks: list[dict[str, Any]] = [{"ansible.builtin.include_vars": str(ROLE / f"{part}/main.yml")} for part in ("vars",)]
     tasks += [{"ansible.builtin.template": {"src": str(ROLE / f"templates/{name}.j2"), "dest": str(place / name)}} for name in TEMPLATES]

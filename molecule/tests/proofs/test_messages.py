@@ -23,6 +23,8 @@ class Pager(http.server.ThreadingHTTPServer):
         self.told: list[tuple[str, str, dict]] = []
         self.alive = 0.0
         self.url = f"http://{address}:{self.server_port}"
+        receivers = [{"name": name, "webhook_configs": [{"url": f"{self.url}/{name}"}]} for name in ("critical", "warning")]
+        self.variables = {"monitoring_receivers": receivers, "monitoring_heartbeat_url": f"{self.url}/alive"}
 
     def of(self, status: str) -> dict[str, dict]:
         """By the alert's name, what was told last of those in that state."""
@@ -51,10 +53,7 @@ def pager(lab) -> Iterator[Pager]:
     gateway = re.sub(r"\.\d+$", ".1", lab.hosts["lab-ops1"]["address"])
     with Pager(gateway) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
-        receivers = [{"name": name, "webhook_configs": [{"url": f"{server.url}/{name}"}]} for name in ("critical", "warning")]
-        made = play(
-            "playbooks/monitoring.yml", variables={"monitoring_receivers": receivers, "monitoring_heartbeat_url": f"{server.url}/alive"}
-        )
+        made = play("playbooks/monitoring.yml", variables=server.variables)
         assert made.returncode == 0, made.stdout[-3000:]
         yield server
         server.shutdown()
@@ -91,3 +90,10 @@ def test_one_monitor_tells_when_the_other_is_gone_and_both_are_missed_outside(la
         for host in (first, second):
             host.check_output(f"systemctl start {units}")
     until("heartbeats again", 300, lambda: time.monotonic() - pager.alive < 30)
+
+
+def test_each_monitor_sends_a_test_alert_through_each_receiver(pager):
+    done = play("playbooks/test_alert.yml", variables=pager.variables)
+    assert done.returncode == 0, done.stdout[-3000:]
+    sent = {(name, alert["labels"]["region"]) for name, _, alert in pager.told if alert["labels"]["alertname"] == "TestAlert"}
+    assert sorted(name for name, _ in sent) == ["critical", "critical", "warning", "warning"]

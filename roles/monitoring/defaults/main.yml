@@ -9,6 +9,7 @@ monitoring_containers_port: 9101
 monitoring_edge_cp_port: 5001
 monitoring_edge_ap_port: 5002
 monitoring_receivers: []
+monitoring_template_files: []
 monitoring_heartbeat_url: ""
 monitoring_days: 30
 monitoring_storage_bytes: 10737418240

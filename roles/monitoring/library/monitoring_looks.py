@@ -101,7 +101,7 @@ def meets(monitor: Monitor, name: str, monitors: int) -> Look:
 
 def outside(heartbeat: bool) -> Look:
     wrong = [] if heartbeat else ["monitoring_heartbeat_url is empty: if both monitors are gone nobody notices"]
-    return wrong, "monitoring_heartbeat_url is called each minute"
+    return wrong, "monitoring_heartbeat_url is called at least once a minute"
 
 
 def items(given: dict[str, Any]) -> list[dict[str, Any]]:

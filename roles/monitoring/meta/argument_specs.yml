@@ -76,9 +76,10 @@ argument_specs:
           type: bool
           default: true
           description: Whether each host keeps its own time (baseline_keeps_time).
-  main: &main
-    short_description: A monitor - it scrapes, judges and draws what every host shows, and tells people
-    options:
+  # Without monitoring_receivers: Ansible would stop at a Go template in it before preflight can explain the mistake.
+  preflight:
+    short_description: Checks the settings and the alert receivers; changes nothing
+    options: &settings
       <<: *watched
       monitoring_bind_address:
         type: str
@@ -104,15 +105,15 @@ argument_specs:
         type: str
         default: ""
         description: The service's image, for the command `holdfast health` on a monitor without a node; empty for no such command.
-      monitoring_receivers:
+      monitoring_template_files:
         type: list
-        elements: dict
+        elements: path
         default: []
-        description: Who is told, in Alertmanager's own format. One is named `critical` and may wake somebody, one `warning`.
+        description: Alertmanager template files on the control machine. A relative path starts at the inventory's directory.
       monitoring_heartbeat_url:
         type: str
         default: ""
-        description: An address outside both regions that is called each minute as long as alerts get through, and tells people when it is not.
+        description: An address outside both regions that is called at least once a minute while alerting works, and pages when the calls stop.
       monitoring_days:
         type: int
         default: 30
@@ -121,14 +122,30 @@ argument_specs:
         type: int
         default: 10737418240
         description: What they may take on the disk; the oldest go first.
-  preflight: *main
-  verify:
-    short_description: Items of the checklist, from what this monitor sees, as `__monitoring_looks`
+  main:
+    short_description: A monitor - it scrapes, judges and draws what every host shows, and tells people
+    options:
+      <<: *settings
+      monitoring_receivers:
+        type: list
+        elements: dict
+        default: []
+        description: Alert receivers in Alertmanager's own format, named `critical` and `warning`. Put `!unsafe` before a Go template.
+  run:
+    short_description: Restarts or reloads the daemons whose files have changed, such as the CA, and waits until they are ready
     options:
       monitoring_password: &password
         type: str
         required: true
         description: The password with which people log in.
+  test_alert:
+    short_description: Sends a test alert through each receiver, and fails unless all of them accept it
+    options:
+      monitoring_password: *password
+  verify:
+    short_description: Items of the checklist, from what this monitor sees, as `__monitoring_looks`
+    options:
+      monitoring_password: *password
   silence:
     short_description: For a while nobody is told of alerts; they go on being judged and shown
     options:

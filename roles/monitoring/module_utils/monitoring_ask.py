@@ -13,7 +13,9 @@ SECONDS = 20
 class Monitor:
     def __init__(self, url: str, username: str, password: str, ca_file: str) -> None:
         self.url = url
-        self.context = ssl.create_default_context(cafile=ca_file or None)
+        # Never through a proxy of the environment: these are our own hosts, and Python ignores networks in no_proxy.
+        secure = urllib.request.HTTPSHandler(context=ssl.create_default_context(cafile=ca_file or None))
+        self.opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), secure)
         self.login = "Basic " + base64.b64encode(f"{username}:{password}".encode()).decode()
 
     def page(self, path: str, method: str = "GET", said: Any = None) -> str:
@@ -21,7 +23,7 @@ class Monitor:
         headers = {"Authorization": self.login, "Content-Type": "application/json"}
         data = None if said is None else json.dumps(said).encode()
         request = urllib.request.Request(self.url + path, data, headers, method=method)
-        with urllib.request.urlopen(request, timeout=SECONDS, context=self.context) as answer:
+        with self.opener.open(request, timeout=SECONDS) as answer:
             return answer.read().decode()
 
     def json(self, path: str, method: str = "GET", said: Any = None) -> Any:

@@ -1,3 +1,7 @@
+# Again after preflight, which finds no amtool on a new host.
+- name: Verify the alert receivers
+  ansible.builtin.import_tasks: receivers.yml
+
 - name: Create the directories of the monitor
   ansible.builtin.file:
     path: "/etc/holdfast/monitoring{{ item }}"
@@ -5,7 +9,7 @@
     owner: root
     group: root
     mode: "0755"
-  loop: ["", /rules, /consoles]
+  loop: ["", /rules, /consoles, /templates]
 
 - name: Write the password with which the monitors read each other
   ansible.builtin.copy:
@@ -19,22 +23,30 @@
   when: not (ansible_check_mode and __monitoring_packages is changed)
 
 # A hash differs each time it is made: so it is made only when it does not fit.
-- name: Write the same password, and that of the hosts, hashed
-  ansible.builtin.shell:
-    cmd: |
-      set -e
-      umask 077; file=/etc/holdfast/monitoring/users; touch "$file"
-      while IFS= read -r name && IFS= read -r password; do
-        htpasswd -v -i "$file" "$name" <<< "$password" 2> /dev/null || { htpasswd -B -i "$file" "$name" <<< "$password" && echo made; }
-        grep "^$name:" "$file"
-      done
-    executable: /bin/bash
-    stdin: "{{ __monitoring_people | flatten | join('\n') }}"
-  register: __monitoring_users
-  changed_when: "'made' in __monitoring_users.stdout_lines"
-  no_log: true
+- name: Write the password hashes, or show why htpasswd refuses
+  block:
+    - name: Write the same password, and that of the hosts, hashed
+      ansible.builtin.shell:
+        cmd: |
+          set -e
+          umask 077; file=/etc/holdfast/monitoring/users; touch "$file"
+          while IFS= read -r name && IFS= read -r password; do
+            htpasswd -v -i "$file" "$name" <<< "$password" 2> /dev/null || { htpasswd -B -i "$file" "$name" <<< "$password" && echo made; }
+            grep "^$name:" "$file"
+          done
+        executable: /bin/bash
+        stdin: "{{ __monitoring_people | flatten | join('\n') }}"
+      register: __monitoring_users
+      changed_when: "'made' in __monitoring_users.stdout_lines"
+      no_log: true
+  rescue:
+    - name: Stop with the error of htpasswd
+      ansible.builtin.fail:
+        msg: >-
+          htpasswd refused monitoring_username or monitoring_password: {{ __monitoring_users.stderr | default('it did not run') }}.
+          Correct the value, then run this again.
 
-# Hosts may read what is seen and what fires. Only people silence it.
+# Hosts may read what is seen and what fires. Only people silence it. `users` counts the hashes to include, so no item holds one.
 - name: Write who may look
   ansible.builtin.template:
     src: web.yml.j2
@@ -44,14 +56,13 @@
     mode: "0400"
     validate: promtool check web-config %s
   loop:
-    - {dest: web.yml, users: "{{ __monitoring_hashes }}"}
-    - {dest: alertmanager-web.yml, users: "{{ __monitoring_hashes[:1] }}"}
+    - {dest: web.yml, users: 2}
+    - {dest: alertmanager-web.yml, users: 1}
   loop_control:
     label: "{{ item.dest }}"
   vars:
     __monitoring_hashes: "{{ __monitoring_users.stdout_lines | default([]) | reject('eq', 'made') | list }}"
   diff: false
-  no_log: true
   when: not ansible_check_mode
 
 - name: Write the rules
@@ -62,7 +73,6 @@
     group: root
     mode: "0644"
     validate: "{{ omit if ansible_check_mode else 'promtool check rules %s' }}"
-  notify: Reload the monitor
 
 - name: Write the configuration, each file after its checker
   ansible.builtin.template:
@@ -82,8 +92,19 @@
     - {src: prometheus.yml, check: promtool check config --syntax-only %s}
   loop_control:
     label: "{{ item.src }}"
-  notify: Reload the monitor
 
+- name: Write the message templates
+  ansible.builtin.copy:
+    content: "{{ __monitoring_templates[item] }}"
+    dest: "/etc/holdfast/monitoring/templates/{{ item }}"
+    owner: prometheus
+    group: root
+    mode: "0400"
+  loop: "{{ __monitoring_templates | list }}"
+  diff: false
+  when: not (ansible_check_mode and __monitoring_packages is changed)
+
+# No no_log, which would hide amtool's message. Everything secret in this file has passed amtool in the first task.
 - name: Write whom Alertmanager tells
   ansible.builtin.template:
     src: alertmanager.yml.j2
@@ -93,9 +114,7 @@
     mode: "0400"
     validate: "{{ omit if ansible_check_mode else 'amtool check-config %s' }}"
   diff: false
-  no_log: true
   when: not (ansible_check_mode and __monitoring_packages is changed)
-  notify: Reload the monitor
 
 - name: Write whom the command for people asks
   ansible.builtin.copy:
@@ -130,4 +149,3 @@
     - {src: blackbox, dest: prometheus-blackbox-exporter}
   loop_control:
     label: "{{ item.dest }}"
-  notify: Restart the monitor

@@ -4,13 +4,8 @@
     fail_msg: monitoring_password needs 16 characters or more. Set vault_monitoring_password; playbooks/secrets.yml makes it.
     quiet: true
 
-- name: Assert that receivers have the names that are used
-  ansible.builtin.assert:
-    that: __monitoring_names | difference(['critical', 'warning']) | length == 0 and __monitoring_names | unique | length == __monitoring_names | length
-    fail_msg: >-
-      monitoring_receivers has {{ __monitoring_names | join(', ') }}. Name one of them `critical`, whom it may wake, and one `warning`, who reads it in the
-      morning. Where one of the two is missing the other one gets both.
-    quiet: true
+- name: Verify the alert receivers
+  ansible.builtin.import_tasks: receivers.yml
 
 - name: Record whom nobody wakes
   ansible.builtin.debug:

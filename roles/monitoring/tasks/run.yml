@@ -3,8 +3,22 @@
     name: "{{ item }}"
     state: started
     enabled: true
-  loop: [prometheus-blackbox-exporter, prometheus-alertmanager, prometheus]
-  when: not (ansible_check_mode and __monitoring_packages is changed)
+  loop: "{{ __monitoring_daemons | map(attribute='unit') | list }}"
+  when: not (ansible_check_mode and __monitoring_packages | default({}) is changed)
 
-- name: Reload or restart them now if something changed
-  ansible.builtin.meta: flush_handlers
+# One monitor at a time, so that the other one keeps alerting.
+- name: Restart or reload what has changed, and wait until it is ready
+  monitoring_daemon:
+    unit: "{{ item.unit }}"
+    startup_files: "{{ item.startup }}"
+    reload_files: [/etc/holdfast/monitoring/*.yml, /etc/holdfast/monitoring/rules/*, /etc/holdfast/monitoring/templates/*]
+    state_file: "/etc/holdfast/monitoring/{{ item.unit }}.applied"
+    ready_url: "{{ item.ready }}"
+    username: "{{ monitoring_username }}"
+    password: "{{ monitoring_password }}"
+    ca_file: /etc/holdfast/exporters/ca.pem
+  loop: "{{ __monitoring_daemons }}"
+  loop_control:
+    label: "{{ item.unit }}"
+  throttle: 1
+  when: not ansible_check_mode

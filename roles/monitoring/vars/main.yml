@@ -17,6 +17,23 @@ __monitoring_names: "{{ monitoring_receivers | map(attribute='name') | list }}"
 __monitoring_receivers:
   critical: "{{ 'critical' if 'critical' in __monitoring_names else 'warning' if 'warning' in __monitoring_names else 'nobody' }}"
   warning: "{{ 'warning' if 'warning' in __monitoring_names else 'critical' if 'critical' in __monitoring_names else 'nobody' }}"
+__monitoring_all_receivers: >-
+  {{ [{'name': 'heartbeat', 'webhook_configs': [{'url': monitoring_heartbeat_url, 'send_resolved': false}] if monitoring_heartbeat_url else []}]
+     + monitoring_receivers }}
+# File name -> text of the message templates: ours, then the user's.
+__monitoring_templates: "{{ {'holdfast.tmpl': lookup('ansible.builtin.template', 'holdfast.tmpl.j2')} | combine(__monitoring_checked.templates) }}"
+# In the order in which they start. `startup` files need a restart; the others are applied by a reload.
+__monitoring_daemons:
+  - unit: prometheus-blackbox-exporter
+    ready: http://127.0.0.1:9115/-/healthy
+    startup: [/etc/default/prometheus-blackbox-exporter]
+  - unit: prometheus-alertmanager
+    ready: "https://{{ monitoring_bind_address }}:{{ __monitoring_ports.alertmanager }}/-/ready"
+    # The cluster reads its CA only at startup.
+    startup: [/etc/default/prometheus-alertmanager, /etc/holdfast/monitoring/cluster.yml, /etc/holdfast/exporters/ca.pem]
+  - unit: prometheus
+    ready: "https://{{ monitoring_bind_address }}:{{ __monitoring_ports.prometheus }}/-/ready"
+    startup: [/etc/default/prometheus]
 # HAProxy shows 1,550 series, and these are the ones that rules and pages ask for.
 __monitoring_edge_metrics:
   - haproxy_backend_active_servers

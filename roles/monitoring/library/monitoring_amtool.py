@@ -1,0 +1,91 @@
+"""An Ansible module that checks receivers and message templates with amtool, and shows its errors without secrets."""
+
+import json
+import re
+import shutil
+import subprocess
+import tempfile
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible.module_utils.monitoring_receivers import Receiver, integrations, leaves, redact
+
+DOCUMENTATION = """
+module: monitoring_amtool
+short_description: Checks receivers and message templates with amtool; does nothing where amtool is not installed
+options:
+  receivers: {type: str, required: true, description: "The receivers, as JSON. Of a list, Ansible would mask every word in the result."}
+  templates: {type: str, required: true, description: "File name -> text of the template files in the order of loading, as JSON."}
+"""
+
+LABELS = {"alertname": "NodeDown", "severity": "warning", "region": "east", "instance": "a1"}
+ANNOTATIONS = {"summary": "A node is down.", "notice": "None.", "first": "holdfast health", "runbook_url": "docs/alerts/NodeDown.md"}
+#: The notification for which templates are rendered.
+SAMPLE = {
+    "status": "firing",
+    "alerts": [{"status": "firing", "labels": LABELS, "annotations": ANNOTATIONS}],
+    "groupLabels": {"region": "east"},
+    "commonLabels": LABELS,
+    "commonAnnotations": ANNOTATIONS,
+}
+
+
+class Amtool:
+    """Each check returns amtool's error, or "". Texts go through files, as other users can read a command line."""
+
+    def __init__(self, directory: Path, templates: dict[str, str]) -> None:
+        self.directory = directory
+        (directory / "templates").mkdir()
+        (directory / "sample.json").write_text(json.dumps(SAMPLE))
+        self.globs = [f"--template.glob=templates/{name}" for name in templates]
+        for name, text in templates.items():
+            (directory / "templates" / name).write_text(text, encoding="utf-8")
+
+    def check(self, receiver: Receiver) -> str:
+        config = {"route": {"receiver": receiver["name"]}, "receivers": [receiver]}
+        (self.directory / "config.yml").write_text(json.dumps(config, ensure_ascii=False), encoding="utf-8")
+        return self._run("check-config", "config.yml")
+
+    def render(self, text: str) -> str:
+        (self.directory / "field").write_text(text, encoding="utf-8")
+        field = ["--template.glob=field", '--template.text={{ template "field" . }}']
+        return self._run("template", "render", "--template.data=sample.json", *self.globs, *field)
+
+    def _run(self, *arguments: str) -> str:
+        done = subprocess.run(["amtool", *arguments], cwd=self.directory, capture_output=True, encoding="utf-8", errors="replace")
+        if done.returncode == 0:
+            return ""
+        error = done.stdout.partition("FAILED:")[2] or done.stderr.removeprefix("amtool: error:")
+        # Line numbers are those of the temporary file.
+        return " ".join(re.sub(r"\bline \d+: ", "", error).split()) or f"exit code {done.returncode}"
+
+
+def errors(amtool: Amtool, receivers: list[Receiver]) -> Iterator[str]:
+    if error := amtool.render("text"):
+        yield f"amtool rejects a file of monitoring_template_files: {error}."
+        return
+    for receiver in receivers:
+        owner = "monitoring_heartbeat_url" if receiver["name"] == "heartbeat" else f"receiver {receiver['name']} of monitoring_receivers"
+        for kind, index, config in integrations(receiver):
+            found = {f"{kind}[{index}]": amtool.check({"name": receiver["name"], kind: [config]})}
+            # check-config does not look at templates, and one that fails drops the alert.
+            found |= {path: amtool.render(text) for path, text in leaves(config, f"{kind}[{index}]") if "{{" in str(text)}
+            yield from (f"amtool rejects {owner}, {path}: {redact(error, receiver)}." for path, error in found.items() if error)
+
+
+def main() -> None:
+    secret: dict[str, Any] = {"type": "str", "required": True, "no_log": True}
+    module = AnsibleModule(argument_spec={"receivers": secret, "templates": secret}, supports_check_mode=True)
+    if shutil.which("amtool"):
+        with tempfile.TemporaryDirectory() as directory:
+            amtool = Amtool(Path(directory), json.loads(module.params["templates"]))
+            found = list(errors(amtool, json.loads(module.params["receivers"])))
+        if found:
+            module.fail_json(msg=" ".join([*found, "Correct the inventory (docs/monitoring.md has examples), then run this again."]))
+    module.exit_json(changed=False)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,86 @@
+"""A monitor for tests: Debian's Alertmanager and amtool on loopback, behind stand-ins for systemctl and journalctl."""
+
+import json
+import os
+import shlex
+import subprocess
+from pathlib import Path
+
+import yaml
+from loaded_ansible import ROOT, playbook
+from redis_tasks import program
+from role_modules import load
+from test_exporters import free_port
+
+Monitor = load("monitoring", "monitoring_ask", "module_utils").Monitor
+PACKAGE = ROOT / ".venv/debian/prometheus-alertmanager"
+ROLE = ROOT / "roles/monitoring"
+LOCAL = {"ansible_connection": "local", "ansible_become": False, "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
+#: What every entry point of the role requires.
+REQUIRED = {"monitoring_monitors": [], "monitoring_hosts": [], "monitoring_domain": "localhost", "monitoring_password": "p" * 16}
+#: As Debian's unit: a reload is SIGHUP, and a daemon that dies of it stays down.
+SYSTEMCTL = """#!/bin/sh
+cd {place}
+running() {{ [ -e pid ] && grep -qs '^State:.[^Z]' /proc/$(cat pid)/status; }}
+case $1 in
+  is-active) running && echo active || echo inactive;;
+  reload) kill -HUP $(cat pid);;
+  stop|restart)
+    if running; then kill -KILL $(cat pid); while running; do sleep 0.05; done; fi
+    if [ $1 = restart ]; then bin/prometheus-alertmanager $(cat options) >> log 2>&1 < /dev/null & echo $! > pid; fi;;
+esac
+"""
+
+
+def install(place: Path) -> str:
+    """Return a PATH with the programs of a monitor. Debian's builds read their default templates from /usr/share."""
+    (place / "bin").mkdir()
+    user = [] if os.geteuid() == 0 else ["--map-root-user"]
+    mounted = ["unshare", "--mount", *user, "sh", "-c", 'mount --bind "$0" /usr/share && exec "$@"', f"{PACKAGE}/usr/share"]
+    for name in ("amtool", "prometheus-alertmanager"):
+        program(place / "bin" / name, f'#!/bin/sh\nexec {shlex.join(mounted)} {PACKAGE}/usr/bin/{name} "$@"\n')
+    program(place / "bin/systemctl", SYSTEMCTL.format(place=place))
+    program(place / "bin/journalctl", f"#!/bin/sh\ncat {place}/log\n")
+    return f"{place}/bin:{os.environ['PATH']}"
+
+
+def render(place: Path, path: str, **variables) -> None:
+    """Check the receivers as the role does, then write its files for Alertmanager."""
+    (place / "templates").mkdir()
+    tasks = [
+        {"ansible.builtin.include_role": {"name": "monitoring", "tasks_from": "receivers", "public": True}},
+        *(
+            {"ansible.builtin.template": {"src": f"{ROLE}/templates/{name}.j2", "dest": f"{place}/{name}"}}
+            for name in ("alertmanager.yml", "alertmanager.env")
+        ),
+        {
+            "ansible.builtin.copy": {"content": "{{ item.value }}", "dest": f"{place}/templates/{{{{ item.key }}}}"},
+            "loop": "{{ __monitoring_templates | dict2items }}",
+        },
+    ]
+    (place / "ours").mkdir()
+    (place / "ours/templates").symlink_to(ROLE / "templates")
+    (place / "ours/play.yml").write_text(yaml.safe_dump([{"hosts": "all", "gather_facts": False, "tasks": tasks}]))
+    # JSON is YAML, and so a text that starts with `!unsafe ` can be given that tag.
+    hosts = json.dumps({"all": {"hosts": {"monitor": LOCAL | REQUIRED | variables}}}, ensure_ascii=False)
+    (place / "hosts.yml").write_text(hosts.replace('"!unsafe ', '!unsafe "'))
+    done = playbook(place / "ours/play.yml", "-i", place / "hosts.yml", PATH=path)
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
+class Alertmanager:
+    """Runs with `place`/alertmanager.yml once it is restarted."""
+
+    def __init__(self, place: Path, *options: str) -> None:
+        self.place, address = place, f"127.0.0.1:{free_port()}"
+        own = ["--config.file=alertmanager.yml", "--storage.path=data", f"--web.listen-address={address}"]
+        (place / "options").write_text(" ".join([*own, *options]))
+        self.api = Monitor(f"http://{address}", "holdfast", "unused", "")
+        self.ready = Monitor(f"http://{address}/-/ready", "holdfast", "unused", "")
+
+    def systemctl(self, verb: str) -> None:
+        subprocess.run([self.place / "bin/systemctl", verb], check=True)
+
+    @property
+    def pid(self) -> str:
+        return (self.place / "pid").read_text()
