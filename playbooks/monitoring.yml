@@ -26,7 +26,7 @@
         name: monitoring
         apply: {tags: [monitoring]}
       vars:
-        preflight_passed: true
+        preflight_passed: true  # noqa: var-naming[no-role-prefix] - shared by all roles
       when: inventory_hostname in monitors_there
 
 - name: A Prometheus of your own finds its files on the control machine, where one is named
