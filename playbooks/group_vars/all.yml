@@ -124,7 +124,8 @@ monitor_openings: >-
        'from': exporters_monitors | map(attribute='address') | list}] if exporters_monitors else [] }}
 monitor_certificates: "{{ [{'name': 'monitoring', 'owner': 10003}] if exporters_monitors else [] }}"
 monitor_pki_roles: >-
-  {{ ([{'role': 'exporters'}] if exporters_monitors else []) + ([{'role': 'logs'}] if logs_collector else []) + logs_collector_pki_roles | default([]) }}
+  {{ ([{'role': 'exporters'}] if exporters_monitors else []) + ([{'role': 'logs'}] if logs_collector else []) + logs_collector_pki_roles | default([])
+     + ([{'role': 'monitoring', 'tasks_from': 'run'}] if inventory_hostname in monitors_there else []) }}
 
 # Where audit logs are collected: {region: monitor}. Hosts of a region without a monitor send theirs to the monitor outside the regions, else the first.
 logs_monitors: >-

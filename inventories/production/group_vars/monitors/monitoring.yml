@@ -1,4 +1,12 @@
-# Who is told, in Alertmanager's own format: one receiver named critical, who may be woken, and one named warning. README of role monitoring.
+# Alert receivers, in Alertmanager's own format: one named critical, which pages, and one named warning (docs/monitoring.md).
+# Put !unsafe before a Go template, so that Ansible leaves it alone. Test them with: holdfast-deploy test_alert -i INVENTORY
+#   monitoring_receivers:
+#     - name: critical
+#       pagerduty_configs: [{routing_key: "{{ vault_pagerduty_key }}"}]
+#     - name: warning
+#       slack_configs:
+#         - api_url: "{{ vault_slack_url }}"
+#           title: !unsafe '{{ .CommonLabels.region }}: {{ .Alerts | len }} alerts'
 monitoring_receivers: []
-# An address outside both regions that is called each minute as long as alerts get through, and tells people when it is not.
+# A dead man's switch outside your regions. It is called at least once a minute while alerting works, and pages when the calls stop.
 monitoring_heartbeat_url: ""
