@@ -36,6 +36,20 @@
       {%- set _ = told.update({name: said | from_json if said is match('{') else none}) -%}
       {%- endfor -%}
       {{ told }}
+    health_regions: "{{ groups.zones | map('extract', hostvars, 'region') }}"
+    health_addresses: "{{ groups.zones | map('extract', hostvars, 'ansible_host') }}"
+    health_errors: >-
+      {%- set errors = {} -%}
+      {%- for name in groups.zones -%}
+      {%- set result = hostvars[name].health_seen | default({}) -%}
+      {%- set _ = errors.update({name: result.stderr | default('', true) or result.module_stderr | default('', true) or result.msg | default('')}) -%}
+      {%- endfor -%}
+      {{ errors }}
+    health_input:
+      hosts: "{{ health_told }}"
+      errors: "{{ health_errors }}"
+      regions: "{{ dict((groups.zones + health_addresses) | zip(health_regions * 2)) }}"
+      monitors: "{{ health_any.health_monitors }}"
   tasks:
     - name: Create the directory of the page
       ansible.builtin.file:
@@ -45,14 +59,25 @@
 
     - name: Read it all as one
       ansible.builtin.command:
-        argv:
-          [env, "PYTHONPATH={{ playbook_dir }}/../app/src", "{{ ansible_playbook_python }}", -m, holdfast, health, --of-hosts, --page, "{{ health_page_file }}"]
-        stdin: "{{ {'hosts': health_told, 'monitors': health_any.health_monitors} | to_json }}"
+        argv: ["{{ ansible_playbook_python }}", -m, holdfast, health, --of-hosts, --page, "{{ health_page_file }}"]
+        stdin: "{{ health_input | to_json }}"
+      environment:
+        PYTHONPATH: "{{ playbook_dir }}/../app/src"
+        HOLDFAST_DEPLOYMENT: "{{ {'command': health_any.playbook_command} | to_json }}"
       register: health_report
       changed_when: false
-      failed_when: health_report.rc not in [0, 3, 4]
+      failed_when: false  # the next task fails, with the reason that no_log would hide here
       check_mode: false
       no_log: true  # what it is given has a password
+
+    - name: Assert that the report was produced
+      ansible.builtin.assert:
+        that: health_report.rc | default(1) in [0, 3, 4]
+        fail_msg: >-
+          The hosts' answers could not be combined on this machine:
+          {{ health_report.stderr | default('', true) or health_report.module_stderr | default('', true) or health_report.msg | default('no output') }}
+          Ask a host directly: ssh {{ groups.zones | first }} sudo holdfast health
+        quiet: true
 
     - name: Say it
       ansible.builtin.debug:

@@ -78,8 +78,8 @@ def test_a_region_that_nobody_has_confirmed_has_the_command_that_does(regions: R
         region.kill_nodes()
     for node in regions.west.nodes.values():
         node.start()
-    found = findings(regions.west)
-    assert "runbooks/open_region.yml -i inventories/<env> --check -e to=west" in found["NoRegionServes"]
+    found = findings(regions.west, HOLDFAST_DEPLOYMENT='{"command": "holdfast-deploy <playbook> -i mine"}')
+    assert "holdfast-deploy runbooks/open_region.yml -i mine --check -e to=west" in found["NoRegionServes"]
     assert "No instance of the service answers" in found["ZoneNotReady"]
 
 
@@ -146,7 +146,8 @@ def test_what_monitors_say_is_there_too(cluster: Cluster, password: str, found: 
         threading.Thread(target=server.serve_forever, daemon=True).start()
         given = {"addresses": [f"http://127.0.0.1:{server.server_port}"], "username": "hosts", "password": password}
         (cluster.secrets / "monitors.json").write_text(json.dumps(given))
-        code, said = health(cluster, LISTEN=f"127.0.0.1:{app.port}")
+        proxies = dict.fromkeys(("http_proxy", "https_proxy"), "http://127.0.0.1:1") | {"no_proxy": ""}
+        code, said = health(cluster, LISTEN=f"127.0.0.1:{app.port}", **proxies)
         server.shutdown()
     assert code == 3
     assert [line.split()[1].rstrip(":") for line in said.splitlines()[1:]] == found

@@ -4,16 +4,22 @@ from __future__ import annotations
 
 import io
 import json
+import subprocess
+import sys
 from dataclasses import replace
+from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
 from test_region import AWAY, NAMES, copy, primary
 
+import holdfast
 from holdfast.cli import main
 from holdfast.health import host
+from holdfast.health.deployment import VARIABLE, Deployment
 from holdfast.health.findings import CODES, Finding, found, merged
 from holdfast.health.judge import HUNG, LOOK, REFUSED, SILENT, Side, judge
+from holdfast.health.outage import without_symptoms
 from holdfast.health.page import health_page
 from holdfast.health.report import Report, together
 from holdfast.nodes.guard import FENCED, MEMBER, PROMOTED, RECOVERING
@@ -95,7 +101,7 @@ def test_the_cause_that_its_own_host_sees_wins() -> None:
         (primary("a", state=RECOVERING), "NodeNotVoting a", "holdfast repair a"),
         (Status(True), "NodeNotVoting a", "holdfast bootstrap; holdfast repair a"),
         (primary("a", confirmed=False), "NodeNotVoting a", "region confirm --epoch 1 --confirm west"),
-        (copy("a"), "NodeNotVoting a", "restore_node.yml -i inventories/<env> -e host=<host of a> -e node=a"),
+        (copy("a"), "NodeNotVoting a", "restore_node.yml -i inventories/<env> -e host=<host at 192.0.2.1> -e node=a"),
         (primary("a", epoch=2, state=FENCED), "NodeNotVoting a", "holdfast region status"),
         (replace(primary("a"), trouble="loading"), "NodeNotVoting a", "docker logs"),
         (replace(primary("a"), trouble="its memory is full (maxmemory)"), "NodeMemoryNearlyFull a", "maxmemory_bytes"),
@@ -292,3 +298,103 @@ def test_a_change_of_zones_is_told_until_it_has_ended() -> None:
 
 def test_every_code_says_whether_it_can_wait_and_what_clients_notice() -> None:
     assert all(severity in ("critical", "warning") and notice.endswith(".") for severity, notice in CODES.values())
+
+
+GONE, OFF = dict.fromkeys(NAMES, AWAY), dict.fromkeys(NAMES, SILENT)
+REGIONS = {"e1": "east", "e2": "east", "w1": "west", "192.0.2.9": "east"}
+
+
+def alert(code: str, severity: str = "warning", **labels: str) -> Finding:
+    return Finding(code, severity, "", "", "runbooks/dr_failover.yml" if code == "RegionUnseen" else "", 1.0, labels)
+
+
+#: What the monitors report while east is off.
+EAST_IS_OFF = (
+    alert("RegionUnseen", "critical", region="east"),
+    alert("HostDown", region="east", zone="a", instance="e1", job="host"),
+    alert("EdgeDown", region="east", zone="a", instance="e1"),
+    alert("NameServerDown", instance="e1"),
+    alert("LogsNotArriving", host="e1"),
+    alert("NoStandby"),
+)
+
+
+@pytest.mark.parametrize(
+    "west", [{n: primary(n, "west", 2, PROMOTED) for n in NAMES}, WEST], ids=["failover", "standby"]
+)
+def test_a_lost_region_is_one_finding_while_the_other_serves(west: dict[str, Status]) -> None:
+    words, direct = judge(Side("west", west, HOSTS), Side("east", GONE, HOSTS))
+    monitor = alert("MonitoringBroken", host="192.0.2.9")
+    own = Report(words, (*direct, *EAST_IS_OFF, monitor))
+    report = together({"e1": None, "e2": None, "w1": own}, Report("", ()), REGIONS)
+    [finding] = report.findings
+    assert (finding.code, finding.labels["region"], report.exit_code) == ("RegionUnseen", "east", 3)
+    assert finding.next.endswith(LOOK.format("dr_follow", "east"))
+    assert "dr_failover" not in report.text(0)
+
+
+def test_a_lost_region_hides_only_what_it_explains() -> None:
+    disk = alert("DiskFills", region="west", instance="w1")
+    assert without_symptoms([*EAST_IS_OFF, disk], {}) == [EAST_IS_OFF[0], disk]
+    assert without_symptoms(EAST_IS_OFF, {}, alive=["east"]) == list(EAST_IS_OFF), "it is only cut off"
+    pending = [replace(EAST_IS_OFF[0], sure=False), *EAST_IS_OFF[1:]]
+    assert without_symptoms(pending, {}) == pending
+
+
+@pytest.mark.parametrize(
+    ("other", "lost", "next"),
+    [
+        (Side("east", GONE, HOSTS, OFF), ["west", "east"], "ssh 192.0.2.1 uptime"),
+        (Side("", {}, {}), ["west"], "ssh 192.0.2.1 uptime"),
+        (Side("east", GONE, HOSTS, dict.fromkeys(NAMES, REFUSED)), ["west"], "docker start a"),
+    ],
+    ids=["both regions", "one region", "standby stopped"],
+)
+def test_no_failover_is_suggested_without_a_region_to_take_over(other: Side, lost: list[str], next: str) -> None:
+    findings = [f for f in judge(Side("west", GONE, HOSTS, OFF), other)[1] if f.code == "RegionUnseen"]
+    assert sorted(f.labels["region"] for f in findings) == sorted(lost)
+    assert all(f.severity == "critical" and f.next.endswith(next) for f in findings)
+
+
+def test_it_is_critical_when_no_host_reports_unless_a_monitor_sees_them() -> None:
+    nobody = dict.fromkeys(("e1", "e2", "w1"))
+    report = together(nobody, Report("", (), ("no monitors",)), REGIONS, {"w1": "No route\nto host"})
+    assert [(f.code, f.labels["region"]) for f in report.findings] == [("RegionUnseen", r) for r in ("east", "west")]
+    assert report.exit_code == 4
+    assert "No route to host" in report.text(0)
+    assert {f.code for f in together(nobody, Report("", ()), REGIONS).findings} == {"HostDown"}
+
+
+def test_foreign_text_cannot_control_the_terminal() -> None:
+    evil = "ann\x1b[2J\x9b\u202e\u2028\nWARNING\ud800"
+    lock = json.dumps({"holder": evil, "runbook": evil, "since": "1970-01-01T00:00:10Z", "heartbeat": 20})
+    report = Report(evil, (*host.lock(lock, 65), Finding(evil, "warning", "Zürich", evil, evil)), (evil,), (evil,))
+    text = report.text(65)
+    assert len(text.splitlines()) == 3
+    assert "ann\\x1b[2J" in text
+    assert "Zürich" in text
+    for shown in (text, health_page(report, 65), replace(report, findings=()).text(65)):
+        assert shown.replace("\n", "").isprintable()
+    assert [f.code for f in host.lock(lock.replace("20}", "Infinity}"), 0)] == ["RunbookAtWork"]
+
+
+def test_commands_are_completed_with_what_the_deployment_knows() -> None:
+    known = {"command": "deploy <playbook> -i 'a\\1 b'", "host": "w1", "names": {"192.0.2.1": "w2"}}
+    complete = Deployment.load({VARIABLE: json.dumps(known)}).complete
+    here = look(WEST | {"a": AWAY}, EAST, "Bad file format")[1]["NodeDiskWriteFailed a"].next
+    there = look(WEST | {"a": copy("a")}, EAST)[1]["NodeNotVoting a"].next
+    for command, name in ((here, "w1"), (there, "w2")):
+        assert complete(command).startswith(f"deploy runbooks/restore_node.yml -i 'a\\1 b' -e host={name} ")
+    assert {Deployment.load({VARIABLE: damaged}).complete(here) for damaged in ("", "{", "[]", "{}")} == {here}
+
+
+def test_reports_are_combined_with_the_standard_library_alone() -> None:
+    """A control machine with the package has no Redis or Prometheus client. -S hides all installed packages."""
+    done = subprocess.run(
+        [sys.executable, "-S", "-m", "holdfast", "health", "--of-hosts", "--page", "-"],
+        input=json.dumps({"hosts": {"h1": Report("west serves", ()).as_json()}}),
+        env={"PYTHONPATH": str(Path(holdfast.__file__).parents[1])},
+        capture_output=True,
+        text=True,
+    )
+    assert done.returncode == 0, done.stderr

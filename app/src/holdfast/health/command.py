@@ -10,19 +10,21 @@ import time
 from argparse import Namespace
 from collections.abc import Mapping
 from concurrent.futures import Future, ThreadPoolExecutor
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
+from urllib.parse import urlsplit
 
 from .. import settings
 from ..errors import SettingsError
-from ..evidence.files import replace
-from ..nodes.look import RegionNodes, as_counted
+from ..evidence import files
 from ..nodes.status import Status, other_name, with_last_heartbeat
-from ..region.command import LOOK_SEC, remembered
 from ..settings import Address, NodeSettings
 from . import host, monitors
+from .deployment import Deployment
 from .findings import Finding, found, merged
 from .judge import Side, judge
+from .outage import without_symptoms
 from .page import health_page
 from .reach import reach
 from .report import Report, together
@@ -38,13 +40,15 @@ NO_MONITORS = "disks, clocks, certificates and backups, as there are no monitors
 def execute(arguments: Namespace) -> int:
     """Exit codes: those of report.py. Raises SettingsError."""
     report = _of_hosts() if arguments.of_hosts else _look(os.environ)
+    complete = Deployment.load(os.environ).complete
+    report = replace(report, findings=tuple(replace(one, next=complete(one.next)) for one in report.findings))
     now = time.time()
     if arguments.page == ONLY_PAGE:
         sys.stdout.write(health_page(report, now))
         return report.exit_code
     if arguments.page is not None:
         try:
-            replace(arguments.page, health_page(report, now))
+            files.replace(arguments.page, health_page(report, now))
         except OSError as problem:
             raise SettingsError(f"{arguments.page}: cannot be written ({problem.strerror})") from None
     sys.stdout.write(json.dumps(report.as_json()) + "\n" if arguments.json else report.text(now))
@@ -52,23 +56,31 @@ def execute(arguments: Namespace) -> int:
 
 
 def _of_hosts() -> Report:
-    """Standard input: {"hosts": {name: what its `holdfast health --json` said, or null}, "monitors": those to ask}."""
+    """Standard input: {"hosts": {name: what its `holdfast health --json` said, or null}, "monitors": those to ask}.
+
+    Optional: "regions": {name or address: region}, and "errors": {name: why that host said nothing}.
+    """
     try:
         told = json.load(sys.stdin)
         hosts = {host: None if said is None else Report.from_json(said) for host, said in told["hosts"].items()}
         given = told.get("monitors")
         watching = monitors.Monitors(**given) if given else None
-    except (ValueError, KeyError, TypeError) as problem:
+        regions, errors = dict(told.get("regions", {})), dict(told.get("errors", {}))
+    except (ValueError, KeyError, TypeError, AttributeError) as problem:
         raise SettingsError(f"health --of-hosts: standard input is not what hosts said ({problem!r})") from None
     more = Report("", ())
     if not any(hosts.values()):  # else they have asked the monitors, whom this machine may not reach
         with ThreadPoolExecutor(8) as pool:
             alerts, unseen = _alerts(_asked(pool, watching), watching)
         more = Report("", tuple(alerts), tuple(unseen))
-    return together(hosts, more)
+    return together(hosts, more, regions, errors)
 
 
 def _look(environ: Mapping[str, str]) -> Report:
+    # Late: these need the Redis client, which a control machine that runs --of-hosts does not have.
+    from ..nodes.look import RegionNodes, as_counted
+    from ..region.command import LOOK_SEC, remembered
+
     given = as_counted(settings.load_nodes(environ))
     port = settings.load_listen(environ).port
     timeout = max(LOOK_SEC, given.network_timeout_sec)
@@ -77,21 +89,24 @@ def _look(environ: Mapping[str, str]) -> Report:
     with own, peers, ThreadPoolExecutor(32) as pool:
         looks = own.ask(), peers.ask()
         asked = _asked(pool, watching)
-        breakers, beats = pool.submit(_ask_instance, port), pool.submit(remembered, port)
+        breakers, beats = pool.submit(_ask_instance, port, LOOK_SEC), pool.submit(remembered, port)
         broken = [_reached(pool, nodes, given) for nodes in (given.nodes, given.peers)]
         here, there = (look.wait() for look in looks)
         seen, unchanged, _epoch = beats.result()
         here = {n: with_last_heartbeat(s, seen.get(n), unchanged.get(n)) for n, s in here.items()}
         said = dict(host.last_words(environ.get(LAST_WORDS, "")))
-        serves, findings = judge(
+        sides = (
             _side(given.region, here, given.nodes, broken[0], said, not given.peers),
             _side(given.peer_region or other_name(given.region, there), there, given.peers, broken[1], {}),
         )
+        serves, findings = judge(*sides)
         alerts, unseen = _alerts(asked, watching)
         findings += host.instance(breakers.result(), here, given)
     ours = environ.get(CONTAINERS, "")
     findings += [*host.lock(environ.get(LOCK, ""), time.time()), *host.containers(ours)]
-    return Report(serves, tuple(merged([*findings, *alerts])), tuple(unseen), tuple(host.versions(ours)))
+    regions = {address: side.name for side in sides for address in side.hosts.values()}
+    findings = without_symptoms([*findings, *alerts], regions, [side.name for side in sides if not side.silent])
+    return Report(serves, tuple(merged(findings)), tuple(unseen), tuple(host.versions(ours)))
 
 
 def _side(
@@ -127,17 +142,18 @@ def _alerts(
     for address, answer in asked.items():
         try:
             said += answer.result()
-        except (OSError, ValueError, KeyError) as problem:
+        except (OSError, ValueError, KeyError, http.client.HTTPException) as problem:
             silent[address] = str(problem)
     for address, why in silent.items():
         what = f"The monitor at {address} does not answer as it should: {why}."
-        said.append(found("MonitoringBroken", what, "systemctl status prometheus", address=address))
+        where = urlsplit(address).hostname or ""
+        said.append(found("MonitoringBroken", what, "systemctl status prometheus", address=address, host=where))
     return said, [NO_ANSWER] if len(silent) == len(asked) else []
 
 
-def _ask_instance(port: int) -> Any:
+def _ask_instance(port: int, timeout_sec: float) -> Any:
     """Its breakers; None if none runs in this container."""
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=LOOK_SEC)
+    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=timeout_sec)
     try:
         connection.request("GET", "/circuit-breaker")
         return json.loads(connection.getresponse().read())

@@ -28,7 +28,7 @@ CODES = {
     "NodeNotVoting": (WARNING, "Nothing, as long as the others are a majority."),
     "QuorumAtRisk": (WARNING, "Nothing yet. If one more node is lost the CP face stops."),
     "QuorumLost": (CRITICAL, "The CP face refuses all requests with `no_quorum`. The AP face answers."),
-    "RegionUnseen": (CRITICAL, "Everything, if that is the region that serves."),
+    "RegionUnseen": (CRITICAL, "An outage, if the region was serving and clients cannot reach it either."),
     "RunbookAtWork": (WARNING, "What its runbook says they do."),
     "StandbyBehind": (WARNING, "Nothing. If the region is lost now, so much of what was written is lost with it."),
     "TwoRegionsAtOneEpoch": (
@@ -42,6 +42,9 @@ CODES = {
     "VersionsDiffer": (WARNING, "Nothing, or what the two versions do differently."),
     "ZoneNotReady": (WARNING, "Nothing but some milliseconds: another zone answers."),
 }
+
+#: Replaces the notice of RegionUnseen when the lost region is not the active one.
+OTHER_REGION_SERVES = "Nothing: the other region serves."
 
 #: Code -> those that say nothing more of the same node. The deepest cause comes last.
 _FOLLOW_FROM = {

@@ -56,7 +56,7 @@ def lock(text: str, now: float) -> Iterator[Finding]:
         held = json.loads(text)
         since, heard = datetime.fromisoformat(held["since"]).timestamp(), max(0, round(now - held["heartbeat"]))
         who, runbook = held["holder"], held["runbook"]
-    except (ValueError, KeyError, TypeError):
+    except (ValueError, KeyError, TypeError, OverflowError):
         yield found("RunbookAtWork", "The lock of runbooks cannot be read.", "cat /etc/holdfast/runbook.lock")
         return
     what = f"{who} runs {runbook}, and was last heard of {heard} s ago."

@@ -10,21 +10,24 @@ from dataclasses import dataclass, field, replace
 from ..nodes.guard import FENCED, RECOVERING, VOTING, Guard
 from ..nodes.status import Status, majority
 from ..region.opening import TWO_REGIONS, UNCONFIRMED, history, promotion_begun, why_closed
-from .findings import Finding, found
+from .findings import OTHER_REGION_SERVES, WARNING, Finding, found
 
 #: What a connection to a node's address comes to, besides what is wrong with TLS, which is said in its own words.
 REFUSED, SILENT, HUNG = "refused", "silent", "hung"
 PLAYBOOK = "ansible-playbook {} -i inventories/<env>"
-LOOK = PLAYBOOK.format("runbooks/{}.yml") + " --check -e to={} -e 'reason=\"only a look\"'"
+#: Reasons have no double quotes: playbooks/health.yml would print them with backslashes, which breaks a pasted command.
+LOOK = PLAYBOOK.format("runbooks/{}.yml") + " --check -e to={} -e '{{reason: dry run during an incident}}'"
 ZONES = PLAYBOOK.format("playbooks/zones.yml")
-NEW_CERTIFICATES = PLAYBOOK.format("runbooks/rotate_certificates.yml") + " -e renew=leaves -e 'reason=\"{}\"'"
+NEW_CERTIFICATES = PLAYBOOK.format("runbooks/rotate_certificates.yml") + " -e renew=leaves -e '{{reason: {}}}'"
 MAKE_ROOM = PLAYBOOK.format("playbooks/leftovers.yml")
 #: Stands for the name that the inventory gives the host where the command was run.
 HERE = "<this host>"
-RESTORE = (
-    f"{PLAYBOOK.format('runbooks/restore_node.yml')} -e host={HERE} -e node={{}} -e to=nothing -e 'reason=\"{{}}\"'"
+#: Stands for the inventory name of the host with that address.
+HOST_AT = "<host at {}>"
+RESTORE = PLAYBOOK.format("runbooks/restore_node.yml") + (
+    f" -e host={HERE} -e node={{}} -e to=nothing -e '{{{{reason: the data of the node is unusable}}}}'"
 )
-#: What a node that does not start says last, why that is, and the cure, with places for node and reason.
+#: What a node that does not start says last, why that is, and the cure, with a place for the node.
 _LAST_WORDS = (
     (r"AOF write error|No space left on device", "its disk is full, or broken", MAKE_ROOM),
     (
@@ -133,8 +136,9 @@ def _none(here: Side, there: Side) -> Iterator[Finding]:
     silent = next((side for side in (here, there) if side.silent), None)
     if silent and silent.unseen and (begun or why != UNCONFIRMED):
         other = there if silent is here else here
-        seen = _unseen(silent, other)
-        yield replace(seen, next=LOOK.format("open_region", other)) if mine.epoch and not begun else seen
+        yield _unseen(silent, other, "open_region" if mine.epoch and not begun else "dr_failover")
+        if other.unseen:
+            yield _unseen(other, silent, "")
     elif begun:
         cure = LOOK.format("dr_failover", begun)
         yield found("NoRegionServes", f"No region serves: a promotion of {begun} was begun and did not end.", cure)
@@ -148,10 +152,23 @@ def _none(here: Side, there: Side) -> Iterator[Finding]:
         yield found("NoRegionServes", "No region serves: its nodes are closed or copies.", "holdfast region status")
 
 
-def _unseen(side: Side, other: Side) -> Finding:
+def _unseen(side: Side, other: Side, runbook: str) -> Finding:
+    """While no region serves. ``runbook`` makes ``other`` serve, and is suggested only if a node there answers."""
     what = f"No node of {side} answers here: it is lost, or the network between is."
-    cure = LOOK.format("dr_failover", other.name or "<the other region>")
-    return found("RegionUnseen", what, cure, region=side.name)
+    if other.nodes and not other.silent:
+        return found("RegionUnseen", what, LOOK.format(runbook, other.name or "<the other region>"), region=side.name)
+    fix = next(_down(other), None) or _unreachable(side, next(iter(side.nodes)))
+    return found("RegionUnseen", f"{what} No other region can take over.", fix.next, region=side.name)
+
+
+def _standby_lost(serving: Side, lost: Side) -> Finding:
+    """Replicas resume by themselves; a region that served before a failover needs dr_follow.yml."""
+    what = f"{lost} is down or cut off, so there is no standby. {serving} is the active region: do not fail over."
+    follow = LOOK.format("dr_follow", lost.name or "<the other region>")
+    finding = found(
+        "RegionUnseen", what, f"when {lost} is back, unless it follows by itself: {follow}", region=lost.name
+    )
+    return replace(finding, severity=WARNING, notice=OTHER_REGION_SERVES)
 
 
 def _quorum(side: Side, usable: list[str], lost: list[Finding]) -> Iterator[Finding]:
@@ -189,7 +206,7 @@ def _unreachable(side: Side, node: str) -> Finding:
     for pattern, why, cure in _LAST_WORDS:
         if re.search(pattern, side.said.get(node, "")):
             what = f"{node} of {side} does not start: {why}."
-            return found("NodeDiskWriteFailed", what, cure.format(node, why), region=side.name, node=node)
+            return found("NodeDiskWriteFailed", what, cure.format(node), region=side.name, node=node)
     if reason == "auth":
         why, cure = "refuses the service's password", f"{ZONES} --tags redis_node,app"
     elif broken == REFUSED:
@@ -227,7 +244,7 @@ def _silent_voter(side: Side, node: str) -> tuple[str, str]:
     if guard is None:
         return "it has no data, or its record of who it is cannot be read", f"holdfast bootstrap; {repair}"
     if status.role == "replica" or guard.region != side.name or guard.node != node:
-        cure = RESTORE.replace(HERE, f"<host of {node}>").format(node, "it was given up")
+        cure = RESTORE.replace(HERE, HOST_AT.format(side.hosts[node])).format(node)
         return f"it is a copy of {guard.node} of {guard.region}", cure
     if guard.state == RECOVERING:
         return "it lost data, or its data is in doubt", repair
@@ -245,7 +262,7 @@ def _follows(status: Status) -> bool:
 
 def _standby(side: Side, other: Side) -> Iterator[Finding]:
     if other.unseen:
-        yield _unseen(other, side)
+        yield _standby_lost(side, other)
         return
     roles = {status.role for status in other.nodes.values() if status.reachable}
     if roles and "replica" not in roles:

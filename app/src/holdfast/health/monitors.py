@@ -50,7 +50,9 @@ def ask(address: str, monitors: Monitors) -> list[Finding]:
     login = base64.b64encode(f"{monitors.username}:{monitors.password}".encode()).decode()
     request = urllib.request.Request(f"{address}/api/v1/alerts", headers={"Authorization": f"Basic {login}"})  # noqa: S310
     context = ssl.create_default_context(cafile=monitors.ca_file or None)
-    with urllib.request.urlopen(request, timeout=ANSWER_SEC, context=context) as answer:  # noqa: S310
+    # Monitors are on the deployment's own network, which a proxy from the environment cannot reach.
+    direct = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=context))
+    with direct.open(request, timeout=ANSWER_SEC) as answer:
         told = json.load(answer)["data"]["alerts"]
     if not any(alert["labels"]["alertname"] == HEARTBEAT for alert in told):
         raise ValueError("it has judged no rule yet, or its rules are broken")
@@ -59,6 +61,7 @@ def ask(address: str, monitors: Monitors) -> list[Finding]:
 
 def _finding(alert: Mapping[str, Any]) -> Finding:
     labels, words = dict(alert["labels"]), alert["annotations"]
+    labels.pop("part_of", None)  # every alert has it, and findings that are seen directly do not
     first = words.get("first", "")
     return Finding(
         labels.pop("alertname"),

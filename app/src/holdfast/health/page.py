@@ -5,17 +5,18 @@ from __future__ import annotations
 from ..evidence.markup import Child, Html, page, tag
 from ..evidence.style import STYLE
 from ..evidence.words import moment
+from ..given_text import printable
 from .findings import CRITICAL, Finding
 from .report import CAN_WAIT, CANNOT_WAIT, FINE, Report, age
 
 
 def health_page(report: Report, now: float) -> str:
     worst = {FINE: "passed", CAN_WAIT: "unmeasured", CANNOT_WAIT: "failed"}[report.exit_code]
-    unseen = [tag("li", f"Not seen: {what}.") for what in report.unseen]
+    unseen = [tag("li", f"Not seen: {printable(what)}.") for what in report.unseen]
     verdict = tag(
         "div",
         tag("strong", report.verdict),
-        tag("p", report.who_serves),
+        tag("p", printable(report.who_serves)),
         tag("ul", unseen) if unseen else None,
         class_=f"verdict {worst}",
     )
@@ -29,9 +30,9 @@ def _finding(finding: Finding, now: float) -> Html:
     sign = tag("span", "now" if critical else "can wait", class_=f"badge {'failed' if critical else 'unmeasured'}")
     return tag(
         "section",
-        tag("h2", finding.code, " ", sign),
-        tag("p", finding.what),
-        tag("p", tag("b", "Clients notice: "), finding.notice),
+        tag("h2", printable(finding.code), " ", sign),
+        tag("p", printable(finding.what)),
+        tag("p", tag("b", "Clients notice: "), printable(finding.notice)),
         tag("p", since, class_="soft") if since else None,
-        tag("pre", finding.next),
+        tag("pre", printable(finding.next)),
     )

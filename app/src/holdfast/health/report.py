@@ -2,20 +2,27 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import re
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
 from ..evidence.words import duration
+from ..given_text import printable
 from .findings import CRITICAL, Finding, found, merged
 from .host import differing_versions, image_of
 from .judge import HERE
+from .outage import without_symptoms
 
 #: Exit codes.
 FINE, CAN_WAIT, CANNOT_WAIT = 0, 3, 4
 #: What one host may see and another not: then the way between them is broken.
 _SEEN_FROM = ("NodeDown", "CircuitBreakerOpen")
 _OF_ONE_HOST = ("ContainerDown", "VersionsDiffer", "ZoneNotReady")
+#: How much of a failed host's error is shown. The cause is at the end, as in a traceback.
+_ERROR_CHARACTERS = 300
+#: Such a command is for the control machine, whichever host suggests it.
+_RUNS_A_PLAYBOOK = re.compile(r"\b(playbooks|runbooks)/\w+\.yml")
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,12 +64,16 @@ class Report:
         return Report(told["serves"], findings, tuple(told["unseen"]), tuple(told["versions"]))
 
     def text(self, now: float) -> str:
-        """One line where nothing is wrong; else one more for each finding, the worst first."""
+        """One line where nothing is wrong; else one more for each finding, the worst first.
+
+        Findings quote lock files, labels and other programs' errors, so control characters are escaped.
+        """
         unseen = "".join(f" Not seen: {what}." for what in self.unseen)
         if not self.findings:
-            return f"{self.verdict}{' with what was seen' if unseen else ''}: {self.who_serves}{unseen}\n"
-        head = f"{self.who_serves} {self.verdict}:{unseen}\n"
-        return head + "".join(f"{line(finding, now)}\n" for finding in self.findings)
+            head = f"{self.verdict}{' with what was seen' if unseen else ''}: {self.who_serves}{unseen}"
+        else:
+            head = f"{self.who_serves} {self.verdict}:{unseen}"
+        return "".join(f"{printable(text)}\n" for text in (head, *(line(finding, now) for finding in self.findings)))
 
 
 def age(finding: Finding, now: float) -> str:
@@ -81,19 +92,45 @@ def _seen_by(host: str, finding: Finding) -> Finding:
     finding = replace(finding, next=finding.next.replace(HERE, host))
     if finding.code not in _OF_ONE_HOST:
         return replace(finding, seen_by=(host,))
-    cure = finding.next if finding.next.startswith("ansible-playbook") else f"on {host}: {finding.next}"
+    cure = finding.next if _RUNS_A_PLAYBOOK.search(finding.next) else f"on {host}: {finding.next}"
     labels = {**finding.labels, "instance": host}
     return replace(finding, what=f"{host}: {finding.what}", next=cure, labels=labels, seen_by=(host,))
 
 
-def together(told: Mapping[str, Report | None], more: Report) -> Report:
-    """What all hosts say as one; None: the host did not answer. ``more``: what was seen from the control machine."""
+def _silent_hosts(
+    told: Mapping[str, Report | None], more: Report, regions: Mapping[str, str], errors: Mapping[str, str]
+) -> Iterator[Finding]:
+    """If no host reports and no monitor says that a region is up, nothing suggests that clients are served."""
+    nobody = not any(told.values())
+    unseen = {one.node[0] for one in more.findings if one.code == "RegionUnseen" and one.sure}
+    all_lost = nobody and (bool(more.unseen) or unseen >= {regions.get(host, "") for host in told})
+    for host, report in told.items():
+        if report is not None:
+            continue
+        error = " ".join(errors.get(host, "").split())[-_ERROR_CHARACTERS:]
+        why, fix = error or "it is off, or holdfast health fails there.", f"ssh {host} sudo holdfast health"
+        if all_lost:
+            region = regions.get(host, "")
+            what = f"No host of {region or 'the inventory'} reports, nor does any other. {host}: {why}"
+            yield found("RegionUnseen", what, fix, region=region)
+        else:
+            yield found("HostDown", f"{host} does not say what it sees: {why}", fix, instance=host)
+
+
+def together(
+    told: Mapping[str, Report | None],
+    more: Report,
+    regions: Mapping[str, str] | None = None,
+    errors: Mapping[str, str] | None = None,
+) -> Report:
+    """What all hosts say as one; None: the host did not answer. ``more``: what was seen from the control machine.
+
+    ``regions``: a host's name or address -> its region. ``errors``: host -> why it did not answer.
+    """
+    regions = regions or {}
     answered = {host: report for host, report in told.items() if report is not None}
     looks = [_seen_by(host, finding) for host, report in answered.items() for finding in report.findings]
-    for host, report in told.items():
-        if report is None:
-            what = f"{host} does not say what it sees: it is off, or holdfast health fails there."
-            looks.append(found("HostDown", what, f"ssh {host} sudo holdfast health", instance=host))
+    looks += _silent_hosts(told, more, regions, errors or {})
     versions: dict[str, list[str]] = {}
     images: dict[str, list[str]] = {}
     for host, report in answered.items():
@@ -104,7 +141,8 @@ def together(told: Mapping[str, Report | None], more: Report) -> Report:
     looks += differing_versions(images, "in the zones")
     runs = [f"{version} on {', '.join(hosts)}" if len(versions) > 1 else version for version, hosts in versions.items()]
     findings = []
-    for finding in merged([*looks, *more.findings]):
+    alive = {regions.get(host, "") for host in answered}
+    for finding in merged(without_symptoms([*looks, *more.findings], regions, alive)):
         if finding.code in _SEEN_FROM and 0 < len(finding.seen_by) < len(answered):
             only = f" Only seen from {', '.join(finding.seen_by)}: look at the network between."
             finding = replace(finding, what=finding.what + only)

@@ -1,0 +1,40 @@
+"""Completes a suggested command with what the deployment knows, so that it can be pasted. Pure: no I/O, no clock."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+from .judge import HERE, HOST_AT, PLAYBOOK
+
+#: The fields of Deployment as JSON. On a host, the `holdfast` wrapper reads it from /etc/holdfast/deployment.json.
+VARIABLE = "HOLDFAST_DEPLOYMENT"
+_PLAYBOOK = re.compile(PLAYBOOK.format(r"(\S+)"))
+
+
+@dataclass(frozen=True, slots=True)
+class Deployment:
+    """``command``: how operators run a playbook, whose path replaces <playbook>.
+
+    ``host``: this host's inventory name. ``names``: address -> inventory name, for the hosts with nodes.
+    """
+
+    command: str = PLAYBOOK.format("<playbook>")
+    host: str = HERE
+    names: Mapping[str, str] = field(default_factory=dict)
+
+    @staticmethod
+    def load(environ: Mapping[str, str]) -> Deployment:
+        """If the variable is missing or damaged, commands keep their placeholders: the diagnosis matters more."""
+        try:
+            given = json.loads(environ.get(VARIABLE, ""))
+            return Deployment(str(given["command"]), str(given.get("host", HERE)), dict(given.get("names", {})))
+        except (ValueError, KeyError, TypeError):
+            return Deployment()
+
+    def complete(self, text: str) -> str:
+        for address, name in self.names.items():
+            text = text.replace(HOST_AT.format(address), name)
+        return _PLAYBOOK.sub(lambda match: self.command.replace("<playbook>", match[1]), text.replace(HERE, self.host))
