@@ -3,6 +3,7 @@
 import http.client
 import http.server
 import json
+import re
 import shutil
 import socket
 import ssl
@@ -230,3 +231,26 @@ def test_nobody_else_reads(host, port, path, refused):
     assert host.ask(port, path)[0] == 200
     assert host.ask(port, path, SERVICE)[0] == refused
     assert host.ask(port, path, "") == (0, "")
+
+
+def test_attached_volumes_are_measured(host, tmp_path):
+    """With a mount table of the test's own, and directories that stand for the mounts."""
+    mounts = ["/mnt/volume-1", "/media/data", "/var/lib/docker", "/var/lib/docker/plugins", "/run/lock"]
+    (tmp_path / "proc/1").mkdir(parents=True)
+    for mount in mounts:
+        (tmp_path / "root" / mount[1:]).mkdir(parents=True)
+    (tmp_path / "proc/1/mounts").write_text("".join(f"/dev/sdb {mount} ext4 rw 0 0\n" for mount in mounts))
+    (tmp_path / "proc/1/mountinfo").write_text("".join(f"2 1 8:16 / {mount} rw - ext4 /dev/sdb rw\n" for mount in mounts))
+    port = free_port()
+    host.run(
+        DEBIAN / "prometheus-node-exporter/usr/bin/prometheus-node-exporter",
+        *(word for word in host.arguments if not word.startswith("--web.")),
+        *(f"--web.listen-address=127.0.0.1:{port}", f"--path.procfs={tmp_path}/proc", f"--path.rootfs={tmp_path}/root"),
+        *("--collector.disable-defaults", "--collector.filesystem"),
+    )
+    host.wait_for(port)
+    link = http.client.HTTPConnection("127.0.0.1", port, timeout=30)
+    link.request("GET", "/metrics")
+    measured = re.findall(r'^node_filesystem_avail_bytes.*mountpoint="(.*?)"', link.getresponse().read().decode(), re.M)
+    link.close()
+    assert sorted(measured) == sorted(mounts[:3])
