@@ -118,6 +118,7 @@ def test_every_alert_leads_to_its_page(monitor):
     shown = set(re.findall(r'<article id="(\w+)"', told))
     assert shown == {page.stem for page in (ROOT / "docs/alerts").glob("*.md")}
     assert wanted <= shown
+    assert "ansible-playbook runbooks/dr_failover.yml -i inventories/lab " in told and "&lt;env&gt;" not in told
 
 
 def test_prometheus_understands_every_query(monitor):
@@ -162,12 +163,8 @@ def test_grafana_shows_the_same(files):
 def test_a_company_s_own_prometheus_takes_the_files(files, tmp_path):
     """As the files' README says, with the certificate that it says how to make."""
     shutil.copytree(files / "prometheus", tmp_path, dirs_exist_ok=True)
-    (tmp_path / "prometheus.yml").write_text("scrape_config_files: [scrape.yml]\nrule_files: [rules.yml, settings.yml]\n")
-    check = [DEBIAN / "promtool/usr/bin/promtool", "check", "config", "--syntax-only", tmp_path / "prometheus.yml"]
-    done = subprocess.run(check, capture_output=True, text=True)
-    assert done.returncode == 0, done.stdout + done.stderr
     jobs = yaml.safe_load((tmp_path / "scrape.yml").read_text())["scrape_configs"]
-    assert {job["job_name"]: len(job["static_configs"]) for job in jobs}["host"] == 7
+    assert {job["job_name"]: len(job["static_configs"]) for job in jobs}["holdfast_host"] == 7
 
     subject = ["-subj", "/CN=CA", "-days", "2", "-keyout", "ca.key", "-out", "ca.pem"]
     subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-noenc", *subject], cwd=tmp_path, check=True, capture_output=True)
@@ -180,3 +177,42 @@ def test_a_company_s_own_prometheus_takes_the_files(files, tmp_path):
     told = subprocess.run(shown, cwd=tmp_path, check=True, capture_output=True, text=True).stdout
     assert "monitoring.prometheus.example.net" in told
     assert "DNS:prometheus.example.net" in told
+
+    theirs = [{"job_name": name} for name in ("host", "service", "edge", "redis", "edge_probe", "tls", "dns")]
+    whole = {"scrape_configs": theirs, "scrape_config_files": ["scrape.yml"], "rule_files": ["rules.yml", "settings.yml"]}
+    (tmp_path / "prometheus.yml").write_text(yaml.safe_dump(whole))
+    (tmp_path / "scrape.yml").write_text((tmp_path / "scrape.yml").read_text().replace("/etc/holdfast/exporters", str(tmp_path)))
+    check = [DEBIAN / "promtool/usr/bin/promtool", "check", "config", tmp_path / "prometheus.yml"]
+    done = subprocess.run(check, capture_output=True, text=True)
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
+def unscoped(query: str) -> set[str]:
+    """Scraped metrics that the query selects without our label. Recorded ones have a colon."""
+    bare = re.sub(r'\w+\{part_of="holdfast".*?\}|unless ignoring \(part_of\) \w+', " ", query)
+    bare = re.sub(r'".*?"', "", bare)
+    bare = re.sub(r"\{.*?\}|\[.*?\]|\b(by|on) \(.*?\)", " ", bare)
+    names = set(re.findall(r"(?<![\w:])[A-Za-z][\w:]*(?![\w:]| *\()", bare))
+    return {name for name in names if ":" not in name} - {
+        "or",
+        "and",
+        "unless",
+        "bool",
+        "offset",
+        "sum",
+        "min",
+        "max",
+        "count",
+        "avg",
+        "group",
+    }
+
+
+def test_no_rule_or_panel_selects_another_team_s_targets(files):
+    groups = [group for name in ("rules", "settings") for group in yaml.safe_load((files / f"prometheus/{name}.yml").read_text())["groups"]]
+    rules = [rule for group in groups for rule in group["rules"]]
+    panels = [panel for page in PAGES for panel in json.loads((files / f"grafana/{page['name']}.json").read_text())["panels"]]
+    queries = [rule["expr"] for rule in rules] + [target["expr"] for panel in panels for target in panel["targets"]]
+    assert {query: names for query in queries if (names := unscoped(query))} == {}
+    assert {rule["labels"].get("part_of") for rule in rules if "alert" in rule} == {"holdfast"}
+    assert unscoped('sum by (job) (up{job="a"}) or rate(lamps[1m]) > on () a:b * up{part_of="holdfast"}') == {"up", "lamps"}

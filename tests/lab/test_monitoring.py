@@ -1,6 +1,7 @@
 """What the monitors are told, as Debian's own programs understand it."""
 
 import json
+import re
 import subprocess
 from pathlib import Path
 from typing import Any
@@ -17,6 +18,7 @@ TEMPLATES = (
     "prometheus.yml",
     "scrape.yml",
     "settings.yml",
+    "rules.yml",
     "alertmanager.yml",
     "blackbox.yml",
     "cluster.yml",
@@ -54,14 +56,15 @@ def written(place: Path, **more: Any) -> Path:
 
 @pytest.fixture(scope="module")
 def files(tmp_path_factory) -> Path:
-    return written(tmp_path_factory.mktemp("monitor"))
+    more = {"backup_wanted": True, "baseline_keeps_time": True, "redis_node_data_directory": "/mnt/volume-1/redis"}
+    return written(tmp_path_factory.mktemp("monitor"), **more)
 
 
 def test_every_program_takes_its_file(files):
     for package, name, *arguments in [
         ("promtool", "promtool", "check", "config", "--syntax-only", files / "prometheus.yml"),
         ("promtool", "promtool", "check", "config", "--syntax-only", files / "scrape.yml"),
-        ("promtool", "promtool", "check", "rules", "--lint=all", files / "settings.yml", ROLE / "files/rules.yml"),
+        ("promtool", "promtool", "check", "rules", "--lint=all", files / "settings.yml", files / "rules.yml"),
         ("prometheus-alertmanager", "amtool", "check-config", files / "alertmanager.yml"),
         ("prometheus-blackbox-exporter", "prometheus-blackbox-exporter", "--config.check", f"--config.file={files}/blackbox.yml"),
     ]:
@@ -71,30 +74,34 @@ def test_every_program_takes_its_file(files):
 
 def test_every_host_container_and_node_is_watched(files):
     written = [yaml.safe_load((files / name).read_text())["scrape_configs"] for name in ("scrape.yml", "prometheus.yml")]
-    jobs = {job["job_name"]: job["static_configs"] for jobs in written for job in jobs}
+    jobs = {job["static_configs"][0]["labels"].get("job", job["job_name"]): job["static_configs"] for jobs in written for job in jobs}
     assert {name: len(targets) for name, targets in jobs.items()} == {
-        "host": 5, "service": 4 * 5 + 2, "edge": 4, "redis": 6, "edge_probe": 8, "tls": 7, "dns": 2, "prometheus": 2, "alertmanager": 2,
+        "host": 5, "service": 4 * 5 + 2, "edge": 4, "redis": 6, "edge_probe": 8, "tls": 8, "dns": 2, "prometheus": 2, "alertmanager": 2,
     }  # fmt: skip
     assert all(target["labels"]["instance"] for targets in jobs.values() for target in targets)
+    assert {target["labels"]["part_of"] for targets in jobs.values() for target in targets} == {"holdfast"}
 
 
-def test_names_are_missed_only_where_there_are_name_servers(files, tmp_path):
-    for place, samples in ((files, [{"labels": "{}", "value": 1}]), (written(tmp_path, monitoring_name_servers=[]), [])):
-        asked = {"expr": 'count(ALERTS{alertname="JobMissing", job="dns", alertstate="firing"})', "eval_time": "7m", "exp_samples": samples}
-        rules = [f"{place}/settings.yml", f"{ROLE}/files/rules.yml"]
+def test_names_and_drills_are_missed_only_where_there_are_name_servers_and_two_regions(files, tmp_path):
+    host = {"name": "a1", "address": "127.0.0.1", "region": "east", "zone": "a", "containers": [], "nodes": []}
+    small = written(tmp_path, monitoring_name_servers=[], monitoring_hosts=[host])
+    for place, samples in ((files, [{"labels": "{}", "value": 2}]), (small, [])):
+        missed = 'count(ALERTS{alertname="JobMissing", job="dns", alertstate="firing"} or ALERTS{alertname="DrillOverdue"})'
+        asked = {"expr": missed, "eval_time": "7m", "exp_samples": samples}
+        rules = [f"{place}/settings.yml", f"{place}/rules.yml"]
         (tmp_path / "test.yml").write_text(yaml.safe_dump({"rule_files": rules, "tests": [{"promql_expr_test": [asked]}]}))
         done = program("promtool", "promtool", "test", "rules", tmp_path / "test.yml")
         assert done.returncode == 0, done.stdout + done.stderr
 
 
 @pytest.mark.parametrize(("unit", "evaluated"), [("s", "15s"), ("m", "1m"), pytest.param("m", "15s", marks=pytest.mark.long)])
-def test_the_rules_fire_when_they_should_and_stay_quiet_else(tmp_path, unit, evaluated):
+def test_the_rules_fire_when_they_should_and_stay_quiet_else(files, tmp_path, unit, evaluated):
     """Cases whose samples are minutes apart last for hours."""
-    place = ROOT / "tests/lab/alerts"
-    whole = yaml.safe_load((place / "rules_test.yml").read_text())
+    cases = (ROOT / "tests/lab/alerts/rules_test.yml").read_text()
+    whole = yaml.safe_load(re.sub(r"((?:series|labels): '?\w+\{)(?!part_of)", r'\1part_of="holdfast", ', cases))
     assert {case["interval"][-1] for case in whole["tests"]} == {"s", "m"}
     part = {
-        "rule_files": [str(place / name) for name in whole["rule_files"]],
+        "rule_files": [str(files / "settings.yml"), str(files / "rules.yml")],
         "evaluation_interval": evaluated,
         "tests": [case for case in whole["tests"] if case["interval"].endswith(unit)],
     }

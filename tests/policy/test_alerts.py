@@ -23,22 +23,35 @@ def codes(root: Path) -> dict[str, tuple[str, str]]:
     return {key.value: (ast.unparse(said.elts[0]).lower(), said.elts[1].value) for key, said in zip(table.keys, table.values, strict=True)}
 
 
+def branches(annotation: str) -> list[str]:
+    """What an annotation can say, with placeholders as pages write them: one text, or that of each branch of its condition."""
+    named = re.sub(r"\{\{ (?:\$labels\.|\. \| first \| label `)(\w+)`? \}\}", r"<\1>", annotation)
+    return [part.strip() for part in re.split(r"\{\{-? (?:if|with|else|end)\b.*?\}\}", named) if part.strip()]
+
+
 def each_has_a_page_with_its_first_command(root: Path) -> list[str]:
     wrong = []
     for alert in alerts(root):
         page = root / alert["annotations"]["runbook_url"]
-        first = re.sub(r"\{\{ \$labels\.(\w+) \}\}", r"<\1>", alert["annotations"]["first"])
         if not page.is_file():
             wrong.append(f"{alert['alert']}: {page.relative_to(root)} is missing")
-        elif page.stem == alert["alert"] and f"$ {first}\n" not in page.read_text():
-            wrong.append(f"{page.name} does not begin with: {first}")
+        elif page.stem == alert["alert"]:
+            commands = [first.rpartition("then: ")[2] for first in branches(alert["annotations"]["first"])]
+            shown = [command for command in commands if f"$ {command}\n" in page.read_text()]
+            missing = [command for command in commands if command not in shown and not (shown and f"`{command}`" in page.read_text())]
+            wrong += [f"{page.name} does not begin with: {command}" for command in missing]
     return wrong
 
 
 def each_says_what_users_notice_as_its_page_does(root: Path) -> list[str]:
     said = [(alert["annotations"]["runbook_url"], alert["annotations"]["notice"]) for alert in alerts(root)]
     said += [(f"docs/alerts/{code}.md", notice) for code, (_, notice) in codes(root).items()]
-    return [page for page, notice in said if f"**Users notice.** {notice}\n" not in (root / page).read_text()]
+    wrong = []
+    for page, notice in said:
+        line, texts = re.search(r"\*\*Users notice\.\*\* (.*)", (root / page).read_text())[1], branches(notice)
+        if not all(text in line for text in texts):
+            wrong.append(page)
+    return wrong
 
 
 def health_is_as_severe_as_the_alert(root: Path) -> list[str]:
@@ -84,6 +97,13 @@ BREAKS: list[Break] = [
     (each_has_a_page_with_its_first_command, PAGE, "lamp status", "lamp state"),
     (each_says_what_users_notice_as_its_page_does, CODES_FILE, "It is dark", "Nothing"),
     (each_says_what_users_notice_as_its_page_does, RULES_FILE, "It is dark", "Nothing"),
+    (
+        each_has_a_page_with_its_first_command,
+        RULES_FILE,
+        '"lamp status {{ $labels.lamp }}"',
+        '"{{ if 1 }}lamp status <lamp>{{ else }}ls{{ end }}"',
+    ),
+    (each_says_what_users_notice_as_its_page_does, RULES_FILE, "It is dark.", '"{{ if 1 }}It is dark.{{ else }}Nothing.{{ end }}"'),
     (health_is_as_severe_as_the_alert, CODES_FILE, "WARNING", "CRITICAL"),
     (each_page_is_of_an_alert, "docs/alerts/LampLost.md", "", "# LampLost\n"),
     (each_is_tested, TESTS_FILE, "LampDark", "LampDarker"),

@@ -1,8 +1,7 @@
 # What fires, when, and what stays quiet. Times are those of the test's clock, which begins at 0 = 1970, so an age of 800 s is a timestamp of -800.
+# test_monitoring.py adds part_of="holdfast" to each input series and expected alert that does not begin with that label.
+# It supplies the rule files as the role writes them: two regions, backups on, and the nodes' data in /mnt/volume-1/redis.
 # `ALERTS` holds what fires, so a test names all alerts of a kind that may fire, and any other one fails it.
-rule_files: [settings.yml, ../../../roles/monitoring/files/rules.yml]
-evaluation_interval: 15s
-
 tests:
   - name: a node dies, and its breaker tries it every few seconds, with two scrapes missing in between
     interval: 5s
@@ -309,7 +308,7 @@ tests:
           - {labels: '{alertname="ClientsUseClosedRegion"}', value: 1}
           - {labels: '{alertname="NodeNotVoting"}', value: 1}
           - {labels: '{alertname="ZoneNotReady"}', value: 1}
-          - {labels: '{alertname="JobMissing"}', value: 6}
+          - {labels: '{alertname="JobMissing"}', value: 5}
 
   - name: no name server answers, and monitoring itself is broken
     interval: 15s
@@ -377,12 +376,13 @@ tests:
       - {series: 'probe_ssl_earliest_cert_expiry{job="edge_probe", region="east", zone="a", instance="a1", port="5001"}', values: "2000000x130"}
       - {series: 'probe_ssl_earliest_cert_expiry{job="tls", region="east", zone="a", instance="a1", port="6379"}', values: "1600000x130"}
       - {series: 'probe_ssl_earliest_cert_expiry{job="tls", region="east", zone="b", instance="b1", port="6379"}', values: "600000x130"}
+      - {series: 'probe_ssl_earliest_cert_expiry{job="tls", instance="c1", port="5001", certificate="given"}', values: "-1x130"}
       - {series: 'probe_success{job="dns", instance="ops1"}', values: "1x130"}
       - {series: 'probe_success{job="dns", instance="d1"}', values: "0x130"}
       - {series: 'probe_dns_serial{job="dns", instance="ops1"}', values: "2x130"}
       - {series: 'probe_dns_serial{job="dns", instance="d1"}', values: "3x130"}
     promql_expr_test:
-      - expr: count by (alertname, node, host, instance, port) (ALERTS{alertstate="firing", alertname!~"Watchdog|JobMissing|NoStandby"})
+      - expr: count by (alertname, node, host, instance, port, certificate) (ALERTS{alertstate="firing", alertname!~"Watchdog|JobMissing|NoStandby"})
         eval_time: 2h
         exp_samples:
           - {labels: '{alertname="BackupTooOld", instance="b1", node="db_g2"}', value: 1}
@@ -393,6 +393,80 @@ tests:
           - {labels: '{alertname="CertificateEnds", instance="a1", port="6379"}', value: 1}
           - {labels: '{alertname="CertificateEnds", instance="b1", port="6379"}', value: 1}
           - {labels: '{alertname="CertificateEndsThisWeek", instance="b1", port="6379"}', value: 1}
+          - {labels: '{alertname="CertificateEnds", instance="c1", port="5001", certificate="given"}', value: 1}
+          - {labels: '{alertname="CertificateEndsThisWeek", instance="c1", port="5001", certificate="given"}', value: 1}
           - {labels: '{alertname="NameServerDown", instance="d1"}', value: 1}
           - {labels: '{alertname="NameServersDisagree"}', value: 1}
           - {labels: '{alertname="DrillOverdue"}', value: 1}
+
+  - name: a nearly full file system is critical only if Holdfast needs it
+    interval: 1m
+    input_series:
+      - {series: 'node_filesystem_avail_bytes{job="host", instance="a1", fstype="ext4", mountpoint="/"}', values: "13x8"}
+      - {series: 'node_filesystem_size_bytes{job="host", instance="a1", fstype="ext4", mountpoint="/"}', values: "100x8"}
+      - {series: 'node_filesystem_avail_bytes{job="host", instance="a1", fstype="ext4", mountpoint="/mnt/volume-1"}', values: "13x8"}
+      - {series: 'node_filesystem_size_bytes{job="host", instance="a1", fstype="ext4", mountpoint="/mnt/volume-1"}', values: "100x8"}
+      - {series: 'node_filesystem_avail_bytes{job="host", instance="a1", fstype="ext4", mountpoint="/var"}', values: "13x8"}
+      - {series: 'node_filesystem_size_bytes{job="host", instance="a1", fstype="ext4", mountpoint="/var"}', values: "100x8"}
+      - {series: 'node_filesystem_avail_bytes{job="host", instance="a1", fstype="ext4", mountpoint="/var/lib/docker"}', values: "13x8"}
+      - {series: 'node_filesystem_size_bytes{job="host", instance="a1", fstype="ext4", mountpoint="/var/lib/docker"}', values: "100x8"}
+      - {series: 'node_filesystem_avail_bytes{job="host", instance="a1", fstype="ext4", mountpoint="/var/log/holdfast"}', values: "13x8"}
+      - {series: 'node_filesystem_size_bytes{job="host", instance="a1", fstype="ext4", mountpoint="/var/log/holdfast"}', values: "100x8"}
+      - {series: 'node_filesystem_avail_bytes{job="host", instance="a1", fstype="ext4", mountpoint="/boot"}', values: "13x8"}
+      - {series: 'node_filesystem_size_bytes{job="host", instance="a1", fstype="ext4", mountpoint="/boot"}', values: "100x8"}
+      - {series: 'node_filesystem_avail_bytes{job="host", instance="a1", fstype="ext4", mountpoint="/mnt/volume"}', values: "13x8"}
+      - {series: 'node_filesystem_size_bytes{job="host", instance="a1", fstype="ext4", mountpoint="/mnt/volume"}', values: "100x8"}
+    promql_expr_test:
+      - expr: count by (alertname, severity, mountpoint) (ALERTS{alertname=~".*Disk.*", alertstate="firing"})
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{alertname="DiskNearlyFull", severity="critical", mountpoint="/"}', value: 1}
+          - {labels: '{alertname="DiskNearlyFull", severity="critical", mountpoint="/mnt/volume-1"}', value: 1}
+          - {labels: '{alertname="DiskNearlyFull", severity="critical", mountpoint="/var"}', value: 1}
+          - {labels: '{alertname="DiskNearlyFull", severity="critical", mountpoint="/var/lib/docker"}', value: 1}
+          - {labels: '{alertname="DiskNearlyFull", severity="critical", mountpoint="/var/log/holdfast"}', value: 1}
+          - {labels: '{alertname="OtherDiskNearlyFull", severity="warning", mountpoint="/boot"}', value: 1}
+          - {labels: '{alertname="OtherDiskNearlyFull", severity="warning", mountpoint="/mnt/volume"}', value: 1}
+
+  - name: the Alertmanagers part; later one of them stops, which is not a split
+    interval: 1m
+    input_series:
+      - {series: 'up{job="prometheus", instance="ops1"}', values: "1x30"}
+      - {series: 'up{job="alertmanager", instance="ops1"}', values: "1x30"}
+      - {series: 'up{job="alertmanager", instance="d1"}', values: "1x25 0x4"}
+      - {series: 'alertmanager_cluster_members{job="alertmanager", instance="ops1"}', values: "2x11 1x18"}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="AlertmanagerClusterSplit"}', eval_time: 11m}
+      - expr: count by (instance) (ALERTS{alertname="AlertmanagerClusterSplit", alertstate="firing"})
+        eval_time: 24m
+        exp_samples: [{labels: '{instance="ops1"}', value: 1}]
+      - {expr: 'ALERTS{alertname="AlertmanagerClusterSplit"}', eval_time: 28m}
+
+  - name: Alertmanager is missed where Prometheus is ours
+    interval: 1m
+    input_series:
+      - {series: 'up{job="prometheus", instance="ops1"}', values: "1x8"}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="JobMissing", job="alertmanager", alertstate="firing"})
+        eval_time: 7m
+        exp_samples: [{labels: "{}", value: 1}]
+
+  - name: an upgrade adds part_of to a counter that was raised long ago
+    interval: 1m
+    input_series:
+      - {series: 'ap_two_values_total{part_of="none yet", job="service", region="east", zone="a", node="db_g2"}', values: "3x70"}
+      - {series: 'ap_two_values_total{job="service", region="east", zone="a", node="db_g2"}', values: "_x70 3x5"}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="TwoValuesOneVersion"}', eval_time: 74m}
+
+  - name: other targets of a shared Prometheus are in trouble
+    interval: 1m
+    input_series:
+      - {series: 'up{part_of="shop", job="shop", instance="shop1"}', values: "0x20"}
+      - {series: 'up{part_of="shop", job="host", region="east", instance="shop1"}', values: "0x20"}
+      - {series: 'redis_up{part_of="shop", job="redis", instance="cache1"}', values: "0x20"}
+      - {series: 'probe_ssl_earliest_cert_expiry{part_of="shop", job="websites", instance="shop1"}', values: "3600x20"}
+      - {series: 'prometheus_config_last_reload_successful{part_of="shop", job="prometheus", instance="own"}', values: "0x20"}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname!~"Watchdog|JobMissing|NoStandby|DrillOverdue"}', eval_time: 15m}
+      - {expr: 'ALERTS{alertname="JobMissing", job="alertmanager"}', eval_time: 15m}

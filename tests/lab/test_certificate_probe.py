@@ -1,0 +1,70 @@
+"""The monitors read the expiry of the certificate that clients get: a real HAProxy and blackbox exporter with the roles' files."""
+
+import contextlib
+import re
+import socket
+import subprocess
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+
+import jinja2
+import requests
+import yaml
+from cryptography import x509
+from cryptography.hazmat.primitives import hashes, serialization
+from cryptography.hazmat.primitives.asymmetric import ec
+from test_dashboards import until
+from test_exporters import free_port
+from test_monitoring import DEBIAN, ROOT, written
+
+
+def self_signed(path: Path, name: str, days: int) -> float:
+    """Writes certificate and key into one file, and returns the expiry."""
+    key, now = ec.generate_private_key(ec.SECP256R1()), datetime.now(UTC).replace(microsecond=0)
+    subject, expiry = x509.Name.from_rfc4514_string(f"CN={name}"), now + timedelta(days=days)
+    builder = x509.CertificateBuilder(
+        subject, subject, key.public_key(), 1, (now - timedelta(days=9)).replace(tzinfo=None), expiry.replace(tzinfo=None)
+    )
+    pem = serialization.Encoding.PEM
+    path.parent.mkdir()
+    path.write_bytes(
+        builder.sign(key, hashes.SHA256()).public_bytes(pem)
+        + key.private_bytes(pem, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
+    )
+    return expiry.timestamp()
+
+
+def listens(port: int) -> bool:
+    with socket.socket() as client:
+        return client.connect_ex(("127.0.0.1", port)) == 0
+
+
+def test_the_given_certificate_is_probed_even_after_it_has_expired(tmp_path):
+    names, edge, exporter = ["*.kv.example.net"], free_port(), free_port()
+    written(tmp_path, edge_certificate_file="given.pem", edge_server_names=names)
+    targets = [
+        one["labels"] for job in yaml.safe_load((tmp_path / "scrape.yml").read_text())["scrape_configs"] for one in job["static_configs"]
+    ]
+    given = {labels["instance"]: labels for labels in targets if labels.get("certificate") == "given"}
+    assert {name: labels["port"] for name, labels in given.items()} == dict.fromkeys(["lab-a1", "lab-b1", "lab-c1", "lab-dr1"], "5001")
+
+    expiry = self_signed(tmp_path / "given/tls.crt", names[0], days=-1)
+    self_signed(tmp_path / "tls/tls.crt", "lab-a1", days=80)
+    listed = jinja2.Template((ROOT / "roles/edge/templates/certificates.list.j2").read_text())
+    (tmp_path / "list").write_text(
+        listed.render(edge_server_names=names, inventory_hostname="lab-a1").replace("/etc/haproxy", str(tmp_path)) + "\n"
+    )
+    (tmp_path / "haproxy.cfg").write_text(
+        f"global\n  maxconn 10\nfrontend edge\n  mode http\n  timeout client 5s\n  bind 127.0.0.1:{edge} ssl crt-list {tmp_path}/list\n"
+    )
+    blackbox = DEBIAN / "prometheus-blackbox-exporter/usr/bin/prometheus-blackbox-exporter"
+    with (tmp_path / "log").open("w") as log, contextlib.ExitStack() as running:
+        for command in (
+            [ROOT / ".venv/bin/haproxy", "-db", "-f", tmp_path / "haproxy.cfg"],
+            [blackbox, f"--config.file={tmp_path}/blackbox.yml", f"--web.listen-address=127.0.0.1:{exporter}"],
+        ):
+            running.callback(running.enter_context(subprocess.Popen(command, stdout=log, stderr=log)).kill)
+        until(lambda: listens(edge) and listens(exporter), tmp_path / "log")
+        query = {name.removeprefix("__param_"): value for name, value in given["lab-a1"].items() if name.startswith("__param_")}
+        metrics = requests.get(f"http://127.0.0.1:{exporter}/probe", query | {"target": f"127.0.0.1:{edge}"}, timeout=30).text
+    assert [float(value) for value in re.findall(r"^probe_ssl_earliest_cert_expiry (.*)", metrics, re.M)] == [expiry], metrics

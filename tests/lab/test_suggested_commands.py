@@ -1,0 +1,203 @@
+"""Every command that alerts, their pages and `holdfast health` suggest passes its runbook's own argument check, as printed."""
+
+import json
+import os
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+import yaml
+from holdfast.health import host
+from holdfast.health.deployment import Deployment
+from holdfast.health.judge import Side, judge
+from holdfast.nodes.guard import FENCED, MEMBER, PROMOTED, RECOVERING
+from holdfast.nodes.status import Status
+from host_variables import add_vault
+from loaded_ansible import ROOT, playbook
+from test_dashboards import play
+from test_monitoring import program
+from test_typed_commands import code, problem
+
+sys.path.append(str(ROOT / "app/tests/unit"))
+from test_region import AWAY, NAMES, copy, primary
+
+HOST = "a1.east.example.net"
+#: What a reader of a page fills in. Alerts and `holdfast health` may leave only a decision open.
+PLACEHOLDERS = {"<region>": "west", "<host>": HOST}
+DECISION = {"<that region>": "west"}
+#: Region -> (its hosts are up, it serves).
+STATES = {
+    "active lost": {"east": (0, 0), "west": (1, 0)},
+    "other serves": {"east": (0, 0), "west": (1, 1)},
+    "both lost": {"east": (0, 0), "west": (0, 0)},
+    "only region lost": {"east": (0, 0)},
+}
+QUOTED = r'"(?:[^"\\]|\\.)*"'
+
+
+@pytest.fixture(scope="module")
+def inventory(tmp_path_factory) -> Path:
+    """The example, which allows no drills, in a folder whose name needs quoting for the shell and for YAML."""
+    place = shutil.copytree(ROOT / "inventories/production", tmp_path_factory.mktemp("commands") / 'Zoë\'s "prod" 1')
+    add_vault(place)
+    tasks = [
+        {
+            "ansible.builtin.template": {
+                "src": str(ROOT / "roles/monitoring/templates/rules.yml.j2"),
+                "dest": str(place.parent / "rules.yml"),
+            }
+        },
+        {"ansible.builtin.copy": {"content": "{{ app_playbook_command }}", "dest": str(place.parent / "command")}},
+    ]
+    play(place.parent, {"hosts": HOST, "connection": "local", "gather_facts": False, "tasks": tasks}, place)
+    return place
+
+
+@pytest.fixture(scope="module")
+def deployment(inventory) -> Deployment:
+    return Deployment((inventory.parent / "command").read_text(), HOST, {"127.0.0.1": HOST})
+
+
+@pytest.fixture(scope="module")
+def annotations(inventory) -> dict[tuple[str, str, str], dict[str, str]]:
+    """(state, alert, its label `certificate`) -> what Prometheus renders. Each alert is made to fire; the recording rules are real."""
+    rules = yaml.safe_load((inventory.parent / "rules.yml").read_text())
+    alerts = [rule for group in rules["groups"] for rule in group["rules"] if "alert" in rule]
+    for alert in alerts:
+        alert.update({"expr": "firing", "for": "0s"})
+    (inventory.parent / "firing.yml").write_text(yaml.safe_dump(rules))
+    tests = []
+    for state, regions in STATES.items():
+        labels = f'state="{state}", region="east", instance="{HOST}", host="{HOST}", node="db_g1"'
+        series = {f"firing{{{labels}}}": 1, f'firing{{{labels}, certificate="given"}}': 1}
+        for region, (up, serves) in regions.items():
+            series[f'up{{part_of="holdfast", job="host", region="{region}"}}'] = up
+            if up:
+                series[f'node_voting{{part_of="holdfast", job="service", region="{region}", node="db_g1"}}'] = serves
+        inputs = [{"series": name, "values": f"{value}x2"} for name, value in series.items()]
+        tests.append({"input_series": inputs, "alert_rule_test": [{"alertname": one["alert"], "eval_time": "1m"} for one in alerts]})
+    (inventory.parent / "test.yml").write_text(yaml.safe_dump({"rule_files": ["firing.yml"], "tests": tests}))
+    # promtool prints the alerts that a test did not expect, and these expect none.
+    shown = program("promtool", "promtool", "test", "rules", inventory.parent / "test.yml").stderr
+    rendered = {}
+    for pair in re.findall(r"Labels:(.*)\n\s*Annotations:(.*)", shown):
+        labels, texts = ({name: json.loads(value) for name, value in re.findall(rf"(\w+)=({QUOTED})", part)} for part in pair)
+        rendered[labels["state"], labels["alertname"], labels.get("certificate", "")] = texts
+    assert len(rendered) == len(STATES) * len(alerts) * 2, shown
+    assert not [text for texts in rendered.values() for text in texts.values() if re.search(r"<error|<no value>|\{\{", text)]
+    return rendered
+
+
+def from_health() -> set[str]:
+    """The next commands for each pair of these states of two regions, and for one node in trouble."""
+    closed = {"state": FENCED, "fenced_from": MEMBER, "fenced_epoch": 1}
+
+    def states(region: str, other: str) -> list[dict[str, Status]]:
+        serving, replicas = {n: primary(n, region) for n in NAMES}, {n: copy(n, other) for n in NAMES}
+        return [
+            *(serving | {"a": status} for status in (serving["a"], AWAY, Status(True), Status(False, "auth"), replicas["a"])),
+            serving | {"a": primary("a", region, confirmed=False)},
+            {n: primary(n, region, 2, PROMOTED) for n in NAMES},
+            {n: primary(n, region, 2, **closed) for n in NAMES},
+            replicas,
+            replicas | {"a": primary("a", region, 2, RECOVERING, promoted_epoch=2)},
+            dict.fromkeys(NAMES, AWAY),
+        ]
+
+    addresses = dict.fromkeys(NAMES, "127.0.0.1")
+    causes = [({}, {}), ({"a": "its certificate is refused"}, {}), ({}, {"a": "Bad file format"}), ({}, {"a": "AOF write error"})]
+    sides = [
+        (Side("west", west, addresses, *cause), Side("east", east, addresses))
+        for west in states("west", "east")
+        for east in states("east", "west")
+        for cause in causes
+    ]
+    findings = [finding for pair in sides for finding in judge(*pair)[1]]
+    return {
+        finding.next.replace("node=a", "node=db_g1") for finding in [*findings, *host.differing_versions({"1": ["a"], "2": ["b"]}, "here")]
+    }
+
+
+def from_pages(deployment: Deployment) -> set[str]:
+    """A runbook's name alone is a reference; with arguments it is a command."""
+    pages = [*ROOT.glob("docs/alerts/*.md"), ROOT / "docs/on-call.md"]
+    commands = {command for page in pages for command in code(page.read_text()) if re.search(r"runbooks/\w+\.yml +-", command)}
+    return {filled(deployment.complete(command), PLACEHOLDERS) for command in commands}
+
+
+def filled(command: str, values: dict[str, str]) -> str:
+    return re.sub(r"<[^>]*>", lambda match: values.get(match[0], match[0]), command)
+
+
+def commands_in(advice: str) -> list[str]:
+    """Ours, without the words around them."""
+    return re.findall(r"(?:^|[:;] )((?:ansible-playbook|holdfast) .*?)(?=; |, which |$)", advice)
+
+
+def rejection(command: str, place: Path) -> str:
+    """Runs the runbook up to its argument check, which contacts no host. Returns '' if the command passes."""
+    name, runbook, *arguments = shlex.split(command)
+    if name != "ansible-playbook" or re.search("[<>]", command):
+        return "it cannot be pasted"
+    first = yaml.safe_load((ROOT / runbook).read_text())[0]
+    [check] = [task for task in first["tasks"] if task.get("ansible.builtin.import_role", {}).get("tasks_from") == "arguments"]
+    if not (place / "runbooks").exists():
+        (place / "runbooks").mkdir()
+        (place / "runbooks/group_vars").symlink_to(ROOT / "runbooks/group_vars")
+    (place / runbook).write_text(yaml.safe_dump([first | {"tasks": [check]}]))
+    done = playbook(place / runbook, *arguments)
+    return done.stdout + done.stderr if done.returncode else ""
+
+
+def test_every_suggested_command_is_accepted(annotations, deployment, inventory, tmp_path):
+    health = {filled(deployment.complete(advice), DECISION) for advice in from_health()}
+    source = (ROOT / "app/src/holdfast/health/judge.py").read_text()
+    named = {path.stem for path in ROOT.glob("runbooks/*.yml") if re.search(rf'["/]{path.stem}[".]', source)}
+    assert named == set(re.findall(r"runbooks/(\w+)", " ".join(health))), "from_health() lacks a state"
+
+    advice = health | {texts["first"] for texts in annotations.values()}
+    commands = {command for text in advice for command in commands_in(text)} | from_pages(deployment)
+    assert all(any("runbooks/" in command for command in commands_in(text)) for text in advice if "runbooks/" in text)
+    assert {command: why for command in commands if (why := problem(command))} == {}
+    plays = [shlex.split(command) for command in commands if not command.startswith("holdfast ")]
+    assert [words for words in plays if words[2:4] != ["-i", str(inventory)]] == []
+
+    # The check treats both regions alike, so one of two commands that differ only in the region is enough.
+    distinct = {re.sub("to=(east|west)", "", command): command for command in sorted(commands) if "runbooks/" in command}
+    assert {command: why for command in distinct.values() if (why := rejection(command, tmp_path))} == {}
+
+
+@pytest.mark.parametrize("arguments", ["--check -e to=west", "--check -e '{reason: no region is named}'"])
+def test_control(deployment, tmp_path, arguments):
+    assert "[ERROR]" in rejection(
+        deployment.complete(f"ansible-playbook runbooks/dr_follow.yml -i inventories/<env> {arguments}"), tmp_path
+    )
+
+
+def test_a_failover_is_suggested_only_to_a_region_that_can_take_over(annotations):
+    unseen = {state: annotations[state, "RegionUnseen", ""] for state in STATES}
+    assert [state for state, texts in unseen.items() if "dr_failover" in str(texts)] == ["active lost"]
+    assert " -e to=west " in unseen["active lost"]["first"]
+    assert [state for state, texts in unseen.items() if "dr_follow" in texts["summary"]] == ["other serves"]
+    assert [state for state, texts in unseen.items() if texts["notice"] != unseen["active lost"]["notice"]] == ["other serves"]
+    assert all(" -e to=east " in annotations["other serves", alert, ""]["first"] for alert in ("NoStandby", "DrillOverdue"))
+
+
+@pytest.mark.parametrize("alert", ["CertificateEnds", "CertificateEndsThisWeek"])
+def test_a_given_certificate_is_replaced_and_not_rotated(annotations, alert):
+    private, given = (annotations["other serves", alert, kind]["first"] for kind in ("", "given"))
+    assert "rotate_certificates.yml" in private and "rotate_certificates.yml" not in given
+    assert given.endswith("--tags edge")
+
+
+def test_the_package_is_run_by_its_own_command(tmp_path):
+    """An installed package has no pyproject.toml beside its ansible.cfg."""
+    (tmp_path / "ansible.cfg").touch()
+    show = ["lab-a1", "-i", "inventories/lab", "--playbook-dir", "playbooks", "-m", "debug", "-a", "var=playbook_command"]
+    env = os.environ | {"ANSIBLE_CONFIG": str(tmp_path / "ansible.cfg")}
+    done = subprocess.run([ROOT / ".venv/bin/ansible", *show], cwd=ROOT, env=env, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    assert f'"holdfast-deploy <playbook> -i {shlex.quote(str(ROOT / "inventories/lab"))}"' in done.stdout, done.stdout + done.stderr
