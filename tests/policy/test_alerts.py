@@ -46,10 +46,10 @@ def each_has_a_page_with_its_first_command(root: Path) -> list[str]:
 def each_says_what_users_notice_as_its_page_does(root: Path) -> list[str]:
     said = [(alert["annotations"]["runbook_url"], alert["annotations"]["notice"]) for alert in alerts(root)]
     said += [(f"docs/alerts/{code}.md", notice) for code, (_, notice) in codes(root).items()]
-    wrong = []
+    wrong, conditional = [], {page for page, notice in said if len(branches(notice)) > 1}
     for page, notice in said:
         line, texts = re.search(r"\*\*Users notice\.\*\* (.*)", (root / page).read_text())[1], branches(notice)
-        if not all(text in line for text in texts):
+        if not (all(text in line for text in texts) if page in conditional else line == notice):
             wrong.append(page)
     return wrong
 
