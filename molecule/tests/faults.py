@@ -223,7 +223,7 @@ def cure(lab, fault: Fault, finding: dict) -> None:
     place, command = re.fullmatch(r"(?:on (\S+): )?(.*)", finding["next"]).groups()
     by_address = {host["address"]: name for name, host in lab.hosts.items()}
     if command.startswith("ansible-playbook "):
-        _type(f"{command} {fault.typed}".replace("<env>", "lab").replace("<this host>", fault.host))
+        _type(f"{command} {fault.typed}")
     elif not fault.outside:
         lab.host(by_address[place] if place else fault.host).check_output(command)
     if fault.outside:

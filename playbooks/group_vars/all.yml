@@ -34,6 +34,15 @@ evidence_directory: "{{ kept_directory }}/evidence"
 rotation_handout_directory: "{{ kept_directory }}/tokens"
 drill_authorization_file: "{{ kept_directory }}/tokens/runbooks"
 
+# How operators run a playbook on this inventory; its path replaces <playbook>. Alerts, their pages and `holdfast health` print commands in this form.
+playbook_command: >-
+  {%- set root, inventory = ansible_config_file | default('/', true) | dirname | realpath, inventory_dir | realpath -%}
+  {%- if (root ~ '/pyproject.toml') is exists -%}
+  ansible-playbook <playbook> -i {{ (inventory | relpath(root) if inventory.startswith(root ~ '/') else inventory) | quote }}
+  {%- else -%}
+  holdfast-deploy <playbook> -i {{ inventory | quote }}
+  {%- endif -%}
+
 # The images that run, by digest. playbooks/images.yml builds and pushes them, and writes both files: commit them with the change that caused it.
 images_lock_file: "{{ inventory_dir }}/images.lock.yml"
 images_sbom_directory: "{{ inventory_dir }}/sbom"
@@ -148,6 +157,10 @@ monitoring_monitors: "{{ exporters_monitors }}"
 monitoring_host_port: "{{ exporters_host_port | int }}"
 monitoring_containers_port: "{{ exporters_containers_port | int }}"
 monitoring_domain: "{{ public_domain or 'localhost' }}"  # asked of name servers only
+monitoring_playbook_command: "{{ playbook_command }}"
+monitoring_data_directories: >-
+  {{ (groups.zones | map('extract', hostvars, 'redis_node_data_directory') + groups.zones | map('extract', hostvars, 'backup_store_directory')
+      + groups.operations | map('extract', hostvars) | map(attribute='backup_server_directory', default='/srv/holdfast/restic')) | unique }}
 
 # Every host of both regions, and what it shows.
 monitoring_hosts: >-
@@ -158,11 +171,15 @@ monitoring_hosts: >-
                             'containers': host.exporters_containers | default([]), 'nodes': host.redis_node_nodes | default([])}) -%}
   {%- endfor -%}
   {{ found }}
-# Certificates that no client of the service sees: those of the nodes, the registry and the backups' server.
+# Certificates that the edges' health probes do not see: those of the nodes, the registry and the backups' server, and edge_certificate_file.
 monitoring_tls: >-
   {%- set found = [] -%}
   {%- for host in monitoring_hosts -%}
   {%- for node in host.nodes -%}{%- set _ = found.append(host | combine({'port': node.port})) -%}{%- endfor -%}
+  {%- if host.name in groups.zones and hostvars[host.name].edge_certificate_file | default('') -%}
+  {%- set edge = hostvars[host.name] -%}
+  {%- set _ = found.append(host | combine({'port': edge.edge_cp_port | int, 'server_name': edge.edge_server_names | default([]) | first | default('')})) -%}
+  {%- endif -%}
   {%- if host.name in groups.operations -%}
   {%- for port in [registry_port | int] + ([backup_server_port | int] if backup_server_wanted | bool else []) -%}
   {%- set _ = found.append(host | combine({'port': port})) -%}

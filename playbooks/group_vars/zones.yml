@@ -36,6 +36,7 @@ app_secret_key: "{{ vault_app_secret_key }}"
 app_secret_key_previous: "{{ vault_app_secret_key_previous }}"
 app_api_tokens: "{{ vault_app_api_tokens }}"
 app_monitors: "{{ monitoring_readers }}"
+app_playbook_command: "{{ playbook_command }}"
 
 # The same in every zone of a region: edges find each other by them.
 edge_cp_port: 5001

@@ -9,7 +9,7 @@ from runs import ROOT
 DOCKER = """#!/bin/sh
 if [ "$1" = ps ]; then cat "$RUNNING"; elif [ "$1" = logs ]; then printf 'one\\ntwo of %s\\n' "$4"; else echo "$@"; fi
 """
-FACTS = " ".join(f"--env HOLDFAST_{name}" for name in ("RUNBOOK_LOCK", "CONTAINERS", "LAST_WORDS", "NODES"))
+FACTS = " ".join(f"--env HOLDFAST_{name}" for name in ("RUNBOOK_LOCK", "CONTAINERS", "LAST_WORDS", "NODES", "DEPLOYMENT"))
 ALL = ["db_g1", "backup_db_g1", "backup_db_g2", "app_replicate", "app_cp_2", "app_cp_1", "app_ap_1", "edge"]
 
 
@@ -17,7 +17,8 @@ def ask(place, running, *words, docker=DOCKER):
     (place / "docker").write_text(docker)
     (place / "docker").chmod(0o755)
     (place / "running").write_text("".join(f"{name}\n" for name in running))
-    (place / "holdfast").write_text((ROOT / "roles/app/files/holdfast").read_text().replace("/opt/holdfast", str(place)))
+    script = (ROOT / "roles/app/files/holdfast").read_text()
+    (place / "holdfast").write_text(script.replace("/opt/holdfast", str(place)).replace("/etc/holdfast", str(place)))
     env = os.environ | {"PATH": f"{place}:{os.environ['PATH']}", "RUNNING": str(place / "running")}
     done = subprocess.run(["sh", place / "holdfast", *words], env=env, capture_output=True, text=True)
     return done.returncode, (done.stdout + done.stderr).strip()
@@ -29,6 +30,11 @@ def test_it_is_told_what_a_container_does_not_see(tmp_path, command):
     code, said = ask(tmp_path, ALL, command, docker=container)
     assert code == 0 and said.splitlines() == ALL
     assert ask(tmp_path, ALL, "region", "status", docker=container) == (0, "")
+
+
+def test_health_is_told_how_the_deployment_is_run(tmp_path):
+    (tmp_path / "deployment.json").write_text('{"host": "a1"}')
+    assert ask(tmp_path, ALL, "health", docker=DOCKER.replace('echo "$@"', 'echo "$HOLDFAST_DEPLOYMENT"')) == (0, '{"host": "a1"}')
 
 
 def test_health_is_told_what_containers_said_that_do_not_run_or_were_just_started(tmp_path):

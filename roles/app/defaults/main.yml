@@ -15,6 +15,7 @@ app_circuit_breaker_threshold: 5
 app_circuit_breaker_window_seconds: 10
 app_audit_pseudonymise: true
 app_monitors: {}
+app_playbook_command: ansible-playbook <playbook> -i inventories/<env>
 app_cpus: "1.0"
 app_memory_limit: 256M
 app_only: []

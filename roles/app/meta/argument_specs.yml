@@ -122,6 +122,10 @@ argument_specs:
           addresses: {type: list, elements: str, description: "Each Prometheus, as https://host:port."}
           username: {type: str, description: A name that may read and change nothing.}
           password: {type: str, description: Its password.}
+      app_playbook_command:
+        type: str
+        default: ansible-playbook <playbook> -i inventories/<env>
+        description: How operators run a playbook, for the commands that `holdfast health` suggests. Its path replaces <playbook>.
       app_cpus:
         type: str
         default: "1.0"

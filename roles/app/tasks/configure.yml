@@ -35,6 +35,16 @@
     group: root
     mode: "0755"
 
+- name: Write the names that `holdfast health` puts into suggested commands
+  ansible.builtin.copy:
+    content: "{{ {'command': app_playbook_command, 'host': inventory_hostname, 'names': __app_host_names} | to_json }}"
+    dest: /etc/holdfast/deployment.json
+    owner: root
+    group: root
+    mode: "0644"
+  vars:
+    __app_host_names: "{{ (app_nodes + app_peer_nodes) | items2dict(key_name='address', value_name='host') }}"
+
 - name: Write the service's Compose file
   ansible.builtin.template:
     src: app.yaml.j2

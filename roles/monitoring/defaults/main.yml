@@ -17,6 +17,8 @@ monitoring_max_staleness_ms: 5000
 monitoring_rpo_seconds: 300
 monitoring_backup_seconds: 0
 monitoring_keeps_time: true
+monitoring_playbook_command: ansible-playbook <playbook> -i inventories/<env>
+monitoring_data_directories: [/srv/holdfast/redis, /srv/holdfast/backup, /srv/holdfast/restic]
 monitoring_silenced: [none]
 monitoring_silence_seconds: 600
 monitoring_silence_reason: planned work

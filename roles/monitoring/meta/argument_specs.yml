@@ -31,7 +31,7 @@ argument_specs:
           type: list
           elements: dict
           default: []
-          description: Hosts as above, each with a port whose certificate is watched.
+          description: Hosts as above, each with a port whose certificate is watched. With a server_name it is the edge_certificate_file shown for that name.
         monitoring_name_servers:
           type: list
           elements: dict
@@ -76,6 +76,15 @@ argument_specs:
           type: bool
           default: true
           description: Whether each host keeps its own time (baseline_keeps_time).
+        monitoring_playbook_command:
+          type: str
+          default: ansible-playbook <playbook> -i inventories/<env>
+          description: How operators run a playbook, for the commands in alerts and their pages. Its path replaces <playbook>.
+        monitoring_data_directories:
+          type: list
+          elements: str
+          default: [/srv/holdfast/redis, /srv/holdfast/backup, /srv/holdfast/restic]
+          description: Directories with data or backups. A nearly full file system is critical if it holds one of them, Docker's data, logs or /.
   # Without monitoring_receivers: Ansible would stop at a Go template in it before preflight can explain the mistake.
   preflight:
     short_description: Checks the settings and the alert receivers; changes nothing

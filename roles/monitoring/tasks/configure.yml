@@ -66,8 +66,8 @@
   when: not ansible_check_mode
 
 - name: Write the rules
-  ansible.builtin.copy:
-    src: rules.yml
+  ansible.builtin.template:
+    src: rules.yml.j2
     dest: /etc/holdfast/monitoring/rules/rules.yml
     owner: root
     group: root

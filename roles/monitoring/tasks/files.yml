@@ -7,8 +7,8 @@
   loop: [prometheus, grafana]
 
 - name: Write the rules
-  ansible.builtin.copy:
-    src: rules.yml
+  ansible.builtin.template:
+    src: rules.yml.j2
     dest: "{{ monitoring_files_directory }}/prometheus/rules.yml"
     mode: "0644"
 

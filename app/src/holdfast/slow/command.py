@@ -11,6 +11,7 @@ from typing import Any
 
 from .. import settings
 from ..errors import SettingsError
+from ..health.deployment import Deployment
 from ..health.host import rows
 from . import plan, report
 from .figures import HERE, Look
@@ -40,7 +41,7 @@ def _show(looks: Mapping[str, Look | None], client: Mapping[str, Any], as_json: 
     if as_json:
         sys.stdout.write(json.dumps(own.as_json() if own else report.as_json(parts(looks, client), looks)) + "\n")
     else:
-        sys.stdout.write(report.text(parts(looks, client), looks))
+        sys.stdout.write(Deployment.load(os.environ).complete(report.text(parts(looks, client), looks)))
     return 0
 
 
