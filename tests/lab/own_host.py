@@ -17,7 +17,7 @@ from runs import ROOT
 HOST = {"ansible_connection": "local", "ansible_python_interpreter": "{{ ansible_playbook_python }}", "ansible_become": False}
 
 
-PATH = ":".join([*map(str, (ROOT / ".venv/debian").glob("*/usr/*bin")), os.environ["PATH"], "/usr/sbin", "/sbin"])
+PATH = ":".join([*map(str, (ROOT / ".venv/debian").glob("*/usr/*bin")), "/usr/local/sbin", os.environ["PATH"], "/usr/sbin", "/sbin"])
 
 
 class OwnHost:

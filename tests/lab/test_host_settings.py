@@ -68,6 +68,10 @@ def keys(host):
 
 def test_who_has_many_keys_gets_in_and_is_not_shut_out_for_others_mistakes(host, keys):
     """With the real server, whichever release it is: older ones know neither penalties nor the option that exempts from them."""
+    # Without systemd; test_ssh_access.py covers the restart and the rollback.
+    (host.etc / "systemd/system").mkdir(parents=True, exist_ok=True)
+    (host.etc / "ssh/sshd_config").write_text("Include /etc/ssh/sshd_config.d/10-holdfast.conf\n")
+    assert host.run("sh", "-c", "mount -t tmpfs tmpfs /usr/local/sbin && ln -s /bin/true /usr/local/sbin/systemctl").returncode == 0
     done = host.play("baseline", "ssh", firewall_admin_networks=["127.0.0.5/8", "2001:db8::/32"])
     assert done.returncode == 0, done.stdout + done.stderr
 

@@ -3,6 +3,8 @@ baseline_extra_ca_certificates: ""
 baseline_journal_max_bytes: 1073741824
 baseline_keeps_time: true
 baseline_ntp_servers: []
+baseline_root_login: auto
+baseline_ssh_rollback_seconds: 120
 baseline_sysctl:
   vm.overcommit_memory: 1
   net.core.somaxconn: 4096

@@ -24,6 +24,17 @@ argument_specs:
         elements: str
         default: []
         description: Time servers; empty for Debian's pool. AP writes are ordered by clocks, so all hosts need the same time.
+      baseline_root_login:
+        type: str
+        default: auto
+        choices: [auto, keep, disable]
+        description: >-
+          Whether root keeps its SSH login by key and its console password. With auto it does on hosts to which Ansible connects as root, or did in an
+          earlier run. disable is refused while Ansible connects as root.
+      baseline_ssh_rollback_seconds:
+        type: int
+        default: 120
+        description: A change to the SSH server or to root's password is rolled back after this time, unless a new login has confirmed it.
       baseline_sysctl:
         type: dict
         description: >-

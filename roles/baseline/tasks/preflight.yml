@@ -19,3 +19,16 @@
   vars:
     __baseline_fault: >-
       {{ '' if baseline_extra_ca_certificates == '' else lookup('given_pem', baseline_extra_ca_certificates, want='faults', beside='certificates') }}
+
+- name: Verify that a user who logs in by password also has a key
+  baseline_login:
+    verify: with_password
+  register: __baseline_login
+
+- name: Assert that the user that Ansible connects as keeps its login
+  ansible.builtin.assert:
+    that: baseline_root_login != 'disable' or __baseline_login.user != 'root'
+    fail_msg: >-
+      baseline_root_login is disable, but Ansible connects to {{ inventory_hostname }} as root and would be locked out.
+      Set ansible_user to a user with a key and sudo, or remove baseline_root_login.
+    quiet: true

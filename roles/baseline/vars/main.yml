@@ -19,3 +19,9 @@ __baseline_kernel_wrong: >-
   {{ wrong }}
 # Before the line of chrony.conf that is turned off.
 __baseline_instead: "#Holdfast uses baseline_ntp_servers: "
+
+# Of ssh.yml. Once kept, root's login stays: one run by a colleague with an account of their own must not lock out those who use root.
+__baseline_keeps_root: >-
+  {{ __baseline_login.user == 'root' or baseline_root_login == 'keep' or (baseline_root_login == 'auto' and __baseline_sshd.root_login) }}
+__baseline_locks_root: "{{ not (__baseline_keeps_root or __baseline_login.uses_su or __baseline_sshd.root_locked) }}"
+__baseline_sshd_config: "{{ lookup('ansible.builtin.template', 'sshd.conf.j2') }}"

@@ -1,0 +1,97 @@
+"""Finds the user that Ansible connects as, and verifies that this user can open a new SSH connection with a key.
+
+The login is a separate ssh process with the options of the task's connection. It shares nothing with Ansible's own connection,
+which outlives a lockout under both mitogen and ControlPersist.
+
+Argument `verify`: `always`, `never`, or `with_password` (only if Ansible was given an SSH password).
+Returns `user`, and `uses_su`: whether privilege escalation depends on root's password.
+"""
+
+from __future__ import annotations
+
+import getpass
+import os
+import shlex
+import subprocess
+import tempfile
+from typing import Any
+
+from ansible.errors import AnsibleActionFail
+from ansible.plugins.action import ActionBase
+
+#: Of each -o option ssh uses the first value, so these go first.
+KEY_ONLY = ["-oBatchMode=yes", "-oPreferredAuthentications=publickey", "-oControlMaster=no", "-oClearAllForwardings=yes"]
+#: Unlike -o, the last -S wins.
+NOT_SHARED = ["-S", "none"]
+GREETING = "holdfast-login"
+
+
+def ssh_command(connection: Any) -> list[str]:
+    """ssh and its options, without the destination."""
+    option = connection.get_option
+    command = [option("ssh_executable"), *KEY_ONLY]
+    if option("remote_user"):
+        command += ["-l", option("remote_user")]
+    if option("port"):
+        command += ["-p", str(option("port"))]
+    if option("private_key") and hasattr(connection, "_populate_agent"):  # the key's text; mitogen does not support it
+        command += ["-i", connection._populate_agent()]
+    elif option("private_key_file"):
+        command += ["-i", os.path.expanduser(option("private_key_file"))]
+    if not option("host_key_checking"):
+        command += ["-oStrictHostKeyChecking=no", "-oUserKnownHostsFile=/dev/null"]
+    for name in ("ssh_args", "ssh_common_args", "ssh_extra_args"):
+        command += shlex.split(option(name) or "")
+    return [*command, f"-oConnectTimeout={option('timeout')}", *NOT_SHARED]
+
+
+def run(command: list[str], timeout_seconds: float) -> tuple[list[str], str]:
+    """Returns the lines of stdout, and stderr."""
+    # Not pipes: a persistent connection to a jump host would keep them open.
+    with tempfile.TemporaryFile("w+", errors="replace") as stdout, tempfile.TemporaryFile("w+", errors="replace") as stderr:
+        try:
+            subprocess.run(command, stdin=subprocess.DEVNULL, stdout=stdout, stderr=stderr, timeout=timeout_seconds, check=False)
+        except subprocess.TimeoutExpired:
+            return [], f"no response within {timeout_seconds} s"
+        stdout.seek(0)
+        stderr.seek(0)
+        return stdout.read().splitlines(), " ".join(stderr.read().split())
+
+
+class ActionModule(ActionBase):
+    _requires_connection = False
+
+    def run(self, tmp: None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        super().run(tmp, task_vars)
+        _, arguments = self.validate_argument_spec({"verify": {"choices": ["always", "never", "with_password"], "required": True}})
+        become = self._connection.become
+        result = {"changed": False, "uses_su": bool(become) and become.name == "su"}
+        if self._connection.transport not in ("ssh", "mitogen_ssh"):
+            if arguments["verify"] == "always":
+                self._display.warning(f"SSH logins are not verified over the connection type {self._play_context.connection}.")
+            return result | {"user": self._user_without_ssh()}
+
+        option = self._connection.get_option
+        command, host, timeout_seconds = ssh_command(self._connection), option("host"), 2 * option("timeout")
+        settings, error = run([*command, "-G", host], timeout_seconds)
+        user = next((line.removeprefix("user ") for line in settings if line.startswith("user ")), None)
+        if user is None:
+            raise AnsibleActionFail(f"`ssh -G {host}` does not report the login user: {error}. Fix the SSH options of this host.")
+
+        has_password = bool(option("password") or self._play_context.password)
+        wanted = arguments["verify"] == "always" or (arguments["verify"] == "with_password" and has_password)
+        if wanted and not option("pkcs11_provider"):  # a smart card needs its PIN; Ansible's own reconnect verifies that login
+            output, error = run([*command, host, "echo", GREETING], timeout_seconds)
+            if GREETING not in output:
+                raise AnsibleActionFail(
+                    f"{user} cannot open a new SSH connection to {host} with a key: {error or ' '.join(output)} "
+                    f"Holdfast turns password logins off. If {user} has no key there, install one: ssh-copy-id {user}@{host}. "
+                    "Otherwise `journalctl -u ssh` on the host shows the reason."
+                )
+        return result | {"user": user}
+
+    def _user_without_ssh(self) -> str:
+        """On the control machine itself, the user who logged in to run Ansible."""
+        if self._connection.transport in ("local", "mitogen_local"):
+            return os.environ.get("SUDO_USER") or getpass.getuser()
+        return self._play_context.remote_user or getpass.getuser()
