@@ -12,7 +12,7 @@ argument_specs:
       firewall_ssh_port:
         type: int
         required: true
-        description: TCP port of the SSH server; open from firewall_admin_networks only.
+        description: TCP port on which the SSH server listens on the host; open from firewall_admin_networks only.
       firewall_openings:
         type: list
         elements: dict

@@ -1,4 +1,7 @@
 # Cuts the host off at once, established connections included; SSH from the admin networks stays. Holds across reboots.
+- name: Read the SSH port, which must stay open even if firewall_ssh_port is wrong
+  ansible.builtin.import_tasks: ssh_port.yml
+
 - name: Write the isolation after nft has checked it
   ansible.builtin.template:
     src: isolation.nft.j2

@@ -19,3 +19,15 @@
       firewall_openings: {{ __firewall_wrong_openings | join(', ') }} has no ports from 1 to 65535, or is open from nowhere.
       Write whole numbers in ports and networks in from, or remove the opening.
     quiet: true
+
+- name: Read the SSH port
+  ansible.builtin.import_tasks: ssh_port.yml
+
+- name: Assert that the rules keep the SSH port open
+  ansible.builtin.assert:
+    that: firewall_ssh_port | int == __firewall_reached_port
+    fail_msg: >-
+      Ansible reaches the SSH server of {{ inventory_hostname }} on the host's port {{ __firewall_reached_port }}
+      (ansible_port is {{ ansible_port | default('not set', true) }}), but firewall_ssh_port is {{ firewall_ssh_port }}, so the firewall would lock it out.
+      Set firewall_ssh_port: {{ __firewall_reached_port }} for this host. Behind port forwarding, that is the port on which sshd listens.
+    quiet: true

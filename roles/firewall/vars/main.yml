@@ -15,3 +15,7 @@ __firewall_wrong_openings: >-
   {%- set _ = wrong.append(o.name) -%}
   {%- endfor -%}
   {{ wrong }}
+# SSH_CONNECTION is "client port server port". Without a TCP connection (sshd -i) it says UNKNOWN, and the inventory is all there is to go by.
+__firewall_reached_port: >-
+  {{ (__firewall_connection.stdout.split() | last if __firewall_connection.stdout | default('') is match('(?!UNKNOWN).')
+      else ansible_port | default(firewall_ssh_port | int, true)) | int }}
