@@ -1,11 +1,12 @@
 # Leaf certificates, or the CA with them, are replaced by new ones, and no request fails meanwhile.
 #
-# When to use: renew=leaves when a key may have leaked (site.yml renews what ends soon); renew=ca years before the CA ends, or when its key may have leaked.
+# When to use: renew=ca when a host was stolen or any key may have leaked, and well before the CA expires. renew=leaves for routine key rotation: it revokes
+# nothing, so the old certificates stay valid until they expire. site.yml renews certificates that expire soon.
 # When not to use: a host is down: all must answer. Not for a certificate that was given to the edge (roles/edge/README.md).
 # Users see: nothing, if they trust the new CA before stage=use. Connections under way end on what they began with.
 # Duration: about half a minute for each host and stage.
 # Inverse: runbooks/rotate_certificates.yml
-# Command: ansible-playbook runbooks/rotate_certificates.yml -i inventories/<env> -e renew=leaves -e 'reason="a host was stolen"'
+# Command: ansible-playbook runbooks/rotate_certificates.yml -i inventories/<env> -e renew=ca -e stage=accept -e 'reason="a host was stolen"'
 #
 # The CA takes three runs, renew=ca with stage=accept (both are trusted; hand pki_ca_file out to clients then), stage=use (the new one signs) and stage=drop
 # (the new one alone). An interrupted run is started again with the same command. confirm=leaves|<stage> where nobody sits at a terminal.

@@ -159,7 +159,7 @@ CASES = {
     "ca-not-there-yet": (no_ca_yet, "^passed$"),
     "ca-ended": (ca(days=-1), "^pki_ca_file .* has ended on .* Make a new CA"),
     "ca-key-of-another": (ca(key=lambda _: pem(Authority("Holdfast CA").key, PASSPHRASE)), "is the key of another CA than pki_ca_file"),
-    "ca-other-passphrase": (ca(key=lambda held: pem(held.key, "another")), "cannot be opened with pki_ca_passphrase"),
+    "ca-other-passphrase": (ca(key=lambda held: pem(held.key, "another")), r"cannot be opened with pki_ca_passphrase \(.*passphrase"),
     "ca-without-its-key": (ca(key=lambda _: ""), "one is missing. Bring the CA's directory back"),
     "addresses": (named("DNS:a1", "IP:192.0.2.255", "IP:127.0.0.1", "IP:2001:db8::1", "IP:::1"), "^passed$"),
     "address-by-name": (

@@ -43,8 +43,10 @@ argument_specs:
         description: Life of a certificate, in days.
       pki_renew_before_days:
         type: int
-        default: 30
-        description: A run of the playbook renews a certificate that has fewer days left than this.
+        default: "{{ [60, [pki_certificate_days | int * 2 // 3, 30 if pki_certificate_days | int > 30 else 0] | max] | min }}"
+        description: >-
+          A run of the playbook renews a certificate that has fewer days left than this. 60 by default; for certificates of less than 90 days,
+          two thirds of their lifetime, but at least 30 if they last longer than that.
       pki_accepts_new_ca:
         type: bool
         default: false

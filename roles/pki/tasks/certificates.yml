@@ -52,6 +52,7 @@
     ownca_path: "{{ pki_ca_file }}"
     ownca_privatekey_path: "{{ pki_ca_key_file }}"
     ownca_privatekey_passphrase: "{{ pki_ca_passphrase }}"
+    ownca_not_before: "{{ __pki_not_before }}"
     ownca_not_after: "+{{ pki_certificate_days | int }}d"
     ignore_timestamps: true
     mode: "0644"
@@ -82,6 +83,7 @@
     ownca_path: "{{ pki_ca_file }}"
     ownca_privatekey_path: "{{ pki_ca_key_file }}"
     ownca_privatekey_passphrase: "{{ pki_ca_passphrase }}"
+    ownca_not_before: "{{ __pki_not_before }}"
     ownca_not_after: "+{{ pki_certificate_days | int }}d"
     force: true
     mode: "0644"

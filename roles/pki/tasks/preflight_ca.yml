@@ -32,7 +32,8 @@
     fail_msg: >-
       {{ 'pki_ca_file (' ~ pki_ca_file ~ ') holds no certificate' if __pki_ca.public_key_fingerprints is undefined
       else 'pki_ca_key_file (' ~ pki_ca_key_file ~ ') is the key of another CA than pki_ca_file' if __pki_ca_key.public_key_fingerprints is defined
-      else 'pki_ca_key_file (' ~ pki_ca_key_file ~ ') cannot be opened with pki_ca_passphrase' }}.
+      else 'pki_ca_key_file (' ~ pki_ca_key_file ~ ') cannot be opened with pki_ca_passphrase' }}
+      ({{ __pki_ca.msg | default(__pki_ca_key.msg) | default('their public keys differ') }}).
       Bring the CA's directory back from its backup, or correct vault_pki_ca_passphrase.
     quiet: true
   when: pki_ca_file is file

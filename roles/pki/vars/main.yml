@@ -4,6 +4,9 @@ __pki_no_addresses: "{{ pki_subject_alternative_names | select('match', 'IP:') |
 
 __pki_certificate: "(?s)-----BEGIN CERTIFICATE-----(.+?)-----END CERTIFICATE-----"
 
+# Certificates are backdated, so that hosts and clients whose clocks are behind the control machine's accept them at once.
+__pki_not_before: -1h
+
 # The CA that `ca` makes.
 __pki_made_file: "{{ pki_ca_file }}"
 __pki_made_key_file: "{{ pki_ca_key_file }}"
