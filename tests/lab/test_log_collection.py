@@ -5,6 +5,7 @@ import json
 import os
 import shutil
 import signal
+import socket
 import subprocess
 import time
 from collections import Counter
@@ -21,6 +22,15 @@ from test_exporters import NEW, certificate, free_port, openssl
 ROLE = ROOT / "roles/logs"
 DEBIAN = ROOT / ".venv/debian/rsyslog"
 WITHIN_SEC = 30
+#: Put into the programs: records how much of each file has reached the disk.
+RECORD_SYNCS = """import os
+def fsync(descriptor, real=os.fsync):
+    size = os.fstat(descriptor).st_size
+    real(descriptor)
+    with open("{place}/synced", "a") as record:
+        print(os.readlink(f"/proc/self/fd/{{descriptor}}"), size, file=record)
+os.fsync = fsync
+"""
 
 
 def wait_for(true: Callable[[], Any], what: str) -> None:
@@ -73,6 +83,7 @@ class Chain:
                 "/var/log/holdfast": place / "log",
                 "/var/lib/holdfast/logs": place / "state",
                 "/var/lib/prometheus/node-exporter": place,
+                "import os\n": RECORD_SYNCS.format(place=place),
                 "RETRY_SEC, TIMEOUT_SEC = 1, 5,": "RETRY_SEC, TIMEOUT_SEC = 0.1, 0.1,",
             }.items():
                 text = text.replace(theirs, str(here))
@@ -105,6 +116,19 @@ class Chain:
             with gzip.open(f"{before}.gz", "wb") as packed:
                 packed.write(before.read_bytes())
             before.unlink()
+
+    def cut_power(self) -> None:
+        """Both programs end, and the logs lose what was not synced."""
+        for name in ("send", "collect"):
+            self.processes.end(name, signal.SIGKILL)
+        (self.place / "synced").touch()
+        synced = dict(line.rsplit(" ", 1) for line in (self.place / "synced").read_text().splitlines())
+        for path in self.place.glob("log/**/*.jsonl"):
+            os.truncate(path, int(synced.get(str(path), 0)))
+
+    def wait_until_recorded(self) -> None:
+        note = self.place / "state/sent.json"
+        wait_for(lambda: note.exists() and json.loads(note.read_text())[1] == self.log.stat().st_size, "the position was not recorded")
 
     def came(self) -> list[dict[str, Any]]:
         return [json.loads(line) for day in sorted(self.place.glob("log/hosts/a1/*.jsonl")) for line in day.read_text().splitlines()]
@@ -140,6 +164,48 @@ def test_nothing_is_lost_while_the_collector_is_away(chain):
     chain.collect()
     assert set(chain.wait_for_all().values()) == {1}
     wait_for(lambda: "COLLECTOR_BACK" in chain.processes.said("send"), "it did not say so")
+
+
+def test_a_power_cut_loses_no_line_that_was_acknowledged(chain):
+    chain.write(50)
+    chain.collect()
+    chain.send()
+    chain.wait_until_recorded()
+    chain.cut_power()
+    assert len(chain.came()) == len(chain.log.read_text().splitlines()) == 50
+
+
+@pytest.mark.parametrize("damage", ["shortened log", "shortened log, note of the last release", "empty note"])
+def test_a_position_that_a_power_cut_has_damaged_skips_no_line(chain, damage):
+    chain.collect()
+    chain.write(100)
+    chain.send()
+    chain.wait_until_recorded()
+    chain.processes.end("send")
+    note, lines = chain.place / "state/sent.json", chain.log.read_text().splitlines(keepends=True)
+    if damage == "empty note":
+        note.write_text("")
+        os.utime(note, (time.time() - 60,) * 2)
+        chain.write(5)
+        chain.rotate(1)
+    else:
+        chain.log.write_text("".join(lines[:70]))
+    if "last release" in damage:
+        note.write_text(json.dumps(json.loads(note.read_text())[:2]))
+    chain.write(50)
+    chain.send()
+    chain.wait_for_all()
+
+
+def test_the_collector_starts_a_new_line_after_an_incomplete_one(chain):
+    day = chain.place / f"log/hosts/a1/{time.strftime('%Y-%m-%d', time.gmtime())}.jsonl"
+    day.parent.mkdir()
+    day.write_text('{"source": "serv')
+    chain.write(1)
+    chain.collect()
+    chain.send()
+    chain.wait_until_recorded()
+    assert json.loads(max(day.parent.iterdir()).read_text().splitlines()[-1])["number"] == 1
 
 
 def test_a_line_that_is_written_after_its_file_was_closed_arrives(chain):
@@ -203,11 +269,12 @@ def test_the_monitor_is_told_when_each_host_was_heard_of_and_old_days_go(chain):
 
 @pytest.mark.parametrize("address", ["192.0.2.7", "2001:db8::7"])
 def test_addresses_of_ssh_lines_stay_in_their_region(chain, address):
+    (chain.place / "state/pseudonyms.key").touch()  # as a power cut could leave it
     chain.collect()
     chain.send(hides_addresses=True)
     for message in (f"Accepted publickey for admin from {address} port 4711 ssh2", f"authentication failure; rhost={address}  user=root"):
         chain.write(1, source="sshd-session", ts="2026-05-01T10:14:59.000Z", message=message)
-    chain.write(1, message=f"from {address} port 1")
+    chain.write(1, key="sshd", message=f"from {address} port 1")
     chain.wait_for_all()
     accepted, failed, other = chain.came()
     pseudonym = accepted["message"].split()[5]
@@ -216,7 +283,7 @@ def test_addresses_of_ssh_lines_stay_in_their_region(chain, address):
 
 
 class Recorder:
-    """rsyslogd with the role's settings, but without the journal."""
+    """rsyslogd with the role's settings, and a socket in place of the journal."""
 
     def __init__(self, place: Path, processes: Processes) -> None:
         self.place, self.processes = place, processes
@@ -234,7 +301,7 @@ class Recorder:
             "/var/lib/docker/containers": str(place / "containers"),
             "/var/log/holdfast": str(place / "log"),
             "/var/log/audit": str(place),
-            'module(load="imjournal"': '#module(load="imjournal"',
+            'module(load="imjournal"': f'module(load="imuxsock" SysSock.Name="{place}/socket") #',
         }.items():
             assert theirs in text, theirs
             text = text.replace(theirs, here)
@@ -246,6 +313,11 @@ class Recorder:
         [found] = (DEBIAN / "usr/lib").glob("*/libc.so.6")
         program = [loader, "--library-path", found.parent, DEBIAN / "usr/sbin/rsyslogd", "-M", found.parent / "rsyslog"]
         self.processes.start("rsyslogd", *program, "-n", "-iNONE", "-f", self.place / "rsyslog.conf")
+
+    def journal(self, program: str, message: str) -> None:
+        wait_for((self.place / "socket").exists, "rsyslogd does not start")
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as link:
+            link.sendto(f"<86>{program}[1]: {message}".encode(), str(self.place / "socket"))
 
     def log(self, event: str, **fields: Any) -> None:
         line = json.dumps({"ts": "2026-05-01T10:14:59.000+00:00", "stream": "audit", "event": event} | fields)
@@ -268,8 +340,34 @@ def test_writes_and_breaker_changes_are_on_record_and_reads_are_not(recorder):
     recorder.log("BREAKER_CHANGE", stream="log")  # the same change in the operational log
     for event in wanted:
         recorder.log(event, key='x_READ"')
-    wait_for(lambda: len(recorder.events()) >= len(wanted), "not on record")
-    assert recorder.events() == wanted
+    for text in ("mail:MARK_AS_READ", "CP_READ", '"event": "CP_READ"', "nul\0 line\n \U0001f600 \\"):
+        recorder.log("CP_COMMIT", key=text)
+        recorder.log("AUTHORIZATION_FAILURE", actor=text)
+        wanted += ["CP_COMMIT", "AUTHORIZATION_FAILURE"]
+    recorder.log("BREAKER_FORCED")
+    wait_for(lambda: "BREAKER_FORCED" in recorder.events(), "not on record")
+    assert recorder.events() == [*wanted, "BREAKER_FORCED"]
+
+
+def test_commands_and_user_names_do_not_decide_the_event(recorder):
+    command = "TTY=pts/0 ; PWD=/ ; USER=root ; COMMAND=/usr/bin/grep"
+    cases = [
+        ("sudo", f"   admin : {command} 'x : 3 incorrect password attempts'", "SUDO_COMMAND"),
+        ("sudo", f"   admin : {command} 'user NOT in sudoers'", "SUDO_COMMAND"),
+        ("sudo", f"     bob : user NOT in sudoers ; {command}", "SUDO_REFUSED"),
+        ("sudo", f"     bob : 1 incorrect password attempt ; {command}", "SUDO_REFUSED"),
+        ("sudo", f"     bob : command not allowed ; {command}", "SUDO_REFUSED"),
+        ("sudo", f"     bob : a password is required ; {command}", "SUDO_REFUSED"),
+        ("sshd-session", "Accepted publickey for admin from 192.0.2.7 port 4711 ssh2", "SSH_ACCEPTED"),
+        ("sshd-session", 'Accepted certificate ID "key from bob" (serial 1) signed by ED25519 CA', "AUTH"),
+        ("sshd-session", "Invalid user bob from 192.0.2.7 port 4711", "SSH_REFUSED"),
+        ("sshd-session", "User bob from 192.0.2.7 not allowed because not listed in AllowUsers", "SSH_REFUSED"),
+    ]
+    recorder.start()
+    for program, message, _ in cases:
+        recorder.journal(program, message)
+    wait_for(lambda: len(recorder.events()) >= len(cases), "not on record")
+    assert recorder.events() == [event for *_, event in cases]
 
 
 def test_what_was_closed_while_rsyslog_was_stopped_is_read(recorder):
