@@ -1,9 +1,16 @@
 """Which hosts an update goes through, and what on a host says that it should start anew."""
 
-import os
+import http.server
+import socket
+import subprocess
+import sys
+import threading
 
 import pytest
+import yaml
+from loaded_ansible import playbook
 from role_modules import load
+from runs import ROOT
 
 CHOSEN, LOOK = load("upkeep", "upkeep_chosen", "filter_plugins").upkeep_chosen, load("upkeep", "upkeep_look")
 
@@ -30,7 +37,7 @@ def test_a_run_that_was_interrupted_goes_on_with_the_hosts_it_had_not_done():
     ("files", "why"),
     [
         ({}, ""),
-        ({"run/reboot-required": "", "run/reboot-required.pkgs": "libc6\ndbus\nlibc6\n"}, "dbus, libc6"),
+        ({"run/reboot-required": "", "run/reboot-required.pkgs": "linux\ndbus\nlinux\n"}, "dbus, linux"),
         ({"boot/vmlinuz-6.12.9-amd64": "", "boot/vmlinuz-6.12.10-amd64": ""}, "the kernel 6.12.9-amd64 is older than 6.12.10-amd64"),
         ({"boot/vmlinuz-6.12.9-amd64": "", "boot/vmlinuz-6.1.99-amd64": ""}, ""),
     ],
@@ -43,13 +50,56 @@ def test_what_runs_and_is_older_than_what_is_installed_is_a_reason(tmp_path, fil
     assert LOOK.restart(tmp_path, "6.12.9-amd64") == why
 
 
-def test_an_engine_whose_program_was_replaced_is_a_reason(tmp_path):
-    (tmp_path / "run").mkdir()
-    (tmp_path / "run/docker.pid").write_text("17")
-    (tmp_path / "proc/17").mkdir(parents=True)
-    program = tmp_path / "proc/17/exe"
-    os.symlink("/usr/sbin/dockerd", program)
-    assert LOOK.restart(tmp_path, "6.1") == ""
-    program.unlink()
-    os.symlink("/usr/sbin/dockerd (deleted)", program)
-    assert "Docker was upgraded" in LOOK.restart(tmp_path, "6.1")
+@pytest.mark.parametrize(
+    ("where", "file", "reason"),
+    [("host", "/usr/local/sbin/daemon", True), ("container", "/usr/local/sbin/daemon", False), ("host", "/run/daemon", False)],
+)
+def test_code_that_was_upgraded_while_it_runs_is_a_reason(tmp_path, where, file, reason):
+    """With the kernel's /proc, in namespaces that hold only this test's processes. The file is replaced as dpkg does it."""
+    look = f"import upkeep_look, pathlib; print(upkeep_look.restart(pathlib.Path({str(tmp_path)!r}), '6.1'))"
+    script = f"""
+        mount -t tmpfs tmpfs "$(dirname {file})"
+        cp /bin/sh {file}
+        mkfifo started
+        {"unshare --pid --fork" if where == "container" else ""} {file} -c 'echo > started; sleep 60; true' &
+        read -r _ < started
+        "$0" -c "$1"
+        cp /bin/sh {file}.dpkg-new && mv {file}.dpkg-new {file}
+        "$0" -c "$1"
+    """
+    (tmp_path / "proc").symlink_to("/proc")
+    command = ["unshare", "--map-root-user", "--pid", "--fork", "--mount-proc", "sh", "-ec", script, sys.executable, look]
+    env = {"PATH": "/usr/bin:/bin", "PYTHONPATH": str(ROOT / "roles/upkeep/library")}
+    before, after = subprocess.run(command, cwd=tmp_path, env=env, capture_output=True, text=True, check=True).stdout.splitlines()
+    assert before == "" and ("daemon" in after) == reason, after
+
+
+def test_a_library_is_named_once_and_deleted_data_is_not():
+    maps = """\
+7f00-7f01 r--p 00000000 08:01 17       /usr/lib/x86_64-linux-gnu/libssl.so.3 (deleted)
+7f01-7f02 r-xp 00001000 08:01 17       /usr/lib/x86_64-linux-gnu/libssl.so.3 (deleted)
+7f02-7f03 r-xp 00001000 08:01 18       /usr/lib/x86_64-linux-gnu/libc.so.6
+7f03-7f04 r--p 00000000 08:01 19       /usr/lib/locale/locale-archive (deleted)
+7f04-7f05 r-xs 00000000 00:01 20       /memfd:jit (deleted)
+"""
+    assert LOOK.DELETED_CODE.findall(maps) == ["libssl.so.3"]
+
+
+class Edge(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        self.wfile.write(b'HTTP/1.0 200 OK\r\nContent-Type: application/json\r\n\r\n{"zone": "a"}')
+
+
+def test_the_edge_is_checked_without_the_hosts_proxy(tmp_path):
+    edge = http.server.HTTPServer(("127.0.0.1", 0), Edge)
+    threading.Thread(target=edge.serve_forever, daemon=True).start()
+    task = next(task for task in yaml.safe_load((ROOT / "roles/upkeep/tasks/back.yml").read_text()) if "ansible.builtin.uri" in task)
+    given = {"upkeep_urls": [f"http://127.0.0.1:{edge.server_port}"], "upkeep_zone": "a", "upkeep_ready_seconds": 1}
+    with edge, socket.socket() as proxy:
+        proxy.bind(("127.0.0.1", 0))  # refuses connections
+        environment = {"http_proxy": f"http://127.0.0.1:{proxy.getsockname()[1]}", "no_proxy": "", "NO_PROXY": ""}
+        play = {"hosts": "localhost", "connection": "local", "vars": given, "environment": environment, "tasks": [task]}
+        (tmp_path / "play.yml").write_text(yaml.safe_dump([play]))
+        done = playbook(tmp_path / "play.yml")
+        edge.shutdown()
+    assert done.returncode == 0, done.stdout

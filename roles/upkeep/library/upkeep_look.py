@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import re
 from pathlib import Path
@@ -30,6 +31,10 @@ region: {type: str, returned: success, description: "The region that its service
 nodes: {type: dict, returned: success, description: "Where its service looks for each of the region's nodes, as address:port."}
 """
 
+#: A line of /proc/PID/maps: executable, from a package's directories, and deleted. Captures the file's name.
+DELETED_CODE = re.compile(r"^\S+ ..x. \S+ \S+ \S+ +/(?:usr|lib\w*|s?bin|opt)/(?:.*/)?(.+?)(?:\.dpkg-\w+)? \(deleted\)$", re.M)
+NAMED_FILES = 4
+
 
 def setting(text: str, name: str) -> str:
     found = re.search(rf"^  {name}: (.*)$", text, re.M)
@@ -41,15 +46,28 @@ def text_of(path: Path) -> str:
 
 
 def restart(top: Path, running: str) -> str:
-    """Debian's own note; a newer kernel; an engine whose program was replaced under it."""
+    """Why the host needs a reboot: Debian asks for one, a newer kernel is installed, or processes run replaced code."""
     if (top / "run/reboot-required").exists():
         return ", ".join(sorted(set(text_of(top / "run/reboot-required.pkgs").split()))) or "Debian asks for it"
     kernels = [path.name.removeprefix("vmlinuz-") for path in (top / "boot").glob("vmlinuz-*")]
     if kernels and running in kernels and running != max(kernels, key=numbers):
         return f"the kernel {running} is older than {max(kernels, key=numbers)}"
-    engine = text_of(top / "run/docker.pid")
-    program = top / "proc" / (engine or "none") / "exe"
-    return "Docker was upgraded and runs as it was before" if program.is_symlink() and os.readlink(program).endswith(" (deleted)") else ""
+    replaced = replaced_code(top / "proc")
+    more = f" and {len(replaced) - NAMED_FILES} more" if len(replaced) > NAMED_FILES else ""
+    return f"processes still run the old {', '.join(replaced[:NAMED_FILES])}{more}" if replaced else ""
+
+
+def replaced_code(proc: Path) -> list[str]:
+    """Libraries and programs that were upgraded while in use. Debian does not write /run/reboot-required for those.
+
+    Containers do not count: their code comes from images.
+    """
+    names: set[str] = set()
+    for process in proc.glob("[0-9]*"):
+        with contextlib.suppress(OSError):  # the process has exited
+            if os.readlink(process / "ns/pid") == os.readlink(proc / "self/ns/pid"):
+                names.update(DELETED_CODE.findall((process / "maps").read_text(errors="replace")))
+    return sorted(names)
 
 
 def numbers(version: str) -> list[int]:

@@ -22,6 +22,7 @@
   ansible.builtin.uri:
     url: "{{ item }}/health"
     validate_certs: false
+    use_proxy: false
     status_code: [200, 503]
   loop: "{{ upkeep_urls }}"
   register: __upkeep_answer
