@@ -3,6 +3,7 @@
 import json
 import os
 import subprocess
+import sys
 
 import pytest
 import yaml
@@ -76,6 +77,12 @@ class Server(OwnHost):
     def root_logs_in(self):
         return self.run("ssh", "-F", "config", "-S", "none", "-oBatchMode=yes", "127.0.0.1", "true").returncode == 0
 
+    def passes_the_checklist(self):
+        check = "from role_modules import load; print(load('verify', 'verify_host').Host.ssh(None)[0])"
+        done = self.run(sys.executable, "-c", check, env=self.env | {"PYTHONPATH": f"{ROOT}/tests/lab:{ROOT}/tests"})
+        assert done.returncode == 0, done.stderr
+        return done.stdout == "True\n"
+
     def has_console_password(self):
         return f"{CONSOLE_PASSWORD}:" in (self.etc / "shadow").read_text()
 
@@ -95,7 +102,9 @@ def test_root_keeps_its_key_login_and_console_password(server):
     assert code == 0, output
     assert server.run("systemctl", "restart", "ssh", env=server.env).returncode == 0
     assert server.root_logs_in() and server.has_console_password() and not server.timer_is_running()
-    assert "passwordauthentication no" in server.run("sshd", "-T").stdout
+    assert server.passes_the_checklist()
+    (server.etc / DROP_IN).write_text((server.etc / DROP_IN).read_text().replace("PermitRootLogin", "#"))
+    assert not server.passes_the_checklist(), "Debian's default lets root in too, but nobody has decided that"
 
 
 @pytest.mark.long
