@@ -55,6 +55,7 @@ SCRIPTS = (
     f"{REDIS_IMAGE}/redis-cli",
     *(f"roles/redis_node/files/{name}.sh" for name in ("follow", "promote", "swap")),
     "roles/app/files/holdfast",
+    "roles/baseline/files/holdfast-ssh-change",
     "roles/edge/files/replace.sh",
     "roles/membership/files/leave.sh",
     "roles/backup/files/holdfast-restic",

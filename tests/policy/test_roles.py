@@ -108,7 +108,7 @@ def names_are_right(root: Path) -> list[str]:
         inner = set(load(role / "vars/main.yml") or {}) if (role / "vars/main.yml").is_file() else set()
         for _, task in role_tasks(role):
             inner |= {task["register"]} if "register" in task else set()
-            inner |= set(task.get("vars") or {}) | set(task.get("ansible.builtin.set_fact") or {})
+            inner |= set(task.get("vars") or {}) - {"ansible_become"} | set(task.get("ansible.builtin.set_fact") or {})
         wrong += [f"{role.name}: {name} does not start with __{role.name}_" for name in inner if not name.startswith(f"__{role.name}_")]
         files = [path.stem for path in role.glob("tasks/*.yml")]
         wrong += [

@@ -227,9 +227,14 @@ class Host:
 
     def ssh(self) -> tuple[bool | None, str]:
         settings = dict(line.split(" ", 1) for line in output("sshd", "-T").splitlines() if " " in line)
-        wanted = {"passwordauthentication": "no", "permitrootlogin": "no", "kbdinteractiveauthentication": "no"}
+        # Root may log in by key only where role baseline has decided so. `sshd -T` may use the old name of that value.
+        ours = Path("/etc/ssh/sshd_config.d/10-holdfast.conf")
+        keeps_root = ours.is_file() and "PermitRootLogin prohibit-password" in ours.read_text().splitlines()
+        root = settings.get("permitrootlogin", "")
+        root = root if keeps_root and root in ("prohibit-password", "without-password") else "no"
+        wanted = {"passwordauthentication": "no", "permitrootlogin": root, "kbdinteractiveauthentication": "no"}
         wrong = [f"{name} {settings.get(name)}" for name, value in wanted.items() if settings.get(name) != value]
-        return not wrong, "; ".join(wrong) or "keys only, not as root"
+        return not wrong, "; ".join(wrong) or ("keys only, not as root" if root == "no" else "keys only, for root too")
 
     def updates(self) -> tuple[bool | None, str]:
         for timer in ("apt-daily.timer", "apt-daily-upgrade.timer"):
@@ -318,7 +323,7 @@ CHECKS = [
     ("Security", "Secrets are files of one user, shown nowhere", Host.secrets_hidden),
     ("Security", "Containers have no privileges", Host.privileges),
     ("Security", "The firewall denies by default", Host.firewall),
-    ("Security", "SSH takes keys only, not root's", Host.ssh),
+    ("Security", "SSH takes keys only", Host.ssh),
     ("Security", "Security updates install themselves", Host.updates),
     ("Security", "Docker runs with its updates", Host.engine_current),
     ("Security", "Certificates are in time", Host.certificates),
