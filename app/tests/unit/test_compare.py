@@ -9,9 +9,10 @@ import pytest
 from holdfast.ap.collect import Marks
 from holdfast.ap.positions import Position
 from holdfast.compare.judge import MUCH, Copy, Differs, Found, Seen, can_heal, judge, readable
-from holdfast.compare.report import Report
+from holdfast.compare.report import Report, key_text
 from holdfast.nodes.guard import Guard
 from holdfast.nodes.status import Status
+from holdfast.repair.command import Lines
 
 NAMES = ("a", "b", "c")
 NOW = 1_800_000_000_000
@@ -149,3 +150,15 @@ def test_a_version_beyond_every_calendar_is_shown() -> None:
     report = Report("east", dict.fromkeys(NAMES, "192.0.2.1"), keys=1)
     report.add(Found(b"cp:k", {"a": far, "b": GONE}, Differs("minority", ("a",), ("b",), ("a",))))
     assert "written 9999-12-31T23:59:59Z" in report.text(str)
+
+
+def test_invisible_characters_in_a_key_are_escaped(capsys, monkeypatch) -> None:
+    key = "ключ\u202e\u2028\x1b\\"
+    found = Found(f"cp:{key}".encode(), {"a": OLD, "b": GONE}, Differs("minority", ("a",), ("b",), ("a",)))
+    report = Report("east", dict.fromkeys(NAMES, "192.0.2.1"), keys=1)
+    report.add(found)
+    monkeypatch.setattr("sys.stdout.isatty", lambda: True)
+    Lines().say("PARKED", key=key)
+    for text in (report.text(str), key_text(found, "east", str), capsys.readouterr().out):
+        assert r"ключ\u202e\u2028\x1b\\" in text
+    assert report.as_json(str)["first"][0]["key"] == key

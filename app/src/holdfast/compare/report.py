@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from ..given_text import printable
 from ..moments import shown
 from ..versions import TOMBSTONE
 from .judge import (
@@ -31,6 +32,7 @@ FIRST = 20
 #: The end of the year 9999. A version may say more.
 LATEST_SEC = 253_402_300_799
 HEAL = "holdfast compare --heal"
+_REASON = "-e 'reason=\"damaged data\"'"
 _DAMAGED = "what {nodes} has there is damaged: look for the cause in its host's memory and disk"
 _WHAT = {
     (DAMAGED, CP): _DAMAGED,
@@ -131,7 +133,7 @@ class Report:
         if why == PARKED:
             return f"holdfast parked restamp {nodes[0]}"
         if why == DAMAGED:
-            return f"runbooks/restore_node.yml -e host=<its host> -e node={nodes[0]} -e to=nothing"
+            return f"runbooks/restore_node.yml -e host=<its host> -e node={nodes[0]} -e to=nothing {_REASON}"
         if why == IN_DOUBT and face == AP:
             return f"holdfast repair {nodes[0]} --suspect"
         if why == IN_DOUBT:
@@ -146,7 +148,9 @@ def key_text(found: Found, region: str, hide: Callable[[str], str]) -> str:
     """One key, node by node."""
     same = len({(copy.version, copy.content) for copy in found.held.values()}) == 1
     said = "not alike" if found.differs else "alike" if same else "on its way: look again in ten seconds"
-    lines = [f"The {found.face.upper()} key {hide(found.name)} is {said}. On {len(found.held)} nodes of {region}:"]
+    lines = [
+        f"The {found.face.upper()} key {printable(hide(found.name))} is {said}. On {len(found.held)} nodes of {region}:"
+    ]
     for node, copy in found.held.items():
         lines.append(f"  {node}  {_shown(copy, found.face)}{f', version {copy.version}' if copy.version else ''}")
     return "\n".join(lines) + "\n"
@@ -158,7 +162,7 @@ def _line(found: Found, hide: Callable[[str], str]) -> str:
     for node, copy in found.held.items():
         groups.setdefault(copy, []).append(node)
     held = "; ".join(f"{', '.join(nodes)}: {_shown(copy, found.face)}" for copy, nodes in groups.items())
-    return f"  {found.face} {hide(found.name)}  {found.differs.why if found.differs else ''}  {held}"
+    return f"  {found.face} {printable(hide(found.name))}  {found.differs.why if found.differs else ''}  {held}"
 
 
 def _shown(copy: Copy, face: str) -> str:

@@ -13,6 +13,7 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any
 
+from ..given_text import printable
 from ..nodes.guard import Guard
 from ..nodes.look import RegionNodes
 from ..nodes.status import Status, hidden, superseded_by
@@ -38,7 +39,10 @@ class Lines:
 
     def say(self, event: str, **fields: Any) -> None:
         if self._human:
-            text = f"{event.lower().replace('_', ' ')}: " + ", ".join(f"{k} {v}" for k, v in fields.items())
+            shown = (
+                f"{k} {printable(v) if isinstance(v, str) else v}" for k, v in fields.items()
+            )  # a list's repr escapes by itself
+            text = f"{event.lower().replace('_', ' ')}: " + ", ".join(shown)
         else:
             text = json.dumps({"event": event, **fields})
         sys.stdout.write(text + "\n")
