@@ -115,6 +115,15 @@ def remember(undo: list[Undo], host: str, what: dict[str, Any], become: bool) ->
     undo.append(Undo(what, become, [host]))
 
 
+class LiteralDumper(yaml.SafeDumper):
+    """Writes values that were rendered once already, such as an operator's reason, so that Ansible does not render them again."""
+
+
+LiteralDumper.add_representer(
+    str, lambda dumper, text: dumper.represent_scalar("!unsafe", text) if re.search(r"\{[{%#]", text) else dumper.represent_str(text)
+)
+
+
 def write(file: Path, undo: list[Undo]) -> None:
     """A playbook that takes the changes back, the last one first. It may be run again, when hosts that are away are back."""
     plays = []
@@ -130,6 +139,6 @@ def write(file: Path, undo: list[Undo]) -> None:
             play["serial"] = serial
         plays.append(play | {"tasks": [task]})
     plain = json.loads(json.dumps(plays))  # Ansible's own kinds of text are none to YAML
-    file.write_text(yaml.safe_dump(plain, sort_keys=False, width=140))
+    file.write_text(yaml.dump(plain, Dumper=LiteralDumper, sort_keys=False, width=140))
     if not (given := file.with_name("group_vars")).is_symlink():  # what the roles are given, as beside the runbooks
         given.symlink_to(Path(__file__).resolve().parents[1] / "playbooks/group_vars")

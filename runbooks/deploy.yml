@@ -19,7 +19,7 @@
       run_once: true
       vars:
         evidence_arguments:
-          - right: "{{ to | default('') | string is match('^$|^previous$|^([0-9][^-]*-)?[0-9a-f]{8}(-[0-9a-f]{6})?$') }}"
+          - right: "{{ to | default('') | trim | lower is match('^$|^previous$|^([0-9][^-]*-)?[0-9a-f]{8}(-[0-9a-f]{6})?$') }}"
             say: >-
               '{{ to | default('') }}' is no version. Leave to out for what playbooks/images.yml recorded, or give -e to=<one of versions.lock.yml beside the
               inventory>, such as 3f2a91c2-5b1e0c.

@@ -27,7 +27,8 @@
           - right: "{{ (out is not defined and back is not defined) or (part | split('/') | first in groups.zones and part is match('^[^/]+(/[^/]+)?$')) }}"
             say: >-
               '{{ part }}' is no part. Give -e {{ 'back' if back is defined else 'out' }}=<host> or <host>/<container>, such as {{ groups.zones | first }} or
-              {{ groups.zones | first }}/app_cp_1; hosts are {{ groups.zones | join(', ') }}. Without it this run only looks.
+              {{ groups.zones | first }}/app_cp_1; hosts are {{ groups.zones | join(', ') }}. A node or container name alone is ambiguous, as several
+              hosts have it. Without out and back this run only looks.
 
 - name: 1 Open
   hosts: zones

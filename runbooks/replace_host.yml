@@ -25,7 +25,8 @@
         evidence_arguments:
           - right: "{{ host | default('') in groups.zones + groups.operations }}"
             say: >-
-              Give -e host=<one of {{ (groups.zones + groups.operations) | unique | join(', ') }}>; host is '{{ host | default('') }}'. Nothing was changed.
+              Give -e host=<one of {{ (groups.zones + groups.operations) | unique | join(', ') }}>; host is '{{ host | default('') }}'. A node name
+              such as db_g1 is ambiguous, as each region has one. Nothing was changed.
 
     - name: Assert that the host answers, with a key that is known
       ansible.builtin.import_role: {name: region, tasks_from: login}

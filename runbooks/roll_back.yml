@@ -20,7 +20,7 @@
       run_once: true
       vars:
         evidence_arguments:
-          - right: "{{ to | default('') | string is match('^previous$|^([0-9][^-]*-)?[0-9a-f]{8}(-[0-9a-f]{6})?$') }}"
+          - right: "{{ to | default('') | trim | lower is match('^previous$|^([0-9][^-]*-)?[0-9a-f]{8}(-[0-9a-f]{6})?$') }}"
             say: >-
               to is '{{ to | default('') }}'. Give -e to=previous, or -e to=<one of versions.lock.yml beside the inventory>, such as 3f2a91c2-5b1e0c.
           - right: "{{ __evidence_run.given | default([]) | select('match', '(app|edge)_') | length == 0 }}"
@@ -65,8 +65,8 @@
     - name: Show the plan
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
       vars:
-        evidence_name: "{{ to }}"
-        evidence_confirmed: "{{ to }}"
+        evidence_name: "{{ to | string }}"
+        evidence_confirmed: "{{ to | string }}"
         evidence_plan: ["every zone runs {{ __versions_to.version }}, first one of each region, then two at a time"]
 
 - name: 4 Prepare

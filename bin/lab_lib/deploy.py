@@ -2,12 +2,13 @@
 
 import os
 import re
+import shlex
 import sys
 import textwrap
 from pathlib import Path
 from typing import NoReturn
 
-from . import hosts, new_inventory, paths, site, whole_site
+from . import extra_vars, hosts, new_inventory, paths, site, whole_site
 from .report import Problem, answered
 
 NAME = "holdfast-deploy" if paths.INSTALLED else "bin/holdfast-deploy"
@@ -27,6 +28,7 @@ Usage: {NAME} COMMAND ...
 {{names}}
 
 What follows a name goes to ansible-playbook as it is: --check, --diff, --limit HOST, -e NAME=VALUE.
+Quote a value with spaces twice: -e 'reason="east lost power"'. A runbook's reason and key are literal text, never templates.
 With other options than -i and -e, site is Ansible's own output too. --accept-host-keys takes new hosts' SSH keys without a question.
 Variables ANSIBLE_* count, and what the inventory says. An ansible.cfg of yours does not."""
 
@@ -55,6 +57,8 @@ def _run(command: str, rest: list[str]) -> int:
         name, *rest = (rest or [""]) if command == "run" else [command, *rest]
         runbook = _file("runbooks", name)
         if rest:
+            _check_quoting(runbook, rest)
+            _keep_callback()
             _play(runbook, rest)
         print(_head(runbook))
     else:
@@ -103,6 +107,23 @@ def _check_inventory(arguments: list[str]) -> None:
     named = "ANSIBLE_INVENTORY" in os.environ or any(re.match("--inv|-[^-]*i", word) for word in arguments)
     if not named and not LOOKS & set(arguments) and not os.access(paths.SSH_KEY, os.R_OK):
         raise Problem("no inventory is named, and you have no lab on this machine", f"add -i FOLDER; {NAME} init FOLDER makes one")
+
+
+def _check_quoting(runbook: Path, arguments: list[str]) -> None:
+    """Also catches what Ansible rejects before it loads our plugin: words that the shell split off, and unbalanced quotes."""
+    if (fixed := extra_vars.corrected(arguments)) != arguments:
+        cause = "an -e value has spaces or quotes that Ansible would not read as part of it. Nothing was changed"
+        raise Problem(cause, f"{NAME} run {runbook.stem} {shlex.join(fixed)}", code=2)
+
+
+def _keep_callback() -> None:
+    """The user's own callback settings replace those of ansible.cfg, and our plugin is what keeps a reason or a key literal."""
+    for name, ours in (
+        ("ANSIBLE_CALLBACKS_ENABLED", ",holdfast_evidence"),
+        ("ANSIBLE_CALLBACK_PLUGINS", f":{paths.ROOT}/plugins/callback"),
+    ):
+        if name in os.environ:
+            os.environ[name] = os.environ[name] + ours if os.environ[name] else ours[1:]
 
 
 def _play(playbook: Path, arguments: list[str]) -> NoReturn:

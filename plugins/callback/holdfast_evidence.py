@@ -6,6 +6,8 @@ a kill leaves a run without a record.
 
 It also holds the gate before each phase (plugins/runbook_gate.py). A run that ends there puts back what it has changed, if phase 5 Switch
 was not begun, and says what to do.
+
+Before the first task it checks the -e arguments and makes free text literal (plugins/runbook_arguments.py).
 """
 
 from __future__ import annotations
@@ -31,6 +33,7 @@ import importlib.metadata
 import json
 import os
 import re
+import shlex
 import socket
 import subprocess
 import sys
@@ -39,12 +42,15 @@ from pathlib import Path
 from typing import Any
 
 from ansible import context
+from ansible.errors import AnsibleError
 from ansible.plugins.callback import CallbackBase
+from ansible.template import Templar
 from ansible.utils.vars import load_extra_vars
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 import drill_evidence
+import runbook_arguments
 import runbook_gate
 import runbook_stop
 
@@ -60,7 +66,7 @@ OPEN, SWITCH, CLOSE = 1, 5, 8
 ROOT = Path(__file__).resolve().parents[2]
 LIBRARY = ROOT / "roles/evidence/library"
 HIDDEN = "(not recorded)"
-PUT_BACK_SECONDS = 600
+PUT_BACK, PUT_BACK_SECONDS = "put_back.yml", 600
 
 
 def now() -> str:
@@ -79,6 +85,25 @@ def arguments_shown(given: dict[str, Any]) -> dict[str, Any]:
     """Without secrets, also where one is repeated under another name: what is typed to confirm may be the key itself."""
     hidden = {str(value) for name, value in given.items() if SECRET.search(name) and not isinstance(value, bool)}
     return without_secrets({name: HIDDEN if isinstance(value, str) and value in hidden else value for name, value in given.items()})
+
+
+def host_aliases(playbook: Any) -> dict[str, list[str]]:
+    """Inventory name -> the host's address and zone, which alerts and logs show in place of the name."""
+    manager = playbook.get_plays()[0].get_variable_manager()
+    found: dict[str, list[str]] = {}
+    for host in manager._inventory.get_hosts():
+        found[host.name] = []
+        with contextlib.suppress(AnsibleError):  # the first task reports an unreadable vault or variable
+            known = manager.get_vars(host=host)
+            template = Templar(playbook._loader, variables=known).template
+            found[host.name] = [str(template(known[name])) for name in ("ansible_host", "zone") if name in known]
+    return found
+
+
+def normalize_arguments(playbook: Any) -> None:
+    """Ansible parses -e once, and every play reads that same dictionary."""
+    given = load_extra_vars(playbook._loader)
+    given.update(runbook_arguments.normalized(given, lambda: host_aliases(playbook)))
 
 
 def commit() -> str:
@@ -170,10 +195,17 @@ class CallbackModule(CallbackBase):
 
     def v2_playbook_on_start(self, playbook: Any) -> None:
         path = Path(playbook._file_name).resolve()
-        os.environ.pop("HOLDFAST_RUN", None)
+        if path.name == PUT_BACK:  # part of the run that wrote it, with the same arguments
+            normalize_arguments(playbook)
+        else:
+            os.environ.pop("HOLDFAST_RUN", None)
         if path.parent.name != "runbooks":
             self.disabled = True
             return
+        if refusal := runbook_arguments.refusal(sys.argv, load_extra_vars(playbook._loader), path):
+            self._display.display(f"{refusal}\nNothing was changed.", color="red", stderr=True)
+            raise SystemExit(2)
+        normalize_arguments(playbook)
         if context.CLIARGS.get("start_at_task"):
             raise SystemExit(
                 "--start-at-task would leave out the lock and the checks of a runbook. Run it from the start; it may be run again."
@@ -293,12 +325,11 @@ class CallbackModule(CallbackBase):
     def _put_back(self, undo: list[runbook_stop.Undo]) -> str:
         """By a process of its own, as no play comes after one that failed. Returns what is to be said when it did not work."""
         assert self.place
-        file, log = self.place.with_name("put_back.yml"), self.place.with_name("put_back.log")
+        file, log = self.place.with_name(PUT_BACK), self.place.with_name("put_back.log")
         away = {host for one in undo for host in one.hosts} & set(self.away)
         limit = ["--limit", ":".join(["all", *(f"!{host}" for host in sorted(away))])] if away else []
         command = [str(Path(sys.argv[0]).with_name("ansible-playbook")), str(file), *self._given(), *limit]
-        # The same run to the roles, and no run of its own to this plugin: only Ansible's own one is enabled.
-        env = os.environ | {"ANSIBLE_CALLBACKS_ENABLED": "default", "ANSIBLE_NOCOLOR": "1"}
+        env = os.environ | {"ANSIBLE_CALLBACKS_ENABLED": self.CALLBACK_NAME, "ANSIBLE_NOCOLOR": "1"}
         self._display.display("\nWhat the run changed is being put back.")
         with contextlib.suppress(OSError, subprocess.SubprocessError):
             runbook_stop.write(file, undo)
@@ -307,7 +338,8 @@ class CallbackModule(CallbackBase):
             if done.returncode == 0 and not away:
                 return ""
         why = f"{', '.join(sorted(away))} did not answer" if away else f"{log} says why"
-        return f"NOT ALL that was changed is put back: {why}. Mend that, then run ansible-playbook {file} with the -i and -e of this run."
+        again = shlex.join(["ansible-playbook", str(file)])
+        return f"NOT ALL that was changed is put back: {why}. Fix that, then run {again} with the -i and -e of this run."
 
     def _after_a_drill(self) -> None:
         assert self.place

@@ -162,3 +162,10 @@ def test_settings_that_were_left_are_known_and_what_to_write_instead():
     assert VERSIONS.versions_again(known, TUNED, "a") == {} == VERSIONS.versions_again(known, TUNED | {"app_log_level": "ERROR"}, "a")
     same_settings = VERSIONS.versions_left([version(OLD, since="1")], version(NEW), "2", "run", "slow")
     assert VERSIONS.versions_again(same_settings, TUNED, "a") == {}, "only its image was another"
+
+
+def test_the_hash_of_an_image_names_its_version_unless_it_has_several():
+    known = [version(NEW, "bbbbbbbb-111111", since="3"), version(OLD, since="2")]
+    assert VERSIONS.versions_chosen({"a": host(OLD)}, known, LOCKED, "bbbbbbbb")["to"] == known[0]
+    known.append(version(NEW, "bbbbbbbb-222222", since="1"))
+    assert VERSIONS.versions_chosen({"a": host(OLD)}, known, LOCKED, "bbbbbbbb")["to"] == {}

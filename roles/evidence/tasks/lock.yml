@@ -40,8 +40,9 @@
     that: __evidence_refusals | length == 0
     fail_msg: >-
       Another run holds the lock: {{ __evidence_other.holder }} runs {{ __evidence_other.runbook }} since {{ __evidence_other.since }}
-      (heartbeat {{ __evidence_other.age_seconds | default('?') }} s ago). Talk to them. If that run is dead: -e take_over_lock={{ __evidence_other.holder }};
-      anybody may take it over when {{ evidence_lock_stale_seconds }} s have passed without a heartbeat.
+      (heartbeat {{ __evidence_other.age_seconds | default('?') }} s ago). Talk to them. If that run is dead, add
+      -e {{ __evidence_other.holder | evidence_option('take_over_lock') }} to this command; anybody may take it over when
+      {{ evidence_lock_stale_seconds }} s have passed without a heartbeat.
     quiet: true
   vars:
     __evidence_refusals: "{{ ansible_play_hosts | map('extract', hostvars, '__evidence_lock') | rejectattr('taken') | map(attribute='lock') }}"

@@ -14,8 +14,10 @@
 
 - name: Assert that the reason says something
   ansible.builtin.assert:
-    that: evidence_reason | trim | length >= 10 and evidence_reason is search(' ')
-    fail_msg: "reason is '{{ evidence_reason }}'. Say in some words why you run this: -e 'reason=\"east lost power at 03:10\"'. It goes into the evidence."
+    that: evidence_reason | trim | length >= 8
+    fail_msg: >-
+      reason is '{{ evidence_reason }}'. Say in some words why you run this, or name a ticket, in 8 characters or more:
+      -e 'reason="east lost power at 03:10"'. It goes into the evidence.
     quiet: true
 
 # A drill that is taken for none is the real thing.

@@ -27,7 +27,8 @@
   ansible.builtin.debug:
     msg: >-
       {{ item.key }} is not built: its sources here are those of version {{ item.value.version }}, from which a run went back at {{ item.value.left.at }}
-      ({{ item.value.left.why }}). Hosts go on with the recorded image. To try it once more: runbooks/deploy.yml -e to={{ item.value.version }}.
+      ({{ item.value.left.why }}). Hosts go on with the recorded image. To try it once more, run
+      runbooks/deploy.yml -e to={{ item.value.version }} -e 'reason="retry after a rollback"'
   loop: "{{ __images_left | dict2items | rejectattr('key', 'in', __images_there) }}"
   loop_control:
     label: "{{ item.key }}"

@@ -2,7 +2,7 @@ versions_known: []
 versions_locked: {}
 versions_images: {}
 versions_serving: []
-versions_to: "{{ to | default('', true) | string }}"
+versions_to: "{{ to | default('', true) | trim | lower }}"
 versions_running: {}
 versions_why: ""
 versions_judged_file: ""

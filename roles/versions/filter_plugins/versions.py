@@ -91,6 +91,9 @@ def versions_chosen(
         return {"from": running, "to": versions_current([one for one in known if not same(one, running)])}
     # One that was only given other edges bears the same name.
     named = [one for one in known if wanted == one["version"] or wanted.endswith("-" + one["version"])] if wanted else []
+    # The image's hash alone names a version, unless that image ran with different settings.
+    by_image = [one for one in known if one["version"].partition("-")[0] == wanted]
+    named = named or (by_image if len({one["version"] for one in by_image}) == 1 else [])
     return {"from": running, "to": next((one for one in named if not same(one, running)), (named or [{}])[0])}
 
 

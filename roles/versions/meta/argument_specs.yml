@@ -26,7 +26,7 @@ argument_specs:
         description: Hosts of the region that serves, in the order in which they are changed.
       versions_to:
         type: str
-        default: "{{ to | default('', true) | string }}"
+        default: "{{ to | default('', true) | trim | lower }}"
         description: The version that is meant, or previous; empty for what the inventory comes to. The operator's -e to=.
       versions_running:
         type: dict

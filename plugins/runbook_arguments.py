@@ -1,0 +1,119 @@
+"""Checks and normalizes the -e arguments of a runbook before its first task.
+
+Free text stays literal, common spellings become the one that the runbooks test for, and a mistake that would silently widen the run is
+refused. Everything else given with -e is left as it is, templates included.
+"""
+
+from __future__ import annotations
+
+import datetime
+import re
+import shlex
+import sys
+from collections.abc import Callable, Mapping, Sequence
+from pathlib import Path
+from typing import Any
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "bin"))
+
+from lab_lib import extra_vars
+
+SWITCHES = ("drill", "write", "reboot")
+BOOLEANS = dict.fromkeys(("true", "yes", "y", "on", "1"), True) | dict.fromkeys(("false", "no", "n", "off", "0"), False)
+KEYWORDS = ("face", "fault", "renew", "replay", "restore_from", "stage")
+LISTS = ("only", "gone")
+#: Each is a host, or `<host>/<container>`.
+HOSTS = ("host", "out", "back")
+COMMON = {"reason", "confirm", "take_over_lock"}
+#: A runbook that ignored one of these would do more than the operator asked for.
+RESTRICTING = {"abandon", "drill", "face", "host", "key", "node", "only", "prefix", "stage", "to", "undo", "write"}
+DRY_RUN = {"check", "check_mode", "dry_run", "dryrun"}
+SYNONYMS = {"mode": "face", "limit": "host", "version": "to"}
+
+#: Inventory name -> what else the host is called: its address and its zone.
+Aliases = Callable[[], Mapping[str, Sequence[str]]]
+
+
+def refusal(command: Sequence[str], given: Mapping[str, Any], runbook: Path) -> str:
+    """Why the run must not start, with the fix; empty if it may. `given` is what Ansible made of the command's -e options."""
+    if (fixed := extra_vars.corrected(command)) != list(command):
+        return f"An -e value has spaces or quotes that Ansible would not read as part of it. Quote it:\n  {shlex.join(fixed)}"
+    if "_raw_params" in given:
+        return f"-e {shlex.quote(str(given['_raw_params']))} is not NAME=VALUE, so Ansible would ignore it. Write, for example, -e to=west."
+    for name in extra_vars.TEXT:
+        if isinstance(given.get(name), bool | float | list | dict | datetime.date):
+            return f"""{name} was read as {given[name]!r}, not as text. Put it in quotes: -e '{{"{name}": "..."}}'"""
+    taken = _documented(runbook)
+    return " ".join(filter(None, (_ignored(name, value, taken, runbook) for name, value in given.items()))) if taken else ""
+
+
+def normalized(given: Mapping[str, Any], aliases: Aliases) -> dict[str, Any]:
+    """The values that replace those in `given`."""
+    changed: dict[str, Any] = {}
+    for name, value in given.items():
+        if name in extra_vars.TEXT:
+            if isinstance(value, str | int | None):
+                changed[name] = _literal("" if value is None else str(value))
+        elif not re.search(r"\{[{%#]", str(value)) and (usual := _usual(name, value, aliases)) != value:
+            changed[name] = usual
+    for name in (*KEYWORDS, *HOSTS):  # what is typed to confirm repeats one of them
+        if name in changed and given[name] == given.get("confirm") not in (given.get("key"), given.get("prefix")):
+            changed["confirm"] = changed[name]
+    return changed
+
+
+def _literal(text: str) -> str:
+    """A copy without the tag by which Ansible trusts a string as a template."""
+    return "".join(list(text))
+
+
+def _usual(name: str, value: Any, aliases: Aliases) -> Any:
+    word = str(value).strip().lower()
+    if name in SWITCHES and word in BOOLEANS and not isinstance(value, bool):
+        return str(BOOLEANS[word]).lower()
+    if name in KEYWORDS and isinstance(value, str):
+        return word
+    if name in LISTS and isinstance(value, str | list):
+        items = re.findall(r"[^\s,\[\]'\"]+", word)
+        return ",".join(item.replace("-", "_") if name == "only" else item for item in items)
+    if name in HOSTS and isinstance(value, str):
+        host, slash, container = value.strip().partition("/")
+        return _host(host, aliases()) + slash + container.lower()
+    return value
+
+
+def _host(typed: str, aliases: Mapping[str, Sequence[str]]) -> str:
+    """The inventory name of the only host that is called so; otherwise `typed`, which the runbook then refuses."""
+    wanted = typed.lower().removesuffix(".")
+    found = [name for name, others in aliases.items() if wanted in (word.lower() for word in (name, name.partition(".")[0], *others))]
+    return found[0] if len(found) == 1 and typed not in aliases else typed
+
+
+def _documented(runbook: Path) -> set[str]:
+    """The arguments that the runbook's header names; none if it has no header."""
+    header = re.match(r"(?:#.*\n)*", runbook.read_text())
+    names = set(re.findall(r'\b([a-z_]+)(?:=|": )', header[0] if header else ""))
+    return names | COMMON if names else set()
+
+
+def _ignored(name: str, value: Any, taken: set[str], runbook: Path) -> str:
+    """A message if this looks like an argument and the runbook would ignore it."""
+    if name in taken or value in ("", None) or (name == "drill" and BOOLEANS.get(str(value).lower()) is False):
+        return ""
+    word = name.lower().replace("-", "_")
+    if word in DRY_RUN:
+        return f"-e {name} would be ignored, and the run would be real. For a dry run use --check."
+    if name in RESTRICTING or name not in extra_vars.PLAIN:
+        meant = [known for known in sorted(taken | RESTRICTING) if SYNONYMS.get(word) == known or _one_typo_apart(word, known)]
+        if name not in RESTRICTING and (here := [known for known in meant if known in taken]):
+            return f"{runbook.name} has no argument {name}. Did you mean -e {here[0]}=...?"
+        if meant:
+            return f"{runbook.name} has no argument {name} and would run without it. Its arguments are {', '.join(sorted(taken))}."
+    return ""
+
+
+def _one_typo_apart(one: str, other: str) -> bool:
+    """Equal but for at most one letter that is added, left out, replaced or swapped with the next."""
+    at = next((index for index, (a, b) in enumerate(zip(one, other, strict=False)) if a != b), min(len(one), len(other)))
+    one, other = one[at:], other[at:]
+    return one[1:] in (other, other[1:]) or one == other[1:] or one[1::-1] + one[2:] == other

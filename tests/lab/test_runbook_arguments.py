@@ -1,0 +1,197 @@
+"""What an operator types after -e reaches the runbook as it was meant, or the run is refused with a command that works."""
+
+import itertools
+import json
+import re
+import shlex
+import subprocess
+import sys
+
+import pytest
+from ansible.parsing.splitter import parse_kv
+from holdfast.given_text import printable
+from loaded_ansible import playbook
+from role_modules import load
+from runbook_stage import GIVEN, Stage
+from runs import ROOT, Runs
+
+sys.path[:0] = [str(ROOT / "plugins"), str(ROOT / "bin")]
+
+import runbook_arguments  # noqa: E402
+from lab_lib import extra_vars  # noqa: E402
+
+TEXT = load("evidence", "evidence_text", "filter_plugins")
+#: Writes down what a task gets, then fails, so that an undo step gets the reason too.
+RUNBOOK = """
+- name: 1 Open
+  hosts: one
+  gather_facts: false
+  tasks:
+    - ansible.builtin.import_role: {name: evidence, tasks_from: open}
+    - ansible.builtin.copy:
+        content: "{{ {'key': key, 'prefix': prefix, 'confirm': confirm, 'other': other} | to_json }}"
+        dest: "{{ inventory_dir }}/got"
+    - ansible.builtin.import_role: {name: evidence, tasks_from: undo}
+      vars: {evidence_undo: [{role: "{{ inventory_dir }}/note", tasks_from: main, vars: {saved: "{{ reason }}"}}]}
+    - ansible.builtin.fail:
+"""
+NOTE = """- ansible.builtin.copy: {content: "{{ [saved, reason] | to_json }}", dest: "{{ inventory_dir }}/undone"}"""
+
+
+def as_ansible_reads(words):
+    given = {}
+    for option, text in itertools.pairwise(words):
+        if option == "-e":
+            given |= json.loads(text) if text.startswith("{") else parse_kv(text)
+    return given
+
+
+def refusal(runbook, **given):
+    return runbook_arguments.refusal([], given, ROOT / f"runbooks/{runbook}.yml")
+
+
+def test_free_text_is_literal_in_every_form_of_e_and_in_the_rollback(tmp_path):
+    runs = Runs(tmp_path)
+    (tmp_path / "runbooks/move.yml").write_text(RUNBOOK)
+    (tmp_path / "note/tasks").mkdir(parents=True)
+    (tmp_path / "note/tasks/main.yml").write_text(NOTE)
+    (tmp_path / "given.yml").write_text('confirm: "{% if 1 %}x{% endif %}"')
+    forms = ["-e", '{"key": "{{ 7*7 }}"}', "-e", "{prefix: '{# x #}'}", f"-e@{tmp_path}/given.yml", "--extra-vars=other={{ 7*7 }}"]
+    code, said = runs.run(*forms, reason='reason="page shows {{ 7*7 }}"')
+    assert code == 2 and runs.records()[0]["reason"] == "page shows {{ 7*7 }}", said
+    got = json.loads((tmp_path / "got").read_text())
+    assert got == {"key": "{{ 7*7 }}", "prefix": "{# x #}", "confirm": "{% if 1 %}x{% endif %}", "other": 49}
+    assert json.loads((tmp_path / "undone").read_text()) == ["page shows {{ 7*7 }}"] * 2
+
+
+def test_stray_words_are_refused_with_a_command_that_works(tmp_path):
+    runs = Runs(tmp_path)
+    code, said = runs.run("-e", "ticks=0", reason="reason=disk full")
+    assert code == 2 and not runs.records() and not runs.lock(), said
+    [line] = [line for line in said.splitlines() if "ansible-playbook" in line]
+    done = playbook(*shlex.split(line)[1:])
+    assert done.returncode == 0 and runs.records()[0]["reason"] == "disk full", done.stdout + done.stderr
+
+
+@pytest.mark.parametrize(
+    ("typed", "meant"),
+    [
+        ("-e 'key=cart 17'", {"key": "cart 17"}),
+        ("-e 'key=cart id=17 face=cp'", {"key": "cart id=17", "face": "cp"}),
+        ("-e reason=two words --check", {"reason": "two words"}),
+        ("-e to=west drill=true", {"to": "west", "drill": "true"}),
+        ("-e 'to=west reason=east is down app_replicas=1'", {"to": "west", "reason": "east is down", "app_replicas": "1"}),
+        ('''-e "reason=it's down"''', {"reason": "it's down"}),
+        ("""-e 'reason=says "no" again'""", {"reason": 'says "no" again'}),
+        ("""-e 'key="a{{b"'""", {"key": "a{{b"}),
+        ("'-ekey=cart 17'", {"key": "cart 17"}),
+        ("'--extra-vars=only=redis, tokens'", {"only": "redis, tokens"}),
+    ],
+)
+def test_holdfast_deploy_prints_the_quoted_command(typed, meant):
+    command = [sys.executable, ROOT / "bin/holdfast-deploy", "run", "heal_data", "-i", "none", *shlex.split(typed)]
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    fixed = shlex.split(done.stdout.partition("holdfast-deploy run heal_data")[2])
+    assert done.returncode == 2 and as_ansible_reads(fixed) == meant, done.stdout + done.stderr
+    assert extra_vars.corrected(fixed) == fixed and ("--check" in fixed) == ("--check" in typed)
+
+
+@pytest.mark.parametrize(
+    "typed",
+    [
+        """-e "reason='a test of the lab' host=lab-c1 confirm=lab-c1" -i mine""",
+        r"""-e 'reason="says \"no\" id=17" other=1'""",
+        "-e 'other={{ 7 * 7 }} key= face=cp'",
+        "-e 'key=a=b' runbooks/heal_data.yml",
+        "-e '{reason: clients wait}' -e '@my file.yml' -e",
+    ],
+)
+def test_what_ansible_reads_whole_is_left_alone(typed):
+    assert extra_vars.corrected(shlex.split(typed)) == shlex.split(typed)
+
+
+@pytest.mark.parametrize("text", ["east", "cart 17", 'it\'s "x" $HOME; `id`', "AD\\nina@pc", "{{ 7", "a\u202eb\u2028", "ключ"])
+def test_a_printed_option_gives_its_value_back(text):
+    option = TEXT.evidence_option(text, "confirm")
+    words = subprocess.run(["sh", "-c", f"printf '%s\\0' -e {option}"], capture_output=True, text=True, check=True).stdout.split("\0")
+    assert option.isprintable() and as_ansible_reads(words) == {"confirm": text}
+
+
+def test_a_key_can_be_pasted_as_compare_prints_it():
+    key = "dir\\name \u202e\U000e0001\xa0ключ"
+    assert parse_kv(f'key="{printable(key)}"') == {"key": key}
+
+
+def test_the_plan_shows_no_invisible_character():
+    assert TEXT.evidence_printable([{"key": "ключ\u202e", "keys": 1}]) == [{"key": "ключ\\u202e", "keys": 1}]
+
+
+@pytest.mark.parametrize(
+    ("given", "changed"),
+    [
+        ({"drill": "Y", "write": 0, "reboot": "On"}, {"drill": "true", "write": "false", "reboot": "true"}),
+        ({"drill": "maybe", "write": True, "stage": "{{ Mine }}", "zone": "A"}, {}),
+        ({"stage": "USE", "confirm": "USE"}, {"stage": "use", "confirm": "use"}),
+        ({"face": "CP", "key": "CP", "confirm": "CP"}, {"face": "cp", "key": "CP", "confirm": "CP"}),
+        (
+            {"only": "Redis, secret-key tokens", "gone": ["192.0.2.1", "192.0.2.2"]},
+            {"only": "redis,secret_key,tokens", "gone": "192.0.2.1,192.0.2.2"},
+        ),
+        ({"key": 17}, {"key": "17"}),
+        ({"host": "A1.east.example."}, {"host": "a1.east.example"}),
+        ({"host": "b1"}, {"host": "b1.east.example"}),
+        ({"out": "192.0.2.2/DB_G2"}, {"out": "b1.east.example/db_g2"}),
+        ({"host": "a1"}, {}),  # two hosts
+    ],
+)
+def test_common_spellings_become_the_usual_one(given, changed):
+    hosts = {"a1.east.example": ["192.0.2.1", "a"], "b1.east.example": ["192.0.2.2", "b"], "a1.west.example": ["192.0.2.3", "d"]}
+    assert runbook_arguments.normalized(given, lambda: hosts) == changed
+
+
+@pytest.mark.parametrize(
+    ("runbook", "given", "named"),
+    [
+        ("dr_failover", {"dril": "true"}, "-e drill="),
+        ("dr_failover", {"Drill": "true"}, "-e drill="),
+        ("dr_failover", {"dry_run": "true"}, "--check"),
+        ("dr_failover", {"accept-data-loss": "5"}, "-e accept_data_loss="),
+        ("dr_failover", {"_raw_params": "drill"}, "NAME=VALUE"),
+        ("rotate_secrets", {"onyl": "tokens"}, "-e only="),
+        ("rotate_secrets", {"drill": "true"}, "stage"),
+        ("heal_data", {"mode": "cp"}, "-e face="),
+        ("heal_data", {"prefix": "cart:"}, "key"),
+        ("heal_data", {"key": ["{{ 7*7 }}"]}, '{"key": '),
+        ("deploy", {"version": "3f2a91c2"}, "-e to="),
+        ("change_zones", {"hosts": "a1"}, "gone"),
+    ],
+)
+def test_an_argument_that_would_be_ignored_is_refused(runbook, given, named):
+    assert named in refusal(runbook, **given)
+
+
+@pytest.mark.parametrize("runbook", sorted(GIVEN))
+def test_own_arguments_and_the_projects_variables_pass(runbook):
+    files = [
+        *ROOT.glob("roles/*/defaults/main.yml"),
+        *ROOT.glob("playbooks/group_vars/*.yml"),
+        *ROOT.glob("inventories/*/group_vars/*/*.yml"),
+    ]
+    variables = dict.fromkeys((name for file in files for name in re.findall(r"^(\w+):", file.read_text(), re.M)), "x")
+    assert refusal(runbook, **variables | GIVEN[runbook] | {"drill": "no", "zone": ""}) == ""
+
+
+def test_a_shipped_runbook_takes_another_spelling_and_refuses_a_typo(tmp_path):
+    stage = Stage(tmp_path)
+    done = stage.run("replace_host", host="B1", confirm="B1", reason="INC-4711")
+    assert done.code == 0 and done.records[0]["facts"]["replaced"] == "b1", done.said
+    refused = stage.run("dr_failover", dril="true")
+    assert refused.code == 2 and not refused.called and not refused.records, refused.said
+
+
+def test_a_host_is_found_by_an_address_that_is_a_template(tmp_path):
+    (tmp_path / "runbooks").mkdir()
+    (tmp_path / "runbooks/show.yml").write_text("- {hosts: one, tasks: [ansible.builtin.assert: {that: host == 'two' and out == 'one/x'}]}")
+    (tmp_path / "hosts.yml").write_text("all: {vars: {net: 127.0.0}, hosts: {one: {zone: a}, two: {ansible_host: '{{ net }}.2'}}}")
+    done = playbook(tmp_path / "runbooks/show.yml", "-i", tmp_path / "hosts.yml", "-e", "host=127.0.0.2 out=a/x")
+    assert done.returncode == 0, done.stdout + done.stderr
