@@ -4,6 +4,9 @@
   gather_facts: false
   tags: [pki, docker_engine]
   vars:
+    # As variables, because those of the inventory win over keywords.
+    ansible_connection: local
+    ansible_become: false
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
   tasks:
     - name: Create the CA

@@ -8,6 +8,9 @@
   gather_facts: false
   tags: always
   vars:
+    # As variables, because those of the inventory win over keywords.
+    ansible_connection: local
+    ansible_become: false
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
     vault_file: "{{ inventory_dir }}/group_vars/all/vault.yml"
     password_file: "{{ lookup('ansible.builtin.config', 'DEFAULT_VAULT_PASSWORD_FILE') | default('', true) }}"
@@ -122,12 +125,20 @@
         stdin: "{{ held_text }}{{ lookup('ansible.builtin.template', 'vault.yml.j2') }}"
       environment:
         ANSIBLE_VAULT_PASSWORD_FILE: "{{ password_file }}"
-      changed_when: true
+      register: encrypted
+      changed_when: encrypted.rc == 0
+      failed_when: encrypted.rc is not defined  # the next task reports an error, which no_log would hide
       no_log: true
       run_once: true
       when: >-
         vault_file is not file or vault_file is not vaulted_file or held.vault_app_api_tokens is undefined
         or (names + names_previous + given | list) | difference(held.keys()) | length > 0
+
+    - name: Report why the vault could not be written
+      ansible.builtin.fail:
+        msg: "{{ vault_file }} could not be written, and is as it was: {{ encrypted.stderr | default('', true) or encrypted.msg }}"
+      run_once: true
+      when: encrypted.rc | default(0) != 0
 
     - name: Write where the secrets are
       ansible.builtin.debug:
