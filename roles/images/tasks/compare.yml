@@ -12,6 +12,7 @@
     headers:
       Accept: application/vnd.docker.distribution.manifest.v2+json, application/vnd.oci.image.manifest.v1+json
     status_code: [200, 404]
+    use_proxy: false
   loop: "{{ images_list | selectattr('name', 'in', images_locked) }}"
   loop_control:
     label: "{{ item.name }}"

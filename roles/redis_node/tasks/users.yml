@@ -74,9 +74,18 @@
     label: "{{ item.0.name }}"
   register: __redis_node_masterauth
   changed_when: true
-  failed_when: __redis_node_masterauth.rc != 0 or __redis_node_masterauth.stdout is not search('(?m)^OK$')
+  failed_when: __redis_node_masterauth.stdout is not defined  # the next task checks the reply, which no_log would hide
   no_log: true
   when: not ansible_check_mode and item.3.rc == 0 and item.1.stat.checksum != item.2.stdout
+
+- name: Report a node that did not take the replica's password
+  ansible.builtin.fail:
+    msg: >-
+      {{ __redis_node_refusals[0].item[0].name }} did not take the replica's password:
+      {{ (__redis_node_refusals[0].stdout ~ ' ' ~ __redis_node_refusals[0].stderr) | regex_replace(', with args.*') | split | join(' ') }}
+  vars:
+    __redis_node_refusals: "{{ __redis_node_masterauth.results | selectattr('rc', 'defined') | rejectattr('stdout', 'search', '(?m)^OK$') | list }}"
+  when: __redis_node_refusals | length > 0
 
 - name: Record which users the nodes have
   ansible.builtin.copy:

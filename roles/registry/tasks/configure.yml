@@ -33,7 +33,7 @@
     stdin: "{{ registry_password }}"
   register: __registry_known
   changed_when: false
-  failed_when: __registry_known.rc not in [0, 1, 2, 3, 6]
+  failed_when: false  # the next task writes a password that is not known, and reports what is wrong with htpasswd
   check_mode: false
   no_log: true
   when: __registry_file.stat.exists
@@ -42,10 +42,17 @@
   ansible.builtin.command: htpasswd -c -B -i /etc/docker/registry/htpasswd {{ registry_username | quote }}
   args:
     stdin: "{{ registry_password }}"
-  changed_when: true
+  register: __registry_hashed
+  changed_when: __registry_hashed.rc == 0
+  failed_when: __registry_hashed.rc is not defined  # the next task reports an error, which no_log would hide
   no_log: true
   when: __registry_known.rc | default(1) != 0
   notify: Restart the registry
+
+- name: Report why htpasswd failed
+  ansible.builtin.fail:
+    msg: "htpasswd could not write the registry's password: {{ __registry_hashed.stderr | default('', true) or __registry_hashed.msg }}"
+  when: __registry_hashed.rc | default(0) != 0
 
 - name: Write the owner of the hashed password
   ansible.builtin.file:

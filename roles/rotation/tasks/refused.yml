@@ -1,5 +1,5 @@
 # Each old value is tried where a client would use it, and the new one beside it: a door that is shut for everybody proves nothing.
-- name: Verify that the nodes refuse the old passwords and take the new ones
+- name: Try the old and the new passwords on the nodes
   ansible.builtin.command:
     cmd: docker exec --interactive {{ item.0 }} redis-cli
     stdin: |
@@ -10,8 +10,17 @@
     label: "{{ item.0 }} {{ item.1.name }}"
   register: __rotation_passwords
   changed_when: false
-  failed_when: __rotation_passwords.stdout is not match('(?s)WRONGPASS .*\nOK\s*$')
+  failed_when: __rotation_passwords.stdout is not defined  # the next task checks the replies, which no_log would hide
   no_log: true
+
+- name: Report a node that takes the old password or refuses the new one
+  ansible.builtin.fail:
+    msg: >-
+      {{ __rotation_wrong[0].item[0] }} should answer WRONGPASS to the old password of user {{ __rotation_wrong[0].item[1].name }} and OK to the new one.
+      It said: {{ (__rotation_wrong[0].stdout ~ ' ' ~ __rotation_wrong[0].stderr) | regex_replace(', with args.*') | split | join(' ') }}
+  vars:
+    __rotation_wrong: "{{ __rotation_passwords.results | rejectattr('stdout', 'match', '(?s)WRONGPASS .*\nOK\\s*$') | list }}"
+  when: __rotation_wrong | length > 0
 
 - name: Verify that the edges refuse the old tokens and take the new ones
   ansible.builtin.uri:
@@ -19,6 +28,7 @@
     headers: {Authorization: "Bearer {{ item.1.value }}"}
     ca_path: "{{ rotation_ca_file }}"
     status_code: "{{ [401] if item.1.old else [200, 404, 503] }}"
+    use_proxy: false
   loop: "{{ rotation_urls | product(__rotation_tokens) }}"
   loop_control:
     label: "{{ item.0 }} {{ item.1.key }}"
@@ -52,14 +62,14 @@
   ansible.builtin.uri:
     url: "https://{{ rotation_registry_address }}/v2/"
     url_username: "{{ rotation_registry_username }}"
-    url_password: "{{ item.password }}"
+    url_password: "{{ __rotation_store[item.of].registry_password }}"
     force_basic_auth: true
     ca_path: /etc/docker/certs.d/{{ rotation_registry_address }}/ca.crt
     status_code: "{{ item.status }}"
+    use_proxy: false
   loop:
-    - {label: old, password: "{{ __rotation_store.retired.registry_password | default('') }}", status: 401}
-    - {label: new, password: "{{ __rotation_store.given.registry_password }}", status: 200}
+    - {label: old, of: retired, status: 401}
+    - {label: new, of: given, status: 200}
   loop_control:
     label: "{{ item.label }}"
   when: rotation_registry_address != '' and 'registry_password' in __rotation_store.retired
-  no_log: true

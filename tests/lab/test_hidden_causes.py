@@ -1,0 +1,92 @@
+"""A command that no_log guards fails with its cause, and without the secret."""
+
+import json
+import os
+from pathlib import Path
+
+import pytest
+import redis_tasks
+import yaml
+from lab_lib import site
+from loaded_ansible import playbook
+from loaded_python import ansible_vault, python
+from runs import ROOT
+
+OLD, NEW = "the-old-secret-password", "the-new-secret-password"
+
+
+def tasks(file, first, count=2):
+    found = yaml.safe_load((ROOT / file).read_text())
+    found = found[0].get("tasks", found)
+    at = next(number for number, task in enumerate(found) if task["name"].startswith(first))
+    return found[at : at + count]
+
+
+def run(place, listed, verbosity="-vvv", **variables):
+    """`docker exec ... NODE redis-cli ...` reaches the Redis in `variables['port']`."""
+    redis_tasks.program(place / "docker", f'#!/bin/sh\nshift 4; exec redis-cli -p {variables.get("port")} "$@"\n')
+    redis_tasks.program(place / "htpasswd", "#!/bin/sh\ncat > /dev/null; echo 'htpasswd: cannot create file' >&2; exit 1\n")
+    (place / "play.yml").write_text(json.dumps([{"hosts": "localhost", "vars": variables, "tasks": listed}]))
+    done = playbook(
+        place / "play.yml", "-i", "localhost,", "-c", "local", verbosity, OLD=OLD, NEW=NEW, PATH=f"{place}:{os.environ['PATH']}"
+    )
+    assert OLD not in done.stdout + done.stderr and NEW not in done.stdout + done.stderr
+    return done.returncode, done.stdout
+
+
+@pytest.fixture
+def node(tmp_path):
+    process, client = redis_tasks.node(tmp_path / "node")
+    yield client
+    process.kill()
+    process.wait()
+
+
+def test_a_node_that_still_takes_the_old_password_is_named(tmp_path, node):
+    listed = tasks("roles/rotation/tasks/refused.yml", "Try the old")
+    users = [{"name": "service", "old": "{{ lookup('env', 'OLD') }}", "new": "{{ lookup('env', 'NEW') }}"}]
+    given = {"port": redis_tasks.port_of(node), "rotation_nodes": ["db_g1"], "__rotation_users": users}
+    node.execute_command("ACL", "SETUSER", "service", "on", f">{OLD}", f">{NEW}")
+    code, said = run(tmp_path, listed, **given)
+    assert code == 2 and "db_g1" in said and "OK OK" in said, said
+    node.execute_command("ACL", "SETUSER", "service", f"<{OLD}")
+    assert run(tmp_path, listed, **given)[0] == 0
+    assert run(tmp_path, listed, **given | {"rotation_nodes": []})[0] == 0, "a host without nodes"
+
+
+def test_why_a_node_refuses_the_replicas_password_is_shown(tmp_path, node):
+    listed = tasks("roles/redis_node/tasks/users.yml", "Give the running nodes the replica's")
+    given = {"port": redis_tasks.port_of(node), "redis_node_nodes": [{"name": "db_g1"}, {"name": "off"}]}
+    given |= {"redis_node_replica_password": "{{ lookup('env', 'NEW') }}", "__redis_node_live": {"results": [{"rc": 0}, {"rc": 1}]}}
+    given |= {
+        "__redis_node_users": {"results": [{"stat": {"checksum": "a"}}] * 2},
+        "__redis_node_users_loaded": {"results": [{"stdout": ""}] * 2},
+    }
+    assert run(tmp_path, listed, **given)[0] == 0 and node.config_get("masterauth") == {"masterauth": NEW}
+    node.execute_command("ACL", "SETUSER", "default", "-config")
+    code, said = run(tmp_path, listed, **given)
+    assert code == 2 and "NOPERM" in said, said
+
+
+def test_why_htpasswd_fails_is_shown(tmp_path):
+    listed = tasks("roles/registry/tasks/configure.yml", "Write the registry's password")
+    given = {"registry_username": "holdfast", "registry_password": "{{ lookup('env', 'NEW') }}"}
+    code, said = run(tmp_path, listed, **given, __registry_known={})
+    assert code == 2 and "cannot create file" in said, said
+    assert run(tmp_path, listed, **given, __registry_known={"rc": 0})[0] == 0
+
+
+def test_why_the_vault_cannot_be_written_is_shown(tmp_path):
+    listed = tasks("playbooks/secrets.yml", "Write the vault, encrypted")
+    ansible_vault(Path(python()).parent)
+    (tmp_path / "vault.yml.j2").write_text("secret: {{ lookup('env', 'NEW') }}")
+    code, said = run(tmp_path, listed, vault_file=f"{tmp_path}/vault.yml", held_text="", password_file=f"{tmp_path}/no-such-password")
+    assert code == 2 and "no-such-password" in said.partition("Report why")[2], said
+
+
+def test_site_shows_the_message_of_a_task_with_no_log(tmp_path):
+    task = {"ansible.builtin.assert": {"that": "false", "fail_msg": "the password is too short"}, "no_log": True, "loop": [1]}
+    watcher = site.Watcher(type("Step", (), {"say": print, "sub": print})())
+    for line in run(tmp_path, [task], "-v")[1].splitlines():
+        watcher.line(line)
+    assert "the password is too short" in watcher.errors[0]

@@ -1,0 +1,22 @@
+"""Holdfast's own hosts are asked directly: Ansible's HTTP modules obey https_proxy, and Python reads no networks in no_proxy."""
+
+from pathlib import Path
+
+from conftest import ROOT, role_tasks, roles
+
+
+def requests_use_no_proxy(root: Path) -> list[str]:
+    return [
+        f"{role.name}/{path.name}: {task['name']}: has no use_proxy: false"
+        for role in roles(root)
+        for path, task in role_tasks(role)
+        if "ansible.builtin.uri" in task and task["ansible.builtin.uri"].get("use_proxy") is not False
+    ]
+
+
+def test_project():
+    assert requests_use_no_proxy(ROOT) == []
+
+
+def test_control(tree):
+    assert requests_use_no_proxy(tree({"roles/lamp/tasks/main.yml": "- {name: Ask, ansible.builtin.uri: {url: x}}"})) != []
