@@ -8,6 +8,17 @@
   vars:
     verify_looked_at: "{{ (groups.zones + groups.operations) | unique }}"
   tasks:
+    # Right after a deployment it has neither scraped every target nor evaluated its rules.
+    - name: Wait until Prometheus has run for three scrape intervals
+      ansible.builtin.shell: |
+        started=$(systemctl show --value --timestamp=unix --property=ActiveEnterTimestamp prometheus)
+        started=${started#@}
+        left=$((${started:-0} + 45 - $(date +%s)))
+        [ "$left" -le 0 ] || [ "$left" -gt 45 ] || sleep "$left"
+      changed_when: false
+      check_mode: false
+      when: inventory_hostname in monitors_there
+
     - name: Look at what it sees, if it is a monitor
       ansible.builtin.include_role: {name: monitoring, tasks_from: verify}
       when: inventory_hostname in monitors_there
@@ -16,6 +27,7 @@
       ansible.builtin.import_role: {name: verify}
       vars:
         verify_from: "{{ verify_looked_at[(verify_looked_at.index(inventory_hostname) + 1) % (verify_looked_at | length)] }}"
+        verify_root_login_kept: "{{ baseline_root_login | default('') == 'keep' }}"
         verify_more_items: "{{ __monitoring_looks['items'] | default([]) }}"
 
 - name: The checklist has a verdict
@@ -34,5 +46,11 @@
         verify_node_zones: "{{ verify_any.regions[verify_any.region_active_at_first].nodes | map(attribute='host') | map('extract', hostvars, 'zone') }}"
         verify_monitors: "{{ verify_any.monitoring_asked | map(attribute='name') | list }}"
         verify_accepted: "{{ verify_any.verify_accepted | default({}) }}"
+        verify_strict: "{{ verify_any.verify_strict | default(true) }}"
+        verify_has_standby: "{{ verify_any.regions | length > 1 }}"
+        verify_monitor: "{{ hostvars[verify_monitors | first] }}"
+        verify_pending: >-
+          {{ ([] if verify_monitor.monitoring_receivers | default([]) | length > 0 else ['Alerts are defined and delivered'])
+             + ([] if verify_monitor.monitoring_heartbeat_url | default('') | length > 0 else ['Health is watched from outside']) if verify_monitors else [] }}
         verify_report_file: "{{ verify_any.verify_report_file }}"
         verify_runbooks_directory: "{{ (playbook_dir ~ '/../runbooks') | realpath }}"

@@ -1,6 +1,7 @@
 """The checklist's look at the age of backups notices one that is late, one that never was, and a proof that is too old."""
 
 import importlib.util
+import os
 from pathlib import Path
 
 import pytest
@@ -54,3 +55,25 @@ def test_age_of_backups(look, tmp_path, ages, passed, said):
 def test_age_of_proofs(look, tmp_path, ages, passed, said):
     item = look.restores(look.samples(written(tmp_path, **ages)), NOW)
     assert item["passed"] == passed and said in item["evidence"]
+
+
+@pytest.mark.parametrize(
+    ("enabled_ago", "failed", "backup_pending", "restore_pending"),
+    [
+        (60, False, True, True),
+        (60, True, False, False),
+        (3600, False, False, True),
+        (9 * 86400, False, False, False),
+        (None, False, False, False),
+    ],
+)
+def test_only_a_first_run_that_is_not_due_yet_is_pending(look, tmp_path, monkeypatch, enabled_ago, failed, backup_pending, restore_pending):
+    monkeypatch.setattr(look, "TIMERS", tmp_path)
+    for timer in ("holdfast-backup@n1.timer", "holdfast-restore-drill.timer") if enabled_ago else ():
+        (tmp_path / timer).symlink_to("unit")
+        os.utime(tmp_path / timer, (NOW - enabled_ago,) * 2, follow_symlinks=False)
+    if failed:
+        runs = 'holdfast_backup_last_run_success{node="n1"} 0\nholdfast_backup_verified_restore_last_run_success{host="a",node="n1"} 0\n'
+        (tmp_path / "holdfast_backup_n1.prom").write_text(runs)
+    items = look.backups(look.samples(tmp_path), ["n1"], NOW), look.restores(look.samples(tmp_path), NOW)
+    assert [(item["passed"], item["pending"]) for item in items] == [(False, backup_pending), (False, restore_pending)]

@@ -2,6 +2,7 @@
 
 import json
 import re
+from collections.abc import Sequence
 from datetime import datetime
 from pathlib import Path
 
@@ -9,10 +10,12 @@ SECTIONS = ("Security", "Configuration", "Monitoring", "Data persistence", "High
 INCIDENT = re.compile(r"^\| (.+?) \| `(\w+\.yml)`", re.MULTILINE)
 
 
-def verdicts(looks: list[dict], accepted: dict[str, str], *more: dict) -> list[dict]:
+def verdicts(looks: list[dict], accepted: dict[str, str], *more: dict, strict: bool = True, pending: Sequence[str] = ()) -> list[dict]:
     """`looks`: {host, items}, items with section, item, passed, evidence. An item passes when it passes for every host that has it.
 
     `accepted`: item -> why this inventory lives without it. It is looked at all the same, and what is no item is refused.
+
+    An item is pending when it is not set up or not due yet: it says so itself, or `pending` names it. Unless `strict`, it only warns.
     """
     merged: dict[tuple[str, str], list[tuple[str, dict]]] = {}
     for look in [*looks, *more]:
@@ -21,11 +24,12 @@ def verdicts(looks: list[dict], accepted: dict[str, str], *more: dict) -> list[d
     rows = []
     for (section, item), entries in merged.items():
         failed = [(host, entry) for host, entry in entries if not entry["passed"]]
+        warns = not strict and (item in pending or all(entry.get("pending") for _, entry in failed))
         rows.append(
             {
                 "section": section,
                 "item": item,
-                "verdict": "PASS" if not failed else "ACCEPTED" if item in accepted else "FAIL",
+                "verdict": "PASS" if not failed else "ACCEPTED" if item in accepted else "WARN" if warns else "FAIL",
                 "evidence": _evidence(failed or entries) | ({"accepted": accepted[item]} if failed and item in accepted else {}),
             }
         )
@@ -57,9 +61,10 @@ def verdict_table(rows: list[dict], width: int = 100) -> list[str]:
         lines += [f"        {', '.join(hosts)}: {evidence}"[: width * 3] for evidence, hosts in shown]
         if len(shown) < len(said):
             lines.append(f"        and {len(said) - len(shown)} more")
-    count = {verdict: sum(row["verdict"] == verdict for row in rows) for verdict in ("PASS", "ACCEPTED", "FAIL")}
+    count = {verdict: sum(row["verdict"] == verdict for row in rows) for verdict in ("PASS", "ACCEPTED", "WARN", "FAIL")}
     accepted = f"{count['ACCEPTED']} accepted, " if count["ACCEPTED"] else ""
-    return [*lines, "", f"{count['PASS']} passed, {accepted}{count['FAIL']} failed"]
+    warned = f"{count['WARN']} not set up or not due yet, " if count["WARN"] else ""
+    return [*lines, "", f"{count['PASS']} passed, {accepted}{warned}{count['FAIL']} failed"]
 
 
 def host_look(variables: dict) -> dict:
@@ -84,7 +89,7 @@ def image_item(result: dict) -> dict:
     }
 
 
-def drill_item(evidence: str, now: float, days: int = 90) -> dict:
+def drill_item(evidence: str, now: float, has_standby: bool, days: int = 90) -> dict:
     """An item from the records in the directory of evidence: the newest fail-over that was a drill and passed must be young enough."""
     records = [json.loads(path.read_text()) for path in Path(evidence).glob("*-dr_failover/record.json")]
     passed = [
@@ -95,12 +100,15 @@ def drill_item(evidence: str, now: float, days: int = 90) -> dict:
     said = (
         f"{newest['started']}: RTO {newest['rto_seconds']} s, RPO {newest['rpo_seconds']} s, {newest['lost_acked_writes']} writes lost"
         if newest
-        else "no drill has passed: ansible-playbook runbooks/dr_failover.yml with drill=true"
+        else "no drill has passed: docs/drills.md says how to run one"
+        if has_standby
+        else "there is no standby region to fail over to: losing the region means a restore"
     )
     return {
         "section": "High availability",
         "item": f"A failover was proven within {days} days",
         "passed": age is not None and age <= days,
+        "pending": not has_standby or not any(record.get("drill") for record in records),
         "evidence": said,
     }
 

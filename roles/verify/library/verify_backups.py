@@ -20,6 +20,10 @@ SAMPLE = re.compile(r"^(\w+)\{([^}]*)\} (\S+)$", re.M)
 BACKUP, RESTORE = "holdfast_backup_last_success_timestamp_seconds", "holdfast_backup_verified_restore_last_success_timestamp_seconds"
 #: Three times the longest time between two backups; and a week, with a day for a drill that is late.
 BACKUP_SECONDS, RESTORE_SECONDS = 900, 8 * 86400
+#: 1 or 0, from the first run on.
+BACKUP_RAN, RESTORE_RAN = "holdfast_backup_last_run_success", "holdfast_backup_verified_restore_last_run_success"
+#: A timer's link here is as old as the timer.
+TIMERS = Path("/etc/systemd/system/timers.target.wants")
 
 
 def samples(directory: Path) -> dict[str, dict[str, float]]:
@@ -31,11 +35,25 @@ def samples(directory: Path) -> dict[str, dict[str, float]]:
     return found
 
 
+def enabled_within(timer: str, seconds: int, now: float) -> bool:
+    link = TIMERS / f"{timer}.timer"
+    return link.is_symlink() and now - link.lstat().st_mtime < seconds
+
+
 def backups(held: dict[str, dict[str, float]], nodes: list[str], now: float) -> dict[str, Any]:
     ages = {node: now - held.get(BACKUP, {}).get(f'node="{node}"', 0.0) for node in nodes}
     late = [node for node, age in ages.items() if age > BACKUP_SECONDS]
     told = ", ".join(f"{node} {ages[node] / 60:.0f} min ago" if ages[node] < now else f"{node} never" for node in late or nodes)
-    return {"section": "Data persistence", "item": "Backups are made and recent", "passed": not late, "evidence": told}
+    pending = bool(late) and all(
+        f'node="{node}"' not in held.get(BACKUP_RAN, {}) and enabled_within(f"holdfast-backup@{node}", BACKUP_SECONDS, now) for node in late
+    )
+    return {
+        "section": "Data persistence",
+        "item": "Backups are made and recent",
+        "passed": not late,
+        "pending": pending,
+        "evidence": told + ("; the first backup is due within minutes" if pending else ""),
+    }
 
 
 def restores(held: dict[str, dict[str, float]], now: float) -> dict[str, Any]:
@@ -44,11 +62,13 @@ def restores(held: dict[str, dict[str, float]], now: float) -> dict[str, Any]:
     told = (
         "; ".join(f"{labels}: {(now - proven[labels]) / 86400:.1f} days ago" for labels in late or proven) or "no restore was ever proven"
     )
+    pending = not proven and not held.get(RESTORE_RAN) and enabled_within("holdfast-restore-drill", RESTORE_SECONDS, now)
     return {
         "section": "Data persistence",
         "item": "A restore was proven within a week",
         "passed": bool(proven) and not late,
-        "evidence": told,
+        "pending": pending,
+        "evidence": told + ("; the first weekly drill is not due yet, and runbooks/restore_drill.yml runs one now" if pending else ""),
     }
 
 

@@ -24,9 +24,10 @@ description: Changes nothing but a line in the audit log. A check that cannot be
 options:
   keeps_time: {type: bool, required: true, description: Whether the host sets its own clock.}
   owns_kernel: {type: bool, required: true, description: Whether the host has a kernel of its own.}
+  root_login_kept: {type: bool, required: true, description: Whether root may have a key though Ansible logs in as another user.}
 author: Holdfast
 """
-EXAMPLES = "- verify_host: {keeps_time: true, owns_kernel: true}"
+EXAMPLES = "- verify_host: {keeps_time: true, owns_kernel: true, root_login_kept: false}"
 RETURN = """
 items: {type: list, returned: always, description: "Dictionaries with section, item, passed and evidence."}
 """
@@ -38,6 +39,8 @@ ROUND_TRIPS = 4
 AUDIT_LOG = Path("/var/log/holdfast/audit.jsonl")
 AUDIT_RULES = Path("/etc/audit/rules.d/60-holdfast.rules")
 AUDITED_WITHIN_SEC = 10
+#: Below /etc/holdfast: those of the private CA, and the one that the operator gave the edge, which Holdfast does not renew.
+HOLDFAST, CERTIFICATES = Path("/etc/holdfast"), ("tls/*/tls.crt", "edge/given/tls.crt")
 ENGINE_PID = Path("/run/docker.pid")
 RESTART_ENGINES = "ansible zones:operations -i <inventory> --become --forks 1 -m shell -a 'systemctl restart docker && sleep 5'"
 #: A token that the look from outside made up is not older than this.
@@ -61,8 +64,8 @@ def output(*command: str) -> str:
 class Host:
     """Each public method is a check: (passed, evidence). ``None`` for passed: does not apply here."""
 
-    def __init__(self, keeps_time: bool, owns_kernel: bool) -> None:
-        self.keeps_time, self.owns_kernel = keeps_time, owns_kernel
+    def __init__(self, keeps_time: bool, owns_kernel: bool, root_login_kept: bool) -> None:
+        self.keeps_time, self.owns_kernel, self.root_login_kept = keeps_time, owns_kernel, root_login_kept
         self.containers: list[dict[str, Any]] = []
         self.inspected = "[]"
         if Path("/usr/bin/docker").exists() and (names := output("docker", "ps", "--quiet").split()):
@@ -261,14 +264,15 @@ class Host:
         return float(found[1]) < 0.1, f"off by {found[1]} s"
 
     def certificates(self) -> tuple[bool | None, str]:
-        found = dict.fromkeys(Path("/etc/holdfast/tls").glob("*/tls.crt"), 0)
+        found = {path: 0 for pattern in CERTIFICATES for path in HOLDFAST.glob(pattern)}
         for path in found:
             end = output("openssl", "x509", "-in", str(path), "-noout", "-enddate").strip().partition("=")[2]
             found[path] = int((ssl.cert_time_to_seconds(end) - time.time()) / 86400)
         if not found:
             return None, "no certificates"
         path, days = min(found.items(), key=lambda entry: entry[1])
-        return days >= 7, f"{path} ends first, in {days} days"
+        fix = "; renew edge_certificate_file, then run playbooks/zones.yml" if days < 7 and path.parent.name == "given" else ""
+        return days >= 7, f"{path} expires first, in {days} days{fix}"
 
     def audit_log(self) -> tuple[bool | None, str]:
         """A sudo command of this moment, with a mark of its own, is in the file within some seconds."""
@@ -354,7 +358,7 @@ def run(host: Host) -> list[dict[str, Any]]:
 
 
 def main() -> None:
-    flags = ("keeps_time", "owns_kernel")
+    flags = ("keeps_time", "owns_kernel", "root_login_kept")
     module = AnsibleModule(argument_spec={name: {"type": "bool", "required": True} for name in flags}, supports_check_mode=True)
     try:
         host = Host(*(module.params[name] for name in flags))

@@ -45,6 +45,10 @@ argument_specs:
         type: bool
         default: true
         description: Whether the host sets its own clock.
+      verify_root_login_kept:
+        type: bool
+        default: false
+        description: Whether root may log in with a key although Ansible logs in as another user. Where Ansible logs in as root it always may.
       verify_images:
         type: dict
         default: {}
@@ -89,6 +93,19 @@ argument_specs:
         type: dict
         default: {}
         description: Items that this inventory lives without, each with the reason. They are looked at and shown, and do not fail the checklist.
+      verify_strict:
+        type: bool
+        default: true
+        description: Whether an item that is not set up or not due yet fails the checklist. Otherwise it is shown as WARN.
+      verify_pending:
+        type: list
+        elements: str
+        default: []
+        description: Items that the inventory has not set up yet.
+      verify_has_standby:
+        type: bool
+        default: true
+        description: Whether there is a second region, and so a failover to drill.
       verify_runbooks_directory:
         type: path
         required: true

@@ -31,6 +31,7 @@
   verify_host:
     keeps_time: "{{ verify_keeps_time | bool }}"
     owns_kernel: "{{ verify_owns_kernel | bool }}"
+    root_login_kept: "{{ verify_root_login_kept | bool }}"
   register: __verify_inside
 
 - name: Read how old backups and the proofs of them are
@@ -42,7 +43,8 @@
 
 - name: Read what Debian would update in the images
   ansible.builtin.command:
-    argv: [docker, run, --rm, --interactive, --user, "0", --network, host, --entrypoint, sh, "{{ item.value }}", -s]
+    argv: [docker, run, --rm, --interactive, --user, "0", --network, host, --cpus=1, --memory=1g, --pids-limit=128,
+           --security-opt=no-new-privileges, --entrypoint, sh, "{{ item.value }}", -s]
     stdin: "{{ lookup('ansible.builtin.file', role_path ~ '/../images/files/inspect.sh') }}"
   loop: "{{ verify_images | dict2items }}"
   loop_control:

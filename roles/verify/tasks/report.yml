@@ -11,14 +11,14 @@
 
 - name: Record the verdicts
   ansible.builtin.set_fact:
-    __verify_verdicts: "{{ __verify_looks | verdicts(verify_accepted, __verify_inventory) }}"
+    __verify_verdicts: "{{ __verify_looks | verdicts(verify_accepted, __verify_inventory, strict=verify_strict | bool, pending=verify_pending) }}"
   vars:
     __verify_looks: "{{ verify_hosts | map('extract', hostvars) | map('host_look') | list }}"
     __verify_inventory:
       host: inventory
       items: >-
-        {{ [__verify_zones, verify_report_file | dirname | drill_item(now().timestamp()), verify_runbooks_directory | runbooks_item(__verify_runbooks)]
-           + (__verify_unwatched if verify_monitors | length == 0 else []) }}
+        {{ [__verify_zones, verify_report_file | dirname | drill_item(now().timestamp(), verify_has_standby | bool),
+            verify_runbooks_directory | runbooks_item(__verify_runbooks)] + (__verify_unwatched if verify_monitors | length == 0 else []) }}
     __verify_zones:
       section: High availability
       item: Nodes are in three zones or more

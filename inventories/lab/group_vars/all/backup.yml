@@ -1,5 +1,5 @@
-# Off for speed. To try backups: site.yml with -e backup_wanted=true.
-backup_wanted: false
+# Off for speed. To try backups: sudo touch .lab/backups, then sudo bin/lab. Unlike -e, the file also counts for every later run.
+backup_wanted: "{{ (lab_state_dir ~ '/backups') is exists }}"
 backup_repository: "rest:https://{{ lab_address_prefix }}.15:8100/"
 backup_repository_password: "{{ lookup('ansible.builtin.file', lab_state_dir ~ '/secrets/backup_repository_password') }}"
 backup_server_secret: "{{ lookup('ansible.builtin.file', lab_state_dir ~ '/secrets/backup_server_secret') }}"

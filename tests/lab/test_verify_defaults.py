@@ -1,0 +1,188 @@
+"""What `holdfast-deploy init` deploys passes the checklist, and what is wrong still fails it."""
+
+import json
+import re
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+import yaml
+from host_variables import add_vault
+from lab_lib import new_inventory
+from loaded_ansible import playbook
+from role_modules import load
+from runs import ROOT
+from test_one_file import ZONES, arguments
+
+HOST = load("verify", "verify_host")
+FILTERS = load("verify", "verify", "filter_plugins")
+DOCKERFILES = {
+    "app": "app/Dockerfile",
+    "edge": "roles/edge/files/image/Dockerfile",
+    "redis_node": "roles/redis_node/files/image/Dockerfile",
+}
+COMPOSE = sorted(ROOT.glob("roles/*/templates/*.yaml.j2"))
+#: Containers that run for seconds, and the rules that they cannot meet.
+ROOT_READS = {"runs as root"}  # files that only root may read
+APT = {"runs as root", "may write its root", "keeps capabilities"}  # apt-get update
+EXEMPT = {
+    "edge/tasks/configure.yml": ROOT_READS,
+    "exporters/tasks/containers.yml": ROOT_READS,
+    "monitoring/templates/holdfast.j2": ROOT_READS,
+    "images/tasks/check.yml": APT,
+    "verify/tasks/main.yml": APT,
+}
+
+
+@pytest.fixture(scope="module")
+def inventory(tmp_path_factory) -> Path:
+    place = tmp_path_factory.mktemp("defaults") / "mine"
+    assert new_inventory.main(arguments(place, ZONES), "init") == 0
+    add_vault(place)
+    return place
+
+
+def host(**attributes):
+    made = HOST.Host.__new__(HOST.Host)
+    vars(made).update(attributes)
+    return made
+
+
+def faults(user, mounts, **given) -> set[str]:
+    """What the checklist says of a container that `docker inspect` shows so."""
+    shown = {"Name": "/it", "Config": {"User": user}, "HostConfig": given, "Mounts": [{"Source": mount} for mount in mounts]}
+    looked = host(containers=[shown])
+    return {
+        fault for passed, said in (looked.privileges(), looked.limits()) if not passed for fault in said.removeprefix("it: ").split(", ")
+    }
+
+
+def service_faults(service) -> set[str]:
+    limits = service.get("deploy", {}).get("resources", {}).get("limits", {})
+    image_user = re.findall(r"^USER (\S+)", (ROOT / DOCKERFILES[service["image"]]).read_text(), re.M)[-1]
+    return faults(
+        service.get("user", image_user),
+        service.get("volumes", []),
+        ReadonlyRootfs=service.get("read_only"),
+        CapDrop=service.get("cap_drop"),
+        SecurityOpt=service.get("security_opt"),
+        Privileged=service.get("privileged"),
+        Memory=limits.get("memory"),
+        NanoCpus=float(limits.get("cpus", 0)),
+        PidsLimit=limits.get("pids"),
+    )
+
+
+def run_faults(command: str) -> set[str]:
+    def values(option):
+        return re.findall(rf"""--{option}(?:=|["', ]+)f?["']?([^\s"',]*)""", command)
+
+    return faults(
+        (values("user") or ["the image's"])[0],
+        values("volume"),
+        ReadonlyRootfs="--read-only" in command,
+        CapDrop=values("cap-drop"),
+        SecurityOpt=values("security-opt"),
+        Privileged="--privileged" in command,
+        Memory=values("memory"),
+        NanoCpus=values("cpus"),
+        PidsLimit=values("pids-limit"),
+    )
+
+
+def docker_runs():
+    """(file, the lines of the command, with the role's lists of options that it names)."""
+    for path in sorted(ROOT.glob("roles/*/*/**/*")):
+        if path.is_file() and path.suffix != ".pyc":
+            name, text = path.relative_to(ROOT / "roles"), path.read_text().replace('self.wanted["container"]', "__restore_container")
+            own = ROOT / "roles" / name.parts[0] / "vars/main.yml"
+            for found in re.finditer(r"""docker["', ]+run["', ]+--.*(?:\n(?!\s*$|\s*- name:).*){0,9}""", text):
+                lists = yaml.safe_load(own.read_text().replace("!unsafe ", "")) if own.exists() else {}
+                yield str(name), " ".join([found[0], *(str(lists.get(word, "")) for word in re.findall(r"__\w+", found[0]))])
+
+
+def test_every_compose_service_meets_the_container_rules(inventory, tmp_path):
+    (tmp_path / "group_vars").symlink_to(ROOT / "playbooks/group_vars")
+    for source in COMPOSE:  # each role with its own defaults and variables, and one task
+        role = tmp_path / "roles" / source.parts[-3]
+        shutil.copytree(source.parents[1], role, ignore=shutil.ignore_patterns("tasks", "meta", "handlers"))
+        (role / "tasks").mkdir()
+        (role / "tasks/main.yml").write_text(json.dumps([{"template": {"src": source.name, "dest": f"{tmp_path}/{source.stem}"}}]))
+    (tmp_path / "render.yml").write_text(
+        json.dumps([{"hosts": "operations", "connection": "local", "roles": [s.parts[-3] for s in COMPOSE]}])
+    )
+    found = {name: "0" for source in COMPOSE for name in re.findall(r"__\w+_hash", source.read_text())}  # on the host
+    found |= {"images_locked": {name: name for name in DOCKERFILES}, "__redis_node_made": {"db_g1": {"cpus": "1", "memory": "1g"}}}
+    done = playbook(tmp_path / "render.yml", "-i", inventory, "-e", json.dumps(found))
+    assert done.returncode == 0, done.stdout + done.stderr
+    services = {name: one for s in COMPOSE for name, one in yaml.safe_load((tmp_path / s.stem).read_text())["services"].items()}
+    assert {"app_cp_1", "backup_db_g1", "db_g1", "edge", "metrics"} <= set(services)
+    assert {name: wrong for name, service in services.items() if (wrong := service_faults(service))} == {}
+    assert len(service_faults({"image": "app", "user": "0"})) == 7, "the control"
+
+
+def test_every_docker_run_meets_the_container_rules():
+    found = [(name, run_faults(command)) for name, command in docker_runs()]
+    assert [(name, wrong) for name, wrong in found if wrong != EXEMPT.get(name, set())] == []
+    assert {name for name, _ in found} > set(EXEMPT) | {"restore/tasks/make.yml", "backup/files/holdfast-backup-keep"}
+    assert len(run_faults("docker run --rm --user 0 image")) == 7, "the control"
+
+
+@pytest.mark.parametrize(
+    ("given", "code", "verdict"),
+    [({}, 0, "WARN"), ({"verify_strict": True}, 2, "FAIL")],
+    ids=["defaults", "strict"],
+)
+def test_what_init_does_not_set_up_only_warns(inventory, tmp_path, given, code, verdict):
+    """The shipped report play, on what a monitor without receivers and heartbeat finds."""
+    unset = {"Alerts are defined and delivered": "Monitoring", "Health is watched from outside": "High availability"}
+    items = [{"section": section, "item": item, "passed": False, "evidence": "none"} for item, section in unset.items()]
+    (tmp_path / "playbooks").mkdir()
+    (tmp_path / "playbooks/group_vars").symlink_to(ROOT / "playbooks/group_vars")
+    (tmp_path / "runbooks").mkdir()  # a small one: the shipped ones take seconds to parse
+    (tmp_path / "runbooks/README.md").write_text("| it burns | `fire.yml` |\n")
+    (tmp_path / "runbooks/fire.yml").write_text("- hosts: all\n")
+    (tmp_path / "playbooks/verify.yml").write_text(json.dumps(yaml.safe_load((ROOT / "playbooks/verify.yml").read_text())[-1:]))
+    given = given | {"__verify_items": items, "evidence_directory": str(tmp_path)}
+    done = playbook(tmp_path / "playbooks/verify.yml", "-i", inventory, "-e", json.dumps(given))
+    assert done.returncode == code, done.stdout + done.stderr
+    rows = json.loads((tmp_path / "verify.json").read_text())["items"]
+    assert {row["item"]: row["verdict"] for row in rows if row["verdict"] != "PASS"} == dict.fromkeys(
+        [*unset, "A failover was proven within 90 days"], verdict
+    )
+
+
+def test_a_real_failure_is_no_warning(tmp_path):
+    (tmp_path / "1-dr_failover").mkdir()
+    (tmp_path / "1-dr_failover/record.json").write_text('{"drill": true, "verdict": "failed"}')
+    item = {"section": "Security", "item": "x", "passed": False, "evidence": ""}
+    looks = [{"host": "a", "items": [item | {"pending": True}, FILTERS.drill_item(str(tmp_path), 0, True)]}, {"host": "b", "items": [item]}]
+    assert [row["verdict"] for row in FILTERS.verdicts(looks, {}, strict=False)] == ["FAIL", "FAIL"]
+
+
+def test_the_given_certificate_is_checked_for_expiry(tmp_path, monkeypatch):
+    monkeypatch.setattr(HOST, "HOLDFAST", tmp_path)
+    for folder, days, passed in (("tls/edge", 80, True), ("edge/given", 2, False)):
+        (tmp_path / folder).mkdir(parents=True)
+        make = f"openssl req -x509 -newkey ed25519 -nodes -subj /CN=x -days {days} -keyout tls.key -out tls.crt"
+        subprocess.run(make.split(), cwd=tmp_path / folder, check=True, capture_output=True)
+        verdict, evidence = host().certificates()
+        assert verdict is passed and folder in evidence
+
+
+@pytest.mark.parametrize(
+    ("setting", "user", "kept", "passed"),
+    [
+        ("no", "admin", False, True),
+        ("without-password", "root", False, True),
+        ("without-password", "admin", True, True),
+        ("without-password", "admin", False, False),
+        ("yes", "root", True, False),
+    ],
+)
+def test_root_may_have_a_key_only_where_it_is_meant_to_log_in(monkeypatch, setting, user, kept, passed):
+    shown = f"passwordauthentication no\nkbdinteractiveauthentication no\npermitrootlogin {setting}\n"
+    monkeypatch.setattr(HOST, "output", lambda *_: shown)
+    monkeypatch.setenv("SUDO_USER", user)
+    assert host(root_login_kept=kept).ssh()[0] is passed
