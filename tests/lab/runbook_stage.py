@@ -295,6 +295,7 @@ class Stage:
 
     def runs(self, runbook: str, each: list[dict[str, Any]]) -> list[Run]:
         """One for each of these arguments, two at a time."""
+        self._file(runbook)  # once, before the threads would race to copy it
         with concurrent.futures.ThreadPoolExecutor(AT_ONCE) as pool:
             return list(pool.map(lambda more: self.run(runbook, **more), each))
 
