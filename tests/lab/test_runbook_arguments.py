@@ -2,6 +2,7 @@
 
 import itertools
 import json
+import os
 import re
 import shlex
 import subprocess
@@ -195,3 +196,23 @@ def test_a_host_is_found_by_an_address_that_is_a_template(tmp_path):
     (tmp_path / "hosts.yml").write_text("all: {vars: {net: 127.0.0}, hosts: {one: {zone: a}, two: {ansible_host: '{{ net }}.2'}}}")
     done = playbook(tmp_path / "runbooks/show.yml", "-i", tmp_path / "hosts.yml", "-e", "host=127.0.0.2 out=a/x")
     assert done.returncode == 0, done.stdout + done.stderr
+
+
+def test_holdfast_deploy_keeps_a_key_literal_beside_the_users_own_callbacks(tmp_path):
+    (tmp_path / "hosts").write_text("[zones]\na1 ansible_connection=local\n")
+    key = json.dumps({"key": f"{{{{ lookup('pipe', 'touch {tmp_path}/ran') }}}}"})  # without a face, so that the run is refused
+    command = [
+        sys.executable,
+        ROOT / "bin/holdfast-deploy",
+        "run",
+        "heal_data",
+        "-i",
+        tmp_path / "hosts",
+        "-e",
+        key,
+        "-e",
+        "reason=INC-4711",
+    ]
+    own = {"ANSIBLE_CALLBACKS_ENABLED": "default", "ANSIBLE_CALLBACK_PLUGINS": str(tmp_path), "ANSIBLE_STRATEGY": "linear"}
+    done = subprocess.run(command, env=os.environ | own, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+    assert done.returncode == 2 and "-e face=cp" in done.stdout and not (tmp_path / "ran").exists(), done.stdout + done.stderr
