@@ -27,7 +27,6 @@
       ansible.builtin.import_role: {name: verify}
       vars:
         verify_from: "{{ verify_looked_at[(verify_looked_at.index(inventory_hostname) + 1) % (verify_looked_at | length)] }}"
-        verify_root_login_kept: "{{ baseline_root_login | default('') == 'keep' }}"
         verify_more_items: "{{ __monitoring_looks['items'] | default([]) }}"
 
 - name: The checklist has a verdict

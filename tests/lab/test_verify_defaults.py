@@ -169,20 +169,3 @@ def test_the_given_certificate_is_checked_for_expiry(tmp_path, monkeypatch):
         subprocess.run(make.split(), cwd=tmp_path / folder, check=True, capture_output=True)
         verdict, evidence = host().certificates()
         assert verdict is passed and folder in evidence
-
-
-@pytest.mark.parametrize(
-    ("setting", "user", "kept", "passed"),
-    [
-        ("no", "admin", False, True),
-        ("without-password", "root", False, True),
-        ("without-password", "admin", True, True),
-        ("without-password", "admin", False, False),
-        ("yes", "root", True, False),
-    ],
-)
-def test_root_may_have_a_key_only_where_it_is_meant_to_log_in(monkeypatch, setting, user, kept, passed):
-    shown = f"passwordauthentication no\nkbdinteractiveauthentication no\npermitrootlogin {setting}\n"
-    monkeypatch.setattr(HOST, "output", lambda *_: shown)
-    monkeypatch.setenv("SUDO_USER", user)
-    assert host(root_login_kept=kept).ssh()[0] is passed

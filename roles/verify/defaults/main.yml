@@ -9,7 +9,6 @@ verify_proves_restores: false
 verify_more_items: []
 verify_monitors: []
 verify_accepted: {}
-verify_root_login_kept: false
 verify_strict: true
 verify_pending: []
 verify_has_standby: true

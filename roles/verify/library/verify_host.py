@@ -24,10 +24,9 @@ description: Changes nothing but a line in the audit log. A check that cannot be
 options:
   keeps_time: {type: bool, required: true, description: Whether the host sets its own clock.}
   owns_kernel: {type: bool, required: true, description: Whether the host has a kernel of its own.}
-  root_login_kept: {type: bool, required: true, description: Whether root may have a key though Ansible logs in as another user.}
 author: Holdfast
 """
-EXAMPLES = "- verify_host: {keeps_time: true, owns_kernel: true, root_login_kept: false}"
+EXAMPLES = "- verify_host: {keeps_time: true, owns_kernel: true}"
 RETURN = """
 items: {type: list, returned: always, description: "Dictionaries with section, item, passed and evidence."}
 """
@@ -39,7 +38,7 @@ ROUND_TRIPS = 4
 AUDIT_LOG = Path("/var/log/holdfast/audit.jsonl")
 AUDIT_RULES = Path("/etc/audit/rules.d/60-holdfast.rules")
 AUDITED_WITHIN_SEC = 10
-#: Below /etc/holdfast: those of the private CA, and the one that the operator gave the edge, which Holdfast does not renew.
+#: Those of the private CA, and the one that the operator gave the edge, which Holdfast does not renew.
 HOLDFAST, CERTIFICATES = Path("/etc/holdfast"), ("tls/*/tls.crt", "edge/given/tls.crt")
 ENGINE_PID = Path("/run/docker.pid")
 RESTART_ENGINES = "ansible zones:operations -i <inventory> --become --forks 1 -m shell -a 'systemctl restart docker && sleep 5'"
@@ -64,8 +63,8 @@ def output(*command: str) -> str:
 class Host:
     """Each public method is a check: (passed, evidence). ``None`` for passed: does not apply here."""
 
-    def __init__(self, keeps_time: bool, owns_kernel: bool, root_login_kept: bool) -> None:
-        self.keeps_time, self.owns_kernel, self.root_login_kept = keeps_time, owns_kernel, root_login_kept
+    def __init__(self, keeps_time: bool, owns_kernel: bool) -> None:
+        self.keeps_time, self.owns_kernel = keeps_time, owns_kernel
         self.containers: list[dict[str, Any]] = []
         self.inspected = "[]"
         if Path("/usr/bin/docker").exists() and (names := output("docker", "ps", "--quiet").split()):
@@ -358,7 +357,7 @@ def run(host: Host) -> list[dict[str, Any]]:
 
 
 def main() -> None:
-    flags = ("keeps_time", "owns_kernel", "root_login_kept")
+    flags = ("keeps_time", "owns_kernel")
     module = AnsibleModule(argument_spec={name: {"type": "bool", "required": True} for name in flags}, supports_check_mode=True)
     try:
         host = Host(*(module.params[name] for name in flags))

@@ -45,10 +45,6 @@ argument_specs:
         type: bool
         default: true
         description: Whether the host sets its own clock.
-      verify_root_login_kept:
-        type: bool
-        default: false
-        description: Whether root may log in with a key although Ansible logs in as another user. Where Ansible logs in as root it always may.
       verify_images:
         type: dict
         default: {}

@@ -31,7 +31,6 @@
   verify_host:
     keeps_time: "{{ verify_keeps_time | bool }}"
     owns_kernel: "{{ verify_owns_kernel | bool }}"
-    root_login_kept: "{{ verify_root_login_kept | bool }}"
   register: __verify_inside
 
 - name: Read how old backups and the proofs of them are
