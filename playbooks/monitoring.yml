@@ -35,6 +35,9 @@
   gather_facts: false
   tags: monitoring
   vars:
+    # As variables, because those of the inventory win over keywords.
+    ansible_connection: local
+    ansible_become: false
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
   tasks:
     - name: Write them

@@ -39,6 +39,14 @@
           Or add them yourself: ansible-vault edit {{ inventory_dir }}/group_vars/all/vault.yml
         quiet: true
 
+    - name: Assert that no remote server is named localhost
+      ansible.builtin.assert:
+        that: inventory_hostname not in ['localhost', '127.0.0.1', '::1'] or hostvars[inventory_hostname].ansible_connection | default('') == 'local'
+        fail_msg: >-
+          A server is named {{ inventory_hostname }}, so the steps for the control machine, which handle the CA's key and the vault, would run on it.
+          Give it another name in the inventory.
+        quiet: true
+
 - name: Every host answers
   hosts: zones:operations
   gather_facts: false
@@ -67,6 +75,7 @@
       - drills_allowed
       - monitoring_wanted
       - pki_accepts_new_ca
+      - verify_strict
     lists: [baseline_ntp_servers, dns_failover_asked_servers, dns_failover_left_out, edge_server_names, firewall_admin_networks, logs_service_events]
     values_wrong: >-
       {%- set wrong = [] -%}

@@ -46,6 +46,7 @@ class Watcher:
         self.step = step
         self.play, self.play_started, self.task = "", time.monotonic(), ""
         self.errors: list[str] = []
+        self.cause = ""  # of the task that fails next: with no_log Ansible says it only there
         self.changed: dict[str, int] = {}
         self.failed: list[str] = []
 
@@ -56,8 +57,11 @@ class Watcher:
         elif text.startswith(("TASK [", "RUNNING HANDLER [")):
             self.task = text[text.index("[") + 1 : text.rfind("]")]
             self.step.say(self.task)
+        elif text.startswith("[ERROR]: Task failed: "):
+            self.cause = text.removeprefix("[ERROR]: Task failed: ").strip()[:400]
         elif match := FAILED.match(text):
-            self.errors.append(f"{self.task}: {said(match[1])}")
+            hidden = self.cause if '{"censored": ' in text else ""
+            self.errors.append(f"{self.task}: {said(match[1])}{hidden}")
         elif match := RECAP.match(text):
             self.changed[match[1]] = int(match[3])
             if match[4] != "0" or match[5] != "0":

@@ -1,4 +1,6 @@
 # What is right for production and not what the roles take by themselves, for an inventory of one file: all its hosts are in the group holdfast.
 app_log_level: WARNING
+# The checklist warns of what is not set up or not due yet, such as alert receivers, and does not fail for it.
+verify_strict: false
 # Runbooks look as clients do, and need not wait for the domain to be delegated.
 drill_resolvers: "{{ groups.name_servers | default([]) | map('extract', given_hosts, 'ansible_host') | list }}"

@@ -21,5 +21,5 @@
 
 - name: Write what was found
   ansible.builtin.debug:
-    msg: "{{ __drill_beside.stdout_lines | map('from_json') | list }}"
+    msg: "{{ __drill_beside.stdout_lines | map('from_json') | list | evidence_printable }}"
   run_once: true

@@ -33,6 +33,7 @@
     mode: "0644"
     validate: >-
       docker run --rm --user 0 --network none --volume %s:/candidate.cfg:ro --volume /etc/holdfast/tls/monitoring:/etc/haproxy/tls:ro
+      --read-only --cap-drop ALL --cap-add DAC_OVERRIDE --cpus 1 --memory 256m --pids-limit 64 --security-opt no-new-privileges
       {{ exporters_image }} -c -f /candidate.cfg
   when: not ansible_check_mode or exporters_image != ''
   notify: Reload the containers exporter

@@ -15,6 +15,7 @@ __restore_container:
   - --cap-drop=ALL
   - --security-opt=no-new-privileges
   - --pids-limit=64
+  - --cpus=1
   - --cpu-shares=128
   - "--memory={{ restore_memory_limit_bytes | int }}b"
   - "--volume={{ restore_data_directory }}:{{ restore_data_directory }}"

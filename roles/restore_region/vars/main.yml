@@ -20,6 +20,7 @@ __restore_region_private:
   - --cap-drop=ALL
   - --security-opt=no-new-privileges
   - --pids-limit=64
+  - --cpus=1
   - --cpu-shares=128
   - --oom-score-adj=1000
   - "--volume={{ __restore_region_place }}:{{ __restore_region_place }}"
