@@ -236,7 +236,7 @@ class Host:
         root = root if keeps_root and root in ("prohibit-password", "without-password") else "no"
         wanted = {"passwordauthentication": "no", "permitrootlogin": root, "kbdinteractiveauthentication": "no"}
         wrong = [f"{name} {settings.get(name)}" for name, value in wanted.items() if settings.get(name) != value]
-        return not wrong, "; ".join(wrong) or ("keys only, not as root" if root == "no" else "keys only, for root too")
+        return not wrong, "; ".join(wrong) or ("keys only, not as root" if root == "no" else "keys only; root is exempt (baseline_root_login)")
 
     def updates(self) -> tuple[bool | None, str]:
         for timer in ("apt-daily.timer", "apt-daily-upgrade.timer"):
@@ -326,7 +326,7 @@ CHECKS = [
     ("Security", "Secrets are files of one user, shown nowhere", Host.secrets_hidden),
     ("Security", "Containers have no privileges", Host.privileges),
     ("Security", "The firewall denies by default", Host.firewall),
-    ("Security", "SSH takes keys only", Host.ssh),
+    ("Security", "SSH takes keys only, not root's", Host.ssh),  # verify_accepted refers to items by name
     ("Security", "Security updates install themselves", Host.updates),
     ("Security", "Docker runs with its updates", Host.engine_current),
     ("Security", "Certificates are in time", Host.certificates),
