@@ -7,6 +7,7 @@ import os
 import sys
 
 from holdfast import cli
+from holdfast.ap import service
 from holdfast.ap.clock_watch import ClockWatch
 
 NEVER_MS = 1 << 52
@@ -14,4 +15,5 @@ NEVER_MS = 1 << 52
 if __name__ == "__main__":
     latest = None if os.environ.get("LATEST") == "none" else NEVER_MS
     ClockWatch.latest = lambda _self, _node, _until: latest  # type: ignore[method-assign]
+    service._outlast = lambda *_: service.ZERO
     sys.exit(cli.main(sys.argv[1:]))

@@ -9,20 +9,24 @@ from dataclasses import dataclass
 
 @dataclass
 class Path:
-    """From one process to one node. ``delay``: seconds, each way, keeping the order.
+    """From one process to one node. ``delay``: seconds, each way, keeping the order; ``request_delay``: more
+    seconds on the way to the node only.
 
     ``cut``: nothing arrives and nothing is closed; what was sent arrives when the cable is whole again, as TCP would
     have it: a late store. ``rate``: bytes a second from the node to the process, 0 for no limit; what does not pass
-    waits at the node. ``delayed`` and ``held`` count pieces that were.
+    waits at the node. ``delayed`` and ``held`` count pieces that were. ``last_request``: the last piece
+    that was sent to the node.
     """
 
     target: int
     delay: float = 0.0
+    request_delay: float = 0.0
     cut: bool = False
     rate: float = 0.0
     port: int = 0
     delayed: int = 0
     held: int = 0
+    last_request: bytes = b""
 
 
 class Proxies:
@@ -109,7 +113,9 @@ class Proxies:
                     data = b""
                 if from_node and path.rate:
                     await asyncio.sleep(len(data) / path.rate)
-                queue.put_nowait((loop.time() + path.delay, data))
+                if data and not from_node:
+                    path.last_request = data
+                queue.put_nowait((loop.time() + path.delay + (0.0 if from_node else path.request_delay), data))
                 if not data:
                     await task
                     return

@@ -5,9 +5,11 @@ from __future__ import annotations
 import math
 import signal
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from cluster import App, Cluster, wait_for
+from lag_proxy import Proxies
 from test_ap import ZONES, contents, converged, start
 
 BROKEN = (str(Path(__file__).with_name("broken_ap_late.py")),)
@@ -41,6 +43,38 @@ def overtaken(cluster: Cluster, app: App) -> str:
 
 def test_a_write_that_its_node_comes_to_late_is_refused(cluster: Cluster) -> None:
     assert overtaken(cluster, running(cluster)) == "B"
+
+
+def test_a_link_that_delays_only_requests_lets_no_abandoned_write_through(cluster: Cluster) -> None:
+    """A slow request makes the node's clock look further ahead than it is, by up to the whole round trip."""
+    proxies = Proxies()
+    try:
+        paths = {name: proxies.path(node.port) for name, node in cluster.nodes.items()}
+        app = cluster.run("serve", "ap", NODES=",".join(f"{n}=127.0.0.1:{p.port}" for n, p in paths.items()))
+        offset, own = 'node_clock_offset_ms{node="db_g1"}', paths["db_g1"]
+
+        def taken_at_home(key: str) -> bool:
+            return app.write(key, "in time").json.get("acks") == ["db_g1"]
+
+        def sent_and_abandoned() -> bool:
+            """False if the write queued behind a clock reading for so long that it was never sent."""
+            wait_for("a quick reading of the clock", lambda: not math.isnan(app.metric(offset)))
+            wait_for("the node takes writes", lambda: taken_at_home("k"))
+            own.request_delay = 0.3
+            wait_for("a slow reading of the clock", lambda: math.isnan(app.metric(offset)))
+            own.request_delay = 0.55
+            with ThreadPoolExecutor(1) as pool:
+                reply = pool.submit(app.write, "k", "abandoned")
+                wait_for("the write", lambda: b"abandoned" in own.last_request or reply.done(), pause=0.002)
+                sent, own.request_delay = not reply.done(), 0.1  # what follows does not overtake it
+            assert reply.result().json.get("acks") != ["db_g1"]
+            return sent
+
+        wait_for("a write that was sent", sent_and_abandoned)
+        wait_for("the abandoned request is through", lambda: taken_at_home("other"))
+        assert cluster.nodes["db_g1"].client().hget("ap:k", "v") == b"in time"
+    finally:
+        proxies.stop()
 
 
 def test_without_the_latest_time_it_would_win(cluster: Cluster) -> None:

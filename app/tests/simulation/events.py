@@ -5,7 +5,7 @@ from __future__ import annotations
 import heapq
 import random
 from collections import Counter
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sized
 from typing import Any
 
 
@@ -35,11 +35,14 @@ class Events:
         self._count += 1
         heapq.heappush(self._queue, (self.now + delay, self._count, action, args))
 
-    def run(self, until: float) -> None:
+    def run(self, until: float, stop: Sized = ()) -> None:
+        """Ends early when an event has put something into ``stop``."""
         queue = self._queue
         while queue and queue[0][0] <= until:
             self.now, _, action, args = heapq.heappop(queue)
             action(*args)
+            if stop:
+                return
         self.now = max(self.now, until)
 
     def fault(self, kind: str, *what: Any) -> None:

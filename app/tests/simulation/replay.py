@@ -1,7 +1,7 @@
 """Run seeds by hand: ``python tests/simulation/replay.py WORLD SEED [CONTROL]`` prints a trace of one seed.
 
 WORLD: cp, edited (CP with an edited list of nodes), changing (CP while nodes join and leave), ap, promoted (CP after a
-promotion), promoted-ap.
+promotion), promoted-ap, ap-fallback (AP writes that go on to another node).
 """
 
 from __future__ import annotations
@@ -15,6 +15,7 @@ sys.path[:0] = [str(HERE), str(HERE.parent / "unit"), str(HERE.parents[1] / "src
 
 
 def main() -> int:
+    from ap_fallback_world import ApFallbackWorld
     from ap_world import ApWorld
     from changing_world import ChangingWorld
     from cp_world import CpWorld
@@ -27,6 +28,7 @@ def main() -> int:
         "edited": EditedWorld,
         "changing": ChangingWorld,
         "ap": ApWorld,
+        "ap-fallback": ApFallbackWorld,
         "promoted": PromotedWorld,
         "promoted-ap": PromotedApWorld,
     }

@@ -29,6 +29,19 @@ def test_a_reading_is_taken_in_the_middle_of_the_round_trip() -> None:
     assert reading(100, 110, 1105) == Reading(1000, 10)
 
 
+@pytest.mark.parametrize(("request_ms", "reply_ms"), [(0, 0), (300, 0), (0, 300), (150, 150)])
+def test_a_deadline_is_never_late_and_early_only_by_the_reply(request_ms: int, reply_ms: int) -> None:
+    taken = reading(100, 100 + request_ms + reply_ms, 5100 + request_ms)
+    assert clocks.deadline(taken, taken, 1000) == 6000 - reply_ms - 1
+
+
+def test_one_delayed_reply_costs_writes_no_time_unless_the_clock_was_set_back() -> None:
+    quick = reading(0, 2, 5001)
+    assert clocks.deadline(reading(1000, 1900, 6001), quick, 2000) == clocks.deadline(quick, quick, 2000)
+    set_back = reading(1000, 1002, 4001)
+    assert clocks.deadline(set_back, quick, 2000) < 5000
+
+
 def test_who_cannot_be_judged() -> None:
     assert offset("n1", at(n1=9000, n2=0), DRIFT) is None, "one other clock proves nothing"
     assert offset("n1", at(n2=0, n3=0), DRIFT) is None, "it did not answer"

@@ -29,7 +29,8 @@ class ClockWatch:
         self._nodes, self._timeout, self._drift, self._notify = nodes, timeout_sec, drift_ms, notify
         self._offsets: dict[str, float | None] = dict.fromkeys(nodes.names)
         self._good = dict.fromkeys(nodes.names, True)
-        self._readings: dict[str, clocks.Reading] = {}
+        #: Each node's last reading, and the one before it.
+        self._readings: dict[str, tuple[clocks.Reading, clocks.Reading]] = {}
         self._stop = threading.Event()
         self._thread = threading.Thread(target=self._run, name="clocks", daemon=True)
 
@@ -45,12 +46,15 @@ class ClockWatch:
         return tuple(sorted(nodes, key=lambda n: not good[n]))
 
     def latest(self, node: str, until: float) -> int | None:
-        """What the node's clock shows at ``until`` (seconds, monotonic), in ms; None if it was never read.
+        """The last ms that the node's clock has passed at ``until`` (seconds, monotonic); None if it was never read.
 
-        Late by at most half the round trip of the last reading, and by how far the clock was set since, a second ago.
+        Never late, unless the clock was set back since it was read, a second ago.
         """
-        reading = self._readings.get(node)
-        return None if reading is None else clocks.shown(reading, until * 1000)
+        readings = self._readings.get(node)
+        return None if readings is None else clocks.deadline(*readings, until * 1000)
+
+    def record(self, node: str, reading: clocks.Reading) -> None:
+        self._readings[node] = (reading, self._readings.get(node, (reading,))[0])
 
     def look(self) -> None:
         """Read all clocks at once and judge each by the others."""
@@ -61,7 +65,8 @@ class ClockWatch:
 
         told = zip(self._nodes.names, gather(ask, self._nodes.names, deadline, None), strict=True)
         readings = {name: reading for name, reading in told if reading is not None}
-        self._readings = {**self._readings, **readings}
+        for name, reading in readings.items():
+            self.record(name, reading)
         offsets = {n: clocks.offset(n, readings, self._drift) for n in self._nodes.names}
         before = self._good
         self._good = {n: clocks.good(before[n], offsets[n], self._drift) for n in self._nodes.names}

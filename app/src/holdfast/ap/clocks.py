@@ -31,9 +31,17 @@ def reading(sent_ms: float, received_ms: float, node_ms: float) -> Reading:
     return Reading(node_ms - (sent_ms + received_ms) / 2, received_ms - sent_ms)
 
 
-def shown(last: Reading, at_ms: float) -> int:
-    """What the node's clock shows at the latest when the asker's shows ``at_ms``."""
-    return math.ceil(at_ms + last.ahead_ms + last.round_trip_ms / 2)
+def deadline(last: Reading, before: Reading, at_ms: float) -> int:
+    """The last millisecond that the node's clock has certainly passed when the asker's shows ``at_ms``.
+
+    This must be a lower bound: the node may have read its clock at any point of the round trip. It is early by the time
+    that the reply took, which the reply to a write needs as well. So that one delayed reply does not cost the next
+    writes their time, the reading ``before`` counts too, unless ``last`` shows that the clock was set back since.
+    """
+    least, earlier = (r.ahead_ms - r.round_trip_ms / 2 for r in (last, before))
+    if least < earlier <= least + last.round_trip_ms:
+        least = earlier
+    return math.floor(at_ms + least) - 1
 
 
 def says_enough(last: Reading, drift_ms: int) -> bool:

@@ -71,9 +71,9 @@ class _Seen:
 class ApService:
     """``by_clock`` puts nodes whose clock is known bad behind the others: the executing node mints the version.
 
-    ``latest`` (node, monotonic seconds): what the node's clock shows then, in ms; a write that a node comes to later is
-    refused there, for it would be minted above what was acknowledged meanwhile. None: not known, so it is not refused,
-    and nothing is written elsewhere once it may be on its way.
+    ``latest`` (node, monotonic seconds): the last ms that the node's clock has passed by then. The node refuses a write
+    that reaches it later, because its version would be above writes acknowledged meanwhile. None: not known, so it is
+    not refused, and nothing is written elsewhere once it may be on its way.
     """
 
     def __init__(
@@ -150,18 +150,19 @@ class ApService:
         deadline = time.monotonic() + self._timeout
         maybe_stored = False
         reasons: list[str] = []
-        unlimited: set[str] = set()
+        deadlines: dict[str, tuple[float, int | None]] = {}
+        abandoned = ZERO
         keeping = self._records.keeping(shown) if shown is not None else None
         order = self._by_clock(self._order)
         for node in order:
             keep = keeping.at(node, deadline) if keeping is not None else None
             with self._lock:
-                floor = max(self._hlc, session.hlc, keep.hlc if keep is not None else ZERO)
+                floor = max(self._hlc, abandoned, session.hlc, keep.hlc if keep is not None else ZERO)
             keys = [scripts.GUARD, scripts.ap_key(key), scripts.OUTBOX, scripts.AP_STATE]
             noted: list[Any] = []
             if keep is not None:
                 keys, noted = [*keys, scripts.session_key(keep.identity)], list(keep.arguments)
-            args = partial(self._write_arguments, node, [kind, value, key, floor, self._drift], noted, unlimited)
+            args = partial(self._write_arguments, node, [kind, value, key, floor, self._drift], noted, deadlines)
             result = self._ask(node, scripts.AP_WRITE, keys, args, deadline, order[-1])
             if isinstance(result, Answer):
                 version, sequence, incarnation, prolonged = (f.decode() for f in result.value)
@@ -169,24 +170,28 @@ class ApService:
                 cookie = (keep.identity, keep.seconds) if keep is not None and prolonged == "1" else None
                 after = session.with_write(node, incarnation, int(sequence), Version.parse(version).hlc)
                 return ApWritten(version, (node,), after, cookie)
-            # Going on after a lost reply may write the value twice, with two versions, both before this ends: the same
-            # value, so last-writer-wins ends in it either way. Without a latest time the node may come to it much
-            # later, and would win over what is acknowledged meanwhile.
-            lost = isinstance(result, Failed) and not result.certain
-            maybe_stored = maybe_stored or lost
             reasons.append(f"{node}: {_why(result)}")
-            if lost and node in unlimited:
-                break
+            if isinstance(result, Failed) and not result.certain:
+                # Going on may write the value twice, with two versions. The abandoned one must not beat later writes.
+                maybe_stored = True
+                until, latest = deadlines[node]
+                if latest is None or node == order[-1]:
+                    break
+                abandoned = max(abandoned, _outlast(result, until, latest))
         if maybe_stored:
             raise OutcomeUnknown(f"no node confirmed in time; the value may yet appear ({'; '.join(reasons)})")
         raise self._none_left(reasons)
 
     def _write_arguments(
-        self, node: str, value: list[Any], noted: list[Any], unlimited: set[str], until: float
+        self,
+        node: str,
+        value: list[Any],
+        noted: list[Any],
+        deadlines: dict[str, tuple[float, int | None]],
+        until: float,
     ) -> list[Any]:
         latest = self._latest(node, until)
-        if latest is None:
-            unlimited.add(node)
+        deadlines[node] = (until, latest)
         return [*value, "" if latest is None else latest, *noted]
 
     def _read_first(self, key: str, deadline: float, identity: str | None) -> _Seen:
@@ -291,6 +296,16 @@ class ApService:
             hlc = Version.parse(version).hlc
             with self._lock:
                 self._hlc = max(self._hlc, hlc)
+
+
+def _outlast(failure: Failed, until: float, latest_ms: int) -> str:
+    """Wait until a node can no longer execute an abandoned write. Returns an HLC above what its clock showed until
+    then, which matters if that clock is ahead of the next node's."""
+    if failure.reason not in ("timeout", "reset"):  # an error reply: the node is done with the request
+        return ZERO
+    # A connection can break long before the deadline, with the request still on its way.
+    time.sleep(max(0.0, until - time.monotonic()))
+    return f"{max(0, latest_ms + 1):012x}0000"
 
 
 def _missing(session: Session, seen: _Seen) -> set[str]:
