@@ -26,6 +26,16 @@ class ServiceError(Exception):
         if retry_after is not None:
             self.retry_after = retry_after
 
+    def because(self, reason: str) -> ServiceError:
+        """This error with the field ``reason``, which narrows a code down without changing what it means."""
+        self.details = {**self.details, "reason": reason}
+        return self
+
+
+#: The values of an error's ``reason``.
+STORE_FULL, OVERLOADED = "store_full", "overloaded"
+STORE_FULL_MESSAGE = "the store is full: delete keys, or give the nodes more memory"
+
 
 class NoQuorum(ServiceError):
     """CP: no majority answered, and nothing was stored anywhere."""

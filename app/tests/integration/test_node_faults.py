@@ -183,7 +183,7 @@ def test_oom(cluster: Cluster) -> None:
     count = load.codes["ok"]
     time.sleep(0.5)
     assert load.codes["ok"] == count
-    assert load.codes["outcome_unknown"] > 0, "one node took the store: it may yet appear"
+    wait_for("refused before any store", lambda: load.codes["no_quorum"] > 0)
     for name in ("db_g1", "db_g2"):
         cluster.nodes[name].client().config_set("maxmemory", 0)
     wait_for("writes again", lambda: load.codes["ok"] > count + 20)

@@ -22,7 +22,7 @@ NAMES = ("a", "b", "c")
 class Nodes:
     """Node a is gone, c is raised while a value is being stored, and b only after some more looks at the guards."""
 
-    names = NAMES
+    names, full = NAMES, ()
 
     def __init__(self, looks: int) -> None:
         self.guards, self.left = GuardBook("east", NAMES), looks
@@ -32,6 +32,9 @@ class Nodes:
 
     def answering(self, name: str) -> bool:
         return name in self.held
+
+    def short_of_memory(self) -> list[str]:
+        return []
 
     def raise_epoch(self, name: str) -> None:
         self.held[name] = replace(self.held[name], membership_epoch=2)
@@ -45,7 +48,7 @@ class Nodes:
 
 
 class Registers:
-    def __init__(self, nodes: Nodes, voters: dict[str, Guard]) -> None:
+    def __init__(self, nodes: Nodes, voters: dict[str, Guard], _reading: bool = False) -> None:
         self.nodes, self.voters = nodes, voters
 
     def send(

@@ -8,12 +8,14 @@ from __future__ import annotations
 import queue
 import threading
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from contextlib import nullcontext, suppress
 from dataclasses import dataclass
+from functools import partial
 from typing import Any
 
 from ..nodes import scripts
-from ..nodes.command import Answer
+from ..nodes.command import FULL, Answer
 from ..nodes.guard import LEFT, RECOVERING, VOTING, Guard
 from ..nodes.pool import Nodes, Result
 from ..settings import Settings
@@ -35,6 +37,10 @@ ADMITTED = (*VOTING, RECOVERING)
 
 class Skip(Exception):
     """This round cannot be done now; the text says why. The next round tries again."""
+
+
+class Full(Skip):
+    """The zone's own node had no room for some entries. It has applied the others, and its cursor has not moved."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,6 +87,7 @@ class Puller:
         self._timeout = max(2.0, settings.network_timeout_sec * 3)
         self._nodes, self._counters, self._audit = nodes, counters, audit
         self._ahead: _Ahead | None = None
+        self._search_at = 0.0  # monotonic; see _search_for_deletes
         self._mark = 0  # the local node's, when the full merge began (ap/collect.py)
         #: What the last round left, so that neither a long backlog nor an idle origin needs a look in each round.
         self._known: _Local | None = None
@@ -114,8 +121,33 @@ class Puller:
         position = Position(incarnation, last, pulled.asked_ms if last == pulled.head else cursor.caught_up_ms)
         if last < pulled.head:
             self._ahead = self._ask_ahead(last, local.now_ms)
-        self._known = _local(local.guard, self._replay(local.guard, raw, position, pulled.batch), str(position))
+        try:
+            self._known = _local(local.guard, self._replay(local.guard, raw, position, pulled.batch), str(position))
+        except Full:
+            self._search_for_deletes(lambda: self._replay_rest(local, cursor, last, pulled.head, held))
+            raise
         return last < pulled.head
+
+    def _search_for_deletes(self, search: Callable[[], object]) -> None:
+        """The deletes that would make room on a full node may come after values that it has no room for. ``search``
+        offers it all the rest; as that may be long, it runs at most a tenth of the time."""
+        began = time.monotonic()
+        if began >= self._search_at:
+            try:
+                search()
+            finally:
+                self._search_at = began + max(1.0, (time.monotonic() - began) * 10)
+
+    def _replay_rest(self, local: _Local, cursor: Position, after: int, head: int, held: threading.Event) -> None:
+        """The cursor is compared and stays. Last-writer-wins needs no order, and no tombstone is collected before the
+        cursor has passed it (ap/collect.py)."""
+        while after < head and held.is_set():
+            pulled = self._pull(after, local)
+            if not pulled.sequences or pulled.guard.incarnation != cursor.incarnation:
+                return
+            with suppress(Full):
+                self._replay(local.guard, local.position, cursor, pulled.batch)
+            after = pulled.sequences[-1]
 
     def _look(self) -> _Local:
         keys = [scripts.GUARD, scripts.AP_STATE, scripts.PEERS, scripts.PARKED, scripts.OUTBOX]
@@ -190,14 +222,25 @@ class Puller:
         self._mark, too_old = fence(self._ask, self._local, self.origin)
         if too_old:
             raise Skip(too_old)
-        merged = self._copy(local, raw, pulled, held, scripts.AP_PARKED, [scripts.GUARD, scripts.PARKED])
-        merged += self._copy(local, raw, pulled, held, scripts.AP_SCAN, [scripts.GUARD])
+        copy = partial(self._copy, local, raw, pulled, held)
+        try:
+            merged = copy(scripts.AP_PARKED, [scripts.GUARD, scripts.PARKED]) + copy(scripts.AP_SCAN, [scripts.GUARD])
+        except Full:
+            self._search_for_deletes(lambda: copy(scripts.AP_SCAN, [scripts.GUARD], past_full=True))
+            raise
         self._apply(local.guard, raw, Position(pulled.guard.incarnation, pulled.head, pulled.asked_ms), [])
         self._counters.merges.labels(self.origin).inc()
         event(LOG, 20, "FULL_MERGE_FINISHED", origin=self.origin, entries=merged)
 
     def _copy(
-        self, local: _Local, raw: str, pulled: _Pulled, held: threading.Event, script: scripts.Script, keys: list[Any]
+        self,
+        local: _Local,
+        raw: str,
+        pulled: _Pulled,
+        held: threading.Event,
+        script: scripts.Script,
+        keys: list[Any],
+        past_full: bool = False,
     ) -> int:
         cursor, count, merged, run_id = b"0", FIRST_PAGE, 0, b""
         while True:
@@ -207,7 +250,8 @@ class Puller:
             run_id = server
             rows = [tuple(flat[i : i + 5]) for i in range(0, len(flat), 5)]
             if rows:
-                self._apply(local.guard, raw, None, rows)
+                with suppress(Full) if past_full else nullcontext():
+                    self._apply(local.guard, raw, None, rows)
                 merged += len(rows)
             size = sum(len(f) for f in flat)
             count = max(1, count // 2) if size > PAGE_BYTES else min(1000, count * 2)
@@ -232,6 +276,8 @@ class Puller:
         if isinstance(result, Answer):
             value: list[Any] = result.value
             return value
+        if result == FULL:
+            raise Full(f"{node}: oom (its memory is full)")
         raise Skip(f"{node}: {result.reason}" if hasattr(result, "reason") else f"{node}: guard changed")
 
 

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
-from ..errors import WITHHELD, Fenced, NotFound, OutcomeUnknown, Unavailable
+from ..errors import STORE_FULL, STORE_FULL_MESSAGE, WITHHELD, Fenced, NotFound, OutcomeUnknown, Unavailable
 from ..nodes import scripts
-from ..nodes.command import Answer, Failed
+from ..nodes.command import FULL, Answer, Failed
 from ..nodes.guard import Guard
 from ..nodes.pool import Nodes, Refused, Result
 from ..versions import TOMBSTONE, VALUE, ZERO, Version
@@ -146,9 +146,15 @@ class ApService:
             return None
         return self._nodes.guards.withheld() or (Fenced.code if self._is_fenced() else Unavailable.code)
 
+    def lacks_room(self, full: Collection[str]) -> bool:
+        """Whether some member node answers, but only ``full`` ones do."""
+        answering = [n for n in self._order if self._nodes.answering(n) and self._nodes.guards.usable(n)]
+        return bool(answering) and all(n in full for n in answering)
+
     def _write(self, key: str, kind: str, value: str, session: Session, shown: Shown | None) -> ApWritten:
         deadline = time.monotonic() + self._timeout
-        maybe_stored = False
+        script = scripts.AP_DELETE if kind == TOMBSTONE else scripts.AP_WRITE
+        maybe_stored = full = False
         reasons: list[str] = []
         deadlines: dict[str, tuple[float, int | None]] = {}
         abandoned = ZERO
@@ -163,7 +169,7 @@ class ApService:
             if keep is not None:
                 keys, noted = [*keys, scripts.session_key(keep.identity)], list(keep.arguments)
             args = partial(self._write_arguments, node, [kind, value, key, floor, self._drift], noted, deadlines)
-            result = self._ask(node, scripts.AP_WRITE, keys, args, deadline, order[-1])
+            result = self._ask(node, script, keys, args, deadline, order[-1])
             if isinstance(result, Answer):
                 version, sequence, incarnation, prolonged = (f.decode() for f in result.value)
                 self._remember(version)
@@ -171,6 +177,7 @@ class ApService:
                 after = session.with_write(node, incarnation, int(sequence), Version.parse(version).hlc)
                 return ApWritten(version, (node,), after, cookie)
             reasons.append(f"{node}: {_why(result)}")
+            full = full or result == FULL
             if isinstance(result, Failed) and not result.certain:
                 # Going on may write the value twice, with two versions. The abandoned one must not beat later writes.
                 maybe_stored = True
@@ -180,6 +187,8 @@ class ApService:
                 abandoned = max(abandoned, _outlast(result, until, latest))
         if maybe_stored:
             raise OutcomeUnknown(f"no node confirmed in time; the value may yet appear ({'; '.join(reasons)})")
+        if full and not self._nodes.guards.withheld():
+            raise Unavailable(f"nothing was written; {STORE_FULL_MESSAGE} ({'; '.join(reasons)})").because(STORE_FULL)
         raise self._none_left(reasons)
 
     def _write_arguments(

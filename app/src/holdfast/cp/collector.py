@@ -136,7 +136,7 @@ def _command(step: CollectStep) -> tuple[scripts.Script, list[Any], list[Any]]:
         named = [scripts.cp_key(key) for key, _ in step.rows]
         return scripts.CP_COLLECT_DROP, [*keys, *named], [*believed, step.batch, *(tag for _, tag in step.rows)]
     register = step.request.register  # type: ignore[union-attr]
-    return scripts.CP_STORE, scripts.cp_keys(step.key), [*believed, register.tag, register.kind, "", ""]
+    return scripts.CP_STORE_RESERVE, scripts.cp_keys(step.key), [*believed, register.tag, register.kind, "", ""]
 
 
 def _told(step: CollectStep, result: Result) -> CollectTold:

@@ -5,11 +5,11 @@ from __future__ import annotations
 import queue
 import secrets
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import dataclass
 from functools import partial
 
-from ..errors import WITHHELD, Fenced, NoQuorum, NotFound, OutcomeUnknown
+from ..errors import STORE_FULL, STORE_FULL_MESSAGE, WITHHELD, Fenced, NoQuorum, NotFound, OutcomeUnknown, ServiceError
 from ..locks import BriefLock
 from ..nodes.guard import unsettled
 from ..nodes.pool import Nodes
@@ -40,6 +40,9 @@ class CpService:
 
     def write(self, key: str, value: str) -> CpAnswer:
         """Returns when a majority has the value on disk. Raises NoQuorum, OutcomeUnknown, Fenced."""
+        # Before any store: a value on a minority of the nodes would be a write whose outcome is unknown.
+        if self._nodes.full and self.lacks_room(self._nodes.full):
+            raise NoQuorum(f"nothing was written; {STORE_FULL_MESSAGE}").because(STORE_FULL)
         return self._write(key, VALUE, value)
 
     def delete(self, key: str) -> CpAnswer:
@@ -50,7 +53,7 @@ class CpService:
         """The latest value: linearizable. Raises NotFound, NoQuorum, Fenced."""
         decision = self._decide(key, lambda names, _epoch, copies: Read(names, unsettled_epoch=copies))
         if decision.verdict is not Verdict.SUCCESS:
-            raise NoQuorum(_explain("no majority of nodes answered", decision))
+            raise self._failure(NoQuorum, "no majority of nodes answered", "the read failed", decision)
         register = decision.register
         if register.tag == NO_TAG or register.kind == TOMBSTONE:
             raise NotFound("there is no such key")
@@ -78,12 +81,25 @@ class CpService:
         voting = [n for n in voters if self._nodes.answering(n)]
         return None if len(voting) > len(names) // 2 else NoQuorum.code
 
+    def lacks_room(self, full: Collection[str]) -> bool:
+        """Whether a majority answers, but not without the ``full`` nodes."""
+        names, voters = self._nodes.guards.quorum()
+        with_room = [n for n in voters if n not in full and self._nodes.answering(n)]
+        return len(with_room) < majority(len(names)) and self.not_ready() is None
+
+    def _failure(self, error: type[ServiceError], cause: str, effect: str, decision: Decision) -> ServiceError:
+        if (full := self._nodes.short_of_memory()) and self.lacks_room(full):
+            return error(_explain(f"{effect}; {STORE_FULL_MESSAGE}", decision)).because(STORE_FULL)
+        return error(_explain(f"{cause}; {effect}", decision))
+
     def _write(self, key: str, kind: str, value: str | None) -> CpAnswer:
         decision = self._decide(key, lambda names, epoch, _copies: self._new_write(names, epoch, kind, value))
         if decision.verdict is Verdict.NO_QUORUM:
-            raise NoQuorum(_explain("no majority of nodes answered; nothing was written", decision))
+            raise self._failure(NoQuorum, "no majority of nodes answered", "nothing was written", decision)
         if decision.verdict is Verdict.UNKNOWN:
-            raise OutcomeUnknown(_explain("a majority did not confirm in time; the value may yet appear", decision))
+            raise self._failure(
+                OutcomeUnknown, "a majority did not confirm in time", "the value may yet appear", decision
+            )
         return CpAnswer(decision.register.tag, decision.acks)
 
     def _new_write(self, names: tuple[str, ...], epoch: int, kind: str, value: str | None) -> Write:
@@ -101,7 +117,8 @@ class CpService:
             names, voters = book.quorum()
             epoch = next(iter(voters.values())).region_epoch if voters else 0
             operation = begin(names, epoch, unsettled(voters))
-            decision = self._run(key, operation, operation.start(), RedisRegisters(self._nodes, voters), deadline)
+            storage = RedisRegisters(self._nodes, voters, isinstance(operation, Read))
+            decision = self._run(key, operation, operation.start(), storage, deadline)
             since = version
             for _again in range(CONFIRMS):
                 if not isinstance(operation, Write) or decision.verdict is not Verdict.UNKNOWN or book.version == since:

@@ -6,18 +6,21 @@ from collections.abc import Callable, Mapping
 from functools import partial
 
 from ..nodes import scripts
-from ..nodes.command import Answer, Outcome, register_command
+from ..nodes.command import FULL, Answer, Command, Done, Outcome, register_command
 from ..nodes.guard import RECOVERING, Guard
 from ..nodes.pool import Nodes
-from ..versions import VALUE
+from ..versions import TOMBSTONE, VALUE
 from .contract import Floored, NotDone, Query, Register, Reply, Request
 
 
 class RedisRegisters:
-    """``contract.Storage`` on Redis, under the guards believed when it was made (one instance per operation)."""
+    """``contract.Storage`` on Redis, under the guards believed when it was made (one instance per operation).
 
-    def __init__(self, nodes: Nodes, voters: Mapping[str, Guard]) -> None:
-        self._nodes, self._voters = nodes, voters
+    A full node is asked again, to use its reserve, for tombstones and for the stores of a read (``reading``).
+    """
+
+    def __init__(self, nodes: Nodes, voters: Mapping[str, Guard], reading: bool = False) -> None:
+        self._nodes, self._voters, self._reading = nodes, voters, reading
 
     def send(
         self, node: str, key: str, request: Request, deadline: float, done: Callable[[Reply | NotDone], None]
@@ -32,10 +35,18 @@ class RedisRegisters:
         else:
             register, value = request.register, request.register.value or ""
             args = (*guard.expectation(), register.tag, register.kind, value, request.vouched)
-            command = register_command(
-                scripts.CP_STORE, key, args, len(value), deadline, partial(_stored, done, register)
-            )
+            stored: Done = partial(_stored, done, register)
+            if self._reading or register.kind == TOMBSTONE:
+                again = register_command(scripts.CP_STORE_RESERVE, key, args, len(value), deadline, stored)
+                stored = partial(self._again_if_full, node, again)
+            command = register_command(scripts.CP_STORE, key, args, len(value), deadline, stored)
         self._nodes.submit(node, command)
+
+    def _again_if_full(self, node: str, again: Command, outcome: Outcome) -> None:
+        if outcome == FULL:
+            self._nodes.submit(node, again)
+        else:
+            again.done(outcome)
 
     def _send_to_recovering(
         self, node: str, key: str, request: Request, deadline: float, done: Callable[[Reply | NotDone], None]

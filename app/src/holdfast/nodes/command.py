@@ -24,6 +24,9 @@ class Failed:
     certain: bool
 
 
+#: The node is at its ``maxmemory``.
+FULL = Failed("oom", True)
+
 Outcome = Answer | Failed
 Done = Callable[[Outcome], None]
 

@@ -24,6 +24,8 @@ from .scripts import Script
 
 CHECK_SEC = 1.0
 TICK_SEC = 0.1
+#: For so long after it refused a write for lack of memory, a node is reported as full.
+REFUSED_SEC = 3.0
 #: How a replica refuses: its link is up, or down.
 _REPLICA = ("readonly", "masterdown")
 
@@ -84,6 +86,9 @@ class Nodes:
         #: ``_note_confirmed``).
         self._confirmed: dict[str, int] = {}
         self._silent: set[str] = set()
+        #: The nodes that were above their ``maxmemory`` at the monitor's last check.
+        self.full: set[str] = set()
+        self._refused = dict.fromkeys(self.names, float("-inf"))
         self._stop = threading.Event()
         self._monitor = threading.Thread(target=self._watch, name="monitor", daemon=True)
         #: Called by the monitor at each tick with the monotonic time; must not block and must not raise.
@@ -155,7 +160,9 @@ class Nodes:
         reason = outcome.reason if isinstance(outcome, Failed) else None
         # A node without room for a write still answers reads, which its breaker must not keep away.
         self.breakers[node].record(reason in (None, "oom", "reconnected", *_REPLICA), time.monotonic(), reason, calls)
-        if reason in _REPLICA:
+        if reason == "oom":
+            self._refused[node] = time.monotonic()
+        elif reason in _REPLICA:
             self.learn(node, replica_of_another(node))
         elif isinstance(outcome, Answer) and outcome.value[0] == b"GUARD":
             self.learn(node, Guard.from_fields(outcome.value[1:]))
@@ -226,6 +233,11 @@ class Nodes:
         fresh = 2 * CHECK_SEC + self._settings.network_timeout_sec
         return self.breakers[node].allows() and node not in self._silent and self.checked_age(node) < fresh
 
+    def short_of_memory(self) -> list[str]:
+        """The full nodes, and those that are just below their limit and have recently refused a write."""
+        since = time.monotonic() - REFUSED_SEC
+        return [name for name in self.names if name in self.full or self._refused[name] > since]
+
     def guard_state(self, node: str) -> str:
         """member, promoted, recovering, fenced, left, replica, unconfirmed, none, foreign (another node's or
         region's), or unknown (never seen)."""
@@ -272,6 +284,7 @@ class Nodes:
                     self._note_confirmed(name, outcome.value[8], outcome.value[9])
                     self.learn(name, Guard.from_fields(outcome.value[1:8]))
                     self._record(name)
+                    (self.full.add if outcome.value[10] else self.full.discard)(name)
                 record(True, done, None)
             then(name)
 

@@ -9,6 +9,7 @@ from pathlib import Path
 
 _DIRECTORY = Path(__file__).with_name("lua")
 _INCLUDE = re.compile(r"^-- include (\w+)\n", re.M)
+_SHEBANG = re.compile(r"\A#!.*\n")
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,12 +23,14 @@ class Script:
 
 
 def _read(name: str) -> str:
-    return (_DIRECTORY / f"{name}.lua").read_text(encoding="utf-8")
+    """An included script loses its shebang line, so the flags are those of the script that includes it."""
+    text = (_DIRECTORY / f"{name}.lua").read_text(encoding="utf-8")
+    return _INCLUDE.sub(lambda m: _SHEBANG.sub("", _read(m[1])), text)
 
 
 def load(name: str, each: int = 0) -> Script:
     """The script ``lua/<name>.lua`` with each line ``-- include x`` replaced by ``lua/x.lua``."""
-    source = _INCLUDE.sub(lambda m: _read(m[1]), _read(name)).encode()
+    source = _read(name).encode()
     return Script(name, source, hashlib.sha1(source, usedforsecurity=False).hexdigest().encode(), each)
 
 
@@ -35,11 +38,13 @@ GUARD_READ = load("guard_read")
 GUARD_RECORD = load("guard_record")
 CP_QUERY = load("cp_query", each=1)
 CP_STORE = load("cp_store", each=4)
+CP_STORE_RESERVE = load("cp_store_reserve")
 CP_COLLECT_SCAN = load("cp_collect_scan")
 CP_COLLECT_LOCK = load("cp_collect_lock")
 CP_COLLECT_HELD = load("cp_collect_held")
 CP_COLLECT_DROP = load("cp_collect_drop")
 AP_WRITE = load("ap_write")
+AP_DELETE = load("ap_delete")
 AP_READ = load("ap_read")
 AP_STATUS = load("ap_status")
 AP_PULL = load("ap_pull")

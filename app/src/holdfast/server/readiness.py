@@ -3,14 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from typing import Any
 
+from ..errors import STORE_FULL
 from .operations import Answered, in_json, usual_headers
 from .runtime import Runtime
 
 
 def ready(runtime: Runtime) -> Answered:
     settings, reason = runtime.settings, runtime.not_ready()
-    about = {"mode": settings.mode, "zone": settings.zone, "version": settings.version}
+    about: dict[str, Any] = {"mode": settings.mode, "zone": settings.zone, "version": settings.version}
+    # A full store stays ready: edges must go on sending it reads, and the deletes that make room.
+    if full := runtime.nodes.short_of_memory():
+        about["full_nodes"] = full
+        if runtime.lacks_room(full):
+            about["warning"] = STORE_FULL
     if reason is None:
         return in_json(200, {"status": "READY", **about}, usual_headers())
     return in_json(503, {"status": "NOT_READY", **about, "reason": reason}, [*usual_headers(), ("Retry-After", "1")])

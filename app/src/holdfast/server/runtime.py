@@ -136,6 +136,10 @@ class Runtime:
             return "log_blocked"
         return self.cp.not_ready() if self.cp is not None else self.need_ap().not_ready()
 
+    def lacks_room(self, full: list[str]) -> bool:
+        """Whether writes are refused because these nodes are full. Does no I/O."""
+        return (self.cp or self.need_ap()).lacks_room(full)
+
     def _publish(self) -> None:
         while not self._ended.wait(PUBLISH_SEC):
             self.metrics.publish()

@@ -1,11 +1,23 @@
--- Prepended, after _ap, to the scripts that apply other nodes' entries.
+-- Prepended, after _ap and _room, to the scripts that apply other nodes' entries.
 
 local applied, lost, parked, losers, top, twins = 0, 0, 0, {}, '', {}
+local skipped = false
+
+-- An entry that is not newer than what is held takes no room.
+local function fits(key, version, kind)
+  if has_room(0) or room_for(kind, key) then return true end
+  local held = redis.call('HGET', key, 'ver')
+  return held and not older(held, version)
+end
 
 -- Merge one entry by last-writer-wins, or park it when its version is beyond the limit (12 hex digits of milliseconds).
 -- replaces ('' for none): versions too far in the future that the origin wrote anew (see _ap.lua), with this entry or with
 -- what was there before. They are removed where they are parked, and replaced where they are held although they are larger.
 local function take(key, version, kind, value, prev, replaces, limit, parked_key, name_losers)
+  if not fits('ap:' .. key, version, kind) then
+    skipped = true
+    return
+  end
   if string.sub(version, 10, 21) > limit then
     for other in string.gmatch(replaces, '%S+') do redis.call('HDEL', parked_key, other .. '|' .. key) end
     if names(redis.call('HGET', 'ap:' .. key, 'rep') or '', version) then return end

@@ -1,6 +1,7 @@
-#!lua
+#!lua flags=allow-oom
 -- include _guard
 -- include _ap
+-- include _room
 -- include _apply
 -- On the reader: apply entries that were copied from another node, or only move a cursor, in one step.
 -- KEYS: guard, peers, AP state, parked, then the value's key of each entry.
@@ -12,6 +13,7 @@
 -- Returns {'OK', applied, lost, parked, clock in ms, {loser's key, loser's version, ...}, {key, version, ...} of those that
 -- were held under this version with another content}, or {'CURSOR', the record held}, or {'MARK', the mark held}:
 -- tombstones were collected since the page was read.
+-- A full node applies what it has room for. If that is not all, the cursor stays and the reply is the error OOM.
 local refusal = guard_refusal()
 if refusal then return refusal end
 if ARGV[8] ~= '*' then
@@ -28,5 +30,6 @@ for i = 1, tonumber(ARGV[11]) do
   take(ARGV[a + 1], ARGV[a + 2], ARGV[a + 3], ARGV[a + 4], '', ARGV[a + 5], limit, KEYS[4], ARGV[8] ~= '*')
 end
 if top ~= '' then raise_hlc(KEYS[3], top) end
+if skipped then return out_of_memory() end
 if ARGV[8] ~= '*' then redis.call('HSET', KEYS[2], ARGV[7], ARGV[9]) end
 return {'OK', applied, lost, parked, string.format('%d', now), losers, twins}

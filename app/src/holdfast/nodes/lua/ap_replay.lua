@@ -1,6 +1,7 @@
-#!lua
+#!lua flags=allow-oom
 -- include _guard
 -- include _ap
+-- include _room
 -- include _apply
 -- Replication, on the reader: apply a batch of one origin's outbox as ap_pull packed it and move the cursor, in one
 -- step. KEYS: guard, peers, AP state, parked; touches ap:* keys by name (one server, no cluster).
@@ -18,5 +19,6 @@ for i = 1, #rows, 6 do
   take(rows[i], rows[i + 1], rows[i + 2], rows[i + 3], rows[i + 4], rows[i + 5], limit, KEYS[4], true)
 end
 if top ~= '' then raise_hlc(KEYS[3], top) end
+if skipped then return out_of_memory() end
 redis.call('HSET', KEYS[2], ARGV[7], ARGV[9])
 return {'OK', applied, lost, parked, string.format('%d', now), losers, twins}

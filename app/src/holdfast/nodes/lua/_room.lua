@@ -1,0 +1,30 @@
+-- Prepended to the scripts that run on a full node (flag allow-oom) and limit their own growth instead.
+-- Shares of maxmemory that may be used above it. Values that another node already has get the smaller one, so that they
+-- cannot use up the room for deletes. A tombstone that replaces a value needs no room.
+local VALUE_RESERVE, TOMBSTONE_RESERVE = 0.05, 0.10
+
+local used_memory, max_memory
+
+-- Measured once in a call, as Redis itself counts, but without this request. That is held as arguments and in the query
+-- buffer, and a large batch would keep itself out for good.
+local function has_room(reserve)
+  if not used_memory then
+    local info = redis.call('INFO', 'memory')
+    local function field(name) return tonumber(string.match(info, '\n' .. name .. ':(%d+)')) end
+    used_memory, max_memory = field('used_memory') - field('mem_not_counted_for_evict'), field('maxmemory')
+    if max_memory > 0 and used_memory > max_memory then
+      for i = 1, #ARGV do used_memory = used_memory - 2 * #ARGV[i] end
+    end
+  end
+  return max_memory == 0 or used_memory <= max_memory * (1 + reserve)
+end
+
+local function room_for(kind, key)
+  if kind ~= 'd' then return has_room(VALUE_RESERVE) end
+  return redis.call('HGET', key, 'k') == 'v' or has_room(TOMBSTONE_RESERVE)
+end
+
+-- Callers take it for Redis's own refusal.
+local function out_of_memory()
+  return redis.error_reply('OOM the reserve above maxmemory is used up')
+end

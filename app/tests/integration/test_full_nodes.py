@@ -1,0 +1,102 @@
+"""Nodes at their maxmemory: clients are told so, and can read and delete their way out."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+import pytest
+from cluster import App, Cluster, Reply, wait_for
+from test_ap import ZONES, converged
+
+VALUE = "x" * 50_000
+PATIENT = {"NETWORK_TIMEOUT_SEC": "5"}
+
+
+def used(cluster: Cluster, name: str) -> int:
+    return int(cluster.nodes[name].client().info("memory")["used_memory"])
+
+
+def limit(cluster: Cluster, names: Iterable[str], room: int) -> None:
+    for name in names:
+        cluster.nodes[name].client().config_set("maxmemory", used(cluster, name) + room)
+
+
+def health(app: App) -> Reply:
+    return app.request("GET", "/health", token=None)
+
+
+def held(cluster: Cluster, mode: str) -> int:
+    return sum(len(node.client().keys(f"{mode}:*")) for node in cluster.nodes.values())
+
+
+@pytest.mark.parametrize(("mode", "code"), [("cp", "no_quorum"), ("ap", "unavailable")])
+def test_clients_delete_their_way_out_of_a_full_store(cluster: Cluster, mode: str, code: str) -> None:
+    app = cluster.run("serve", mode, **PATIENT)
+    for zone in ZONES:
+        cluster.run("replicate", "ap", zone, TOMBSTONE_GRACE_SEC="0.5")
+    assert set(health(app).json) == {"status", "mode", "zone", "version"}
+    limit(cluster, ZONES, 2_000_000)
+    count = next(n for n in range(500) if app.write(f"k{n}", VALUE).status != 200)
+    assert count > 5
+    limit(cluster, ZONES, -100_000)  # buffers come and go: from here on the nodes are full whatever these hold
+    refused = wait_for("a certain refusal", lambda: (r := app.write("more", VALUE)).status == 503 and r)
+    assert (refused.code, refused.json["reason"]) == (code, "store_full")
+    ready = wait_for("all are known to be full", lambda: len((h := health(app)).json.get("full_nodes", ())) == 3 and h)
+    assert (ready.status, ready.json["warning"]) == (200, "store_full")
+    assert app.read("k0").json["value"] == VALUE
+    keys = [*(f"k{n}" for n in range(count + 1)), "more"]
+    for key in keys:
+        assert app.delete(key).status == 200
+    wait_for("every node has dropped values and tombstones", lambda: held(cluster, mode) == 0, pause=0.1)
+    wait_for("writes are taken again", lambda: app.write("after", VALUE).status == 200)
+
+
+def test_a_key_that_two_full_nodes_missed_can_be_read_and_deleted(cluster: Cluster) -> None:
+    app = cluster.run("serve", "cp", **PATIENT)
+    for key in ("read", "deleted"):
+        assert app.write(key, "v").status == 200
+    wait_for("all nodes have both", lambda: held(cluster, "cp") == 6)
+    for name in ZONES[1:]:
+        client = cluster.nodes[name].client()
+        client.delete("cp:read", "cp:deleted")
+        client.setrange("ballast", 20_000_000, "x")
+    limit(cluster, ZONES[1:], -400_000)
+    assert app.delete("deleted").status == 200
+    assert app.read("deleted").status == 404
+    cluster.nodes["db_g3"].kill()  # so that the read cannot do without the first node's value
+    assert app.read("read").json["value"] == "v"
+
+
+@pytest.mark.parametrize("mode", ["cp", "ap"])
+def test_deletes_of_missing_keys_cannot_grow_a_node_beyond_its_reserve(cluster: Cluster, mode: str) -> None:
+    app = cluster.run("serve", mode, **PATIENT)
+    assert app.write("there", "v").status == 200
+    wait_for("stored", lambda: held(cluster, mode) == (3 if mode == "cp" else 1))
+    for node in cluster.nodes.values():
+        node.client().config_set("maxmemory", 1)
+    refused = app.delete("missing")
+    assert (refused.status, refused.json["reason"]) == (503, "store_full")
+    assert not any(node.client().exists(f"{mode}:missing") for node in cluster.nodes.values())
+    assert app.delete("there").status == 200
+
+
+@pytest.mark.parametrize("way", ["outbox", "full merge"])
+def test_ap_deletes_reach_a_full_node_from_behind_values_that_it_has_no_room_for(cluster: Cluster, way: str) -> None:
+    app = cluster.run("serve", "ap", **PATIENT)
+    origin, full = (cluster.nodes[name].client() for name in ZONES[:2])
+    replicator = cluster.run("replicate", "ap", "db_g2")
+    old = [f"old{n}" for n in range(100)]
+    for key in old:
+        assert app.write(key, VALUE * 2).status == 200
+    wait_for("replicated", lambda: len(full.keys("ap:*")) == len(old))
+    replicator.stop()
+    limit(cluster, ["db_g2"], -3_000_000)  # beyond its reserve
+    for number in range(20):  # more than one batch
+        assert app.write("new", f"{number:5}" * 50_000).status == 200
+    for key in old:
+        assert app.delete(key).status == 200
+    if way == "full merge":
+        origin.xtrim("holdfast:outbox", maxlen=1, approximate=False)
+    for zone in ZONES[1:]:
+        cluster.run("replicate", "ap", zone)
+    wait_for("the full node has caught up", lambda: converged(cluster), pause=0.2)
