@@ -40,6 +40,10 @@ read_token=$(value READ_TOKEN)
 write_token=$(value WRITE_TOKEN)
 admin_token=$(value ADMIN_TOKEN)
 
+# The nodes read these as user 10002, whatever umask the checkout was made with. They hold no secret.
+chmod a+rx compose/redis
+chmod a+r compose/redis/*
+
 mkdir -p .secrets
 chmod 0700 .secrets
 rm -f .secrets/secret_key .secrets/redis_password .secrets/api_tokens .secrets/read_token .secrets/write_token .secrets/admin_token

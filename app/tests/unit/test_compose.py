@@ -47,8 +47,8 @@ SECRETS = {
 
 def made(place: Path, env: bytes) -> dict[str, str]:
     """What compose/make-secrets.sh makes of this .env, by file."""
-    (place / "compose").mkdir(parents=True)
-    shutil.copy(APP / "compose/make-secrets.sh", place / "compose")
+    shutil.copytree(APP / "compose", place / "compose")
+    subprocess.run(["chmod", "-R", "go=", place], check=True)  # as a checkout made with umask 077
     (place / ".env").write_bytes(env)
     done = subprocess.run(["sh", place / "compose/make-secrets.sh"], capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
@@ -68,6 +68,17 @@ def test_an_env_file_is_read_however_it_was_saved(tmp_path: Path) -> None:
         "spaces": "\n".join(f" export {name} = {value}  # mine" for name, value in SECRETS.items()).encode(),
     }
     assert {name for name, env in others.items() if made(tmp_path / name, env) != wanted} == set()
+
+
+def test_the_containers_can_read_what_is_mounted_from_a_private_checkout(tmp_path: Path) -> None:
+    made(tmp_path, "\n".join(f"{name}={value}" for name, value in SECRETS.items()).encode())
+    mounted = set(re.findall(r"(?:\./|file: )([\w./]+)(?::/|})", (APP / "compose.yaml").read_text(encoding="utf-8")))
+    assert {"compose/redis", ".secrets/api_tokens"} <= mounted
+    for top in mounted:
+        for path in (tmp_path / top, *(tmp_path / top).rglob("*")):
+            needed = 0o005 if path.is_dir() else 0o004
+            assert path.stat().st_mode & needed == needed, path
+    assert (tmp_path / ".secrets").stat().st_mode & 0o077 == 0
 
 
 def test_an_env_file_in_another_encoding_is_refused_with_the_cure(tmp_path: Path) -> None:
