@@ -165,7 +165,7 @@ def _members(arguments: argparse.Namespace) -> int:
 
 
 def _parked(arguments: argparse.Namespace) -> int:
-    """Exit codes: parked_command.Code."""
+    """Exit codes: repair.parked.Code."""
     loaded = _counted_nodes()
     if arguments.action == "restamp" and arguments.node not in loaded.nodes:
         raise SettingsError(f"parked: {arguments.node} is not in NODES: use one of {', '.join(loaded.nodes)}")
@@ -179,7 +179,7 @@ def _parked(arguments: argparse.Namespace) -> int:
 
 
 def _region(arguments: argparse.Namespace) -> int:
-    """Exit codes: Exit of region_command, region_compare_command, region_replay."""
+    """Exit codes: Exit of region.command, region.compare_command, region.replay."""
     if arguments.action == "replay":  # on the control machine, as a client: no settings, no nodes
         from .region.replay import execute
 

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from cluster import SRC, TOKENS, App, Cluster, Reply, wait_for
+from cluster import SRC, TOKENS, App, Cluster, Reply, free_port, wait_for
 
 
 def force(app: App, node: str, state: str, seconds: int | None = 60, **options: Any) -> Reply:
@@ -150,7 +150,8 @@ def test_the_command(cluster: Cluster, tmp_path: Path) -> None:
     def run(*arguments: str, token: str = "token", url: str = f"http://127.0.0.1:{app.port}") -> tuple[int, str]:
         command = [sys.executable, "-m", "holdfast", "breaker", *arguments, "--url", url]
         command += ["--token-file", str(tmp_path / token)]
-        done = subprocess.run(command, env={"PYTHONPATH": str(SRC)}, capture_output=True, text=True, timeout=60)
+        env = {"PYTHONPATH": str(SRC), "http_proxy": f"http://127.0.0.1:{free_port()}"}  # must not be used
+        done = subprocess.run(command, env=env, capture_output=True, text=True, timeout=60)
         assert "Traceback" not in done.stderr
         assert TOKENS["boss"] not in done.stdout + done.stderr
         return done.returncode, done.stdout + done.stderr

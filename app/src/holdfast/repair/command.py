@@ -1,6 +1,6 @@
 """The command `holdfast repair`: finds what does not vote, heals it, says how far it is.
 
-Lines on standard output: JSON, or text for people on a terminal. Exit codes: ``repair_plan.Code``.
+Lines on standard output: JSON, or text for people on a terminal. Exit codes: ``plan.Code``.
 """
 
 from __future__ import annotations

@@ -47,8 +47,10 @@ def execute(arguments: argparse.Namespace) -> int:
         headers={"Authorization": f"Bearer {token}", "Content-Type": "application/json"},
         method="POST",
     )
+    # Never through a proxy of the environment: it cannot reach the instance, and would see the token.
+    direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     try:
-        with urllib.request.urlopen(request, timeout=TIMEOUT_SEC) as answer:  # noqa: S310
+        with direct.open(request, timeout=TIMEOUT_SEC) as answer:
             print(answer.read().decode())
             return 0
     except urllib.error.HTTPError as refusal:
