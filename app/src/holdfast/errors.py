@@ -66,7 +66,8 @@ WITHHELD = {
 
 
 class Unavailable(ServiceError):
-    """AP: no member node can be reached from this instance. Both: its audit log is blocked. Nothing was stored."""
+    """AP: no member node can be reached from this instance. Both: its audit log is blocked, or it has no memory
+    for a large body. Nothing was stored."""
 
     code, status, retry_after = "unavailable", 503, 1
 
@@ -127,6 +128,10 @@ ALL_ERRORS: tuple[type[ServiceError], ...] = (
     RateLimited,
     Internal,
 )
+
+
+class NoRoom(Exception):
+    """A read was given up because the process has no memory for its value now. It may be repeated."""
 
 
 class SettingsError(Exception):

@@ -103,6 +103,8 @@ class Settings(NodeSettings):
     secret_key_previous: str = ""
     session_ttl_sec: int = 3600
     release: str = ""
+    #: 0: the container's own.
+    memory_limit_bytes: int = 0
 
     @property
     def secret_keys(self) -> tuple[str, ...]:
@@ -315,6 +317,7 @@ def load(environ: Mapping[str, str]) -> Settings:
         tokens=parse_tokens(read_secret(secrets_dir, "api_tokens", 2, "write a JSON list of {name, role, sha256}")),
         secret_key_previous=read_previous_key(secrets_dir),
         session_ttl_sec=env.whole("SESSION_TTL_SEC", 3600, 60, 86_400),
+        memory_limit_bytes=env.whole("MEMORY_LIMIT_BYTES", 0, 0, 1 << 50),
         release=env.name("RELEASE") if environ.get("RELEASE", "").strip() else "",
     )
 

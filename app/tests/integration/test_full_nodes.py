@@ -80,7 +80,7 @@ def test_deletes_of_missing_keys_cannot_grow_a_node_beyond_its_reserve(cluster: 
     assert app.delete("there").status == 200
 
 
-@pytest.mark.parametrize("way", ["outbox", "full merge"])
+@pytest.mark.parametrize("way", ["outbox", pytest.param("full merge", marks=pytest.mark.long)])
 def test_ap_deletes_reach_a_full_node_from_behind_values_that_it_has_no_room_for(cluster: Cluster, way: str) -> None:
     app = cluster.run("serve", "ap", **PATIENT)
     origin, full = (cluster.nodes[name].client() for name in ZONES[:2])

@@ -55,6 +55,48 @@ def test_an_encoded_slash_is_part_of_the_key(app: App) -> None:
     assert app.read("dir").json["value"] == "name"
 
 
+#: A repeated header sends a request through Flask; without it, a plain one takes the fast path.
+PATHS = {"fast path": {}, "flask": {"X-Twice": "1", "x-twice": "2"}}
+UNSUPPORTED: list[tuple[str, str, bytes | None, dict[str, str]]] = [
+    *((method, "", None, {name: value}) for method in ("POST", "DELETE") for name, value in (
+        ("If-None-Match", "*"), ("If-Match", '"1"'), ("If-Match", ""), ("X-TTL", "60"),
+        ("If-Unmodified-Since", "Sat, 01 Jan 2000 00:00:00 GMT"),
+    )),
+    *((method, query, body, {}) for method, body in (("POST", b"new"), ("DELETE", None)) for query in (
+        "?cas=0&ttl=1", "?_=1&TTL=5", "?_=1;ex=5", "?nx", "?prevValue=a", "?if_version=3", "?expires-in=60",
+        "?%74tl=1", "?value=hello", "?really", "#part",
+    )),
+    *(("POST", end, None, {}) for end in ("?value=hello", "?v=hello", "?hello", "/what?really", "/what?", "/a?ttl=1")),
+    ("POST", "", b"new", {"Content-Range": "bytes 0-2/9"}),
+    ("POST", "", b"new", {"Content-Encoding": "br"}),
+    ("POST", "", None, {"X-HTTP-Method-Override": "DELETE"}),
+    ("DELETE", "?recurse", None, {}),
+    ("DELETE", "", b'{"version": "1"}', {}),
+]  # fmt: skip
+
+
+@pytest.mark.parametrize("path", PATHS)
+def test_a_write_that_asks_for_what_is_not_supported_changes_nothing(app: App, path: str) -> None:
+    version = app.write("lock", "first").json["version"]
+    for method, rest, body, headers in UNSUPPORTED:
+        reply = app.request(method, f"/write/lock{rest}", body, headers=headers | PATHS[path])
+        assert (reply.status, reply.code) == (400, "bad_request"), (method, rest, headers)
+    assert app.read("lock").json["version"] == version
+
+
+@pytest.mark.parametrize("path", PATHS)
+def test_harmless_queries_and_headers_are_ignored(app: App, path: str) -> None:
+    usual = {"Cache-Control": "no-cache", "Expires": "0", "If-Modified-Since": "0", "Idempotency-Key": "1"}
+    headers = usual | PATHS[path]
+    for query in ("?_=1700000000", "?1700000000", "?0.87", "?nocache", "?cb=x&t=1", "?v=2", "?trace=a&api_version=1"):
+        assert app.request("POST", f"/write/busted{query}", query.encode(), headers=headers).status == 200, query
+        assert app.request("GET", "/read/busted?ttl=1", headers=headers).json["value"] == query
+        assert app.request("POST", f"/write/busted/short{query}", headers=headers).status == 200, query
+        assert app.request("DELETE", f"/write/busted{query}", headers=headers).status == 200, query
+    assert app.request("POST", "/write/busted?_=1", headers=headers).status == 200
+    assert app.read("busted").json["value"] == ""
+
+
 BAD: list[tuple[str, str, bytes | None, dict[str, str], int, str]] = [
     ("GET", "/read/", None, {}, 400, "bad_key"),
     ("GET", "/read", None, {}, 400, "bad_key"),

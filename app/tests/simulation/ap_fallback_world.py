@@ -102,7 +102,9 @@ class Instance:
         self._carry(node, "requests", lambda: self._carry(node, "replies", answered, self.world.nodes[node].clock()))
         self.events.at(PERIOD_SEC * SECOND, self._read_clock, node)
 
-    def call(self, node: str, _script: Any, _keys: Any, args: list[Any], until: float) -> Answer | Failed:
+    def call(
+        self, node: str, _script: Any, _keys: Any, args: list[Any], until: float, _screen: None
+    ) -> Answer | Failed:
         _kind, value, key, floor, _drift, latest = args[6:]
         write, results = self.world.writes[-1], []
 

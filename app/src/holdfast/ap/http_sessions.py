@@ -9,6 +9,7 @@ from __future__ import annotations
 import threading
 import time
 
+from ..nodes.command import Admit
 from ..telemetry.audit import derive_key
 from .service import ApRead, ApService, ApWritten
 from .session_records import Shown
@@ -42,7 +43,9 @@ class HttpSessions:
             headers.append(self._set_cookie(*written.cookie))
         return written, headers
 
-    def read(self, key: str, token: str | None, cookies: str | None) -> tuple[ApRead, Headers]:
+    def read(
+        self, key: str, token: str | None, cookies: str | None, admit: Admit | None = None
+    ) -> tuple[ApRead, Headers]:
         """Nothing a client shows is an error: what is not ours, or not there any more, is answered as not honoured."""
         session = decode(token, *self._token_keys) if token else None
         known = session is not None or not token
@@ -50,7 +53,7 @@ class HttpSessions:
         identity = cookie_identity(value, *self._cookie_keys) if value is not None else None
         if value is not None and identity is None:
             known = False
-        answer = self._ap.read(key, session, known, identity)
+        answer = self._ap.read(key, session, known, identity, admit)
         if identity is None or not answer.prolonged:
             return answer, []
         return answer, [self._set_cookie(identity, self._ttl)]

@@ -9,9 +9,9 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
-from ..errors import STORE_FULL, STORE_FULL_MESSAGE, WITHHELD, Fenced, NotFound, OutcomeUnknown, Unavailable
+from ..errors import STORE_FULL, STORE_FULL_MESSAGE, WITHHELD, Fenced, NoRoom, NotFound, OutcomeUnknown, Unavailable
 from ..nodes import scripts
-from ..nodes.command import FULL, Answer, Failed
+from ..nodes.command import FULL, Admit, Answer, Failed
 from ..nodes.guard import Guard
 from ..nodes.pool import Nodes, Refused, Result
 from ..versions import TOMBSTONE, VALUE, ZERO, Version
@@ -22,6 +22,7 @@ from .sessions import Session, home_of
 #: How much of a read's time may be spent waiting for replication to bring the session's writes here.
 SESSION_WAIT_SHARE = 0.25
 SESSION_POLL_SEC = 0.02
+_NOT_ADMITTED = Failed("no_room", True)
 #: A script's arguments after the guard's, or what makes them of the moment (monotonic) until which the node has time.
 Arguments = list[Any] | Callable[[float], list[Any]]
 
@@ -109,14 +110,22 @@ class ApService:
         """A tombstone; deleting what is not there succeeds."""
         return self._write(key, TOMBSTONE, "", session, shown)
 
-    def read(self, key: str, session: Session | None, session_known: bool, identity: str | None = None) -> ApRead:
+    def read(
+        self,
+        key: str,
+        session: Session | None,
+        session_known: bool,
+        identity: str | None = None,
+        admit: Admit | None = None,
+    ) -> ApRead:
         """The value here and how far behind it may be. ``session_known`` False: something was shown and is not ours.
         ``identity``: of a session with a record, which is taken together with ``session``.
 
-        Raises NotFound only through the caller's check of ``found``; Unavailable, Fenced.
+        Raises NotFound only through the caller's check of ``found``; Unavailable, Fenced; NoRoom if ``admit``
+        refuses a reply.
         """
         deadline = time.monotonic() + self._timeout
-        seen = self._read_first(key, deadline, identity)
+        seen = self._read_first(key, deadline, admit, identity)
         prolonged, honoured = seen.prolonged, None
         if identity is not None:
             record = self._records.of(identity, seen.node, seen.record, seen.now_ms, deadline)
@@ -126,7 +135,7 @@ class ApService:
         if not session_known:
             honoured = False
         elif session is not None:
-            seen, honoured = self._honour(key, session, seen, deadline)
+            seen, honoured = self._honour(key, session, seen, deadline, admit)
         lag = worst(staleness(seen.node, self._nodes.guards.members(), seen.peers, seen.now_ms))
         self._remember(seen.version)
         return ApRead(
@@ -203,16 +212,18 @@ class ApService:
         deadlines[node] = (until, latest)
         return [*value, "" if latest is None else latest, *noted]
 
-    def _read_first(self, key: str, deadline: float, identity: str | None) -> _Seen:
+    def _read_first(self, key: str, deadline: float, admit: Admit | None, identity: str | None) -> _Seen:
         reasons: list[str] = []
         for node in self._order:
-            seen = self._read_at(node, key, deadline, identity)
+            seen = self._read_at(node, key, deadline, admit, identity)
             if isinstance(seen, _Seen):
                 return seen
             reasons.append(f"{node}: {_why(seen)}")
         raise self._none_left(reasons)
 
-    def _honour(self, key: str, session: Session, seen: _Seen, deadline: float) -> tuple[_Seen, bool]:
+    def _honour(
+        self, key: str, session: Session, seen: _Seen, deadline: float, admit: Admit | None
+    ) -> tuple[_Seen, bool]:
         """Wait a bounded time for the session's writes to arrive, then ask an origin, then say that it cannot.
 
         Writes under a history that has ended keep the answer from being True; the others are looked for all the same.
@@ -226,12 +237,12 @@ class ApService:
             if time.monotonic() + SESSION_POLL_SEC >= wait_until or not self._can_arrive(living, missing):
                 break
             time.sleep(SESSION_POLL_SEC)
-            again = self._read_at(seen.node, key, deadline)
+            again = self._read_at(seen.node, key, deadline, admit)
             if not isinstance(again, _Seen):
                 break
             seen = again
         for origin in sorted(missing & set(self._nodes.names) - {seen.node}):
-            there = self._read_at(origin, key, deadline) if origin in missing else None
+            there = self._read_at(origin, key, deadline, admit) if origin in missing else None
             # Fewer others would not do: it may lack what this node has.
             if isinstance(there, _Seen) and (lacks := _missing(living, there)) < missing:
                 seen, missing = there, lacks
@@ -244,13 +255,19 @@ class ApService:
         guards = {origin: self._nodes.guards.known(origin) for origin in missing}
         return any(g is not None and g.incarnation == session.writes[o][0] for o, g in guards.items())
 
-    def _read_at(self, node: str, key: str, deadline: float, identity: str | None = None) -> _Seen | Refused | Failed:
+    def _read_at(
+        self, node: str, key: str, deadline: float, admit: Admit | None, identity: str | None = None
+    ) -> _Seen | Refused | Failed:
         keys = [scripts.GUARD, scripts.ap_key(key), scripts.AP_STATE, scripts.PEERS, scripts.PARKED]
         args: list[Any] = []
         if identity is not None and home_of(identity) == node:
             keys, args = [*keys, scripts.session_key(identity)], [self._records.ttl_ms]
-        result = self._ask(node, scripts.AP_READ, keys, args, deadline)
+        result = self._ask(
+            node, scripts.AP_READ, keys, args, deadline, screen=partial(_screen, admit) if admit else None
+        )
         if not isinstance(result, Answer):
+            if result is _NOT_ADMITTED:
+                raise NoRoom
             return result
         version, kind, value, now, sequence, peers, parked, prolonged, record = result.value
         guard = self._nodes.guards.known(node)
@@ -269,7 +286,14 @@ class ApService:
         )
 
     def _ask(
-        self, node: str, script: scripts.Script, keys: list[str], args: Arguments, deadline: float, last: str = ""
+        self,
+        node: str,
+        script: scripts.Script,
+        keys: list[str],
+        args: Arguments,
+        deadline: float,
+        last: str = "",
+        screen: Callable[[Result], Result] | None = None,
     ) -> Result:
         """Ask with the guard believed; if it was another one that may serve too, believe that and ask once more."""
         result: Result = Failed("not_member", True)
@@ -282,7 +306,7 @@ class ApService:
             share = 1.0 if node == (last or self._order[-1]) else 0.5
             until = now + max(0.0, deadline - now) * share
             given = args(until) if callable(args) else args
-            result = self._nodes.call(node, script, keys, [*guard.expectation(), *given], until)
+            result = self._nodes.call(node, script, keys, [*guard.expectation(), *given], until, screen)
             if not isinstance(result, Refused) or result.guard == guard:
                 break
         return result
@@ -305,6 +329,11 @@ class ApService:
             hlc = Version.parse(version).hlc
             with self._lock:
                 self._hlc = max(self._hlc, hlc)
+
+
+def _screen(admit: Admit, result: Result) -> Result:
+    """For a reply of ap_read."""
+    return _NOT_ADMITTED if isinstance(result, Answer) and not admit(len(result.value[2])) else result
 
 
 def _outlast(failure: Failed, until: float, latest_ms: int) -> str:

@@ -9,8 +9,19 @@ from collections.abc import Callable, Collection
 from dataclasses import dataclass
 from functools import partial
 
-from ..errors import STORE_FULL, STORE_FULL_MESSAGE, WITHHELD, Fenced, NoQuorum, NotFound, OutcomeUnknown, ServiceError
+from ..errors import (
+    STORE_FULL,
+    STORE_FULL_MESSAGE,
+    WITHHELD,
+    Fenced,
+    NoQuorum,
+    NoRoom,
+    NotFound,
+    OutcomeUnknown,
+    ServiceError,
+)
 from ..locks import BriefLock
+from ..nodes.command import Admit
 from ..nodes.guard import unsettled
 from ..nodes.pool import Nodes
 from ..nodes.status import majority
@@ -49,9 +60,9 @@ class CpService:
         """A write of a tombstone; deleting what is not there succeeds. Raises like ``write``."""
         return self._write(key, TOMBSTONE, None)
 
-    def read(self, key: str) -> CpAnswer:
-        """The latest value: linearizable. Raises NotFound, NoQuorum, Fenced."""
-        decision = self._decide(key, lambda names, _epoch, copies: Read(names, unsettled_epoch=copies))
+    def read(self, key: str, admit: Admit | None = None) -> CpAnswer:
+        """The latest value: linearizable. Raises NotFound, NoQuorum, Fenced; NoRoom if ``admit`` refuses a reply."""
+        decision = self._decide(key, lambda names, _epoch, copies: Read(names, unsettled_epoch=copies), admit)
         if decision.verdict is not Verdict.SUCCESS:
             raise self._failure(NoQuorum, "no majority of nodes answered", "the read failed", decision)
         register = decision.register
@@ -106,7 +117,9 @@ class CpService:
         # The clock makes tags comparable with time; nothing but the speed of collection rests on it.
         return Write(names, epoch, self._writers.next(), kind, value, time.time_ns() // 1_000_000)
 
-    def _decide(self, key: str, begin: Callable[[tuple[str, ...], int, int], Read | Write]) -> Decision:
+    def _decide(
+        self, key: str, begin: Callable[[tuple[str, ...], int, int], Read | Write], admit: Admit | None = None
+    ) -> Decision:
         """Run one operation. If it found no quorum because guards had changed, run it again: nothing was stored."""
         deadline = time.monotonic() + self._timeout
         decision = None
@@ -118,7 +131,7 @@ class CpService:
             epoch = next(iter(voters.values())).region_epoch if voters else 0
             operation = begin(names, epoch, unsettled(voters))
             storage = RedisRegisters(self._nodes, voters, isinstance(operation, Read))
-            decision = self._run(key, operation, operation.start(), storage, deadline)
+            decision = _Run(key, operation, storage, deadline, admit).decide(operation.start())
             since = version
             for _again in range(CONFIRMS):
                 if not isinstance(operation, Write) or decision.verdict is not Verdict.UNKNOWN or book.version == since:
@@ -152,7 +165,7 @@ class CpService:
         if not voters or next(iter(voters.values())).region_epoch != epoch:
             return decision
         send = write.again(names)
-        return self._run(key, write, send, RedisRegisters(self._nodes, voters), deadline) if send else decision
+        return _Run(key, write, RedisRegisters(self._nodes, voters), deadline).decide(send) if send else decision
 
     def _guards_are_level(self, deadline: float) -> bool:
         """Look at the guards until no raise is under way. False if that leaves no time."""
@@ -163,16 +176,17 @@ class CpService:
             time.sleep(RAISE_PAUSE_SEC)
         return False
 
-    def _run(self, key: str, operation: Read | Write, send: Send, storage: RedisRegisters, deadline: float) -> Decision:
-        return _Run(key, operation, storage, deadline).decide(send)
-
 
 class _Run:
     """One operation on its way. Replies are fed to it on whatever thread brings them, so that the next phase is sent
     at once and the waiting request wakes up for the decision only."""
 
-    def __init__(self, key: str, operation: Read | Write, storage: RedisRegisters, deadline: float) -> None:
-        self._key, self._operation, self._storage, self._deadline = key, operation, storage, deadline
+    def __init__(
+        self, key: str, operation: Read | Write, storage: RedisRegisters, deadline: float, admit: Admit | None = None
+    ) -> None:
+        self._key, self._storage, self._deadline, self._admit = key, storage, deadline, admit
+        #: None once it has ended: requests that wait for a hanging node must not keep the other nodes' replies alive.
+        self._operation: Read | Write | None = operation
         self._lock = BriefLock()
         self._ended: queue.SimpleQueue[Exception | None] = queue.SimpleQueue()
 
@@ -183,13 +197,16 @@ class _Run:
             problem = self._ended.get(timeout=max(0.0001, self._deadline - time.monotonic()))
         except queue.Empty:
             problem = None
+        with self._lock:
+            operation, self._operation = self._operation, None
         if problem is not None:
             raise problem
-        with self._lock:
-            self._operation.on_deadline()
-            if self._operation.decision is None:
-                raise RuntimeError("an operation must be decided at its deadline")
-            return self._operation.decision
+        if operation is None:
+            raise NoRoom
+        operation.on_deadline()
+        if operation.decision is None:
+            raise RuntimeError("an operation must be decided at its deadline")
+        return operation.decision
 
     def _send(self, send: Send) -> None:
         for node in send.to:
@@ -197,9 +214,13 @@ class _Run:
             self._storage.send(node, self._key, send.request_to(node), self._deadline, receive)
 
     def _receive(self, node: str, phase: int, reply: Reply | NotDone) -> None:
-        operation = self._operation
         with self._lock:
-            if operation.decision is not None:
+            operation = self._operation
+            if operation is None or operation.decision is not None:
+                return
+            if self._admit and isinstance(reply, Reply) and not self._admit(len(reply.register.value or "")):
+                self._operation = None
+                self._ended.put(None)
                 return
             try:
                 following = operation.on_reply(node, phase, reply)

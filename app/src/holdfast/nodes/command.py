@@ -29,6 +29,8 @@ FULL = Failed("oom", True)
 
 Outcome = Answer | Failed
 Done = Callable[[Outcome], None]
+#: Asked as soon as a value arrives, with its length: may it be kept? A batch of replies could fill the memory.
+Admit = Callable[[int], bool]
 
 
 @dataclass(slots=True)

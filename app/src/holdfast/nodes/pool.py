@@ -167,10 +167,19 @@ class Nodes:
         elif isinstance(outcome, Answer) and outcome.value[0] == b"GUARD":
             self.learn(node, Guard.from_fields(outcome.value[1:]))
 
-    def call(self, node: str, script: Script, keys: list[str], args: list[Any], deadline: float) -> Result:
-        """Ask one node and wait until ``deadline`` (seconds, monotonic)."""
+    def call(
+        self,
+        node: str,
+        script: Script,
+        keys: list[str],
+        args: list[Any],
+        deadline: float,
+        screen: Callable[[Result], Result] | None = None,
+    ) -> Result:
+        """Ask one node and wait until ``deadline`` (seconds, monotonic). ``screen`` may replace the result as soon as
+        it arrives."""
         box: queue.SimpleQueue[Result] = queue.SimpleQueue()
-        self.send(node, script, keys, args, deadline, box.put)
+        self.send(node, script, keys, args, deadline, box.put if screen is None else lambda got: box.put(screen(got)))
         try:
             return box.get(timeout=max(0.001, deadline - time.monotonic()))
         except queue.Empty:

@@ -121,6 +121,8 @@ def _answered(operations: Operations) -> Response:
         request.headers.get,
         int(length) if length.isdecimal() else None if chunked else 0,
         environ["wsgi.input"].read,
+        environ["RAW_URI"],
+        environ["gunicorn.socket"],
     )
     return _response(operations.answer(asked))
 

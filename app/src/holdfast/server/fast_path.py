@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING
 from ..keys import raw_segments
 
 if TYPE_CHECKING:
+    from .connection import Connection
     from .operations import Answered, Operations
     from .runtime import Runtime
 
@@ -66,8 +67,8 @@ def simple(data: bytes) -> Head | None:
     return Head(method, target, headers, match.end(), int(length), connection == "keep-alive")
 
 
-def answers(runtime: Runtime, operations: Operations) -> Callable[[Head, bytes, str], Answered]:
-    """What answers a simple request: its head, its whole body, and the peer's address."""
+def answers(runtime: Runtime, operations: Operations) -> Callable[[Head, bytes, str, Connection], Answered]:
+    """What answers a simple request: its head, its whole body, the peer's address, and its connection."""
     # Here, as the worker reads this module before it has patched the standard library.
     from werkzeug.http import parse_list_header
 
@@ -81,7 +82,7 @@ def answers(runtime: Runtime, operations: Operations) -> Callable[[Head, bytes, 
         values = [header] if header.replace(".", "").isalnum() else parse_list_header(header)
         return (values[-trusted_proxies] or peer) if len(values) >= trusted_proxies else peer
 
-    def answer(head: Head, body: bytes, peer: str) -> Answered:
+    def answer(head: Head, body: bytes, peer: str, connection: Connection) -> Answered:
         if head.target in ROUTES:
             return ROUTES[head.target](runtime)
         segments = raw_segments(head.target)
@@ -90,7 +91,16 @@ def answers(runtime: Runtime, operations: Operations) -> Callable[[Head, bytes, 
             peer = client(forwarded, peer)
         operation = OPERATIONS[head.method, segments[0]]
         return operations.answer(
-            Asked(operation, segments[1:], peer, head.headers.get, head.length, lambda _size: body)
+            Asked(
+                operation,
+                segments[1:],
+                peer,
+                head.headers.get,
+                head.length,
+                lambda _size: body,
+                head.target,
+                connection,
+            )
         )
 
     return answer

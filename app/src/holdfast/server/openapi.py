@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from .. import __version__
-from ..errors import ALL_ERRORS
+from ..errors import ALL_ERRORS, OVERLOADED, STORE_FULL
 
 _KEY = {
     "name": "key",
@@ -28,6 +28,11 @@ _COOKIE = {
     "schema": {"type": "string"},
     "description": "AP: the session a write's Set-Cookie began; not used by clients that send X-Session-Token",
 }
+_UNCONDITIONAL = (
+    "Unconditional, and keys do not expire. A request with a condition (If-Match, If-None-Match, ?cas=), a TTL (?ttl=) "
+    "or a value in the query string, and a delete with a body, get 400 bad_request and change nothing. Other query "
+    "parameters, such as cache busters, are ignored."
+)
 
 
 def _object(properties: dict[str, Any], required: list[str] | None = None) -> dict[str, Any]:
@@ -64,6 +69,7 @@ def document(mode: str) -> dict[str, Any]:
     def write(summary: str, parameters: list[Any]) -> dict[str, Any]:
         return {
             "summary": summary,
+            "description": _UNCONDITIONAL,
             "security": secured,
             "parameters": [*parameters, *session],
             "responses": {"200": {"description": "done", "content": _content("Written")}, **_errors(*writing)},
@@ -96,7 +102,7 @@ def document(mode: str) -> dict[str, Any]:
                 "get": {
                     "summary": "Ready: can this instance keep its promise now",
                     "responses": {
-                        **plain,
+                        "200": {"description": "ready, also while the store is full", "content": _content("Ready")},
                         "503": {"description": "not ready; `reason` says why", "content": _content("NotReady")},
                     },
                 }
@@ -190,6 +196,10 @@ def _schemas(mode: str) -> dict[str, Any]:
             "error": _object({"code": {"enum": codes}, "message": text}),
         }
     )
+    failure["properties"]["reason"] = {"enum": [STORE_FULL, OVERLOADED]}
+    about = {"mode": {"const": mode}, "zone": text, "version": text}
+    ready = _object({"status": {"const": "READY"}, **about})
+    ready["properties"] |= {"full_nodes": {"type": "array", "items": text}, "warning": {"enum": [STORE_FULL]}}
     if mode == "ap":
         failure["properties"] |= {"read_your_writes": flag, **staleness}
     return {
@@ -197,12 +207,11 @@ def _schemas(mode: str) -> dict[str, Any]:
         "Value": value,
         "Failure": failure,
         **_breaker_schemas(mode),
+        "Ready": ready,
         "NotReady": _object(
             {
                 "status": {"const": "NOT_READY"},
-                "mode": {"const": mode},
-                "zone": text,
-                "version": text,
+                **about,
                 "reason": {
                     "enum": [
                         "draining",

@@ -1,7 +1,8 @@
 """What GET /read, POST /write and DELETE /write do, from the token to the audit line, knowing no web framework.
 
 The server's fast path and Flask's routes both end here, so a request is judged, counted, audited and answered alike
-whichever way it came. Order: rate limit, token and role, key, body, the operation; errors become answers here.
+whichever way it came. Order: rate limit, token and role, key, body, unsupported options, the operation.
+Errors become answers here.
 """
 
 from __future__ import annotations
@@ -11,15 +12,18 @@ import queue
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
+from functools import partial
 from typing import Any
 
 from ..ap.service import require_found
 from ..errors import (
+    OVERLOADED,
     BadKey,
     BadRequest,
     BadValue,
     Internal,
     NoQuorum,
+    NoRoom,
     NotFound,
     ServiceError,
     TooLarge,
@@ -27,14 +31,16 @@ from ..errors import (
     Unavailable,
 )
 from ..keys import decode_body_value, decode_key, decode_path_value
+from ..nodes.command import Admit
 from ..settings import Token
 from ..telemetry import logs
 from ..telemetry.logs import LOG
 from . import auth, rate_limits
+from .budget import SHARE, SMALL_BYTES, Budget, container_limit
+from .connection import Connection
 from .runtime import Runtime
+from .unsupported import refuse_unsupported
 
-#: Bodies above this many bytes, and bodies of unknown size, are taken in by at most LARGE_AT_ONCE requests at once.
-LARGE_BYTES, LARGE_AT_ONCE = 65536, 16
 #: Which operation a method is on a path's first segment. HEAD is a read whose body the server leaves out.
 OPERATIONS = {
     ("GET", "read"): "read",
@@ -51,7 +57,7 @@ class Asked:
     """A request. ``segments``: the still-encoded path after /read or /write. ``header`` takes a lower-case name.
 
     ``address``: what the trusted proxies saw. ``length`` is the declared size of the body, None if it is chunked;
-    ``body(n)`` reads at most n bytes of it.
+    ``body(n)`` reads at most n bytes of it. ``target``: as it was sent, with its query string.
     """
 
     operation: str
@@ -60,6 +66,8 @@ class Asked:
     header: Callable[[str], str | None]
     length: int | None
     body: Callable[[int], bytes]
+    target: str
+    connection: Connection
 
 
 @dataclass(slots=True)
@@ -71,13 +79,16 @@ class Answered:
     body: bytes
 
 
-@dataclass(slots=True)
+@dataclass(slots=True, eq=False)
 class _Noted:
-    """What the audit line will say, as far as the request got."""
+    """What the audit line will say, as far as the request got. It also holds the request's share of ``work``:
+    ``needs`` bytes, until it has ``ended``."""
 
     token: Token | None = None
     key: str | None = None
     version: str | None = None
+    needs: int = 0
+    ended: bool = False
 
 
 class _Busy(Exception):
@@ -108,7 +119,8 @@ class _Slots:
 
 
 class Operations:
-    """``tokens`` and ``check`` are for Flask's other routes too."""
+    """``tokens`` and ``check`` are for Flask's other routes too. The server releases a connection's share of
+    ``transfers`` once the response has been sent."""
 
     def __init__(self, runtime: Runtime) -> None:
         self._runtime = runtime
@@ -116,7 +128,18 @@ class Operations:
         self.tokens, self.check = auth.Tokens(settings.tokens), rate_limits.Check(settings, runtime.counts)
         self._mode, self._max = settings.mode, settings.max_value_bytes
         self._wait = wait = settings.network_timeout_sec
-        self._slots, self._large = _Slots(settings.requests_at_once, wait), _Slots(LARGE_AT_ONCE, wait)
+        self._slots = _Slots(settings.requests_at_once, wait)
+        share = int((settings.memory_limit_bytes or container_limit()) * SHARE / settings.workers)
+        self.transfers: Budget[Connection] = Budget(share, Connection.cut_if_stalled)
+        self._work: Budget[_Noted] = Budget(share)
+        # A value is held as text and as bytes, and twice for each node that it is sent to or comes from.
+        self._copies = 2 + 2 * (len(settings.nodes) if settings.mode == "cp" else 1)
+        runtime.metrics.per_label(
+            "budget",
+            "app_body_budget_used_ratio",
+            "How much of a byte budget for large values this worker uses now.",
+            lambda: {"transfers": self.transfers.used / max(share, 1), "work": self._work.used / max(share, 1)},
+        )
         self._output = logs.output()
         runtime.metrics.computed(
             "app_requests_running", "Operations this worker runs now.", lambda: float(self._slots.held)
@@ -129,18 +152,19 @@ class Operations:
             return self._unaudited(asked, started)
         noted = _Noted()
         try:
-            fields, headers = self._serve(asked, noted)
-            code = "success"
-            answered = in_json(200, fields, headers)
+            code, answered = "success", self._serve(asked, noted)
         except ServiceError as error:
             code, answered = error.code, failed(self._mode, error)
         except _Busy:
             busy = (NoQuorum if self._mode == "cp" else Unavailable)("too many requests at once; nothing was sent")
-            code, answered = busy.code, failed(self._mode, busy)
+            code, answered = busy.code, failed(self._mode, busy.because(OVERLOADED))
         except Exception as problem:
             LOG.error("UNEXPECTED_ERROR", exc_info=problem, extra={"fields": {"endpoint": asked.operation}})
             unexpected = Internal("unexpected error; the log has it under UNEXPECTED_ERROR")
             code, answered = unexpected.code, failed(self._mode, unexpected)
+        noted.ended = True
+        if noted.needs:
+            self._work.release(noted)
         self._runtime.metrics.request(asked.operation, code, time.perf_counter() - started)
         self._audit(asked, noted, code, answered.status)
         return answered
@@ -151,27 +175,56 @@ class Operations:
         self._runtime.metrics.request(asked.operation, error.code, time.perf_counter() - started)
         return failed(self._mode, error)
 
-    def _serve(self, asked: Asked, noted: _Noted) -> tuple[dict[str, Any], list[tuple[str, str]]]:
+    def _serve(self, asked: Asked, noted: _Noted) -> Answered:
         noted.token = self.tokens.identify(asked.header("authorization"))
         self.check(noted.token, asked.address)
         auth.require(noted.token, "read" if asked.operation == "read" else "write")
         key = self._key(asked, noted)
         if asked.operation == "read":
-            with self._slots:
-                return self._read(asked, key)
-        value = self._value(asked) if asked.operation == "write" else None
+            return self._read_within_budget(asked, noted, key)
+        value = self._value(asked, noted)
+        refuse_unsupported(asked.target, asked.header, len(asked.segments) == 2, value == "")
         with self._slots:
-            return self._write(asked, noted, key, value)
+            return in_json(200, *self._write(asked, noted, key, value))
 
-    def _read(self, asked: Asked, key: str) -> tuple[dict[str, Any], list[tuple[str, str]]]:
+    def _read_within_budget(self, asked: Asked, noted: _Noted, key: str) -> Answered:
+        """A value's size is known only once it has been read. If there is no room for it, it is dropped, and read again
+        when there is."""
+        deadline = time.monotonic() + self._wait
+        for _attempt in range(3):  # once for each budget, and once with both
+            try:
+                with self._slots:
+                    answered = in_json(200, *self._read(asked, key, partial(self._admit, noted)))
+            except NoRoom:
+                pass
+            else:
+                size = len(answered.body)
+                if size <= SMALL_BYTES or self.transfers.take(asked.connection, size):
+                    return answered
+                del answered
+                self._work.release(noted)
+                if not self.transfers.wait(asked.connection, size, deadline):
+                    break
+            if not self._work.wait(noted, noted.needs, deadline):
+                break
+        raise _overloaded()
+
+    def _admit(self, noted: _Noted, size: int) -> bool:
+        """Called by a node's link, perhaps after the request has ended."""
+        if size <= SMALL_BYTES:
+            return True
+        noted.needs = max(noted.needs, size * self._copies)
+        return not noted.ended and self._work.take(noted, noted.needs)
+
+    def _read(self, asked: Asked, key: str, admit: Admit) -> tuple[dict[str, Any], list[tuple[str, str]]]:
         cp = self._runtime.cp
         body = self._about(key)
         if cp is not None:
-            got = cp.read(key)
+            got = cp.read(key, admit)
             body |= {"value": got.value, "version": got.version, "staleness_ms": 0, "stale": False}
             return body | {"source": "majority"}, usual_headers()
         sessions = self._runtime.http_sessions()
-        answer, more = sessions.read(key, asked.header("x-session-token"), asked.header("cookie"))
+        answer, more = sessions.read(key, asked.header("x-session-token"), asked.header("cookie"), admit)
         require_found(answer)
         body |= {"value": answer.value, "version": answer.version, "staleness_ms": answer.staleness_ms}
         body |= {"stale": answer.stale, "source": answer.source}
@@ -205,12 +258,17 @@ class Operations:
         noted.key = key = decode_key(segments[0])
         return key
 
-    def _value(self, asked: Asked) -> str:
-        if asked.length is not None and asked.length <= LARGE_BYTES:
-            body = self._body(asked)
-        else:
-            with self._large:
-                body = self._body(asked)
+    def _value(self, asked: Asked, noted: _Noted) -> str | None:
+        """None for a delete."""
+        body = self._body(asked)
+        if asked.operation == "delete":
+            if body.strip() not in (b"", b"{}", b"null"):  # what some clients send for no body
+                raise BadRequest("nothing was deleted: a delete takes no body, and Holdfast has no conditional deletes")
+            return None
+        if len(body) > SMALL_BYTES:
+            noted.needs = len(body) * self._copies
+            if not self._work.wait(noted, noted.needs, time.monotonic() + self._wait):
+                raise _overloaded()
         if len(asked.segments) == 1:
             return decode_body_value(body, self._max)
         if body:
@@ -221,10 +279,13 @@ class Operations:
         """The whole body. A body that was cut off on its way is refused, never stored."""
         if asked.length is not None and asked.length > self._max:
             raise TooLarge(f"a value has at most {self._max} bytes")
-        try:
-            body = asked.body(self._max + 1)
-        except Exception as problem:  # whatever kind of error this server's reader has for broken chunks
-            raise BadRequest("the body could not be read") from problem
+        # A chunked body counts as the largest value once it has proved not to be small.
+        body = _receive(asked, min(SMALL_BYTES, self._max) + 1) if asked.length is None else b""
+        size = asked.length if asked.length is not None else self._max if len(body) > SMALL_BYTES else 0
+        if size > SMALL_BYTES and not self.transfers.wait(asked.connection, size, time.monotonic() + self._wait):
+            raise _overloaded()
+        if size:
+            body += _receive(asked, self._max + 1 - len(body))
         if len(body) > self._max:
             raise TooLarge(f"a value has at most {self._max} bytes")
         if asked.length is not None and len(body) != asked.length:
@@ -255,6 +316,17 @@ class Operations:
             http_status=http_status,
             version=noted.version,
         )
+
+
+def _receive(asked: Asked, most: int) -> bytes:
+    try:
+        return asked.body(most)
+    except Exception as problem:  # whatever kind of error this server's reader has for broken chunks
+        raise BadRequest("the body could not be read") from problem
+
+
+def _overloaded() -> ServiceError:
+    return Unavailable("too many large values are in transit at once; nothing was written").because(OVERLOADED)
 
 
 def in_json(status: int, fields: dict[str, Any], headers: list[tuple[str, str]]) -> Answered:

@@ -4,7 +4,7 @@ Each connection is a greenlet. A plain request for /read, /write or /health (``f
 ``operations`` or ``readiness``; every other byte goes through gunicorn's own parser and Flask, and the connection comes
 back afterwards.
 Limits: REQUEST_SEC to send a request and to take an answer, KEEPALIVE_SEC between requests, CONNECTIONS at once in a
-worker.
+worker. Clients that stall lose their place sooner when others need it: a connection here, memory in ``budget``.
 
 SIGTERM: /health turns 503 at once, requests are served for DRAIN_SEC more (the edge needs that long to notice), then
 no more connections are accepted, idle ones are closed, and what is running is finished.
@@ -15,6 +15,7 @@ Nothing that makes locks, threads or sockets is imported here: the worker patche
 from __future__ import annotations
 
 import gc
+import heapq
 import json
 import logging
 import os
@@ -24,6 +25,7 @@ import sys
 import time
 from functools import partial
 from http import HTTPStatus
+from operator import attrgetter
 from pathlib import Path
 from typing import Any
 
@@ -43,6 +45,8 @@ from ..settings import Settings
 from ..telemetry import logs
 from ..telemetry.output import Output
 from . import fast_path, shared_state
+from .budget import SMALL_BYTES, Budget
+from .connection import Connection
 from .master import Master, heed_signals
 
 #: Seconds; longer than the edge keeps an idle connection for reuse, or it would hit connections being closed.
@@ -53,6 +57,10 @@ REQUEST_SEC = 30
 MAX_REQUEST_LINE = 8190
 #: Connections a worker holds at once; more wait in the backlog.
 CONNECTIONS = 1000
+#: At that limit, the clients that the worker has waited for longest are cut off, if it has for this many seconds.
+CROWDED_SEC = 0.25
+#: Bytes of a response that the kernel takes before it can send them. Its buffers count against the container's memory.
+UNSENT_BYTES = 32768
 #: Bodies up to this many bytes are read on the fast path; larger ones by gunicorn.
 FAST_BODY = 65536
 SWEEP_SEC = 1.0
@@ -64,28 +72,9 @@ FLUSH_SEC = 2.0
 FOREVER = float("inf")
 
 
-class Connection:
-    """One client. ``until`` is when the worker's sweep cuts it off (monotonic seconds)."""
-
-    __slots__ = ("idle", "socket", "until")
-
-    def __init__(self, client: Any) -> None:
-        self.socket, self.idle, self.until = client, True, time.monotonic() + REQUEST_SEC
-
-    def receive(self, size: int) -> bytes:
-        return bytes(self.socket.recv(size))
-
-    def cut(self) -> None:
-        """The greenlet that reads or writes here finds the connection closed."""
-        try:
-            self.socket.shutdown(socket.SHUT_RDWR)
-        except OSError:
-            logs.event(logs.LOG, logging.DEBUG, "CLIENT_GONE")
-
-
 class Worker(GeventWorker):  # type: ignore[misc]
     sockets: list[Any]
-    _draining = False
+    _draining = _shedding = False
 
     def patch(self) -> None:
         """Runs in the new worker before the application is imported."""
@@ -102,6 +91,7 @@ class Worker(GeventWorker):  # type: ignore[misc]
         servers = []
         for listener in self.sockets:
             listener.setblocking(True)
+            listener.setsockopt(socket.IPPROTO_TCP, socket.TCP_NOTSENT_LOWAT, UNSENT_BYTES)  # connections inherit it
             server = StreamServer(listener, handle=partial(self.handle, listener), spawn=Pool(CONNECTIONS))
             if self.cfg.workers > 1:
                 server.max_accept = 1  # so that one worker does not take all that wait
@@ -129,9 +119,23 @@ class Worker(GeventWorker):  # type: ignore[misc]
             if connection.until < now:
                 connection.cut()
 
+    def _shed(self) -> None:
+        """Make room for the connections in the backlog, among which are the edge's health checks."""
+        try:
+            while len(self._connections) >= CONNECTIONS:
+                waited_for = [connection for connection in self._connections if connection.waiting]
+                for connection in heapq.nsmallest(CONNECTIONS // 10, waited_for, key=attrgetter("progressed")):
+                    connection.cut_if_stalled(CROWDED_SEC)
+                gevent.sleep(0.02)
+        finally:
+            self._shedding = False
+
     def handle(self, listener: Any, client: Any, addr: Any) -> None:
-        connection = Connection(client)
+        connection = Connection(client, REQUEST_SEC)
         self._connections.add(connection)
+        if len(self._connections) >= CONNECTIONS and not self._shedding:
+            self._shedding = True
+            gevent.spawn(self._shed)
         try:
             client.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             self._converse(listener.getsockname(), connection, addr)
@@ -140,25 +144,31 @@ class Worker(GeventWorker):  # type: ignore[misc]
         except Exception as problem:
             self.handle_error(None, client, addr, problem)
         finally:
+            self.app.transfers.release(connection)
             self._connections.discard(connection)
             util.close(client)
 
     def _converse(self, name: Any, connection: Connection, addr: Any) -> None:
         """Requests one after the other, each on the fast path or the full one."""
         data = b""
-        going = True
+        going, transfers = True, self.app.transfers
         while going:
             if not data:
-                data = connection.receive(16384)
+                data = connection.recv(16384)
                 if not data:
                     return
-            connection.idle, connection.until = False, time.monotonic() + REQUEST_SEC
+            connection.idle = False
+            connection.allow(REQUEST_SEC)
             head = fast_path.simple(data)
-            if head is not None and head.length <= FAST_BODY:
+            if head is not None and (
+                head.length <= SMALL_BYTES or (head.length <= FAST_BODY and transfers.take(connection, head.length))
+            ):
                 data, going = self._fast(connection, addr, head, data)
             else:
                 data, going = self._full(name, connection, addr, data)
-            connection.idle, connection.until = True, time.monotonic() + KEEPALIVE_SEC
+            transfers.release(connection)
+            connection.idle = True
+            connection.allow(KEEPALIVE_SEC)
 
     def _fast(self, connection: Connection, addr: Any, head: fast_path.Head, data: bytes) -> tuple[bytes, bool]:
         """Answer through ``operations``. Returns what was received beyond this request, and whether to go on."""
@@ -166,44 +176,47 @@ class Worker(GeventWorker):  # type: ignore[misc]
         if len(data) < end:
             parts, missing = [data], end - len(data)
             while missing > 0:
-                part = connection.receive(missing)
+                part = connection.recv(missing)
                 if not part:
                     return b"", False
                 parts.append(part)
                 missing -= len(part)
             data = b"".join(parts)
         connection.until = FOREVER  # from here on ``operations`` keep the time
-        done = self.app.fast(head, data[head.size : end], addr[0])
+        done = self.app.fast(head, data[head.size : end], addr[0], connection)
         keep = head.keep and self.alive
         connection.until = time.monotonic() + REQUEST_SEC
-        connection.socket.sendall(self._response(done, keep))
+        if len(done.body) <= SMALL_BYTES:
+            connection.sendall(self._head(done, keep) + done.body)
+        else:  # no second copy while a slow client reads
+            connection.sendall(self._head(done, keep))
+            connection.sendall(done.body)
         return data[end:], keep
 
-    def _response(self, done: Any, keep: bool) -> bytes:
+    def _head(self, done: Any, keep: bool) -> bytes:
         """The same head gunicorn would make of this answer."""
         second = int(time.time())
         if second != self._second:
             self._second, self._date = second, f"Server: gunicorn\r\nDate: {util.http_date()}\r\n".encode()
         headers = "".join([f"{name}: {value}\r\n" for name, value in done.headers])
-        return b"%b%bConnection: %b\r\n%bContent-Length: %d\r\n\r\n%b" % (
+        return b"%b%bConnection: %b\r\n%bContent-Length: %d\r\n\r\n" % (
             _STATUS_LINES[done.status],
             self._date,
             b"keep-alive" if keep else b"close",
             headers.encode("latin-1"),
             len(done.body),
-            done.body,
         )
 
     def _full(self, name: Any, connection: Connection, addr: Any, data: bytes) -> tuple[bytes, bool]:
         """Answer one request with gunicorn's parser and Flask. Returns like ``_short``."""
-        parser = RequestParser(self.cfg, connection.socket, addr)
+        parser = RequestParser(self.cfg, connection, addr)
         parser.unreader.unread(data)
         request = None
         try:
             request = next(parser)
             # Time for the body, then for the nodes, then for the answer to be taken.
             connection.until = time.monotonic() + 2 * REQUEST_SEC + self.app.settings.network_timeout_sec
-            self.handle_request(name, request, connection.socket, addr)
+            self.handle_request(name, request, connection, addr)
             # A request that was refused may have a body nobody wanted; a client that goes on sending it is cut off.
             if not parser.finish_body(time.monotonic() + 1.0, 2 * self.app.settings.max_value_bytes):
                 _let_finish(connection.socket)
@@ -276,6 +289,7 @@ class Server(BaseApplication):  # type: ignore[misc]
         self.shared = shared
         self.output = Output(sys.stdout.fileno())
         self.runtime: Any = None
+        self.transfers: Budget[Connection] = Budget(0)  # ``load`` replaces it
         super().__init__()
 
     def load_config(self) -> None:
@@ -314,6 +328,7 @@ class Server(BaseApplication):  # type: ignore[misc]
         operations = Operations(self.runtime)
         app = create_app(self.runtime, operations)
         self.fast = fast_path.answers(self.runtime, operations)
+        self.transfers = operations.transfers
         self.failure = partial(failure, self.settings.mode)
         self.runtime.start()
         return app

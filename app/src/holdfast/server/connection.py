@@ -1,0 +1,73 @@
+"""A client's socket, with what the worker needs to know to cut off one that stalls."""
+
+from __future__ import annotations
+
+import logging
+import socket
+import time
+from typing import Any
+
+from ..telemetry import logs
+
+#: A client makes progress each time it has sent or received this many bytes.
+PROGRESS_BYTES = 65536
+#: Seconds without progress after which a client loses its share of the byte budget, if another request needs it.
+STALL_SEC = 2.0
+
+
+class Connection:
+    """Stands in for the socket, for gunicorn too. Times are monotonic seconds.
+
+    ``until``: when the worker's sweep cuts it off. ``idle``: it is between two requests. ``waiting``: the server is
+    waiting for this client, which last made progress at ``progressed``.
+    """
+
+    __slots__ = ("_received", "idle", "progressed", "socket", "until", "waiting")
+
+    def __init__(self, client: Any, seconds: float) -> None:
+        self.socket, self.idle, self.waiting, self._received = client, True, False, 0
+        self.allow(seconds)
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self.socket, name)
+
+    def allow(self, seconds: float) -> None:
+        """The client's next step begins, and may take this long."""
+        self.progressed = now = time.monotonic()
+        self.until = now + seconds
+
+    def recv(self, size: int) -> bytes:
+        self.waiting = True
+        try:
+            data: bytes = self.socket.recv(size)
+        finally:
+            self.waiting = False
+        self._received += len(data)
+        if self._received >= PROGRESS_BYTES:
+            self._received, self.progressed = 0, time.monotonic()
+        return data
+
+    def sendall(self, data: bytes) -> None:
+        self.waiting, self.progressed = True, time.monotonic()
+        try:
+            if len(data) <= PROGRESS_BYTES:
+                self.socket.sendall(data)
+                return
+            for start in range(0, len(data), PROGRESS_BYTES):
+                self.socket.sendall(memoryview(data)[start : start + PROGRESS_BYTES])
+                self.progressed = time.monotonic()
+        finally:
+            self.waiting = False
+
+    def cut_if_stalled(self, seconds: float = STALL_SEC) -> bool:
+        stalled = self.waiting and time.monotonic() - self.progressed > seconds
+        if stalled:
+            self.cut()
+        return stalled
+
+    def cut(self) -> None:
+        """The greenlet that reads or writes here finds the connection closed."""
+        try:
+            self.socket.shutdown(socket.SHUT_RDWR)
+        except OSError:
+            logs.event(logs.LOG, logging.DEBUG, "CLIENT_GONE")

@@ -1,0 +1,65 @@
+"""Finds what a write asks for and would not get: a condition, an expiry, or a value in a place that is not read. Pure.
+
+Ignoring it would acknowledge something that the client did not mean, such as a lock taken twice. Other headers and
+query parameters are ignored, because clients and proxies add cache busters and tracing ids of their own.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from urllib.parse import unquote_plus
+
+from ..errors import BadRequest
+
+_CONDITION = "Holdfast has no conditional writes"
+_EXPIRY = "keys do not expire; delete them when they are no longer needed"
+_VALUE = "send the whole value as the body, uncompressed"
+_METHOD = "use POST to write and DELETE to delete one key"
+
+_HEADERS = {
+    **dict.fromkeys(("if-match", "if-none-match", "if-unmodified-since", "if"), _CONDITION),
+    **dict.fromkeys(("ttl", "x-ttl", "x-expires", "x-expires-in", "x-delete-after", "x-delete-at"), _EXPIRY),
+    **dict.fromkeys(("content-range", "content-encoding"), _VALUE),
+    **dict.fromkeys(("x-http-method-override", "x-http-method", "x-method-override"), _METHOD),
+}
+#: Names of parameters as Redis, etcd, Consul and their like have them, in lower case and without punctuation.
+_PARAMETERS = {
+    _CONDITION: re.compile(
+        r"(if|onlyif|unless|prev|expected|cond|compare).*|cas|(set)?nx|xx|acquire|release|lock|etag|match|version"
+        r"|rev(ision)?|index|(no)?overwrite|(not)?exists|create(only)?"
+    ),
+    _EXPIRY: re.compile(r"(ttl|expir|lease).*|.*ttl|[ep]x(at)?|exp|maxage"),
+    _VALUE: re.compile(r"val(ue)?|data|body|append|incr(by)?|decr(by)?"),
+    _METHOD: re.compile(r"method|recurse|recursive|prefix|dryrun"),
+}
+_CACHE_BUSTER = re.compile(r"|t|ts|time|timestamp|cb|r|rnd|rand|random|nonce|(no|prevent)?cache(bust|buster)?|bust")
+
+
+def refuse_unsupported(target: str, header: Callable[[str], str | None], in_path: bool, empty: bool) -> None:
+    """Raises BadRequest. ``in_path``: the value is in the path. ``empty``: the empty value would be stored."""
+    for name, why in _HEADERS.items():
+        if (value := header(name)) is not None and (name, value.lower()) != ("content-encoding", "identity"):
+            raise BadRequest(f"nothing was written: the header {name} is not supported; {why}")
+    if "#" in target or (in_path and target.endswith("?")):
+        raise _cut_short()
+    for parameter in filter(None, re.split("[&;]", target.partition("?")[2])) if "?" in target else ():
+        _check_parameter(parameter, empty)
+
+
+def _check_parameter(parameter: str, empty: bool) -> None:
+    raw, equals, _value = parameter.partition("=")
+    name = re.sub(r"[\W_]", "", unquote_plus(raw).lower())
+    if _CACHE_BUSTER.fullmatch(name):
+        return
+    for why, names in _PARAMETERS.items():
+        if names.fullmatch(name):
+            raise BadRequest(f"nothing was written: the query parameter {raw[:40]!r} is not supported; {why}")
+    if not equals and not re.search("[0-9]", name):  # a bare word; a bare number or id is a cache buster
+        raise _cut_short()
+    if equals and empty:
+        raise BadRequest(f"nothing was written: there is no value, but a query parameter {raw[:40]!r}; {_VALUE}")
+
+
+def _cut_short() -> BadRequest:
+    return BadRequest("nothing was written: ? or # would cut the key or the value short; write them as %3F and %23")
