@@ -11,7 +11,7 @@ from typing import Protocol
 
 BATCH = 50
 #: Busy seeds in all: 60 % of the CP face, 25 % of the AP face, 15 % of promoted copies; and
-#: 5 % more of promoted copies with the AP face.
+#: 5 % more of promoted copies with the AP face, 10 % more of AP writes that fall back to another node.
 #: A quick look while developing: SIMULATION_SEEDS=300.
 WANTED = int(os.environ.get("SIMULATION_SEEDS", "10000"))
 

@@ -133,7 +133,7 @@ argument_specs:
       app_memory_limit:
         type: str
         default: 256M
-        description: Memory limit of each container.
+        description: Memory limit of each container. A third of it is the budget for large values in transit.
       app_only:
         type: list
         elements: str
