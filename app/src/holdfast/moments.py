@@ -1,23 +1,56 @@
-"""Moments as people write them (2026-05-01T10:14:59Z) and as seconds since the Unix epoch."""
+"""Timestamps as people and tools write them (2026-05-01T10:14:59Z) and as seconds since the Unix epoch."""
 
 from __future__ import annotations
 
 import re
+from contextlib import suppress
 from datetime import UTC, datetime
 
-_MOMENT = re.compile(r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d{1,6})?(Z|[+-]\d\d:\d\d)")
+#: Seconds, with or without a fraction; milliseconds; microseconds; nanoseconds. Ten digits of seconds begin in 2001.
+_EPOCH = re.compile(r"@?(\d{10})(?:\.\d+|(?:\d{3}){0,3})")
+#: 20260501T101459Z-deploy is the name of a run, and stands for its start.
+_RUN = re.compile(r"(\d{8}T\d{6}Z)-\w+")
+_WEEKDAY = re.compile(r"^(?:MON|TUE|WED|THU|FRI|SAT|SUN),? ")
+_FRACTION = re.compile(r"(\d\d:\d\d:\d\d|T\d{6})[.,]\d+")
+#: After the time, or before the year as date(1) has it. Go prints both an offset and a name: +0200 CEST.
+_ZONE = re.compile(r" ?(?:(?:UTC|GMT)?([+-]\d\d)(?::?(\d\d))?(?: [A-Z]{3,5})?|Z|UTC|GMT)(?=(?: \d{4})?$)")
+_ABBREVIATION = re.compile(r" [A-Z]{3,5}(?=(?: \d{4})?$)")
+_LAYOUTS = (
+    *(f"%Y-%m-%d{separator}{time}" for separator in "T " for time in ("%H:%M:%S", "%H:%M")),
+    "%Y/%m/%d %H:%M:%S",
+    "%d %b %Y %H:%M:%S",  # HTTP, mail
+    "%d/%b/%Y:%H:%M:%S",  # access logs
+    "%b %d %H:%M:%S %Y",  # date(1), git log
+    "%b %d %I:%M:%S %p %Y",
+)
 #: What to say to somebody whose text is no moment.
-CURE = "write it with its zone, as 2026-05-01T10:14:59Z"
+CURE = "write date, time and time zone, as 2026-05-01T10:14:59Z or 2026-05-01T12:14:59+02:00"
 
 
 def parse(text: str) -> int:
-    """Whole seconds; a fraction is cut off. Raises ValueError, also for a time without its zone."""
-    try:
-        if not _MOMENT.fullmatch(text):
-            raise ValueError
-        return int(datetime.fromisoformat(text).timestamp())
-    except ValueError:
-        raise ValueError(f"{text!r} is no moment") from None
+    """Whole seconds; a fraction is cut off. Raises ValueError, also for a time whose offset from UTC is in doubt."""
+    words = " ".join(text.upper().split())
+    if epoch := _EPOCH.fullmatch(words):
+        return int(epoch[1])
+    words = _FRACTION.sub(r"\1", _WEEKDAY.sub("", run[1] if (run := _RUN.fullmatch(words)) else words))
+    zone = _ZONE.search(words)
+    if zone and (local := _local(words[: zone.start()] + words[zone.end() :])):
+        with suppress(ValueError):
+            return int(datetime.fromisoformat(f"{local}{zone[1] or '+00'}:{zone[2] or '00'}").timestamp())
+    if _local(words):
+        raise ValueError(f"{text!r} has no time zone, so it could be UTC or local time")
+    if _local(_ABBREVIATION.sub("", words)):
+        raise ValueError(f"{text!r} gives its time zone as an abbreviation, and those are not unique")
+    raise ValueError(f"{text!r} is not a date and time")
+
+
+def _local(words: str) -> str:
+    """Date and time without a zone, in ISO 8601; '' if ``words`` are not that."""
+    # strptime alone would read 20260501T1014 as 10:01:04.
+    for layout in ("%Y%m%dT%H%M%S",) if re.fullmatch(r"\d{8}T\d{6}", words) else _LAYOUTS:
+        with suppress(ValueError):
+            return datetime.strptime(words, layout).isoformat()
+    return ""
 
 
 def shown(seconds: float) -> str:

@@ -28,7 +28,7 @@ def test_bad_input_is_refused_before_anything_changes(
     assert backups.restore(time.time() - 3600, into).refused("before the first")
     assert backups.restore(time.time() + 60, into).refused("in the future")
     assert backups.restore(next_second(), into).refused("after the last")
-    assert backups.restore("2026-05-01T10:14:59", into).refused("is no moment", 2)
+    assert backups.restore("2026-05-01T10:14:59", into).refused("no time zone", 2)
     assert backups.restore("newest", tmp_path / "no" / "r").refused("is no directory")
     assert backups.verify("newest", tmp_path).refused("was not restored")
     (tmp_path / ".r.restore.lock").touch()

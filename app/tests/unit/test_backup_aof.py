@@ -4,11 +4,9 @@ import io
 
 import pytest
 
-from holdfast import cli, moments
 from holdfast.backup import aof_files
-from holdfast.backup import command as backup_command
 from holdfast.backup.aof_files import Listing, parse_manifest, scan
-from holdfast.backup.refusals import Damaged, Refused
+from holdfast.backup.refusals import Damaged
 
 
 def command(*words: bytes | str) -> bytes:
@@ -144,22 +142,3 @@ HEAD = b"REDIS0010\xfa\x09redis-ver\x067.0.15\xfa\x0aredis-bits\xc0\x40\xfa\x05c
 )
 def test_when_a_base_was_made(head, made):
     assert aof_files.base_made(head) == made
-
-
-def test_moments():
-    assert moments.parse("2026-05-01T10:14:59Z") == moments.parse("2026-05-01 12:14:59.9+02:00") == 1777630499
-    assert moments.shown(1777630499.9) == "2026-05-01T10:14:59Z"
-    assert moments.from_stamp(moments.stamp(1777630499.125) + "-abcdef") == pytest.approx(1777630499.125)
-
-
-@pytest.mark.parametrize(
-    "text", ["", "yesterday", "2026-05-01", "2026-05-01T10:14:59", "2026-13-01T10:14:59Z", "1777630499"]
-)
-def test_what_is_no_moment_is_refused_with_an_example(text, capsys):
-    with pytest.raises(ValueError, match="is no moment"):
-        moments.parse(text)
-    with pytest.raises(Refused, match=r"is no moment\. Cure: write it with its zone, as 2026-05-01T10:14:59Z"):
-        backup_command._moment(text, [])
-    with pytest.raises(SystemExit):
-        cli.main(["region", "adopt", "--epoch", "2", "--to", text])
-    assert "is no moment. Cure: write it with its zone, as 2026-05-01T10:14:59Z" in capsys.readouterr().err

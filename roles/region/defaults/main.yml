@@ -1,9 +1,9 @@
 region_epoch: 0
 region_reason: ""
-region_without: "{{ [without | default([])] | flatten | map('split', ',') | flatten }}"
+region_without: "{{ without | default([]) | node_names(region_nodes | default([])) }}"
 region_accept_unreached: false
 region_rpo_seconds: 300
-region_accept_data_loss_seconds: "{{ accept_data_loss | default(0) }}"
+region_accept_data_loss_seconds: "{{ accept_data_loss | default(0) | duration_seconds }}"
 region_planned: false
 region_replay: "{{ replay | default('') }}"
 region_other_nodes: "{{ redis_node_other_region | default([]) }}"

@@ -17,8 +17,8 @@ argument_specs:
       region_without:
         type: list
         elements: str
-        default: "{{ [without | default([])] | flatten | map('split', ',') | flatten }}"
-        description: Nodes that are gone for good and that a promotion does not wait for. What only they had is lost.
+        default: "{{ without | default([]) | node_names(region_nodes | default([])) }}"
+        description: Nodes that are gone for good and that a promotion does not wait for. What only they had is lost. -e without=<nodes or hosts>
       region_nodes:
         type: list
         elements: dict
@@ -31,10 +31,10 @@ argument_specs:
       region_rpo_seconds:
         type: int
         default: 300
-        description: A takeover that may lose more seconds of acknowledged writes than this is refused.
+        description: A takeover that may lose more seconds of acknowledged CP writes than this is refused.
       region_accept_data_loss_seconds:
         type: float
-        default: "{{ accept_data_loss | default(0) }}"
+        default: "{{ accept_data_loss | default(0) | duration_seconds }}"
         description: Unless the operator accepts so many; -e accept_data_loss=...
       region_planned:
         type: bool

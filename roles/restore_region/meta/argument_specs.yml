@@ -4,15 +4,15 @@ argument_specs:
     options:
       restore_region_to:
         type: str
-        default: "{{ to | default('') }}"
+        default: "{{ to | default('') | utc_timestamp }}"
         description: The moment, as 2026-05-01T10:14:59Z; -e to=...
       restore_region_undo:
         type: str
-        default: "{{ undo | default('') }}"
+        default: "{{ undo | default('') | run_name }}"
         description: Instead of it the run that is taken back; -e undo=...
       restore_region_abandon:
         type: str
-        default: "{{ abandon | default('') }}"
+        default: "{{ abandon | default('') | run_name }}"
         description: Instead of both the run that was begun and is given up, as it put nothing back; -e abandon=...
       restore_region_accept_unseen:
         type: str
@@ -21,7 +21,7 @@ argument_specs:
       restore_region_without:
         type: list
         elements: str
-        default: "{{ [without | default([])] | flatten | map('split', ',') | flatten }}"
+        default: "{{ without | default([]) | node_names(restore_region_nodes) }}"
         description: Nodes that are gone for good. They must be emptied before they return. -e without=...
       restore_region_run:
         type: str

@@ -20,6 +20,7 @@
   ansible.builtin.command:
     argv: "{{ ['docker', 'exec', 'app_cp_1', 'holdfast', 'region', 'adopt', '--epoch=' ~ restore_region_plan.adopt, '--reason=' ~ restore_region_reason]
       + __restore_region_put_back + __restore_region_typed + restore_region_without | map('regex_replace', '^', '--without=') }}"
+    expand_argument_vars: false
   register: __restore_region_adopted
   run_once: true
   changed_when: true

@@ -1,0 +1,63 @@
+"""Runbook arguments as people type and paste them, in the one form that roles and hosts take.
+
+Each filter returns what it does not recognize unchanged, so that the refusal can quote it.
+"""
+
+from __future__ import annotations
+
+import re
+import sys
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "app/src"))
+
+from holdfast import moments
+
+UNITS = {"d": 86_400, "h": 3_600, "m": 60, "min": 60, "s": 1, "sec": 1, "": 1}
+AMOUNT = re.compile(r"(\d+(?:\.\d+)?) ?(d|h|min|m|sec|s|$) ?")
+
+
+def utc_timestamp(given: object) -> str:
+    """As 2026-05-01T10:14:59Z. YAML and JSON may have made a number or a datetime of ``given``."""
+    return str(given) if timestamp_error(given) else moments.shown(moments.parse(str(given)))
+
+
+def timestamp_error(given: object) -> str:
+    """Why ``given`` is not a timestamp, and how to write one; '' if it is."""
+    try:
+        moments.parse(str(given))
+    except ValueError as why:
+        return f"{why}: {moments.CURE}."
+    return ""
+
+
+def duration_seconds(given: object) -> float | str:
+    """Of 600, 600s, "600 s", 10m or 1h30m."""
+    text = str(given).strip()
+    if not text or AMOUNT.sub("", text):
+        return text
+    return sum(float(number) * UNITS[unit] for number, unit in AMOUNT.findall(text))
+
+
+def node_names(given: object, nodes: list[dict[str, Any]]) -> list[str]:
+    """Of a list, or of text with commas, spaces or brackets. A host of ``nodes`` stands for its nodes; <host>/<node> for that node."""
+    words = re.findall(r"""[^\s,'"\[\]]+""", str(given or ""))
+    known = {node["name"] for node in nodes}
+    names: list[str] = []
+    for word in words:
+        meant = [node["name"] for node in nodes if word in (node.get("host"), f"{node.get('host')}/{node['name']}")]
+        names += meant if meant and word not in known else [word]
+    return list(dict.fromkeys(names))
+
+
+def run_name(given: object) -> str:
+    """Also of the path of a run's record, and of the directory in which a restore kept a node's data."""
+    found = re.findall(r"\d{8}T\d{6}Z-\w+", str(given))
+    return found[-1] if found else str(given)
+
+
+class FilterModule:
+    def filters(self) -> dict[str, Callable[..., Any]]:
+        return {function.__name__: function for function in (utc_timestamp, timestamp_error, duration_seconds, node_names, run_name)}
