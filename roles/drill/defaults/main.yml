@@ -2,6 +2,8 @@ drill_fault: none
 drill_power_off_command: ""
 drill_hosts: []
 drill_resolvers: []
+drill_credentials: [token, ca]
+drill_credentials_required: true
 drill_writes_per_second: 50
 drill_reads_per_second: 10
 drill_seconds: 600

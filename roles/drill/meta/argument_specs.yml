@@ -29,11 +29,11 @@ argument_specs:
         elements: str
         default: []
         description: Name servers that the client asks; empty for the machine's own.
-      drill_ca_file:
+      drill_ca_file: &ca_file
         type: path
         required: true
         description: The CA that signed the edges' certificates.
-      drill_authorization_file:
+      drill_authorization_file: &authorization_file
         type: path
         required: true
         description: File with a token of the role write whose rate is not limited.
@@ -93,6 +93,21 @@ argument_specs:
         default: 10
         description: How long it reads and writes, 15 requests a second on each face of each zone.
   preflight: *main
+  credentials:
+    short_description: The control machine has the client's token and the CA certificate, or the run stops
+    options:
+      drill_ca_file: *ca_file
+      drill_authorization_file: *authorization_file
+      drill_credentials:
+        type: list
+        elements: str
+        default: [token, ca]
+        choices: [token, ca]
+        description: Which files must exist before the run. One that issues a new token needs only the CA certificate.
+      drill_credentials_required:
+        type: bool
+        default: true
+        description: Whether a missing file stops the run. If false, it is a warning.
   start: *main
   client: *main
   times: *main

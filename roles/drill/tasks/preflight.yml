@@ -7,8 +7,4 @@
     quiet: true
 
 - name: Assert that the client has a token and the CA
-  ansible.builtin.assert:
-    that: drill_authorization_file is file and drill_ca_file is file
-    fail_msg: >-
-      {{ drill_authorization_file }} or {{ drill_ca_file }} is not there. Put a token of the role write, with rate_limit unlimited, into the former.
-    quiet: true
+  ansible.builtin.import_tasks: credentials.yml

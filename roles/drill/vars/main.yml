@@ -15,3 +15,6 @@ __drill_all_accepted:
     print({mode: writes["outcomes"] for mode, writes in faces.items()})
     sys.exit(0 if all(writes["accepted"] and writes["availability"] == 1.0 for writes in faces.values()) else 1)
 __drill_times_file: "{{ drill_directory }}/times.jsonl"
+__drill_recovery: >-
+  Copy the state directory from the machine that deployed this inventory, or name other files: -e drill_authorization_file=<file with a token of the role
+  write and no rate limit>, -e drill_ca_file=<CA certificate; every zone host has it as /etc/holdfast/tls/app/ca.pem>.

@@ -1,0 +1,27 @@
+# For a runbook's Preflight: the control machine has what the client needs. Gives the fact __drill_missing, the files that it lacks.
+- name: Record which of the client's credentials are missing, empty or unreadable
+  ansible.builtin.set_fact:
+    __drill_missing: >-
+      {{ ([drill_authorization_file] if 'token' in drill_credentials and not __drill_has_token else [])
+         + ([drill_ca_file] if 'ca' in drill_credentials and not __drill_has_ca else []) }}
+  vars:
+    __drill_has_token: "{{ drill_authorization_file is file and lookup('ansible.builtin.file', drill_authorization_file, errors='ignore') is truthy }}"
+    __drill_has_ca: "{{ drill_ca_file is file and lookup('ansible.builtin.file', drill_ca_file, errors='ignore') is truthy }}"
+  run_once: true
+
+- name: Assert that the client has its token and the CA certificate
+  ansible.builtin.assert:
+    that: __drill_missing | length == 0 or not drill_credentials_required | bool
+    fail_msg: >-
+      This runbook reads and writes as a client, and cannot: {{ __drill_missing | join(' and ') }} is missing, empty or unreadable on the control machine.
+      Nothing was changed. {{ __drill_recovery }}
+    quiet: true
+  run_once: true
+
+- name: Write a warning that the result cannot be verified
+  ansible.builtin.debug:
+    msg: >-
+      WARNING: {{ __drill_missing | join(' and ') }} is missing, empty or unreadable on the control machine. The run continues, but cannot verify the
+      result as a client. {{ __drill_recovery }}
+  run_once: true
+  when: __drill_missing | length > 0
