@@ -50,6 +50,9 @@
   any_errors_fatal: true
   tags: always
   tasks:
+    - name: Check the client's token and CA certificate
+      ansible.builtin.import_role: {name: drill, tasks_from: credentials}
+
     - name: Assert that this region serves, and the other does not
       ansible.builtin.import_role: {name: region, tasks_from: serves}
 
@@ -67,6 +70,10 @@
   tasks:
     - name: Assert that every name server answers, and the same
       ansible.builtin.import_role: {name: dns_failover, tasks_from: verify}
+
+    - name: Check that the name server would move the public names
+      ansible.builtin.import_role: {name: dns_failover, tasks_from: check_point}
+      vars: {dns_failover_region: "{{ to }}", dns_failover_epoch: "{{ hostvars.localhost.serving_epoch | int + 1 }}"}
 
 - name: 3 Confirm
   hosts: region_{{ to | default('') }}
@@ -139,6 +146,7 @@
     region_epoch: "{{ hostvars.localhost.plan.epoch }}"
     region_reason: "{{ reason }}"
     redis_node_planned: true
+    redis_node_without: "{{ region_without }}"
     next_step: *go_on
   tasks:
     - name: Let the region serve, and have the nodes that served follow it at once where that needs no copy

@@ -7,8 +7,8 @@
 # Inverse: dr_failback.yml
 # Command: ansible-playbook runbooks/dr_failover.yml -i inventories/<env> -e to=west -e 'reason="east lost power at 03:10"'
 #
-# More arguments: accept_data_loss=<seconds> when the standby is further behind than the target; accept_unfenced=<region> when hosts of the old region
-# cannot be reached, so that they may still answer whoever reaches them; '{"without": ["db_g2"]}' for a node of the new region that is gone for good;
+# More arguments: accept_data_loss=<600 or 10m> when the median replica is further behind than the RPO; accept_unfenced=<region> when hosts of the old
+# region cannot be reached, so that they may still answer whoever reaches them; without=<node or host>,... for nodes of the new region that are not promoted;
 # dns_failover_epoch=<number> if a name server asks for it, because the names were moved under a higher epoch;
 # confirm=<region> where nobody sits at a terminal; drill=true fault=power|partition|none to measure it, where the inventory allows drills.
 - name: 1 Open
@@ -26,6 +26,8 @@
             say: "to is '{{ to | default('') }}'. Name the region that takes over: -e to={{ regions_there | join(' or -e to=') }}."
           - right: "{{ fault | default('none') in ['power', 'partition', 'none'] }}"
             say: "fault is '{{ fault | default('') }}'. It is for drills: -e fault=power, partition or none."
+          - right: "{{ accept_data_loss | default(0) | duration_seconds is number }}"
+            say: "accept_data_loss is '{{ accept_data_loss | default('') }}'. Say how much may be lost, in seconds or with a unit: -e accept_data_loss=10m."
 
 - name: 1 Open
   hosts: region_{{ to | default('') }}
@@ -67,6 +69,10 @@
   become: true
   tags: always
   tasks:
+    - name: Check the client's token and CA certificate; an outage does not wait for them
+      ansible.builtin.import_role: {name: drill, tasks_from: credentials}
+      vars: {drill_credentials_required: false}
+
     - name: Assert that the region can take over, and under which epoch
       ansible.builtin.import_role: {name: region, tasks_from: plan}
 
@@ -75,6 +81,30 @@
       delegate_to: localhost
       delegate_facts: true
       run_once: true
+
+- name: 2 Preflight
+  hosts: name_servers
+  become: true
+  any_errors_fatal: true
+  tags: always
+  vars: &names {dns_failover_region: "{{ to }}", dns_failover_epoch: "{{ hostvars.localhost.plan.epoch }}"}
+  tasks:
+    - name: Read what the name server answers
+      ansible.builtin.import_role: {name: dns_failover, tasks_from: observe}
+
+    - name: Go on with the name servers that answer; one that is down misleads nobody
+      ansible.builtin.import_role: {name: region, tasks_from: reach}
+      vars:
+        region_moved: "{{ ansible_play_hosts_all | difference(__region_unreached) | map('extract', hostvars, ['__dns_failover_observed', 'server']) }}"
+        region_answering: >-
+          {{ __region_unreached | map('extract', hostvars, '__dns_failover_observed') | selectattr('answers') | rejectattr('server', 'in', region_moved) }}
+        region_accept_unreached: "{{ region_answering | length == 0 }}"
+
+    - name: Check that the name server would move the public names
+      ansible.builtin.import_role: {name: dns_failover, tasks_from: check_point}
+
+    - name: Record the name servers that answer as a group
+      ansible.builtin.group_by: {key: name_servers_reached}
 
 - name: 3 Confirm
   hosts: region_{{ to | default('') }}
@@ -86,9 +116,7 @@
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
       vars:
         evidence_name: "{{ to }}"
-        evidence_plan: >-
-          {{ ['close ' ~ region_other ~ '; then ' ~ to ~ ' serves, under region epoch ' ~ plan.epoch,
-              'lost at most: ' ~ plan.lag_seconds | default(0, true) | round(1) ~ ' s of acknowledged writes'] + plan.behind }}
+        evidence_plan: "{{ ['close ' ~ region_other ~ '; then ' ~ to ~ ' serves, under region epoch ' ~ plan.epoch] + plan.loss + plan.behind }}"
 
 # Without any_errors_fatal: where one host cannot be closed, the others are closed all the same.
 - name: 4 Prepare
@@ -124,23 +152,12 @@
             quiet: true
 
 - name: 5 Switch
-  hosts: name_servers
+  hosts: name_servers_reached
   become: true
   any_errors_fatal: true
   tags: always
-  vars: {dns_failover_region: "{{ to }}", dns_failover_epoch: "{{ hostvars.localhost.plan.epoch }}"}
+  vars: *names
   tasks:
-    - name: Read what the name server answers
-      ansible.builtin.import_role: {name: dns_failover, tasks_from: observe}
-
-    - name: Go on with the name servers that answer; one that is down misleads nobody
-      ansible.builtin.import_role: {name: region, tasks_from: reach}
-      vars:
-        region_moved: "{{ ansible_play_hosts_all | difference(__region_unreached) | map('extract', hostvars, ['__dns_failover_observed', 'server']) }}"
-        region_answering: >-
-          {{ __region_unreached | map('extract', hostvars, '__dns_failover_observed') | selectattr('answers') | rejectattr('server', 'in', region_moved) }}
-        region_accept_unreached: "{{ region_answering | length == 0 }}"
-
     - name: Move the public names
       ansible.builtin.import_role: {name: dns_failover, tasks_from: point}
 
@@ -149,7 +166,7 @@
   become: true
   any_errors_fatal: true
   tags: always
-  vars: {region_epoch: "{{ hostvars.localhost.plan.epoch }}", region_reason: "{{ reason }}"}
+  vars: {region_epoch: "{{ hostvars.localhost.plan.epoch }}", region_reason: "{{ reason }}", redis_node_without: "{{ region_without }}"}
   tasks:
     - name: Renew the lock before what cannot be taken back
       ansible.builtin.import_role: {name: evidence, tasks_from: record}
@@ -168,6 +185,7 @@
   tasks:
     - name: Read and write as a client, through the public names
       ansible.builtin.include_role: {name: drill, tasks_from: client}
+      when: __drill_missing | length == 0
 
 - name: 8 Close
   hosts: region_{{ to | default('') }}
@@ -183,5 +201,15 @@
       ansible.builtin.include_role: {name: monitoring, tasks_from: unsilence}
       when: drill | default(false) | bool and not ansible_check_mode
 
+    - name: Say that the switch was not verified
+      ansible.builtin.debug:
+        msg: >-
+          WARNING: switched, not verified. {{ to }} has taken over, but no client has read or written, for lack of {{ __drill_missing | join(' and ') }}.
+          Run `sudo holdfast health` on a host of {{ to }}, and check an application.
+      run_once: true
+      when: __drill_missing | length > 0 and not ansible_check_mode
+
     - name: Close the run
       ansible.builtin.import_role: {name: evidence, tasks_from: close}
+      vars:
+        evidence_facts: "{{ {'outcome': 'switched, not verified'} if __drill_missing else {} }}"

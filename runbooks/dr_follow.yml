@@ -40,6 +40,10 @@
   any_errors_fatal: true
   tags: always
   tasks:
+    - name: Check the client's token and CA certificate
+      ansible.builtin.import_role: {name: drill, tasks_from: credentials}
+      when: replay | default('') == 'safe'
+
     - name: Assert that this region serves, and the other does not
       ansible.builtin.import_role: {name: region, tasks_from: serves}
 

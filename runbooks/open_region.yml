@@ -10,7 +10,7 @@
 #
 # With --check it shows what each region holds, and changes nothing. Nothing of the other region is overwritten: dr_follow.yml does that, and first lists what
 # only that one has. More arguments: accept_data_loss=<seconds> when the other region served later; accept_unfenced=<region> when the other region or its hosts
-# cannot be reached, so that they may still answer whoever reaches them; '{"without": ["db_g2"]}' for a node of this region that is gone for good;
+# cannot be reached, so that they may still answer whoever reaches them; without=<node or host>,... for nodes of this region that are gone for good;
 # dns_failover_epoch=<number> if a name server asks for it; confirm=<region> where nobody sits at a terminal.
 - name: 1 Open
   hosts: all
@@ -25,6 +25,8 @@
         evidence_arguments:
           - right: "{{ to | default('') in regions_there }}"
             say: "to is '{{ to | default('') }}'. Name the region that shall serve: -e to={{ regions_there | join(' or -e to=') }}."
+          - right: "{{ accept_data_loss | default(0) | duration_seconds is number }}"
+            say: "accept_data_loss is '{{ accept_data_loss | default('') }}'. Say how much may be lost, in seconds or with a unit: -e accept_data_loss=10m."
 
 - name: 1 Open
   hosts: region_{{ to | default('') }}
@@ -41,6 +43,9 @@
   tags: always
   vars: {region_accept_unreached: "{{ accept_unfenced | default('') == region_other }}"}
   tasks:
+    - name: Check the client's token and CA certificate
+      ansible.builtin.import_role: {name: drill, tasks_from: credentials}
+
     - name: Assert that no region serves and this one may, and under which epoch
       ansible.builtin.import_role: {name: region, tasks_from: opening}
 
@@ -70,6 +75,30 @@
       delegate_to: localhost
       delegate_facts: true
       run_once: true
+
+- name: 2 Preflight
+  hosts: name_servers
+  become: true
+  any_errors_fatal: true
+  tags: always
+  vars: &names {dns_failover_region: "{{ to }}", dns_failover_epoch: "{{ hostvars.localhost.opening.epoch }}"}
+  tasks:
+    - name: Read what the name server answers
+      ansible.builtin.import_role: {name: dns_failover, tasks_from: observe}
+
+    - name: Go on with the name servers that answer; one that is down misleads nobody
+      ansible.builtin.import_role: {name: region, tasks_from: reach}
+      vars:
+        region_moved: "{{ ansible_play_hosts_all | difference(__region_unreached) | map('extract', hostvars, ['__dns_failover_observed', 'server']) }}"
+        region_answering: >-
+          {{ __region_unreached | map('extract', hostvars, '__dns_failover_observed') | selectattr('answers') | rejectattr('server', 'in', region_moved) }}
+        region_accept_unreached: "{{ region_answering | length == 0 }}"
+
+    - name: Check that the name server would move the public names
+      ansible.builtin.import_role: {name: dns_failover, tasks_from: check_point}
+
+    - name: Record the name servers that answer as a group
+      ansible.builtin.group_by: {key: name_servers_reached}
 
 - name: 3 Confirm
   hosts: region_{{ to | default('') }}
@@ -120,23 +149,12 @@
       ansible.builtin.import_role: {name: region, tasks_from: start}
 
 - name: 5 Switch
-  hosts: name_servers
+  hosts: name_servers_reached
   become: true
   any_errors_fatal: true
   tags: always
-  vars: {dns_failover_region: "{{ to }}", dns_failover_epoch: "{{ hostvars.localhost.opening.epoch }}"}
+  vars: *names
   tasks:
-    - name: Read what the name server answers
-      ansible.builtin.import_role: {name: dns_failover, tasks_from: observe}
-
-    - name: Go on with the name servers that answer; one that is down misleads nobody
-      ansible.builtin.import_role: {name: region, tasks_from: reach}
-      vars:
-        region_moved: "{{ ansible_play_hosts_all | difference(__region_unreached) | map('extract', hostvars, ['__dns_failover_observed', 'server']) }}"
-        region_answering: >-
-          {{ __region_unreached | map('extract', hostvars, '__dns_failover_observed') | selectattr('answers') | rejectattr('server', 'in', region_moved) }}
-        region_accept_unreached: "{{ region_answering | length == 0 }}"
-
     - name: Point the public names at the region
       ansible.builtin.import_role: {name: dns_failover, tasks_from: point}
 

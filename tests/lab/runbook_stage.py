@@ -43,7 +43,8 @@ GIVEN: dict[str, dict[str, Any]] = {
 VERSION: dict[str, Any] = {"version": "3f2a91c2-5b1e0c", "images": {"app": "image"}, "settings": {"all": {"app_log_level": "INFO"}}}
 #: What the real roles would find out.
 FOUND: dict[str, Any] = {
-    "__region_plan": {"epoch": 4, "lag_seconds": 0, "behind": []},
+    "__region_plan": {"epoch": 4, "loss": [], "behind": []},
+    "__drill_missing": [],
     "__region_seen": {"epoch": 3},
     "__region_closed_below": 0,
     "__region_opening": {"epoch": 4, "lines": ["why", "what is left behind"]},
@@ -271,7 +272,8 @@ class Stage:
             "upkeep_nodes": ["db_g2"],
             "monitors_there": ["o1"],
             "rotation_handout_directory": "tokens",
-            "restore_host_nodes": [{"name": "db_g1"}],
+            "restore_host_nodes": [{"name": "db_g1", "host": "a1"}],
+            "region_nodes": [{"name": "db_g1", "host": "a1"}, {"name": "db_g2", "host": "b1"}, {"name": "db_g3", "host": "a1"}],
             "__dns_failover_observed": {"answers": False, "server": "192.0.2.1"},
         }
         children = {

@@ -84,7 +84,7 @@ def ssh():
 
 
 class NameServers:
-    """The play of dr_failover.yml that moves the names, with the names' role replaced by one that says who was moved."""
+    """The play of dr_failover.yml that chooses the name servers to move, with the names' role replaced by one that says which."""
 
     def __init__(self, place, port):
         self.place, self.port = place, port
@@ -92,7 +92,7 @@ class NameServers:
         (role / "tasks").mkdir(parents=True)
         for name, task in {
             "observe": {"ansible.builtin.set_fact": {"__dns_failover_observed": "{{ observed }}"}},
-            "point": {"ansible.builtin.debug": {"msg": "MOVED by {{ inventory_hostname }}"}},
+            "check_point": {"ansible.builtin.debug": {"msg": "MOVED by {{ inventory_hostname }}"}},
         }.items():
             (role / f"tasks/{name}.yml").write_text(json.dumps([{"name": "Stand in"} | task]))
         plays = yaml.safe_load((ROOT / "runbooks/dr_failover.yml").read_text())

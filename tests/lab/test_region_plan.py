@@ -1,6 +1,9 @@
 """What a runbook concludes from `holdfast region status`: epochs, how far behind, and what it refuses."""
 
 import importlib.util
+import itertools
+import re
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
@@ -11,8 +14,12 @@ region = importlib.util.module_from_spec(SPEC)
 SPEC.loader.exec_module(region)
 
 
+NOW, DAY = datetime.now(UTC), 86_400.0
+
+
 def replica(lag=0.4, **more):
     return {
+        "heartbeat": None if lag is None else (NOW - timedelta(seconds=lag)).isoformat(),
         "reachable": True,
         "role": "replica",
         "link": "up",
@@ -31,12 +38,12 @@ def primary(of="east", epoch=3, state="member", **more):
 
 
 def status(nodes=None, peers=None, epoch=3):
-    names = ("db_g1", "db_g2", "db_g3")
+    names = [f"db_g{number}" for number in range(1, len(nodes or "123") + 1)]
     return {
         "region": "west",
         "epoch": epoch,
         "nodes": dict(zip(names, nodes or [replica()] * 3, strict=True)),
-        "peers": dict(zip(names, peers or [primary()] * 3, strict=True)),
+        "peers": dict(zip(names, peers or [primary()] * len(names), strict=True)),
     }
 
 
@@ -59,11 +66,96 @@ def test_a_region_without_power_is_no_refusal():
     assert "bytes behind unknown" in made["behind"][0]
 
 
+def advice(made):
+    """The arguments that the refusals suggest."""
+    suggested = dict(re.findall(r"-e (without|accept_data_loss)=(\S+)", " ".join(made["refusals"])))
+    return {name: value.split(",") if name == "without" else float(value) for name, value in suggested.items()}
+
+
 @pytest.mark.parametrize(("options", "refused"), [({}, True), ({"accept_data_loss": 400}, True), ({"accept_data_loss": 600}, False)])
 def test_more_loss_than_the_target_must_be_accepted_in_seconds(options, refused):
-    made = plan(status([replica(), replica(500.0), replica()]), **options)
-    assert bool(made["refusals"]) is refused
-    assert not refused or "accept_data_loss=560" in made["refusals"][0]
+    assert bool(plan(status([replica(), replica(500.0), replica(900.0)]), **options)["refusals"]) is refused
+
+
+def test_one_dead_primary_does_not_block_a_failover_and_is_shown_for_ap():
+    made = plan(status([replica(), replica(333.0, link="down"), replica(0.6)], [primary(), GONE, primary()]))
+    assert (made["refusals"], made["lag_seconds"]) == ([], 0.6)
+    assert "0.6 s" in made["loss"][0] and "333.0 s" in made["loss"][1] and "db_g2" in made["loss"][1]
+
+
+@pytest.mark.parametrize("count", [1, 2, 3, 4, 5])
+def test_the_bound_is_the_age_of_the_oldest_write_that_some_majority_could_lose(count):
+    """By brute force. A write survives if one node of its majority has a replica that counts and is fresher than the write."""
+    kinds = {"good": {}, "without": {}, "repairing": {"state": "recovering"}}
+    for chosen in itertools.product(kinds, repeat=count):
+        without = [f"db_g{number}" for number, kind in enumerate(chosen, 1) if kind == "without"]
+        if count - len(without) <= count // 2:
+            continue
+        lags = [float(7 * number % 11) for number in range(count)]
+        held = [lag if kind == "good" else float("inf") for lag, kind in zip(lags, chosen, strict=True)]
+        oldest = max(min(majority) for majority in itertools.combinations(held, count // 2 + 1))
+        made = plan(status([replica(lag, **kinds[kind]) for lag, kind in zip(lags, chosen, strict=True)]), without=without)
+        assert made["lag_seconds"] == (None if oldest == float("inf") else oldest), chosen
+        assert bool(made["refusals"]) == (oldest == float("inf")), chosen
+
+
+STALE = replica(2 * DAY, link="down")
+
+
+@pytest.mark.parametrize(
+    ("nodes", "given", "without", "accepts_loss"),
+    [
+        ([replica(), STALE, replica()], [], ["db_g2"], False),
+        ([replica(), replica(DAY - 60), replica()], [], ["db_g2"], False),
+        ([replica(), GONE, replica()], [], ["db_g2"], False),
+        ([replica(), replica(None, link="down"), replica()], [], ["db_g2"], False),
+        ([replica(), replica(problem="loading"), replica()], [], ["db_g2"], False),
+        ([replica(), replica(region=None, region_epoch=None, state=None), replica()], [], ["db_g2"], False),
+        ([replica(history=3), replica(region_epoch=1), replica(history=3)], [], ["db_g2"], False),
+        ([replica(), replica(state="recovering", restored_to="2026-05-01T10:14:59Z"), replica()], [], ["db_g2"], False),
+        ([replica(), STALE, replica(500.0)], [], ["db_g2"], True),
+        ([replica(), STALE, replica(state="recovering")], [], ["db_g2"], True),
+        ([replica(), STALE, replica(), GONE, replica()], [], ["db_g2", "db_g4"], False),
+        ([replica(), STALE, replica(), GONE, replica()], ["db_g4"], ["db_g2", "db_g4"], False),
+        ([STALE] * 3, [], None, True),
+    ],
+    ids=[
+        "stale",
+        "stale by the time it is confirmed",
+        "down",
+        "never synchronized",
+        "loading",
+        "no guard",
+        "from before a restore",
+        "half-finished restore",
+        "stale, and another beyond the RPO",
+        "stale, and another under repair",
+        "two of five",
+        "one of five given up already",
+        "region down for days",
+    ],
+)
+def test_the_advice_of_a_refusal_gets_the_next_run_through(nodes, given, without, accepts_loss):
+    suggested = advice(plan(status(nodes), without=given))
+    assert (suggested.get("without"), "accept_data_loss" in suggested) == (without, accepts_loss)
+    assert plan(status(nodes), **suggested)["refusals"] == []
+
+
+@pytest.mark.parametrize(
+    ("nodes", "options"),
+    [
+        ([replica(), STALE, STALE], {}),
+        ([replica(), STALE, GONE], {}),
+        ([replica()] * 3, {"without": ["db_g1", "db_g2"]}),
+        ([replica(), replica(node="db_g3"), replica(node="db_g2")], {}),
+        ([replica(recorded_nodes=["db_g1", "db_g2", "db_g3", "db_g4", "db_g5"])] * 3, {}),
+        ([replica(), GONE, replica()], {"planned": True}),
+    ],
+    ids=["two stale", "stale and down", "no majority", "crossed replicas", "other nodes recorded", "planned"],
+)
+def test_what_no_argument_resolves_is_refused_without_suggesting_one(nodes, options):
+    made = plan(status(nodes), accept_data_loss=9 * DAY, **options)
+    assert made["refusals"] and advice(made) == {}
 
 
 @pytest.mark.parametrize(
@@ -72,8 +164,6 @@ def test_more_loss_than_the_target_must_be_accepted_in_seconds(options, refused)
         ([primary("west", 3)] * 3, [primary("east", 3)] * 3, "both regions claim"),
         ([primary("west", 4)] * 3, [GONE] * 3, "serves already"),
         ([primary("west", 4)] * 3, [primary("east", 3)] * 3, "serves already"),
-        ([replica(), GONE, replica()], None, "db_g2 of west does not answer"),
-        ([replica(), replica(None, link="down"), replica()], None, "db_g2 of west holds no copy"),
     ],
 )
 def test_what_is_refused(nodes, peers, said):
@@ -177,8 +267,8 @@ def test_a_copy_that_shows_the_fence_lacks_nothing_however_long_ago_it_was_while
     ("peers", "epoch"),
     [
         ([GONE] * 3, 14),  # taken back after the links broke, and gone on
-        ([primary(epoch=4, state="fenced"), primary(epoch=4, state="fenced"), GONE], 5),
-        ([primary(epoch=4, state="fenced"), primary(epoch=4, state="fenced"), primary(epoch=4)], 5),
+        ([primary(epoch=4, state="fenced"), primary(epoch=4), GONE], 5),
+        ([primary(epoch=4, state="fenced"), primary(epoch=4), primary(epoch=4)], 5),
         ([SHOWS | {"region": "west", "role": "primary"}] * 3, 14),
     ],
 )
@@ -203,15 +293,14 @@ def test_a_returned_region_is_no_copy():
 
 def test_a_copy_that_was_cut_loose_is_as_old_as_its_heartbeat():
     loose = primary("east", 3, heartbeat="2026-01-01T00:00:00.000+00:00")
-    assert plan(status([replica(), loose, replica()]))["lag_seconds"] > 86400
+    assert plan(status([loose] * 3))["lag_seconds"] > 86400
 
 
-@pytest.mark.parametrize(
-    ("nodes", "said"),
-    [
-        ([replica(), replica(problem="loading"), replica()], "db_g2 of west: loading"),
-        ([replica(region=None, region_epoch=None, state=None)] * 3, "not known"),
-    ],
-)
-def test_what_cannot_be_read_is_refused(nodes, said):
-    assert said in plan(status(nodes, [GONE] * 3, epoch=0))["refusals"][0]
+def test_without_a_readable_guard_the_epoch_is_unknown():
+    blank = replica(region=None, region_epoch=None, state=None)
+    assert "not known" in plan(status([blank] * 3, [GONE] * 3, epoch=0))["refusals"][0]
+
+
+def test_a_region_is_not_followed_while_one_of_its_primaries_is_down():
+    serving = status([primary("west", 4), GONE, primary("west", 4)], [primary("east", 4, "fenced")] * 3)
+    assert "db_g2" in region.region_serves(serving, "east")[0]

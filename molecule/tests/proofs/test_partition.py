@@ -52,16 +52,14 @@ def refused(lab, cut_off):
     return *runbook("dr_failback", to="east", confirm="east", replay="none"), held
 
 
-def test_a_name_server_that_refuses_stops_the_way_back_and_says_how_far_it_came(lab, refused):
+def test_a_name_server_that_would_refuse_stops_the_failback_in_preflight(lab, refused):
     done, record, held = refused
     said = " ".join(done.stdout.split())
     assert done.returncode != 0 and REFUSED in said, done.stdout[-4000:]
-    assert record["verdict"] == "failed" and record["phases"][-1]["title"] == "Switch"
-    epoch = region_status(lab, "lab-dr1")["epoch"]
-    ops, other = lab.hosts["lab-ops1"]["address"], lab.hosts["lab-dr1"]["address"]
-    assert f"{ops} region west, epoch {held['epoch']}" in said and f"{other} region east, epoch {epoch}" in said, said[-3000:]
-    assert health(lab, west(lab, "cp")) == "fenced", "west refuses; nothing was promoted"
-    assert {node["role"] for node in region_status(lab, "lab-a1")["nodes"].values()} == {"replica"}
+    assert record["verdict"] == "failed" and record["phases"][-1]["title"] == "Preflight"
+    for name in NAME_SERVERS:
+        assert f"{lab.hosts[name]['address']} region west, epoch {held['epoch']}" in said, said[-3000:]
+    assert health(lab, west(lab, "cp")) == "ready"
 
 
 def test_the_cure_that_was_named_brings_east_back(lab, refused):

@@ -2,12 +2,29 @@
 
 from __future__ import annotations
 
+import sys
+from dataclasses import replace
 from datetime import UTC, datetime
+from pathlib import Path
 from typing import Any
+
+# Preflight runs the service's own promotion check, from this checkout: the hosts may have an older release.
+sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "app/src"))
+
+from holdfast.nodes.guard import differing
+from holdfast.nodes.status import majority
+from holdfast.region import status_json
+from holdfast.region.promotion import UnfitNodes, promote_plan
+from holdfast.region.serving import RegionRefused
+from holdfast.settings import TOMBSTONE_GRACE_SEC
 
 VOTING = ("member", "promoted")
 # Above what the copies show, for a region that cannot be asked: it may have been fenced and served again since.
 UNSEEN = 10
+# A dead primary's replica keeps ageing while the operator reads the plan, so Preflight allows only this share of the tombstone grace.
+GRACE_SHARE = 0.95
+# Added to a suggested accept_data_loss, since the lag keeps growing until the runbook is run again.
+RETRY_SECONDS = 300
 Nodes = dict[str, dict[str, Any]]
 
 
@@ -88,23 +105,75 @@ def _active(region: str, nodes: Nodes, other: str, peers: Nodes) -> list[str]:
     return [f"{region} serves already, at epoch {ours}: there is nothing to take over"]
 
 
-def _missing(region: str, nodes: Nodes, peers: Nodes, begun: int) -> list[str]:
-    away = [name for name, node in nodes.items() if not node.get("reachable")]
-    bare = [name for name, node in nodes.items() if node.get("role") == "replica" and _lag(node, peers.get(name, {})) is None]
+def _not_following(region: str, nodes: Nodes, begun: int) -> list[str]:
     own = [name for name, node in nodes.items() if _of({name: node}, region) and node.get("region_epoch") != begun]
-    said = [
-        f"{name} of {region} does not answer, and an acknowledged write may be there only. Start it; "
-        f'if it is gone for good: -e \'{{"without": ["{name}"]}}\''
-        for name in away
+    if not own:
+        return []
+    return [
+        f"{', '.join(own)} of {region} holds what {region} had when it served, and no copy of what serves now. "
+        f"Let it follow first: runbooks/dr_follow.yml -e to={region}"
     ]
-    said += [f"{name} of {region} holds no copy: no heartbeat ever came through to it. There is nothing to promote" for name in bare]
-    said += [f"{name} of {region}: {node['problem']}. Cure that first" for name, node in nodes.items() if node.get("problem")]
-    if own:
-        said.append(
-            f"{', '.join(own)} of {region} holds what {region} had when it served, and no copy of what serves now. "
-            f"Let it follow first: runbooks/dr_follow.yml -e to={region}"
-        )
-    return said
+
+
+def _check_promotion(status: dict[str, Any], epoch: int, without: frozenset[str]) -> None:
+    """Raises what `holdfast region promote` would raise once the replicas are detached."""
+    own, peers = ({name: status_json.load(name, node) for name, node in status[side].items()} for side in ("nodes", "peers"))
+    if why := differing((node.guard for node in own.values()), own):
+        raise RegionRefused(why)
+    detached = {name: replace(node, role="primary") for name, node in own.items()}
+    grace = status.get("tombstone_grace_seconds", TOMBSTONE_GRACE_SEC) * GRACE_SHARE
+    promote_plan(detached, peers, without, status["region"], epoch, grace)
+    replicas = {name: node for name, node in status["nodes"].items() if node.get("role") == "replica" and name not in without}
+    if empty := [name for name, node in replicas.items() if _lag(node, status["peers"].get(name, {})) is None]:
+        raise UnfitNodes(empty, f"{', '.join(empty)}: has never received a heartbeat from its primary, so it holds no replica", "")
+
+
+def _rehearse(status: dict[str, Any], epoch: int, without: frozenset[str]) -> tuple[list[str], frozenset[str] | None]:
+    """Why the promotion would be refused, and the nodes to give up so that it is not; None if giving up nodes does not help."""
+    try:
+        _check_promotion(status, epoch, without)
+    except UnfitNodes as unfit:
+        causes, given_up = _rehearse(status, epoch, without | unfit.nodes)
+        return [unfit.cause, *causes], given_up
+    except RegionRefused as why:
+        return [str(why)], None
+    return [], without
+
+
+def _cp_lag(nodes: Nodes, lags: dict[str, float]) -> float | None:
+    """Seconds of acknowledged CP writes that may be lost; None if there is no bound. ``nodes``: all of the region's.
+
+    Each such write is on a majority of the primaries, so any replicas that intersect every majority hold all writes older than the
+    stalest of them: with an odd number of nodes, the median. A replica that is missing from ``lags`` counts as infinitely stale. So does
+    that of a primary under repair, which may have lost writes that it acknowledged.
+    """
+    voters = sorted(lag for name, lag in lags.items() if "recovering" not in (nodes[name].get("state"), nodes[name].get("fenced_from")))
+    needed = len(nodes) - majority(len(nodes)) + 1
+    return voters[needed - 1] if len(voters) >= needed else None
+
+
+def _over_rpo(region: str, other: str, nodes: Nodes, lag: float | None, stalest: float, rpo_seconds: float) -> str:
+    seconds = int(stalest if lag is None else lag) + RETRY_SECONDS
+    accept = f"To fail over anyway, add -e accept_data_loss={seconds} and explain it in the reason"
+    if lag is None:
+        return f"{region} may lack acknowledged CP writes of any age: too few of its nodes replicate a primary that could vote. {accept}"
+    cut = min(lag, max((node.get("link_down_seconds") or 0 for node in nodes.values()), default=0))
+    fenced = any(node.get("state") == "fenced" for node in _copies(nodes, other))
+    return (
+        f"{region} may lack up to {lag:.0f} s of acknowledged CP writes, and the RPO is {rpo_seconds:.0f} s. "
+        f"Replication has been down for {cut:.0f} s of these, which count only if {other} went on serving. "
+        + (f"The copies show a fence: if {other} was not let serve again since, nothing is lacking. " if fenced else "")
+        + accept
+    )
+
+
+def _loss(lag: float | None, lags: dict[str, float], without: frozenset[str]) -> list[str]:
+    """For the operator. An AP write is acknowledged by a single node, so its bound is the stalest replica."""
+    stalest = max(lags, key=lags.__getitem__, default="")
+    cp = "unknown" if lag is None else f"{lag:.1f} s (median replica)"
+    ap = f"{lags[stalest]:.1f} s (stalest replica, {stalest})" if lags else "unknown"
+    given_up = f", plus any that reached only {', '.join(sorted(without))}" if without else ""
+    return [f"CP writes lost at most: {cp}", f"AP writes lost at most: {ap}{given_up}"]
 
 
 def _behind(name: str, node: dict[str, Any], peer: dict[str, Any]) -> str:
@@ -126,36 +195,39 @@ def region_plan(
 ) -> dict[str, Any]:
     """``status`` as a node of the region to be promoted gives it; ``other``: the region that serves now.
 
-    Returns {"epoch", "lag_seconds" (None: unknown), "behind" (a line for each node), "refusals" (cause and cure, a line each)}.
+    Returns {"epoch", "lag_seconds" (the bound on lost CP writes; None: unknown), "loss" (lines for the operator), "behind" (a line for
+    each node), "refusals" (cause and fix, a line each)}. Together, the arguments that the refusals suggest get a run through.
     ``without``: nodes that are gone for good. ``planned``: both regions are well, and nothing may be lost.
     """
-    region, peers = status["region"], status["peers"]
-    nodes = {name: node for name, node in status["nodes"].items() if name not in (without or [])}
-    epoch = int(status["epoch"])
+    region, peers, left_out = status["region"], status["peers"], frozenset(without or [])
+    nodes = {name: node for name, node in status["nodes"].items() if name not in left_out}
+    seen = int(status["epoch"])
     # One that is not seen may have been let go on.
-    fenced = bool(peers) and all(_fenced_at(peer, other, epoch) for peer in peers.values())
-    begun = _begun(epoch, fenced, _of(peers, other), _of(status["nodes"], region), _copies(status["nodes"], other))
-    active = _active(region, nodes, other, peers)
-    refusals = active or _missing(region, nodes, peers, begun)
-    followers = {name: node for name, node in nodes.items() if node.get("role") == "replica"}
-    lags = [_lag(node, peers.get(name, {})) for name, node in nodes.items() if node.get("region") == other]
-    lag = max(lags) if lags and None not in lags else None
-    if lag is not None and lag > max(rpo_seconds, accept_data_loss):
-        shown = any(node.get("state") == "fenced" for node in _copies(nodes, other))
-        cut = max((node.get("link_down_seconds") or 0 for node in followers.values()), default=0)
-        refusals.append(
-            f"{region} may lack up to {lag:.0f} s of acknowledged writes, and the target is {rpo_seconds:.0f} s: "
-            f"it was {max(0, lag - cut):.0f} s behind when its link broke, {cut:.0f} s ago, which count only if {other} went on serving. "
-            + (f"The copies show a fence: if {other} was not let serve again since, nothing is lacking. " if shown else "")
-            + f"To go on all the same: -e accept_data_loss={int(lag) + 60}, with the reason in -e reason"
-        )
-    if epoch == 0 and not refusals:
+    fenced = bool(peers) and all(_fenced_at(peer, other, seen) for peer in peers.values())
+    begun = _begun(seen, fenced, _of(peers, other), _of(status["nodes"], region), _copies(status["nodes"], other))
+    epoch = begun or _next(status, other)
+    refusals = _active(region, nodes, other, peers) or _not_following(region, nodes, begun)
+    if seen == 0 and not refusals:
         refusals.append("no node's guard could be read, so the region epoch is not known. Look at `holdfast region status`")
-    cut_off = [name for name, node in followers.items() if planned and node.get("link") != "up"]
+    causes, given_up = (refusals, None) if refusals else _rehearse(status, epoch, left_out)
+    if causes and not refusals:
+        advice = "" if planned or given_up is None else f", or add -e without={','.join(sorted(given_up))} to promote the other nodes only"
+        refusals.append(f"{region} cannot be promoted: {'; '.join(causes)}. Fix that and run this again{advice}")
+
+    left_out = given_up or left_out
+    replicas = {name: node for name, node in nodes.items() if node.get("region") == other and name not in left_out}
+    lags = {name: lag for name, node in replicas.items() if (lag := _lag(node, peers.get(name, {}))) is not None}
+    lag = _cp_lag(status["nodes"], lags)
+    accepted = accept_data_loss > 0 if lag is None else lag <= max(rpo_seconds, accept_data_loss)
+    # Once a node is marked as this region's own, the loss was accepted and the only way is forward.
+    if given_up is not None and not accepted and not _of(nodes, region):
+        refusals.append(_over_rpo(region, other, replicas, lag, max(lags.values(), default=0), rpo_seconds))
+    cut_off = [name for name, node in nodes.items() if planned and node.get("role") == "replica" and node.get("link") != "up"]
     refusals += [f"{name} of {region} does not follow {other}: nothing may be lost, so wait until it has caught up" for name in cut_off]
     return {
-        "epoch": begun or _next(status, other),
+        "epoch": epoch,
         "lag_seconds": lag,
+        "loss": _loss(lag, lags, left_out),
         "behind": [_behind(name, node, peers.get(name, {})) for name, node in nodes.items()],
         "refusals": refusals,
     }
@@ -174,7 +246,12 @@ def region_serves(status: dict[str, Any], other: str) -> list[str]:
         return [f"{region} does not serve: no majority of its nodes are primaries that vote. If {other} serves, you mean -e to={region}"]
     if _serves(peers, other) and _epoch(peers, other) >= _epoch(nodes, region):
         return _active(region, nodes, other, peers)
-    return []
+    return [
+        f"{name} of {region} is not a running primary, so {other} cannot replicate it. Start it; if it was given up in a failover, "
+        f"refill it with runbooks/restore_node.yml -e host=<its host> -e node={name} -e to=nothing first"
+        for name, node in nodes.items()
+        if node.get("role") != "primary"
+    ]
 
 
 class FilterModule:

@@ -2,7 +2,7 @@
 # that they have seen. Changes nothing.
 - name: Read whether this region serves
   ansible.builtin.command:
-    argv: "{{ __region_open }}"
+    argv: "{{ __region_open_plan }}"
   register: __region_open_said
   changed_when: false
   check_mode: false

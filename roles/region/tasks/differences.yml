@@ -2,6 +2,7 @@
 - name: Read in what the nodes of this region differ
   ansible.builtin.command:
     argv: "{{ __region_compare }}"
+    expand_argument_vars: false
   register: __region_compared_nodes
   changed_when: false
   # 3: a node could not be read, 4: they differ.

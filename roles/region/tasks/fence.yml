@@ -2,6 +2,7 @@
 - name: Write the higher epoch into the region's guards
   ansible.builtin.command:
     argv: "{{ ['timeout', __region_fence_seconds | string, 'docker', 'exec', 'app_cp_1'] + __region_fence }}"
+    expand_argument_vars: false
   register: __region_fenced_by_exec
   changed_when: true
   # 1: the service does not run, and 124: it was too slow; tasks below deal with both. 3: done where it could be; the nodes left are in the evidence.
@@ -17,6 +18,7 @@
 - name: Write it from a container of its own where the service does not run
   ansible.builtin.command:
     argv: "{{ __region_run + __region_fence[1:] }}"
+    expand_argument_vars: false
     chdir: /opt/holdfast
   register: __region_fenced_by_run
   changed_when: true

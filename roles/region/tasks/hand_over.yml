@@ -24,6 +24,7 @@
     - name: Write the higher epoch into the region's guards, and wait for it to show in every copy
       ansible.builtin.command:
         argv: "{{ ['timeout', '60', 'docker', 'exec', 'app_cp_1'] + __region_fence + ['--copies', '10'] }}"
+        expand_argument_vars: false
       register: __region_handed_over
       changed_when: true
 

@@ -1,7 +1,8 @@
 # This region serves from now on, where none did. One host does it for the region; when it serves already, nothing is changed.
 - name: Write into the region's guards that it serves, under an epoch above all others
   ansible.builtin.command:
-    argv: "{{ __region_open + ['--epoch', region_epoch | int | string, '--reason', region_reason, '--confirm', region] }}"
+    argv: "{{ __region_open + ['--epoch', region_epoch | int | string, '--reason=' ~ region_reason, '--confirm', region] }}"
+    expand_argument_vars: false
   register: __region_opened
   run_once: true
   changed_when: true

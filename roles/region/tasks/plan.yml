@@ -2,6 +2,16 @@
 - name: Read what the nodes of both regions say
   ansible.builtin.import_tasks: observe.yml
 
+- name: Assert that the nodes to give up exist
+  ansible.builtin.assert:
+    that: __region_unknown | length == 0
+    fail_msg: >-
+      without names {{ __region_unknown | join(', ') }}, which is neither a node nor a host of {{ region }}. Nothing was changed.
+      Its nodes are {{ __region_seen.nodes | join(', ') }}; separate several with commas.
+    quiet: true
+  vars:
+    __region_unknown: "{{ region_without | difference(__region_seen.nodes | list + __region_seen.changing | default([])) }}"
+
 - name: Record what that means
   ansible.builtin.set_fact:
     __region_plan: >-
@@ -24,13 +34,13 @@
 - name: Assert that the region can take over
   ansible.builtin.assert:
     that: __region_plan.refusals | length == 0
-    fail_msg: "{{ __region_plan.refusals }}"
+    fail_msg: "{{ __region_plan.refusals | join('. ') }}"
     quiet: true
 
 - name: Assert that the host of every node is here
   ansible.builtin.assert:
     that: __region_absent | length == 0
     fail_msg: >-
-      {{ __region_absent | join(', ') }} of {{ region }} cannot be reached or its service does not run, so its node cannot be promoted.
-      Nothing was changed. Mend it, or give its node up: -e '{"without": ["<node>"]}'.
+      {{ __region_absent | join(', ') }} of {{ region }} cannot be reached or its service does not run, so its node cannot be promoted. Nothing was changed.
+      Fix the host, or add -e without={{ (region_without + __region_absent) | node_names(region_nodes) | join(',') }} to promote the other nodes only.
     quiet: true

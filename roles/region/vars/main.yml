@@ -1,15 +1,16 @@
-__region_fence: [holdfast, region, fence, --epoch, "{{ region_epoch | int }}", --reason, "{{ region_reason }}"]
+__region_fence: [holdfast, region, fence, --epoch, "{{ region_epoch | int }}", "--reason={{ region_reason }}"]
 # Clients wait meanwhile, and a host that hangs must not keep them waiting.
 __region_fence_seconds: 20
 __region_unfence: [region, unfence, --epoch, "{{ region_epoch | int }}"]
+__region_open_plan: "{{ ['timeout', '60', '/usr/local/sbin/holdfast', 'region', 'open'] }}"
 __region_open: >-
-  {{ ['timeout', '60', '/usr/local/sbin/holdfast', 'region', 'open', '--accept-data-loss', region_accept_data_loss_seconds | float | string]
+  {{ __region_open_plan + ['--accept-data-loss', region_accept_data_loss_seconds | float | string]
      + region_without | map('regex_replace', '^', '--without=') }}
 __region_run: [timeout, "30", docker, compose, run, --rm, --no-deps, --no-TTY, --entrypoint, holdfast, app_cp_1]
 __region_compare: >-
   {{ ['docker', 'exec', 'app_cp_1', 'holdfast', 'compare', '--json'] + (['--face', region_face, '--key=' ~ region_key] if region_key != '' else []) }}
 __region_promote: >-
-  {{ ['holdfast', 'region', 'promote', '--epoch', region_epoch | int | string, '--reason', region_reason]
+  {{ ['holdfast', 'region', 'promote', '--epoch', region_epoch | int | string, '--reason=' ~ region_reason]
      + region_without | map('regex_replace', '^', '--without=') }}
 # Who is asked whether SSH answers; and for each the address, the port (0: as ssh has it) and what Ansible gives ssh beside them.
 __region_asked: "{{ ansible_play_hosts_all }}"

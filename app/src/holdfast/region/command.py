@@ -15,12 +15,11 @@ import time
 from argparse import Namespace
 from collections.abc import Callable, Sequence
 from dataclasses import asdict, replace
-from datetime import UTC, datetime
 from enum import IntEnum
 from typing import Any
 
 from ..errors import SettingsError
-from ..nodes.guard import FENCED, MEMBER, PROMOTED, VOTING, Guard, differing
+from ..nodes.guard import MEMBER, PROMOTED, VOTING, Guard, differing
 from ..nodes.look import RegionNodes
 from ..nodes.status import Status, Statuses, other_name, serving_epoch, superseded_by, with_last_heartbeat
 from ..repair.plan import Stopped
@@ -32,6 +31,7 @@ from .opening import opening
 from .promotion import Promotion, giving_up, marked_guard, promote_plan
 from .serving import RegionRefused, check_above, left_below, to_unfence
 from .settler import TELL_SEC, settle_region
+from .status_json import dump
 from .watch import FOREIGN_METRIC, HEARTBEAT_METRIC, UNCHANGED_METRIC
 
 #: The whole time of one look at both regions, at least.
@@ -91,9 +91,10 @@ class RegionCommand:
         own, peers, epoch, _foreign = self._look_and_remember()
         shown: dict[str, Any] = {"region": self._region, "epoch": epoch}
         shown |= {"serving_epoch": serving_epoch(own, self._region)}
+        shown |= {"tombstone_grace_seconds": self._settings.tombstone_grace_sec}
         if self._settings.changing:
             shown["changing"] = sorted(self._settings.changing)
-        shown |= {"nodes": {n: _shown(s) for n, s in own.items()}, "peers": {n: _shown(s) for n, s in peers.items()}}
+        shown |= {"nodes": {n: dump(s) for n, s in own.items()}, "peers": {n: dump(s) for n, s in peers.items()}}
         return self._end(Exit.OK, shown, differing((s.guard for s in own.values()), self._settings.nodes))
 
     def _look_and_remember(self) -> tuple[dict[str, Status], dict[str, Status], int, int]:
@@ -358,29 +359,3 @@ def _why_not(status: Status) -> str:
 def _state_and_epoch(status: Status) -> str:
     guard = status.guard if status.primary else None
     return f"{guard.state} at {guard.region_epoch}" if guard else _why_not(status)
-
-
-def _shown(status: Status) -> dict[str, Any]:
-    if not status.reachable:
-        return {"reachable": False, "reason": status.reason}
-    guard = status.guard
-    beat = status.heartbeat_ms
-    shown: dict[str, Any] = {"reachable": True, "role": status.role, "link": status.link}
-    shown |= {"state": guard.state if guard else None, "region": guard.region if guard else None}
-    shown |= {"region_epoch": guard.region_epoch if guard else None}
-    shown |= {"membership_epoch": guard.membership_epoch if guard else None}
-    shown |= {"recorded_nodes": guard.nodes.split(",") if guard and guard.nodes else None}
-    shown |= {"incarnation": guard.incarnation if guard else None, "confirmed": status.is_confirmed}
-    shown |= {n: v for n, v in (("restored_to", status.restored_to), ("history", status.history)) if v}
-    shown |= {"keys": status.keys, "offset": status.offset, "lag_seconds": status.lag_seconds}
-    shown |= {
-        "heartbeat": datetime.fromtimestamp(beat / 1000, UTC).isoformat(timespec="milliseconds") if beat else None
-    }
-    if status.role == "replica":
-        shown |= {"primary_offset": status.primary_offset, "link_down_seconds": status.link_down_seconds}
-    if guard is not None and guard.state == FENCED:
-        shown["fenced_from"] = status.fenced_from
-    problems = [p for p in (status.reason, status.trouble) if p]
-    return (
-        shown | ({"problem": "; ".join(problems)} if problems else {}) | ({"note": status.note} if status.note else {})
-    )

@@ -15,6 +15,14 @@ def giving_up(node: str) -> str:
     return f'--without {node} (of the runbook: -e \'{{"without": ["{node}"]}}\')'
 
 
+class UnfitNodes(RegionRefused):
+    """A refusal that giving up ``nodes`` resolves. ``cause`` says why, without the ``advice``."""
+
+    def __init__(self, nodes: Iterable[str], cause: str, advice: str) -> None:
+        super().__init__(cause + advice)
+        self.nodes, self.cause = frozenset(nodes), cause
+
+
 @dataclass(frozen=True, slots=True)
 class Promotion:
     """``mark``: copies to be made *recovering*; ``marked``: those that are; ``done``: nothing is left to do."""
@@ -62,16 +70,18 @@ def promote_plan(
 def check_nodes(own: Statuses, taken: list[str]) -> None:
     away = [n for n in taken if not own[n].reachable]
     if away:
-        raise RegionRefused(
-            f"{', '.join(away)}: does not answer ({own[away[0]].reason}). An acknowledged write may be there only: "
-            f"bring it up, or give it up with {giving_up(away[0])}"
+        raise UnfitNodes(
+            away,
+            f"{', '.join(away)}: does not answer ({own[away[0]].reason}). An acknowledged write may be there only",
+            f": bring it up, or give it up with {giving_up(away[0])}",
         )
     replicas = [n for n in taken if own[n].role == "replica"]
     if replicas:
         raise RegionRefused(f"{', '.join(replicas)}: is still a replica; run REPLICAOF NO ONE there first")
     unread = [n for n in taken if own[n].reason or own[n].trouble]
     if unread:
-        raise RegionRefused(f"{', '.join(unread)}: {own[unread[0]].trouble or own[unread[0]].reason}; cure that first")
+        cause = f"{', '.join(unread)}: {own[unread[0]].trouble or own[unread[0]].reason}"
+        raise UnfitNodes(unread, cause, "; fix that first")
 
 
 def _check_copies(
@@ -79,7 +89,8 @@ def _check_copies(
 ) -> None:
     bare = [n for n in taken if n not in copies and n not in ours]
     if bare:
-        raise RegionRefused(f"{', '.join(bare)}: has no guard, so it is no copy; give it up with {giving_up(bare[0])}")
+        cause = f"{', '.join(bare)}: has no guard, so it is no copy"
+        raise UnfitNodes(bare, cause, f"; give it up with {giving_up(bare[0])}")
     not_copies = [n for n, g in copies.items() if g.region == region]
     if not_copies:
         held = copies[not_copies[0]]
@@ -109,10 +120,11 @@ def check_histories(
     cut = max((own[n].data_history for n in taken), default=0)
     before = [n for n in copies if own[n].served_at < cut]
     if before:
-        raise RegionRefused(
+        raise UnfitNodes(
+            before,
             f"{', '.join(before)}: its data is of before the region was restored (region epoch {cut}), and would "
-            f"bring back what that has undone: {cure}give it up with {giving_up(before[0])}; then it must be "
-            "emptied before it returns"
+            "bring back what that has undone",
+            f": {cure}give it up with {giving_up(before[0])}; then it must be emptied before it returns",
         )
 
 
@@ -128,9 +140,11 @@ def _check_moments(restored_to: Mapping[str, str]) -> None:
             for moment, nodes in kinds.items()
         )
         fewest = min(kinds.values(), key=len)
-        raise RegionRefused(
+        raise UnfitNodes(
+            fewest,
             f"the other region was in the middle of a restore ({said}), and a mixture would bring back part of what it "
-            f"undoes: give up {', '.join(fewest)} with {giving_up(fewest[0])}"
+            "undoes",
+            f": give up {', '.join(fewest)} with {giving_up(fewest[0])}",
         )
 
 
@@ -143,10 +157,10 @@ def check_ages(beats: Mapping[str, int | None], grace_sec: float) -> None:
     late = {n: (newest - b) / 1000 for n, b in beats.items() if b and newest - b > grace_sec * 1000}
     if late:
         node, seconds = next(iter(late.items()))
-        raise RegionRefused(
-            f"{', '.join(late)}: the copy ends {seconds:.0f} s before the newest one, and deletes are collected "
-            f"after {grace_sec:g} s (TOMBSTONE_GRACE_SEC): it would bring deleted keys back. "
-            f"Give it up with {giving_up(node)}"
+        raise UnfitNodes(
+            late,
+            f"{', '.join(late)}: the copy ends {seconds:.0f} s before the newest one and would bring deleted keys back",
+            f" (deletes are collected after {grace_sec:g} s, TOMBSTONE_GRACE_SEC). Give it up with {giving_up(node)}",
         )
 
 
