@@ -20,8 +20,8 @@
       run_once: true
       vars:
         evidence_arguments:
-          - right: "{{ to | default('newest') is match('^(newest|[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}Z)$') }}"
-            say: "to is '{{ to | default('') }}'. Write a moment as 2026-05-01T10:14:59Z (UTC), or leave it out for the newest backups."
+          - right: "{{ to | default('newest') == 'newest' or not to | timestamp_error }}"
+            say: "-e to={{ to | default('') | timestamp_error }} Or leave it out for the newest backups."
 
 - name: 1 Open
   hosts: operations
@@ -40,10 +40,14 @@
   vars: &drill
     backup_drill_host: "{{ host | default('all') }}"
     backup_drill_node: "{{ node | default('all') }}"
-    backup_drill_to: "{{ to | default('newest') }}"
+    backup_drill_to: "{{ to | default('newest') | utc_timestamp }}"
   tasks:
     - name: Assert that there is something to restore
       ansible.builtin.import_role: {name: backup, tasks_from: drill_preflight}
+
+    - name: Take a fresh backup where the newest one is too old for that time
+      ansible.builtin.import_role: {name: restore, tasks_from: refresh}
+      vars: {restore_to: "{{ backup_drill_to }}", restore_backups: "{{ __backup_drilled }}"}
 
 - name: 6 Verify
   hosts: operations
@@ -77,4 +81,4 @@
     - name: Close the run
       ansible.builtin.import_role: {name: evidence, tasks_from: close}
       vars:
-        evidence_facts: {moment: "{{ to | default('newest') }}", restores: "{{ __backup_drill_results | default([]) }}"}
+        evidence_facts: {moment: "{{ to | default('newest') | utc_timestamp }}", restores: "{{ __backup_drill_results | default([]) }}"}

@@ -25,8 +25,8 @@
             say: "face is '{{ face | default('') }}'. Give -e face=cp or -e face=ap: each face has keys of its own."
           - right: "{{ (key | default('') != '') != (prefix | default('') != '') }}"
             say: "Give one of these: -e key=<key>, or -e prefix=<beginning of keys>."
-          - right: "{{ to | default('') is match('^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}Z$') }}"
-            say: "to is '{{ to | default('') }}'. Write the moment to look at, as -e to=2026-05-01T10:14:59Z (UTC)."
+          - right: "{{ not to | default('') | timestamp_error }}"
+            say: "-e to={{ to | default('') | timestamp_error }}"
 
 - name: 1 Open
   hosts: zones
@@ -41,6 +41,9 @@
   become: true
   tags: always
   tasks:
+    - name: Check the client's token and CA certificate
+      ansible.builtin.import_role: {name: drill, tasks_from: credentials}
+
     - name: Read which region serves
       ansible.builtin.import_role: {name: restore_region, tasks_from: side}
 
@@ -54,7 +57,7 @@
   tags: always
   vars: &restore
     restore_nodes: "{{ __restore_region_names }}"
-    restore_to: "{{ to | default('') }}"
+    restore_to: "{{ to | default('') | utc_timestamp }}"
     restore_region_private_nodes: "{{ __restore_region_names }}"
     restore_region_extracts: "{{ drill_directory }}"
     drill_extracts_directory: "{{ drill_directory }}"
@@ -99,7 +102,7 @@
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
       vars:
         evidence_name: "{{ key | default(prefix | default(''), true) }}"
-        evidence_plan: ["write back what differs of the keys above, as they were at {{ to }}, by ordinary writes on the face {{ drill_face }}"]
+        evidence_plan: ["write back what differs of the keys above, as they were at {{ restore_to }}, by ordinary writes on the face {{ drill_face }}"]
       when: write_wanted | bool
 
 - name: 5 Switch

@@ -12,13 +12,15 @@
 #
 # to=newest (the newest backup), to=2026-05-01T10:14:59Z (a moment), to=nothing (empty). undo=<run> instead puts back what that run kept; its name is that
 # of the run's evidence. restore_from=repository takes the copy in the repository even if this host has a backup. confirm=<node> where nobody sits
-# at a terminal; drill=true with a measuring client, where allowed. If the host is new: playbooks/site.yml and backup.yml first.
+# at a terminal; drill=true with a measuring client, where allowed. For a new host use replace_host.yml.
 - name: 1 Open
   hosts: all
   any_errors_fatal: true
   tags: always
   vars:
-    nodes_there: "{{ (hostvars[host | default('')] | default({})).restore_host_nodes | default([]) | map(attribute='name') | list }}"
+    host_nodes: "{{ (hostvars[host | default('')] | default({})).restore_host_nodes | default([]) }}"
+    nodes_there: "{{ host_nodes | map(attribute='name') | list }}"
+    nodes_meant: "{{ node | default('') | node_names(host_nodes) }}"
   tasks:
     - name: Assert that the run has what it needs, before any host is touched
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
@@ -29,7 +31,9 @@
             say: >-
               Give -e host=<one of {{ groups.zones | join(', ') }}>, and either -e to=newest, to=<moment>, to=nothing, or -e undo=<run>; host is
               '{{ host | default('') }}', to is '{{ to | default('') }}', undo is '{{ undo | default('') }}'.
-          - right: "{{ node | default('') != '' and (nodes_there | length == 0 or node in nodes_there) }}"
+          - right: "{{ to | default('newest') in ['newest', 'nothing'] or not to | timestamp_error }}"
+            say: "-e to={{ to | default('') | timestamp_error }} Or give -e to=newest, or -e to=nothing for an empty node."
+          - right: "{{ nodes_meant | length == 1 and (nodes_there | length == 0 or nodes_meant is subset(nodes_there)) }}"
             say: >-
               Give -e node=<one of its nodes>; node is {{ node | default('', true) or 'not given' }}; {{ host | default('', true) or 'no host' }} has
               {{ nodes_there | join(', ') or 'none' }}.
@@ -64,10 +68,13 @@
   any_errors_fatal: true
   tags: always
   vars: &restore
-    restore_nodes: ["{{ node | default('') }}"]
-    restore_to: "{{ to | default('newest') }}"
-    restore_undo: "{{ undo | default('') }}"
+    restore_nodes: "{{ node | default('') | node_names(restore_host_nodes) }}"
+    restore_to: "{{ to | default('newest') | utc_timestamp }}"
+    restore_undo: "{{ undo | default('') | run_name }}"
   tasks:
+    - name: Check the client's token and CA certificate
+      ansible.builtin.import_role: {name: drill, tasks_from: credentials}
+
     - name: Assert that there is a backup, and room for it
       ansible.builtin.include_role: {name: restore, tasks_from: find}
       when: undo is not defined
@@ -84,19 +91,20 @@
   become: true
   tags: always
   vars:
+    <<: *restore
     confirm_found: "{{ (__restore_found | default([{'source': 'undo'}])) | first }}"
     confirm_what:
       host: "what it was at {{ confirm_found.moment | default('') }}, from its host's backups ({{ confirm_found.bytes | default(0) }} bytes)"
       repository: "what it was at {{ confirm_found.moment | default('') }}, from the repository ({{ confirm_found.bytes | default(0) }} bytes)"
       nothing: nothing
-      undo: "what run {{ undo | default('') }} kept"
+      undo: "what run {{ restore_undo }} kept"
   tasks:
     - name: Show the plan and have the node typed
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
       vars:
-        evidence_name: "{{ node }}"
+        evidence_name: "{{ restore_nodes | first }}"
         evidence_plan:
-          - "stop {{ node }} of {{ host }} for a moment; its data becomes {{ confirm_what[confirm_found.source] }}"
+          - "stop {{ restore_nodes | first }} of {{ host }} for a moment; its data becomes {{ confirm_what[confirm_found.source] }}"
           - "what it has now is kept under the name of this run; undo=<run> brings it back"
           - "it does not vote until the others have healed it. They serve meanwhile; if one more of them fails, the CP face stops"
 

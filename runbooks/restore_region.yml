@@ -8,7 +8,7 @@
 # Command: ansible-playbook runbooks/restore_region.yml -i inventories/<env> -e to=2026-05-01T10:14:59Z -e 'reason="the deployment of 10:15 emptied carts"'
 #
 # The data of before stays on the hosts as <node>.before-<run>; playbooks/leftovers.yml lists it. After an interruption the same command goes on; a run that
-# exchanged no data yet is given up with -e abandon=<run>. More: '{"without": ["db_g3"]}', a node that is gone for good, or is emptied before it returns;
+# exchanged no data yet is given up with -e abandon=<run>. More: without=<node or host>,... for nodes that are gone, or emptied before they return;
 # accept_unseen=<region> if nobody promotes the other one, which does not answer; restore_from=repository; confirm=<region> where nobody is at a terminal.
 - name: 1 Open
   hosts: all
@@ -24,8 +24,8 @@
             say: >-
               Give one of these: -e to=<moment as 2026-05-01T10:14:59Z>; -e undo=<run> to take a restore back; -e abandon=<run> to give one up that put
               nothing back yet.
-          - right: "{{ to | default('', true) == '' or to is match('^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}Z$') }}"
-            say: "to is '{{ to | default('') }}'. Write one moment for all nodes, as -e to=2026-05-01T10:14:59Z (UTC)."
+          - right: "{{ to | default('', true) == '' or not to | timestamp_error }}"
+            say: "-e to={{ to | default('') | timestamp_error }}"
 
 - name: 1 Open
   hosts: zones
@@ -40,6 +40,9 @@
   become: true
   tags: always
   tasks:
+    - name: Check the client's token and CA certificate
+      ansible.builtin.import_role: {name: drill, tasks_from: credentials}
+
     - name: Read which region is restored, and which one follows it
       ansible.builtin.import_role: {name: restore_region, tasks_from: side}
 

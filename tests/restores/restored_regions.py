@@ -166,11 +166,12 @@ class RestoredRegion:
             "evidence_directory": f"{self.root}/evidence",
             "drill_directory": "{{ evidence_directory }}/{{ (lookup('ansible.builtin.env', 'HOLDFAST_RUN') | from_json).name }}",
             "drill_urls": {"cp": f"http://127.0.0.1:{self.cp.port}", "ap": f"http://127.0.0.1:{self.ap.port}"},
-            "drill_ca_file": "",
+            "drill_ca_file": f"{self.root}/token",  # must exist; without TLS it is not used
             "drill_authorization_file": f"{self.root}/token",
             "evidence_drills_allowed": False,
             "evidence_metrics_hosts": [],
             "drill_replay_urls": {},
+            "drill_zones": [],
         }
         return {"all": {"vars": variables, "children": {"zones": {"hosts": hosts}}}}
 

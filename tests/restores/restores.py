@@ -52,7 +52,7 @@ match sys.argv[1]:
         if (place / "ends").exists() and words[words.index(told["image"]) + 1 :][:2] == ["backup", "restore"]:
             os.kill(int((place / "ends").read_text()), signal.SIGKILL)
         holdfast(words[words.index(told["image"]) + 1 :])
-    case "exec" if words[0] == "app_cp_1":
+    case "exec" if words[0] in ("app_cp_1", "backup_db_g1"):
         holdfast(words[2:])
     case "exec":
         if not running():
@@ -64,6 +64,8 @@ match sys.argv[1]:
         if words[-1] == "db_g9":
             sys.exit("no such container")
         print("running" if running() else "exited")
+    case "inspect" if words[-1] == "backup_db_g1":
+        print("running")
     case "inspect":
         # With the file there, it says another time whenever it is asked.
         print("/app_cp_1", time.time() if (place / "started_again").exists() else "then")
@@ -160,6 +162,7 @@ class Restores:
             "evidence_directory": str(self.cluster.root / "evidence"),
             "evidence_lock_file": str(self.cluster.root / "locks/runbook.lock"),
             "drill_directory": str(self.cluster.root),
+            "drill_zones": [],
             "drill_urls": {mode: f"http://127.0.0.1:{app.port}" for mode, app in faces.items()},
             # Without TLS there is no authority to name.
             "__drill_client_arguments": ["--token-file", str(self.cluster.root / "token")],

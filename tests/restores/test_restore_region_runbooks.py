@@ -187,6 +187,32 @@ def test_a_key_is_written_back_under_the_epoch_that_serves(east: RestoredRegion)
 
 
 @pytest.mark.long
+def test_a_key_from_seconds_ago_is_written_back_whatever_it_looks_like(east: RestoredRegion) -> None:
+    """No backup reaches that time yet, and it is given as the audit log prints it."""
+    key = "-x {{ 7*7 }} $HOME"
+    east.region.collect()
+    assert east.cp.write(key, "wanted").status == 200
+    to = moment(east.region.moment_between()).replace("Z", ".250+00:00")
+    assert east.cp.write(key, "wrong").status == 200
+    (east.root / "text.yml").write_text("".join(f"{name}: !unsafe '{key}'\n" for name in ("key", "confirm")))
+    code, said = east.play("restore_key", "-e", f"@{east.root}/text.yml", face="cp", to=to, write="1")
+    assert code == 0 and east.cp.read(key).json["value"] == "wanted", said
+    assert "7*7" not in json.dumps(east.record()), "users' keys are in no record"
+
+
+@pytest.mark.long
+def test_a_region_goes_back_to_seconds_ago(east: RestoredRegion) -> None:
+    east.region.collect()
+    assert east.cp.write("k", "good").status == 200
+    to = east.region.moment_between() * 1000
+    assert east.cp.write("k", "bad").status == 200
+    for options in (["--check"], []):
+        code, said = east.play("restore_region", *options, to=to, confirm="east")
+        assert code == 0 and "fresh backup" in said, said
+    assert wait_for("serves", lambda: east.cp.read("k").json.get("value")) == "good"
+
+
+@pytest.mark.long
 def test_whoever_lost_the_lock_does_not_go_on(east: RestoredRegion) -> None:
     """While the region was fenced nothing is exchanged then, and while data was loaded nothing is adopted. The same command ends it."""
     to = two_writes(east, "kept", "undone")

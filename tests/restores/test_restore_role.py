@@ -4,10 +4,13 @@ import fcntl
 import importlib.util
 import json
 import os
+import re
+import shlex
 import shutil
 import subprocess
 
 import pytest
+from loaded_ansible import playbook
 from restores import KINDS, ROOT, moment, next_second, repository, running, west_fenced
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="the role gives files to the node's user, which needs root")
@@ -107,6 +110,77 @@ def test_check_mode_changes_nothing(restores):
     code, said = restores.play("find", "others", "make", "swap", "repair", check=True)
     assert code == 0, said
     assert restores.tree() == before and restores.state() == "member"
+
+
+def test_a_time_after_the_newest_backup_takes_a_fresh_one_first(restores):
+    client, store = restores.node.client(), restores.store / "db_g1/sets"
+    restores.backups.collect()
+    client.set("cp:k", "wanted")
+    to = moment(next_second())
+    next_second()
+    client.set("cp:k", "overwritten")
+    sets = set(store.iterdir())
+    code, said = restores.play("find", check=True, restore_to=to)
+    assert code == 0 and "fresh backup" in said and set(store.iterdir()) == sets, said
+    code, said = restores.play("find", "make", "swap", restore_to=to)
+    assert code == 0 and restores.node.client().get("cp:k") == b"wanted", said
+    assert len(set(store.iterdir()) - sets) == 1
+
+
+@pytest.fixture
+def systemctl(restores):
+    """Plays holdfast-backup@db_g1: a backup, and its upload into the repository that is returned."""
+    with repository("here", restores.cluster.root / "restic") as kept:
+        store = restores.backups.store
+        collect = [restores.place / "docker", "exec", "backup_db_g1", "holdfast", "backup", *restores.backups.collecting]
+        upload = [*kept.restic()[:-1], "backup", "--tag", "db_g1", store / "sets", store / "files"]
+        steps = ['[ "$*" = "start holdfast-backup@db_g1" ]', *(shlex.join(map(str, step)) for step in (collect, upload))]
+        (restores.place / "systemctl").write_text("#!/bin/sh -e\n" + "\n".join(steps) + "\n")
+        (restores.place / "systemctl").chmod(0o755)
+        restores.backups.collect()
+        kept.keep(store)
+        yield kept
+
+
+@pytest.mark.long
+def test_where_no_fresh_backup_can_be_taken_the_printed_command_takes_it(restores, systemctl):
+    next_second()
+    to = moment(next_second())
+    restores.stop()
+    for check in (True, False):
+        code, said = restores.play("find", check=check, restore_to=to)
+        assert code != 0, said
+    for command in re.search("`(docker start .*?)`", said)[1].split(" && "):
+        subprocess.run(shlex.split(command), check=True, env=os.environ | {"PATH": f"{restores.place}:{os.environ['PATH']}"})
+        restores.node.wait()
+    code, said = restores.play("find", restore_to=to)
+    assert code == 0 and "fresh backup was taken" not in said, said
+
+
+@pytest.mark.long
+def test_a_restore_from_the_repository_has_a_fresh_backup_uploaded(restores, systemctl):
+    restores.node.client().set("cp:k", "wanted")
+    next_second()
+    given = {"restore_to": moment(next_second()), "restore_from": "repository", "__restore_restic": systemctl.restic()}
+    code, said = restores.play("find", "make", "swap", **given)
+    assert code == 0 and restores.node.client().get("cp:k") == b"wanted", said
+
+
+def test_a_drill_has_only_outdated_backups_taken_again(tmp_path):
+    """On their own hosts; one that is recent enough needs no host, which may be gone."""
+    (tmp_path / "systemctl").write_text(f'#!/bin/sh\necho "$*" >> {tmp_path}/started\n')
+    (tmp_path / "systemctl").chmod(0o755)
+    backups = [
+        {"host": "localhost", "node": "db_g1", "at": "2026-05-01T12:12:00.123456789+02:00"},
+        {"host": "localhost", "node": "db_g2", "at": "2026-05-01T10:18:00.123456789Z"},
+    ]
+    task = {"ansible.builtin.import_role": {"name": "restore", "tasks_from": "refresh"}}
+    given = {"restore_to": "2026-05-01T10:14:59Z", "restore_backups": backups}
+    (tmp_path / "play.yml").write_text(json.dumps([{"hosts": "localhost", "gather_facts": False, "vars": given, "tasks": [task]}]))
+    for options in (["--check"], []):
+        done = playbook(tmp_path / "play.yml", "-i", "unused,", *options, PATH=f"{tmp_path}:{os.environ['PATH']}")
+        assert done.returncode == 0 and "systemctl start holdfast-backup@db_g1" in done.stdout, done.stdout + done.stderr
+    assert (tmp_path / "started").read_text() == "start holdfast-backup@db_g1\n"
 
 
 def test_what_cannot_be_restored_is_refused_before_anything_changes(restores):

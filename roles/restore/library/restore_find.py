@@ -1,5 +1,5 @@
 #!/usr/bin/python
-"""What there is to restore for one node, and whether it can be: looks only, and says cause and cure where it cannot."""
+"""What there is to restore for one node, and whether it can be. Takes a fresh backup for a time that the backups do not reach yet."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ import re
 import shutil
 import subprocess
 import tempfile
+import time
 from collections.abc import Iterator
 from datetime import UTC, datetime
 from pathlib import Path
@@ -21,7 +22,9 @@ from ansible.module_utils.basic import AnsibleModule
 DOCUMENTATION = """
 module: restore_find
 short_description: Finds the backup of a node for a moment, on its host or in the repository
-description: Changes nothing. Of a backup in the repository only the list of its files is read, into a directory that is removed again.
+description: >-
+  Changes nothing on the node. Takes a fresh backup if the moment is after the newest one; in check mode it only reports that.
+  Of a backup in the repository only the list of its files is read, into a directory that is removed again.
 options:
   node: {type: str, required: true, description: Name of the node.}
   to: {type: str, required: true, description: "A moment as 2026-05-01T10:14:59Z, newest, or nothing for an empty node."}
@@ -40,7 +43,8 @@ RETURN = """
 found:
   type: dict
   returned: success
-  description: "node, source (host, repository, nothing), snapshot and its store, moment, bytes, region_epoch, needed_bytes, free_bytes."
+  description: >-
+    node, source (host, repository, nothing), snapshot and its store, moment, bytes, region_epoch, needed_bytes, free_bytes, fresh_backup.
 """
 
 OWNER = 10002
@@ -48,6 +52,8 @@ OWNER = 10002
 SPARE_SHARE, SPARE_BYTES = 0.1, 16 * 1024 * 1024
 #: restic's exit codes.
 NO_REPOSITORY, WRONG_PASSWORD = 10, 12
+#: `systemctl start` joins a backup that is under way, which may have read the node before the moment; the next one has not.
+FRESH_BACKUPS = 2
 
 
 #: What a restore of nothing needs.
@@ -57,6 +63,11 @@ NOTHING = {"source": "nothing", "snapshot": "", "store": "", "moment": "", "byte
 class Refused(Exception):
     def __init__(self, cause: str, cure: str) -> None:
         super().__init__(f"{cause}. Nothing was changed. Cure: {cure}.")
+        self.cure = cure
+
+
+class TooRecent(Refused):
+    """The moment is past, but after the newest backup."""
 
 
 def run(command: list[str]) -> subprocess.CompletedProcess[str]:
@@ -75,6 +86,10 @@ def last_words(done: subprocess.CompletedProcess[str]) -> tuple[str, str]:
                 return told["why"], told.get("cure", "see its log")
     lines = [line for line in f"{done.stdout}\n{done.stderr}".splitlines() if line.strip()]
     return " / ".join(lines[-3:]) or f"it ended with {done.returncode} and said nothing", "look at this message"
+
+
+def is_running(container: str) -> bool:
+    return run(["docker", "inspect", "--format", "{{.State.Status}}", container]).stdout.strip() == "running"
 
 
 def check_node(wanted: dict[str, Any]) -> None:
@@ -114,29 +129,64 @@ def choose(snapshots: list[dict[str, Any]], to: str) -> list[dict[str, Any]]:
 
 
 class Find:
-    def __init__(self, wanted: dict[str, Any]) -> None:
-        self.wanted, self.node, self.to = wanted, wanted["node"], wanted["to"]
+    def __init__(self, wanted: dict[str, Any], check_mode: bool) -> None:
+        self.wanted, self.node, self.to, self.check_mode = wanted, wanted["node"], wanted["to"], check_mode
         self.store = Path(wanted["store"]) / self.node
+        self.on_host = wanted["source"] == "host" and any((self.store / "sets").glob("[0-9]*.json"))
 
     def look(self) -> dict[str, Any]:
         """Raises Refused."""
         check_node(self.wanted)
-        found: dict[str, Any] = {"node": self.node, **NOTHING}
-        if self.to == "nothing":
-            pass
-        elif self.wanted["source"] == "host" and any((self.store / "sets").glob("[0-9]*.json")):
-            found |= {"source": "host", "store": str(self.store), **self.plan(self.store, self.store)}
-        else:
-            found |= {"source": "repository", **self.from_repository()}
+        found: dict[str, Any] = {"node": self.node, "fresh_backup": False, **NOTHING}
+        if self.to != "nothing":
+            found |= self.covering()
         needed = int(found["bytes"] * (1 + SPARE_SHARE)) + SPARE_BYTES + found["copied_bytes"]
         return found | {"needed_bytes": needed, "free_bytes": shutil.disk_usage(self.wanted["data"]).free}
+
+    def covering(self) -> dict[str, Any]:
+        """The backup that holds the moment; a fresh one if need be."""
+        for taken in range(FRESH_BACKUPS):
+            try:
+                return self.existing() | {"fresh_backup": taken > 0}
+            except TooRecent as refusal:
+                self.back_up(otherwise=refusal.cure)
+                if self.check_mode:  # the newest backup stands in for its size and epoch
+                    newest = Find(self.wanted | {"to": "newest"}, check_mode=True).existing()
+                    return newest | {"moment": self.to, "fresh_backup": True}
+        return self.existing() | {"fresh_backup": True}
+
+    def existing(self) -> dict[str, Any]:
+        if self.on_host:
+            return {"source": "host", "store": str(self.store), **self.plan(self.store, self.store)}
+        return {"source": "repository", **self.from_repository()}
+
+    def refusal(self, newest: float) -> type[Refused]:
+        """Whether a fresh backup would help, where the backups reach until ``newest``."""
+        return TooRecent if self.to != "newest" and newest < seconds(self.to) <= time.time() else Refused
+
+    def back_up(self, otherwise: str) -> None:
+        """In check mode it only checks that a backup could be taken."""
+        unit = ["systemctl", "start", f"holdfast-backup@{self.node}"]
+        # The unit also uploads, and may wait hours for the repository: a restore from the host's own store does without.
+        collect = ["docker", "exec", f"backup_{self.node}", "holdfast", "backup", "collect", self.node]
+        collect += ["--data", f"{self.wanted['data']}/{self.node}", "--store", str(self.store)]
+        if stopped := [name for name in (self.node, f"backup_{self.node}") if not is_running(name)]:
+            why, command = f"{' and '.join(stopped)} is not running", f"docker start {' '.join(stopped)} && {' '.join(unit)}"
+        elif not self.check_mode and (done := run(collect if self.on_host else unit)).returncode != 0:
+            why, command = last_words(done)[0], " ".join(unit)
+        else:
+            return
+        raise Refused(
+            f"{self.to} is after the newest backup of {self.node}, and a fresh one cannot be taken: {why}",
+            f"on this host run `{command}`, then run this again; or {otherwise}",
+        )
 
     def plan(self, store: Path, mounted: Path) -> dict[str, Any]:
         """``store``: as the container sees it below ``mounted``."""
         command = ["docker", "run", "--rm", *self.wanted["container"], f"--volume={mounted}:{mounted}:ro", self.wanted["image"]]
         done = run([*command, "backup", "plan", "--store", str(store), "--to", self.to])
         if done.returncode != 0:
-            raise Refused(*last_words(done))
+            raise self.refusal(newest_set(store))(*last_words(done))
         told = json.loads(done.stdout.splitlines()[-1])
         return {"moment": told["moment"], "bytes": told["bytes"], "region_epoch": region_epoch(store, told["moment"])}
 
@@ -163,7 +213,9 @@ class Find:
             raise Refused(f"there is no backup of {self.node} in this host's repository", "let the other nodes fill it (to=nothing)")
         newest = max((snapshot["time"] for snapshot in snapshots), key=seconds)
         if not (candidates := choose(snapshots, self.to)):
-            raise Refused(f"{self.to} is after the newest backup ({shown(newest)})", "choose an earlier moment, or newest")
+            raise self.refusal(seconds(newest) - 1)(
+                f"{self.to} is after the newest backup ({shown(newest)})", "choose an earlier moment, or newest"
+            )
         refusal: Refused | None = None
         for snapshot in candidates:
             store = os.path.commonpath(snapshot["paths"])
@@ -181,11 +233,21 @@ class Find:
         raise refusal
 
 
+def sets(store: Path) -> Iterator[dict[str, Any]]:
+    """What each readable backup says of itself, oldest first."""
+    for path in sorted((store / "sets").glob("[0-9]*.json")):
+        with contextlib.suppress(ValueError, IndexError):
+            yield json.loads(path.read_text().splitlines()[1])
+
+
+def newest_set(store: Path) -> float:
+    return max((made.get("moment", 0) for made in sets(store)), default=0)
+
+
 def region_epoch(store: Path, moment: str) -> int:
     """What the first backup that was made at that moment or later says; 0 if it does not."""
-    for path in sorted((store / "sets").glob("[0-9]*.json")):
-        with contextlib.suppress(ValueError, KeyError, IndexError, TypeError):
-            made = json.loads(path.read_text().splitlines()[1])
+    for made in sets(store):
+        with contextlib.suppress(ValueError, KeyError, TypeError):
             if made["moment"] >= seconds(moment):
                 return int(made["facts"]["guard"]["region_epoch"])
     return 0
@@ -205,7 +267,8 @@ def main() -> None:
     records = {"records": {"type": "path", "default": "/etc/holdfast/redis"}}
     module = AnsibleModule(argument_spec={**texts, **paths, **lists, **source, **records}, supports_check_mode=True)
     try:
-        module.exit_json(changed=False, found=Find(module.params).look())
+        found = Find(module.params, module.check_mode).look()
+        module.exit_json(changed=found["fresh_backup"], found=found)
     except Refused as why:
         module.fail_json(msg=str(why))
 

@@ -7,7 +7,7 @@ argument_specs:
         elements: str
         default: []
         description: Names of the nodes of this host that are restored.
-      restore_to:
+      restore_to: &to
         type: str
         default: newest
         description: The moment, as 2026-05-01T10:14:59Z; `newest` for the newest backup; `nothing` for an empty node, which the others fill.
@@ -79,3 +79,12 @@ argument_specs:
   others: *main
   repair: *main
   verify: *main
+  refresh:
+    short_description: Takes a fresh backup of each node whose newest one in the repository is too old for restore_to
+    options:
+      restore_to: *to
+      restore_backups:
+        type: list
+        elements: dict
+        required: true
+        description: "The newest backup of each node: host (its inventory name), node, and at (the snapshot's time)."

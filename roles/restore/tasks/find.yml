@@ -1,9 +1,9 @@
-# What a restore would use, and whether there is room for it. Changes nothing. Gives the fact __restore_found: a list with, for each node, its node,
-# source (host, repository, nothing), store, snapshot, moment, bytes, region_epoch (0: not known), needed_bytes and free_bytes.
+# What a restore would use, and whether there is room for it. Changes no node. Gives the fact __restore_found: a list with, for each node, its node,
+# source (host, repository, nothing), store, snapshot, moment, bytes, region_epoch (0: not known), needed_bytes, free_bytes and fresh_backup.
 - name: Assert what a restore needs
   ansible.builtin.import_tasks: preflight.yml
 
-- name: Read which backups there are for the moment
+- name: Find a backup for that time, or take a fresh one
   restore_find:
     node: "{{ item }}"
     to: "{{ restore_to }}"
@@ -16,11 +16,19 @@
     restic: "{{ __restore_restic }}"
   loop: "{{ restore_nodes }}"
   register: __restore_looked
-  check_mode: false
 
 - name: Record what was found
   ansible.builtin.set_fact:
     __restore_found: "{{ __restore_looked.results | map(attribute='found') | list }}"
+
+- name: Write which nodes need a fresh backup
+  ansible.builtin.debug:
+    msg: >-
+      {{ restore_to }} is after the newest backup of {{ __restore_refreshed | join(', ') }}, so
+      {{ 'a real run takes a fresh backup first' if ansible_check_mode else 'a fresh backup was taken' }}.
+  vars:
+    __restore_refreshed: "{{ __restore_found | selectattr('fresh_backup') | map(attribute='node') | list }}"
+  when: __restore_refreshed | length > 0
 
 - name: Assert that there is room beside the data, which is kept
   ansible.builtin.assert:

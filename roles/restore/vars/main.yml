@@ -3,6 +3,7 @@ __restore_place: "{{ restore_data_directory }}/.restore"
 __restore_count_tries: 60
 __restore_log: /run/holdfast-restore.log
 __restore_moment: '^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}Z$'
+__restore_outdated: "{{ restore_backups | restore_outdated(restore_to) }}"
 __restore_started: !unsafe '{{.Name}} {{.State.StartedAt}}'
 
 # A container for `holdfast backup`: no network, no capabilities, the owner of the nodes' files, and behind the service in line for the processor.

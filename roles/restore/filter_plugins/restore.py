@@ -1,0 +1,30 @@
+"""Which backups in the repository are too old for a restore to a point in time."""
+
+from __future__ import annotations
+
+import contextlib
+import time
+from datetime import datetime
+from typing import Any
+
+#: A snapshot bears the time of its upload, and the node was read up to so long before.
+UPLOAD_DELAY_SECONDS = 60
+
+
+def restore_outdated(backups: list[dict[str, Any]], to: str) -> list[dict[str, Any]]:
+    """Those of ``backups`` (host, node, at) that may end before ``to``. None for `newest`, or for the future, which no backup helps."""
+    if to == "newest" or (wanted := datetime.fromisoformat(to).timestamp()) > time.time():
+        return []
+    return [backup for backup in backups if _seconds(backup["at"]) < wanted + UPLOAD_DELAY_SECONDS]
+
+
+def _seconds(stamp: str) -> float:
+    """Hosts write the times of their own snapshots: one that cannot be read counts as old."""
+    with contextlib.suppress(ValueError, OverflowError):
+        return datetime.fromisoformat(stamp).timestamp()
+    return 0.0
+
+
+class FilterModule:
+    def filters(self) -> dict[str, Any]:
+        return {"restore_outdated": restore_outdated}

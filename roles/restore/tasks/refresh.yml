@@ -1,0 +1,18 @@
+# For a restore from the repository on another host: each of restore_backups that is too old for restore_to is taken again, on its node's host.
+- name: Write which nodes need a fresh backup
+  ansible.builtin.debug:
+    msg: >-
+      The newest backup of {{ item.node }} may not reach {{ restore_to }}. {{ 'A real run takes' if ansible_check_mode else 'Taking' }} a fresh one,
+      on {{ item.host }}: systemctl start holdfast-backup@{{ item.node }}
+  loop: "{{ __restore_outdated }}"
+  loop_control:
+    label: "{{ item.host }}: {{ item.node }}"
+
+- name: Take a fresh backup and upload it
+  ansible.builtin.command:
+    argv: [systemctl, start, "holdfast-backup@{{ item.node }}"]
+  delegate_to: "{{ item.host }}"
+  loop: "{{ __restore_outdated }}"
+  loop_control:
+    label: "{{ item.host }}: {{ item.node }}"
+  changed_when: true
