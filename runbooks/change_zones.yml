@@ -34,6 +34,9 @@
   any_errors_fatal: true
   tags: always
   tasks:
+    - name: Check the client's token and CA certificate
+      ansible.builtin.import_role: {name: drill, tasks_from: credentials}
+
     - name: Read which nodes each host was given
       ansible.builtin.import_role: {name: upkeep, tasks_from: look}
 

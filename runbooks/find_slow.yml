@@ -44,6 +44,10 @@
   any_errors_fatal: true
   tags: always
   tasks:
+    - name: Check the client's token and CA certificate
+      ansible.builtin.import_role: {name: drill, tasks_from: credentials}
+      when: out is defined or back is defined
+
     - &client
       name: Start a client that reads and writes meanwhile
       ansible.builtin.import_role: {name: drill, tasks_from: times}

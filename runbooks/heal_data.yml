@@ -38,6 +38,9 @@
   become: true
   tags: always
   tasks:
+    - name: Check the client's token and CA certificate
+      ansible.builtin.import_role: {name: drill, tasks_from: credentials}
+
     - name: Read which region serves
       ansible.builtin.import_role: {name: restore_region, tasks_from: side}
 

@@ -42,6 +42,9 @@
   any_errors_fatal: true
   tags: always
   tasks:
+    - name: Check the client's token and CA certificate
+      ansible.builtin.import_role: {name: drill, tasks_from: credentials}
+
     - name: Read which version runs
       ansible.builtin.import_role: {name: versions, tasks_from: look}
 

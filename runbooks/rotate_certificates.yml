@@ -40,6 +40,9 @@
   any_errors_fatal: true
   tags: always
   tasks:
+    - name: Check the client's token and CA certificate
+      ansible.builtin.import_role: {name: drill, tasks_from: credentials}
+
     - name: Assert that this stage of the CA comes next
       ansible.builtin.include_role: {name: pki, tasks_from: ca_stage_preflight}
       when: renew == 'ca'

@@ -48,6 +48,11 @@
     - name: Assert that this stage comes next
       ansible.builtin.import_role: {name: rotation, tasks_from: preflight}
 
+    - name: Check the client's token and CA certificate
+      ansible.builtin.import_role: {name: drill, tasks_from: credentials}
+      # Rotating the tokens is how a lost one is replaced.
+      vars: {drill_credentials: "{{ ['ca'] if 'tokens' in __rotation_kinds and 'use' in __rotation_plan else ['token', 'ca'] }}"}
+
 - name: 3 Confirm
   hosts: zones:operations
   become: true

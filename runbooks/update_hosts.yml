@@ -37,6 +37,9 @@
   any_errors_fatal: true
   tags: always
   tasks:
+    - name: Check the client's token and CA certificate
+      ansible.builtin.import_role: {name: drill, tasks_from: credentials}
+
     - name: Read which part each node plays, and which region serves
       ansible.builtin.include_role: {name: redis_node, tasks_from: observe}
       when: inventory_hostname in groups.zones

@@ -305,7 +305,8 @@ class CallbackModule(CallbackBase):
         if self.record["drill"]:
             drill_evidence.stop_client(self.place.parent)
             self._after_a_drill()
-        self._display.display(f"\nEvidence: {self.place} (verdict: {json.loads(self.place.read_text())['verdict']})")
+        outcome = f"; {outcome}" if (outcome := self.record["facts"].get("outcome")) else ""
+        self._display.display(f"\nEvidence: {self.place} (verdict: {json.loads(self.place.read_text())['verdict']}{outcome})")
 
     def _end_there(self, stop: runbook_stop.Stop) -> None:
         """Put back what was changed, where that can be, and say what to do."""

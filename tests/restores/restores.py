@@ -163,6 +163,8 @@ class Restores:
             "evidence_lock_file": str(self.cluster.root / "locks/runbook.lock"),
             "drill_directory": str(self.cluster.root),
             "drill_zones": [],
+            "drill_replay_urls": {},
+            "evidence_metrics_hosts": [],
             "drill_urls": {mode: f"http://127.0.0.1:{app.port}" for mode, app in faces.items()},
             # Without TLS there is no authority to name.
             "__drill_client_arguments": ["--token-file", str(self.cluster.root / "token")],
@@ -170,9 +172,14 @@ class Restores:
             "drill_authorization_file": str(self.cluster.root / "token"),
         }
         given = {"host": "here", "node": "db_g1", "confirm": "db_g1", "reason": "a try of the runbook", **settings, **variables}
-        return self._ansible(ROOT / "runbooks/restore_node.yml", *arguments, **given)
+        # The real one writes below /etc; the node here is a primary anyway.
+        stand_in = self.cluster.root / "roles/redis_node/tasks/primaries.yml"
+        stand_in.parent.mkdir(parents=True, exist_ok=True)
+        stand_in.write_text("[]\n")
+        roles = {"ANSIBLE_ROLES_PATH": f"{self.cluster.root}/roles:{ROOT}/roles"}
+        return self._ansible(ROOT / "runbooks/restore_node.yml", *arguments, env=roles, **given)
 
-    def _ansible(self, file: Path, *arguments: str, **variables: Any) -> tuple[int, str]:
+    def _ansible(self, file: Path, *arguments: str, env: dict[str, str] | None = None, **variables: Any) -> tuple[int, str]:
         given = {
             "restore_host_nodes": [self.address("db_g1")],
             "restore_peers": [self.address("db_g2"), self.address("db_g3")],
@@ -187,7 +194,7 @@ class Restores:
         hosts = self.cluster.root / "hosts.yml"
         hosts.write_text("all: {children: {zones: {hosts: {here: {ansible_connection: local}}}}}\n")
         path = f"{self.place}:{os.environ['PATH']}"
-        done = playbook(file, "-i", hosts, "-e", json.dumps(given), *arguments, PATH=path)
+        done = playbook(file, "-i", hosts, "-e", json.dumps(given), *arguments, PATH=path, **env or {})
         return done.returncode, re.sub(r"\s+", " ", done.stdout + done.stderr)
 
     def records(self) -> list[dict[str, Any]]:

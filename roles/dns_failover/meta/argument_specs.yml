@@ -104,7 +104,7 @@ argument_specs:
   preflight: *main
   point:
     short_description: Moves the public names to another region, on this server
-    options:
+    options: &move
       <<: *options
       dns_failover_region:
         type: str
@@ -114,6 +114,9 @@ argument_specs:
         type: int
         required: true
         description: The region epoch of that move; above the one held, or this server refuses.
+  check_point:
+    short_description: Refuses what point would refuse, and changes nothing
+    options: *move
   verify:
     short_description: Fails unless all asked name servers answer and agree. Records region and epoch as the fact __dns_failover_agreed
     options: *options

@@ -41,7 +41,7 @@
 
 - name: Verify that this server answers
   ansible.builtin.include_tasks: answers.yml
-  when: not ansible_check_mode
+  when: not ansible_check_mode and __dns_failover_dry_run is undefined
 
 - name: Assert that it answers the new region
   ansible.builtin.assert:
@@ -52,4 +52,4 @@
       {{ inventory_hostname }} answers region {{ __dns_failover_asked.answers[0].region }}, epoch {{ __dns_failover_asked.answers[0].epoch }}, not
       {{ dns_failover_region }}, {{ dns_failover_epoch }}: somebody else moves the names at this moment. Agree who goes on, then take a higher epoch.
     quiet: true
-  when: not ansible_check_mode
+  when: not ansible_check_mode and __dns_failover_dry_run is undefined
