@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 import pytest
 from runbook_stage import ROOT, Stage
 
-FILTERS = runpy.run_path(str(ROOT / "plugins/filter/argument_forms.py"))["FilterModule"]().filters()
+FILTERS = runpy.run_path(str(ROOT / "roles/evidence/filter_plugins/argument_forms.py"))["FilterModule"]().filters()
 NODES = [{"name": "db_g1", "host": "d1.example.net"}, {"name": "db_g2", "host": "e1"}, {"name": "db_g3", "host": "e1"}]
 RUN = "20260501T101459Z-restore_region"
 

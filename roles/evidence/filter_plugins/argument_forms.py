@@ -1,6 +1,7 @@
 """Runbook arguments as people type and paste them, in the one form that roles and hosts take.
 
 Each filter returns what it does not recognize unchanged, so that the refusal can quote it.
+Roles that use these filters link to this file: a search path in ansible.cfg would be missing from users' own configurations.
 """
 
 from __future__ import annotations
@@ -11,7 +12,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "app/src"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "app/src"))
 
 from holdfast import moments
 

@@ -1,0 +1,1 @@
+../../evidence/filter_plugins/argument_forms.py
