@@ -43,8 +43,9 @@
   tags: always
   vars: {region_accept_unreached: "{{ accept_unfenced | default('') == region_other }}"}
   tasks:
-    - name: Check the client's token and CA certificate
+    - name: Check the client's token and CA certificate; an outage does not wait for them
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
+      vars: {drill_credentials_required: false}
 
     - name: Assert that no region serves and this one may, and under which epoch
       ansible.builtin.import_role: {name: region, tasks_from: opening}
@@ -180,6 +181,7 @@
   tasks:
     - name: Read and write as a client, through the public names
       ansible.builtin.include_role: {name: drill, tasks_from: client}
+      when: __drill_missing | length == 0
 
 - name: 8 Close
   hosts: region_{{ to | default('') }}
@@ -197,3 +199,5 @@
 
     - name: Close the run
       ansible.builtin.import_role: {name: evidence, tasks_from: close}
+      vars:
+        evidence_facts: "{{ {'outcome': 'switched, not verified'} if __drill_missing else {} }}"

@@ -103,14 +103,15 @@ def test_the_names_are_checked_in_preflight(runbook):
     assert "dns_failover/check_point" in [entry for play in plays(runbook) if play["name"] == "2 Preflight" for entry in entries(play)]
 
 
-def test_a_failover_without_the_token_ends_as_switched_not_verified(stage, credentials):
+@pytest.mark.parametrize(("runbook", "switch"), [("dr_failover", "promote"), pytest.param("open_region", "open", marks=pytest.mark.long)])
+def test_an_outage_runbook_without_the_token_ends_as_switched_not_verified(stage, credentials, runbook, switch):
     os.remove(credentials["drill_authorization_file"])
-    done = stage.run("dr_failover", **credentials)
-    assert done.code == 0 and "region/promote" in called(done) and "drill/client" not in called(done), done.said
+    done = stage.run(runbook, **credentials)
+    assert done.code == 0 and f"region/{switch}" in called(done) and "drill/client" not in called(done), done.said
     assert done.said.index(credentials["drill_authorization_file"]) < done.said.index("3 Confirm"), "the warning comes first"
     [record] = done.records
     assert record["facts"]["outcome"] == "switched, not verified" in done.said.rpartition("Evidence:")[2], done.said
-    assert drill.parse(record, record["run"]).runbook == "dr_failover", "readers of format 1 open it"
+    assert drill.parse(record, record["run"]).runbook == runbook, "readers of format 1 open it"
 
 
 @pytest.mark.parametrize("runbook", sorted(GIVEN))
