@@ -15,6 +15,7 @@ from werkzeug.test import create_environ, run_wsgi_app
 
 from holdfast import settings
 from holdfast.server.api import create_app
+from holdfast.server.connection import Connection
 from holdfast.server.fast_path import answers, simple
 from holdfast.server.operations import Operations
 from holdfast.server.rate_counts import LimitCounts
@@ -96,6 +97,7 @@ class Ways:
     def by_wsgi(self, app: Any, method: str, target: str, headers: dict[str, str], body: bytes) -> Seen:
         environ = create_environ(target, method=method, headers=headers, data=body)
         environ |= {"RAW_URI": target, "REMOTE_ADDR": "127.0.0.1", "wsgi.input_terminated": True}
+        environ["gunicorn.socket"] = Connection(None, 30)
         environ["CONTENT_LENGTH"] = headers.get("Content-Length", str(len(body)))
 
         def run() -> tuple[int, dict[str, str], bytes]:
@@ -112,7 +114,7 @@ class Ways:
             return None
 
         def run() -> tuple[int, dict[str, str], bytes]:
-            done = self.fast(head, body, "127.0.0.1")
+            done = self.fast(head, body, "127.0.0.1", Connection(None, 30))
             return done.status, {**dict(done.headers), "Content-Length": str(len(done.body))}, done.body
 
         return self._seen(run)
