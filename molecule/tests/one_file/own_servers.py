@@ -84,6 +84,7 @@ class Own(Lab):
             ansible_ssh_common_args=f"-o UserKnownHostsFile={self.home}/known_hosts -o IdentitiesOnly=yes",
             app_rate_limits="unlimited",
             audit_owns_kernel=False,
+            verify_accepted={"The kernel records changes of rights and settings": "containers share one kernel"},
             redis_node_maxmemory_bytes=536870912,
             lab_state_dir=str(paths.STATE),
         )
