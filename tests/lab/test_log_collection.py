@@ -143,12 +143,24 @@ def chain(tmp_path, processes) -> Chain:
     return Chain(tmp_path, processes)
 
 
+def test_nothing_is_lost_before_the_collector_has_ever_answered(chain):
+    chain.write(100)
+    chain.send()
+    wait_for(lambda: "COLLECTOR_AWAY" in chain.processes.said("send"), "the sender noticed nothing")
+    chain.processes.end("send", signal.SIGKILL)
+    chain.rotate(1)
+    chain.write(10)
+    chain.collect()
+    chain.send()
+    assert set(chain.wait_for_all().values()) == {1}
+
+
 def test_nothing_is_lost_while_the_collector_is_away(chain):
     """And the log is closed and compressed meanwhile, and the sender killed and started again."""
     chain.collect()
     chain.send()
     chain.write(100)
-    chain.wait_for_all()
+    chain.wait_until_recorded()
     chain.processes.end("collect", signal.SIGKILL)
     chain.write(5000)
     wait_for(lambda: "COLLECTOR_AWAY" in chain.processes.said("send"), "the sender noticed nothing")
