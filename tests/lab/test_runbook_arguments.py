@@ -10,7 +10,7 @@ import sys
 
 import pytest
 from ansible.parsing.splitter import parse_kv
-from holdfast.given_text import printable
+from holdfast.escaping import printable
 from loaded_ansible import playbook
 from role_modules import load
 from runbook_stage import GIVEN, Stage

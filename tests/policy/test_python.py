@@ -9,7 +9,7 @@ from conftest import ROOT, Break, break_tree, ids
 #: Lowest first. A folder, or a module that stands in none, imports only what is on a line above its own.
 ORDER = """
 locks
-__init__ errors versions moments given_text
+__init__ errors versions moments given_text escaping
 addresses keys telemetry
 settings
 probe nodes

@@ -1,4 +1,4 @@
-"""Text that comes from people: files written by hand (secrets, tokens, lists), and clients' keys."""
+"""Text files that people write by hand: secrets, tokens, lists."""
 
 from __future__ import annotations
 
@@ -18,13 +18,3 @@ def decode(raw: bytes) -> str:
 def read(path: Path) -> str:
     """Raises OSError and UnicodeDecodeError."""
     return decode(path.read_bytes())
-
-
-def printable(text: str) -> str:
-    """For a terminal: invisible characters become Python escapes, and a backslash is doubled.
-
-    Two different texts never look the same because of an escape, and Ansible decodes the result in ``-e 'key="..."'``.
-    """
-    return "".join(
-        char if char.isprintable() and char != "\\" else char.encode("unicode_escape").decode() for char in text
-    )

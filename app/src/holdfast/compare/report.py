@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from ..given_text import printable
+from ..escaping import printable
 from ..moments import shown
 from ..versions import TOMBSTONE
 from .judge import (

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from ..escaping import printable
 from ..evidence.markup import Child, Html, page, tag
 from ..evidence.style import STYLE
 from ..evidence.words import moment
-from ..given_text import printable
 from .findings import CRITICAL, Finding
 from .report import CAN_WAIT, CANNOT_WAIT, FINE, Report, age
 

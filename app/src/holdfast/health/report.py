@@ -7,8 +7,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
+from ..escaping import printable
 from ..evidence.words import duration
-from ..given_text import printable
 from .findings import CRITICAL, Finding, found, merged
 from .host import differing_versions, image_of
 from .judge import HERE

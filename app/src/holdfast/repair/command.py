@@ -13,7 +13,7 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any
 
-from ..given_text import printable
+from ..escaping import printable
 from ..nodes.guard import Guard
 from ..nodes.look import RegionNodes
 from ..nodes.status import Status, hidden, superseded_by
