@@ -35,7 +35,7 @@ SHOW = """
           {{ all }}
 """
 #: What the example and the lab have decided otherwise since then.
-DECIDED_SINCE = {"baseline_sysctl", "logs_service_events"}
+DECIDED_SINCE = {"baseline_sysctl", "logs_service_events", "pki_renew_before_days"}
 Found = dict[str, dict[str, Any]]
 
 

@@ -34,11 +34,12 @@ NOTHING = {"changed": False, "rc": 0, "stdout": "", "stdout_lines": [], "results
 FOUND: dict[str, Any] = {
     "__drill_report": {"stdout": '{"rto_seconds": 12.5}'},
     "__dns_failover_asked": {"answers": [{"epoch": 7}]},
+    "__drill_missing": ["a token file"],
     "__drill_extracts": {"files": []},
     "__pki_trusted": {"stdout": "the certificate of another CA"},
     "__redis_node_live": {"results": [{"stdout_lines": []}]},
     "__redis_node_recorded": {"results": [{"stdout": ""}]},
-    "__region_seen": {"region": "west", "epoch": 3, "nodes": {}, "peers": {}},
+    "__region_seen": {"region": "west", "epoch": 3, "nodes": {"db_g1": {"reachable": False, "reason": "refused"}}, "peers": {}},
     "__region_unreached": ["a1.east.example.net"],
     "__restore_epoch": 3,
     "ansible_play_hosts": [],
@@ -46,6 +47,9 @@ FOUND: dict[str, Any] = {
     "item": NODE | {0: {"stat": {"exists": False}}, 1: {"stdout": "a run"}},
     "monitoring_fault": {"kind": "power", "at": "2026-05-01T10:14:59.000Z"},
     "restore_undo": "a run",
+    "verify_monitors": [],
+    "verify_node_zones": ["a", "b", "c"],
+    "verify_runbooks_directory": str(ROOT / "runbooks"),
 }
 
 

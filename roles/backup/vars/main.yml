@@ -27,8 +27,8 @@ __backup_access_more:
   - {name: repository, content: "{{ __backup_repository_url }}"}
   - {name: password, content: "{{ backup_repository_password }}"}
 __backup_access_files: >-
-  {{ __backup_access_more + (__backup_access_ca if __backup_has_ca else []) + __backup_access_kinds[__backup_kind]
-     + ([{'name': 'system_cas', 'content': ''}] if __backup_has_ca and backup_trusts_system_cas | bool else []) }}
+  {{ __backup_access_more + (__backup_access_ca + __backup_system_cas if __backup_has_ca else []) + __backup_access_kinds[__backup_kind] }}
+__backup_system_cas: "{{ [{'name': 'system_cas', 'content': ''}] if backup_trusts_system_cas | bool else [] }}"
 __backup_has_ca: "{{ backup_ca_file != '' and __backup_kind != 'sftp' }}"
 __backup_access_ca:
   - name: ca.pem
