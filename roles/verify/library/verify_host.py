@@ -236,7 +236,9 @@ class Host:
         root = root if keeps_root and root in ("prohibit-password", "without-password") else "no"
         wanted = {"passwordauthentication": "no", "permitrootlogin": root, "kbdinteractiveauthentication": "no"}
         wrong = [f"{name} {settings.get(name)}" for name, value in wanted.items() if settings.get(name) != value]
-        return not wrong, "; ".join(wrong) or ("keys only, not as root" if root == "no" else "keys only; root is exempt (baseline_root_login)")
+        return not wrong, "; ".join(wrong) or (
+            "keys only, not as root" if root == "no" else "keys only; root is exempt (baseline_root_login)"
+        )
 
     def updates(self) -> tuple[bool | None, str]:
         for timer in ("apt-daily.timer", "apt-daily-upgrade.timer"):
