@@ -56,6 +56,7 @@ def failover(tmp_path, regions, ssh):
     return lambda *options, **more: stage.run("dr_failover", *options, to="east", confirm="east", ansible_port=ssh, **more)
 
 
+@pytest.mark.long
 def test_after_a_primary_was_dead_for_days_the_printed_advice_completes_the_failover(regions, failover):
     west, east, reason = regions.west, regions.east, "-h says $HOME is full"
     assert west.run("serve", "cp").write("k", "acknowledged").status == 200
