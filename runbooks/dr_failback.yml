@@ -71,7 +71,7 @@
     - name: Assert that every name server answers, and the same
       ansible.builtin.import_role: {name: dns_failover, tasks_from: verify}
 
-    - name: Check that the name server would move the public names
+    - name: Check that the name server would accept the DNS change
       ansible.builtin.import_role: {name: dns_failover, tasks_from: check_point}
       vars: {dns_failover_region: "{{ to }}", dns_failover_epoch: "{{ hostvars.localhost.serving_epoch | int + 1 }}"}
 

@@ -95,7 +95,7 @@
           {{ __region_unreached | map('extract', hostvars, '__dns_failover_observed') | selectattr('answers') | rejectattr('server', 'in', region_moved) }}
         region_accept_unreached: "{{ region_answering | length == 0 }}"
 
-    - name: Check that the name server would move the public names
+    - name: Check that the name server would accept the DNS change
       ansible.builtin.import_role: {name: dns_failover, tasks_from: check_point}
 
     - name: Record the name servers that answer as a group
