@@ -26,8 +26,8 @@ repos:
       - id: mypy
         name: mypy
         language: system
-        entry: .venv/bin/mypy bin/lab_lib
-        files: ^bin/lab_lib/.*\.py$
+        entry: .venv/bin/mypy cli/holdfast_cli
+        files: ^cli/holdfast_cli/.*\.py$
         pass_filenames: false
       - id: mypy-app
         name: mypy (app)

@@ -9,9 +9,9 @@ import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "bin"))
+sys.path.insert(0, str(ROOT / "cli"))
 try:
-    from lab_lib.paths import STATE
+    from holdfast_cli.paths import STATE
 except ImportError:  # a copy of this inventory, away from bin/lab
     STATE = ROOT / ".lab"
 PREFIX = STATE / "address_prefix"

@@ -24,7 +24,7 @@ def checkout(tmp_path):
     """This one's files with an environment of their own, which holds the same packages."""
     place = tmp_path / "Jürgen's 100% Büro" / "holdfast"
     place.mkdir(parents=True)
-    for name in ("ansible.cfg", "bin", "inventories", "playbooks", "plugins", "roles"):
+    for name in ("ansible.cfg", "bin", "cli", "inventories", "playbooks", "plugins", "roles"):
         (place / name).symlink_to(ROOT / name)
     subprocess.run([sys.executable, "-m", "venv", "--without-pip", place / ".venv"], check=True)
     [packages] = (place / ".venv/lib").glob("*/site-packages")

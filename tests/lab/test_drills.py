@@ -12,11 +12,13 @@ from pathlib import Path
 import pytest
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "bin"), str(ROOT / "molecule/tests")]
+sys.path.insert(0, str(ROOT / "molecule/tests"))
 
 import regions  # noqa: E402
-from lab_lib import drill_keys, drill_numbers, drills, hosts, machine, paths, report, roundtrip  # noqa: E402
-from lab_lib.report import Problem  # noqa: E402
+from holdfast_cli import paths, progress, smoke_test  # noqa: E402
+from holdfast_cli.dev import drill_keys, drill_numbers, drills  # noqa: E402
+from holdfast_cli.lab import hosts, machine  # noqa: E402
+from holdfast_cli.progress import Problem  # noqa: E402
 
 
 def record(runbook="dr_failover", **changed):
@@ -125,7 +127,7 @@ def lab(monkeypatch):
     monkeypatch.setattr(hosts, "read_inventory", lambda: hosts.Lab("192.0.2.0/24", "admin", found, "east"))
     monkeypatch.setattr(drills, "READY_SECONDS", 0)
     said = {"east": "ready", "west": "standby"}
-    monkeypatch.setattr(roundtrip, "health", lambda edge, _mode, _client=None: said[edge.region])
+    monkeypatch.setattr(smoke_test, "health", lambda edge, _mode, _client=None: said[edge.region])
     return said
 
 
@@ -165,7 +167,7 @@ def test_an_edge_that_is_not_ready_serves_nobody(lab, capsys, east):
 def test_an_edge_that_missed_one_look_is_looked_at_again(lab, monkeypatch):
     monkeypatch.setattr(drills, "READY_SECONDS", 20)
     looks = iter(["no answer", "ready"])
-    monkeypatch.setattr(roundtrip, "health", lambda edge, _mode, _client=None: next(looks) if edge.region == "east" else "standby")
+    monkeypatch.setattr(smoke_test, "health", lambda edge, _mode, _client=None: next(looks) if edge.region == "east" else "standby")
     drills._expect(hosts.read_inventory(), "east", drill("dr_failback"))
 
 
@@ -176,7 +178,7 @@ def test_what_stops_the_drills_is_said_and_judged_as_not_held(lab, monkeypatch, 
 
     monkeypatch.setattr(drills, "_load", stop)
     monkeypatch.setattr(paths, "LOGS", tmp_path)
-    monkeypatch.setattr(report.Report.__init__, "__defaults__", (tmp_path,))
+    monkeypatch.setattr(progress.Report.__init__, "__defaults__", (tmp_path,))
     assert drills.main(["--json", str(tmp_path / "said.json")], "") == 1
     out = capsys.readouterr().out
     assert f"Cause: {problem}" in out and "Cure:" in out
@@ -186,7 +188,7 @@ def test_what_stops_the_drills_is_said_and_judged_as_not_held(lab, monkeypatch, 
 def test_numbers_that_cannot_be_written_are_said_without_a_traceback(lab, monkeypatch, capsys, tmp_path):
     monkeypatch.setattr(drills, "_load", lambda *_: "none")
     monkeypatch.setattr(drills, "_round", lambda *given: given[-1].append(drill()))
-    monkeypatch.setattr(report.Report.__init__, "__defaults__", (tmp_path,))
+    monkeypatch.setattr(progress.Report.__init__, "__defaults__", (tmp_path,))
     assert drills.main(["--count", "1"], "") == 0
     assert drills.main(["--count", "1", "--json", "/dev/full"], "") == 1
     out = capsys.readouterr().out
@@ -199,8 +201,8 @@ def test_ctrl_c_waits_for_what_the_runbook_then_puts_in_order(tmp_path):
     command = f"""
 import sys
 from pathlib import Path
-sys.path.insert(0, {str(ROOT / "bin")!r})
-from lab_lib.report import Report
+sys.path.insert(0, {str(ROOT / "cli")!r})
+from holdfast_cli.progress import Report
 Report("x", 1, Path(".")).stream([sys.executable, "-c", {runbook!r}], print)
 """
     process = subprocess.Popen(

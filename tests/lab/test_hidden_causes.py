@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 import redis_tasks
 import yaml
-from lab_lib import site
+from holdfast_cli.playbook import Watcher
 from loaded_ansible import playbook
 from loaded_python import ansible_vault, python
 from runs import ROOT
@@ -86,7 +86,7 @@ def test_why_the_vault_cannot_be_written_is_shown(tmp_path):
 
 def test_site_shows_the_message_of_a_task_with_no_log(tmp_path):
     task = {"ansible.builtin.assert": {"that": "false", "fail_msg": "the password is too short"}, "no_log": True, "loop": [1]}
-    watcher = site.Watcher(type("Step", (), {"say": print, "sub": print})())
+    watcher = Watcher(type("Step", (), {"say": print, "sub": print})())
     for line in run(tmp_path, [task], "-v")[1].splitlines():
         watcher.line(line)
     assert "the password is too short" in watcher.errors[0]

@@ -6,13 +6,13 @@ import subprocess
 import sys
 from pathlib import Path
 
+import loaded_ansible
 import pytest
-from loaded_ansible import playbook
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "bin"))
 
-from lab_lib import cli, hosts, machine, paths, report, roundtrip, secrets_files, site  # noqa: E402
+from holdfast_cli import paths, playbook, progress, smoke_test  # noqa: E402
+from holdfast_cli.lab import hosts, machine, main, secrets_files  # noqa: E402
 
 
 @pytest.fixture
@@ -30,20 +30,20 @@ def state(tmp_path, monkeypatch):
 
 
 def test_unknown_command_names_the_cure(capsys):
-    assert cli.main(["bring-up"], "usage") == 2
+    assert main.main(["bring-up"], "usage") == 2
     assert "Cure:" in capsys.readouterr().out
 
 
 def test_no_root_is_refused_before_anything(monkeypatch, capsys):
     monkeypatch.setattr(os, "geteuid", lambda: 1000)
-    assert cli.main([], "usage") == 1
+    assert main.main([], "usage") == 1
     assert capsys.readouterr().out == "Cause: bin/lab makes containers that act as hosts, and that needs root\nCure:  sudo bin/lab\n"
 
 
 def test_no_room_is_refused_before_anything(monkeypatch, capsys):
     monkeypatch.setattr(os, "geteuid", lambda: 0)
     monkeypatch.setattr(machine.shutil, "disk_usage", lambda _: machine.shutil._ntuple_diskusage(10**12, 10**12, 287 * 10**6))
-    assert cli.main([], "usage") == 1
+    assert main.main([], "usage") == 1
     out = capsys.readouterr().out
     assert "0.3 GB free" in out and "Cure:" in out
 
@@ -52,14 +52,14 @@ def test_no_room_is_refused_before_anything(monkeypatch, capsys):
 def test_a_folder_in_which_ssh_would_fail_is_refused_before_anything(monkeypatch, capsys, name):
     monkeypatch.setattr(os, "geteuid", lambda: 0)
     monkeypatch.setattr(paths, "OWNER", Path(f"/home/anna/{name}/holdfast"))
-    assert cli.main([], "usage") == 1
+    assert main.main([], "usage") == 1
     out = capsys.readouterr().out
     assert f"/home/anna/{name}/holdfast, and the lab cannot work" in out and "Cure:  move the checkout" in out
 
 
 def test_failing_command_becomes_cause_cure_and_log(state, capsys):
-    log = report.Report("try", 1, state / "log")
-    with pytest.raises(report.Problem) as caught:
+    log = progress.Report("try", 1, state / "log")
+    with pytest.raises(progress.Problem) as caught:
         with log.step("Install"):
             log.command(["sh", "-c", "echo E: Failed to fetch; exit 100"], cause="the mirror failed", cure="try again")
     log.fail(caught.value)
@@ -69,9 +69,9 @@ def test_failing_command_becomes_cause_cure_and_log(state, capsys):
 
 
 def test_a_command_that_is_told_to_end_takes_along_what_it_has_started(tmp_path):
-    said = "import pathlib, sys; from lab_lib.report import Report; "
+    said = "import pathlib, sys; from holdfast_cli.progress import Report; "
     said += "Report('try', 1, pathlib.Path(sys.argv[1])).stream(['sh', '-c', 'echo $$; exec sleep 99'], lambda pid: print(pid, flush=True))"
-    process = subprocess.Popen([sys.executable, "-c", said, tmp_path], cwd=ROOT / "bin", stdout=subprocess.PIPE, text=True)
+    process = subprocess.Popen([sys.executable, "-c", said, tmp_path], cwd=ROOT / "cli", stdout=subprocess.PIPE, text=True)
     started = int(process.stdout.readline())
     process.terminate()
     assert process.wait(timeout=60) == 143
@@ -87,8 +87,8 @@ def test_engine_that_does_not_start_names_its_log(state, monkeypatch):
     monkeypatch.setattr(machine, "ENGINE_PID", state / "dockerd.pid")
     monkeypatch.setattr(machine.time, "sleep", lambda _: None)
     monkeypatch.setattr(machine.subprocess, "Popen", lambda *_, **__: type("P", (), {"pid": 1})())
-    with pytest.raises(report.Problem, match="does not answer") as caught:
-        machine.engine(report.Report("try", 1, state / "log"))
+    with pytest.raises(progress.Problem, match="does not answer") as caught:
+        machine.engine(progress.Report("try", 1, state / "log"))
     assert "dockerd.log" in caught.value.cure
 
 
@@ -96,8 +96,8 @@ def test_lab_of_another_checkout_is_left_alone(state, monkeypatch):
     monkeypatch.setattr(hosts, "owner", lambda: str(state))
     lab = hosts.Lab("172.30.77.0/24", "admin", [])
     for act in (lambda r: hosts.make(r, lab, "image"), lambda r: hosts.remove(r, any_owner=False)):
-        with pytest.raises(report.Problem, match=f"made from {state}") as caught:
-            act(report.Report("try", 1, state / "log"))
+        with pytest.raises(progress.Problem, match=f"made from {state}") as caught:
+            act(progress.Report("try", 1, state / "log"))
         assert "remove it: holdfast-deploy lab down (or bin/lab down --any" in caught.value.cure  # no checkout is there
 
 
@@ -108,7 +108,7 @@ def test_lab_of_a_checkout_that_is_gone_makes_room(state, monkeypatch, host_prog
     monkeypatch.setattr(hosts, "_make_key", lambda _: None)
     monkeypatch.setattr(hosts, "_make_network", lambda *_: None)
     monkeypatch.setattr(paths, "KNOWN_HOSTS", state / "known")
-    assert hosts.make(report.Report("try", 1, state / "log"), hosts.Lab("172.30.77.0/24", "admin", []), "image") == "there"
+    assert hosts.make(progress.Report("try", 1, state / "log"), hosts.Lab("172.30.77.0/24", "admin", []), "image") == "there"
     assert "docker rm -f -v" in (host_programs / "asked").read_text()
 
 
@@ -141,14 +141,14 @@ def test_a_host_that_cannot_be_used_is_named_with_a_cure(state, host_programs, m
     monkeypatch.setattr(hosts, "SSH_SECONDS", 0)
     (host_programs / f"{program}.fails").write_text("99\n")
     lab = hosts.Lab("", "admin", [hosts.Host("lab-a1", "192.0.2.1", "a", "east", True)])
-    with pytest.raises(report.Problem, match=cause) as caught:
+    with pytest.raises(progress.Problem, match=cause) as caught:
         hosts._wait_until_usable(lab, lab.hosts[0])
     assert "lab-a1" in caught.value.cause and "docker exec lab-a1" in caught.value.cure and "not there yet" in caught.value.detail
 
 
 def test_no_environment_yet_is_a_cause_and_a_cure(monkeypatch, tmp_path):
     monkeypatch.setattr(paths, "VENV", tmp_path)
-    with pytest.raises(report.Problem, match="no Python environment") as caught:
+    with pytest.raises(progress.Problem, match="no Python environment") as caught:
         hosts.read_inventory()
     assert "bin/lab" in caught.value.cure
 
@@ -184,11 +184,11 @@ def test_address_prefix_is_chosen_once(state, monkeypatch):
 
 def test_address_prefix_that_is_taken_gives_way_to_another(state, monkeypatch):
     monkeypatch.setattr(hosts, "docker", lambda *_: subprocess.CompletedProcess([], 1, "", ""))
-    monkeypatch.setattr(report.subprocess, "run", lambda *_, **__: subprocess.CompletedProcess([], 1, "", "Pool overlaps"))
+    monkeypatch.setattr(progress.subprocess, "run", lambda *_, **__: subprocess.CompletedProcess([], 1, "", "Pool overlaps"))
     monkeypatch.delenv("HOLDFAST_LAB_PREFIX", raising=False)
     lab = hosts.Lab(f"{hosts.address_prefix()}.0/24", "admin", [])
-    with pytest.raises(report.Problem, match="taken"):
-        hosts._make_network(report.Report("try", 1, state / "log"), lab)
+    with pytest.raises(progress.Problem, match="taken"):
+        hosts._make_network(progress.Report("try", 1, state / "log"), lab)
     monkeypatch.setenv("HOLDFAST_LAB_PREFIX", "172.30.99")
     assert hosts.address_prefix() == "172.30.99"
 
@@ -204,9 +204,9 @@ lab-b1                     : ok=0    changed=0    unreachable=1    failed=0    s
 
 
 def test_watcher_reads_plays_changes_and_failed_hosts(state, capsys):
-    log = report.Report("try", 1, state / "log")
+    log = progress.Report("try", 1, state / "log")
     with log.step("Run") as step:
-        watcher = site.Watcher(step)
+        watcher = playbook.Watcher(step)
         for line in io.StringIO(PLAYBOOK_OUTPUT):
             watcher.line(line.rstrip("\n"))
     assert watcher.failed == ["lab-b1"] and watcher.changed == {"lab-a1": 21, "lab-b1": 0}
@@ -217,26 +217,26 @@ def test_watcher_reads_plays_changes_and_failed_hosts(state, capsys):
 def test_the_end_of_a_failed_tasks_output_is_shown():
     """A build's log begins with what went well; the reason stands at its end."""
     result = '{"changed": false, "msg": "Building failed", "stderr": "#1 fine\\n' + "#2 fine\\n" * 50 + 'E: Hash Sum mismatch"}'
-    shown = site.said(f"[lab-ops1]: FAILED! => {result}")
+    shown = playbook.said(f"[lab-ops1]: FAILED! => {result}")
     assert shown.startswith("[lab-ops1]: FAILED! Building failed\n") and shown.endswith("E: Hash Sum mismatch")
     assert "#1 fine" not in shown
-    assert site.said("[lab-a1]: FAILED! => {not json") == "[lab-a1]: FAILED! => {not json"
+    assert playbook.said("[lab-a1]: FAILED! => {not json") == "[lab-a1]: FAILED! => {not json"
 
 
 def test_round_trip_that_fails_is_a_problem_and_not_a_success(state, monkeypatch):
-    monkeypatch.setattr(roundtrip, "SETTLE_SECONDS", 0.0)
-    monkeypatch.setattr(roundtrip, "ask", lambda *_, **__: (503, {"error": {"code": "no_quorum"}}))
+    monkeypatch.setattr(smoke_test, "SETTLE_SECONDS", 0.0)
+    monkeypatch.setattr(smoke_test, "ask", lambda *_, **__: (503, {"error": {"code": "no_quorum"}}))
     lab = hosts.Lab("", "admin", [hosts.Host("lab-a1", "127.0.0.1", "a", "east", True)])
-    with pytest.raises(report.Problem, match="no_quorum"):
-        roundtrip.run(lab)
+    with pytest.raises(progress.Problem, match="no_quorum"):
+        smoke_test.run(lab)
 
 
 def test_round_trip_wants_the_value_it_wrote(state, monkeypatch):
-    monkeypatch.setattr(roundtrip, "SETTLE_SECONDS", 0.0)
-    monkeypatch.setattr(roundtrip, "ask", lambda *_, **__: (200, {"value": "an older one"}))
+    monkeypatch.setattr(smoke_test, "SETTLE_SECONDS", 0.0)
+    monkeypatch.setattr(smoke_test, "ask", lambda *_, **__: (200, {"value": "an older one"}))
     lab = hosts.Lab("", "admin", [hosts.Host("lab-a1", "127.0.0.1", "a", "east", True)])
-    with pytest.raises(report.Problem, match="an older one"):
-        roundtrip.run(lab)
+    with pytest.raises(progress.Problem, match="an older one"):
+        smoke_test.run(lab)
 
 
 @pytest.mark.parametrize(
@@ -247,7 +247,7 @@ def test_round_trip_wants_the_value_it_wrote(state, monkeypatch):
     ],
 )
 def test_unknown_inventory_or_host_stops_the_playbook(arguments, said):
-    done = playbook("playbooks/site.yml", *arguments)
+    done = loaded_ansible.playbook("playbooks/site.yml", *arguments)
     assert done.returncode != 0 and said in done.stdout + done.stderr
 
 
@@ -255,6 +255,6 @@ def test_never_two_zones_of_one_region_at_a_time():
     def lab(*regions: str) -> hosts.Lab:
         return hosts.Lab("", "", [hosts.Host(str(n), "", "", region, bool(region)) for n, region in enumerate(regions)])
 
-    assert site.batches(lab("east", "east", "east", "west", "")) == [1, 1, 2]
-    assert site.batches(lab("east", "west", "east", "west")) == [2, 2]
-    assert site.batches(lab("east", "east", "", "west", "west")) == [1, 2, 1]
+    assert playbook.batches(lab("east", "east", "east", "west", "")) == [1, 1, 2]
+    assert playbook.batches(lab("east", "west", "east", "west")) == [2, 2]
+    assert playbook.batches(lab("east", "east", "", "west", "west")) == [1, 2, 1]

@@ -7,8 +7,8 @@ import sys
 
 import pytest
 import yaml
-from lab_lib import decisions, new_inventory
-from lab_lib.report import Problem
+from holdfast_cli.deploy import decisions, init
+from holdfast_cli.progress import Problem
 from loaded_ansible import ROOT
 from test_one_file import OPTIONS, STANDBY, ZONES, arguments
 
@@ -58,7 +58,7 @@ A, B, C = ZONES
 def test_what_could_not_work_is_refused(tmp_path, monkeypatch, hosts, given, said):
     monkeypatch.setattr(sys, "stdin", io.StringIO())
     with pytest.raises(Problem) as refused:
-        new_inventory.main(arguments(tmp_path / "mine", hosts, **given), "init")
+        init.main(arguments(tmp_path / "mine", hosts, **given), "init")
     assert said in refused.value.cause and refused.value.cure
     assert not (tmp_path / "mine").exists()
 
@@ -105,7 +105,7 @@ def test_folders_of_the_same_name_get_state_directories_of_their_own(tmp_path, m
     def state(parent):
         folder = tmp_path / parent / "production"
         shutil.rmtree(folder, ignore_errors=True)
-        assert new_inventory.main([*arguments(folder, ZONES, **{"state-directory": ""}), *["--example"] * example], "init") == 0
+        assert init.main([*arguments(folder, ZONES, **{"state-directory": ""}), *["--example"] * example], "init") == 0
         written = folder / ("group_vars/all/production.yml" if example else "hosts.yml")
         return re.findall(r'production_state_dir: "\{\{.*HOME.*\}\}/(.*)"', written.read_text())
 
@@ -116,7 +116,7 @@ def test_what_is_there_is_kept(tmp_path):
     (tmp_path / "hosts.yml").write_text("mine")
     for more in ([], ["--example"]):
         with pytest.raises(Problem, match="is there already"):
-            new_inventory.main([*arguments(tmp_path, ZONES), *more], "init")
+            init.main([*arguments(tmp_path, ZONES), *more], "init")
     assert (tmp_path / "hosts.yml").read_text() == "mine"
 
 
@@ -125,17 +125,17 @@ def test_a_terminal_is_asked_for_what_is_missing_until_it_can_be_used(tmp_path, 
     asked: list[str] = []
     monkeypatch.setattr(sys.stdin, "isatty", lambda: True, raising=False)
     monkeypatch.setattr("builtins.input", lambda question: asked.append(question) or next(answers))
-    assert new_inventory.main(arguments(tmp_path / "mine", [], admins=""), "init") == 0
+    assert init.main(arguments(tmp_path / "mine", [], admins=""), "init") == 0
     assert [question.split()[0] for question in asked] == ["Host"] * 5 + ["Networks"] * 2
     assert "'10.0.0.0/99' is no network" in capsys.readouterr().out
-    assert new_inventory.main(arguments(tmp_path / "same/mine", ZONES), "init") == 0
+    assert init.main(arguments(tmp_path / "same/mine", ZONES), "init") == 0
     assert (tmp_path / "mine/hosts.yml").read_text() == (tmp_path / "same/mine/hosts.yml").read_text()
 
 
 def test_text_stays_text(tmp_path):
     """YAML would take such zones for a number and for no."""
     hosts = ["a1.example.net,192.0.2.11,east,1", "b1.example.net,192.0.2.12,east,no", "c1.example.net,192.0.2.13,east,1e3"]
-    assert new_inventory.main(arguments(tmp_path / "mine", hosts), "init") == 0
+    assert init.main(arguments(tmp_path / "mine", hosts), "init") == 0
     held = yaml.safe_load((tmp_path / "mine/hosts.yml").read_text())
     assert [host["zone"] for host in held["all"]["vars"]["given_groups"]["zones"]["children"]["region_east"]["hosts"].values()] == [
         "1",
@@ -149,6 +149,6 @@ def test_text_stays_text(tmp_path):
     [("s3:https://s3.example.net/bucket", {"s3_key_id", "s3_secret_key"}), ("sftp:b@192.0.2.9:/b", {"ssh_key", "host_keys"})],
 )
 def test_a_place_elsewhere_needs_keys(tmp_path, backups, keys):
-    assert new_inventory.main(arguments(tmp_path / "mine", ZONES, **(OPTIONS | {"backups": backups})), "init") == 0
+    assert init.main(arguments(tmp_path / "mine", ZONES, **(OPTIONS | {"backups": backups})), "init") == 0
     held = yaml.safe_load((tmp_path / "mine/hosts.yml").read_text())["all"]["vars"]
     assert held["backup_repository"] == backups and held["backup_access"].keys() == keys

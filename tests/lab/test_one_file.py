@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 import yaml
+from holdfast_cli.deploy import init
 from host_variables import add_vault, resolve
-from lab_lib import new_inventory
 from loaded_ansible import ROOT, playbook
 
 ZONES = ["a1.example.net,192.0.2.11,east,a", "b1.example.net,192.0.2.12,east,b", "c1.example.net,192.0.2.13,east,c"]
@@ -40,8 +40,8 @@ def arguments(place: Path, hosts: list[str], **given: str) -> list[str]:
 @pytest.fixture(scope="module")
 def shapes(tmp_path_factory):
     place = tmp_path_factory.mktemp("shapes")
-    assert new_inventory.main(arguments(place / "three", ZONES), "init") == 0
-    assert new_inventory.main(arguments(place / "standby", ZONES + STANDBY, domain="kv.example.net", clients="10.8.0.0/16"), "init") == 0
+    assert init.main(arguments(place / "three", ZONES), "init") == 0
+    assert init.main(arguments(place / "standby", ZONES + STANDBY, domain="kv.example.net", clients="10.8.0.0/16"), "init") == 0
     shutil.copytree(ROOT / "inventories/production", place / "example")
     for shape in place.iterdir():
         add_vault(shape)
@@ -126,7 +126,7 @@ def test_a_standby_region(shapes, tmp_path):
 def test_nothing_follows_from_the_order_of_keys_or_the_name_of_the_folder(tmp_path):
     """A tool sorts the keys, which puts the smaller standby and its monitor first; and somebody renames folder and zone."""
     hosts = [f"m{n},192.0.2.{n},eu-west-1,{n}" for n in (1, 2, 3)] + ["d1,192.0.2.4,eu-central-1,1", "ops,192.0.2.5"]
-    assert new_inventory.main(arguments(tmp_path / "mine", hosts, backups="s3:s3.example.net/bucket"), "init") == 0
+    assert init.main(arguments(tmp_path / "mine", hosts, backups="s3:s3.example.net/bucket"), "init") == 0
     add_vault(tmp_path / "mine")
     (tmp_path / "mine").rename(tmp_path / "renamed")
     file = tmp_path / "renamed/hosts.yml"
@@ -160,7 +160,7 @@ def test_an_edit_of_one_copy_of_the_hosts_is_refused(shapes, tmp_path):
 
 
 def test_preflight_names_the_place_of_missing_backup_keys(tmp_path):
-    assert new_inventory.main(arguments(tmp_path / "mine", ZONES, backups="s3:s3.example.net/bucket"), "init") == 0
+    assert init.main(arguments(tmp_path / "mine", ZONES, backups="s3:s3.example.net/bucket"), "init") == 0
     add_vault(tmp_path / "mine")
     done = without_hosts(tmp_path / "mine", tmp_path, "-e", "vault_backup_s3_key_id=given")
     assert done.returncode == 2 and f"ansible-vault edit {tmp_path}/mine/group_vars/all/vault.yml" in done.stdout, done.stdout
@@ -205,7 +205,7 @@ def test_the_example(shapes, tmp_path):
 
 def test_a_standby_of_one_host_and_an_operations_host(tmp_path):
     """A node keeps its name when the hosts are listed in another order."""
-    assert new_inventory.main(arguments(tmp_path / "mine", ["ops1.example.net,192.0.2.20", *reversed(ZONES), STANDBY[0]]), "init") == 0
+    assert init.main(arguments(tmp_path / "mine", ["ops1.example.net,192.0.2.20", *reversed(ZONES), STANDBY[0]]), "init") == 0
     add_vault(tmp_path / "mine")
     hosts = resolve(tmp_path / "mine", NAMES, tmp_path / "playbooks")
     assert [node["host"][0] for node in hosts["a1.example.net"]["regions"]["east"]["nodes"]] == ["a", "b", "c"]

@@ -15,7 +15,7 @@ from test_lost_hosts import run
 ROOT = Path(__file__).resolve().parents[2]
 #: What nobody needs who deploys. A new folder at the top belongs here or into the package.
 LEFT_OUT = re.compile(
-    r"(\.ci|\.config|molecule|tests|app/tests|app/benchmarks)/|bin/(test|drills|holdfast-deploy|lab_lib/(tests|drill\w*)\.py)$"
+    r"(\.ci|\.config|molecule|tests|app/tests|app/benchmarks)/|cli/holdfast_cli/dev/|bin/(test|drills|holdfast-deploy)$"
     r"|(?!ansible\.cfg)[^/]+$"
 )
 #: What lies around in a used checkout.

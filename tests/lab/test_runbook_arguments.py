@@ -16,10 +16,10 @@ from role_modules import load
 from runbook_stage import GIVEN, Stage
 from runs import ROOT, Runs
 
-sys.path[:0] = [str(ROOT / "plugins"), str(ROOT / "bin")]
+sys.path.insert(0, str(ROOT / "plugins"))
 
-import runbook_arguments  # noqa: E402
-from lab_lib import extra_vars  # noqa: E402
+import runbook_arguments
+from holdfast_cli.deploy import extra_vars
 
 TEXT = load("evidence", "evidence_text", "filter_plugins")
 #: Writes down what a task gets, then fails, so that an undo step gets the reason too.

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 import yaml
-from lab_lib import new_inventory
+from holdfast_cli.deploy import init
 from loaded_ansible import playbook
 from loaded_python import ansible_vault, python
 from test_one_file import ZONES, arguments
@@ -76,7 +76,7 @@ def test_one_command_makes_every_secret_encrypted_strong_and_unseen(mine):
 def test_an_inventory_of_one_file_gets_the_same(mine):
     """It has no directory for a vault."""
     shutil.rmtree(mine / "inventories/mine")
-    assert new_inventory.main(arguments(mine / "inventories/mine", ZONES), "init") == 0
+    assert init.main(arguments(mine / "inventories/mine", ZONES), "init") == 0
     done = make(mine)
     assert done.returncode == 0, done.stdout[-3000:]
     assert set(vault(mine)) == wanted() and (mine / "holdfast-mine/tokens/runbooks").is_file()

@@ -6,7 +6,7 @@ import subprocess
 from dataclasses import replace
 
 import pytest
-from lab_lib import reach
+from holdfast_cli.deploy import ssh
 from ssh_hosts import Servers
 
 ADDRESS = "127.0.0.11"
@@ -34,12 +34,12 @@ def way(servers, tmp_path, monkeypatch):
     with subprocess.Popen(["ssh-agent", "-D", "-a", tmp_path / "agent"], stdout=subprocess.PIPE) as agent:
         agent.stdout.readline()
         arguments = f"-F {tmp_path}/config -o GlobalKnownHostsFile={tmp_path}/known"
-        yield reach.Way("a1", ADDRESS, 2222, "root", str(tmp_path / "key"), arguments, over_ssh=True, by_sudo=True, checks_key=True)
+        yield ssh.Way("a1", ADDRESS, 2222, "root", str(tmp_path / "key"), arguments, over_ssh=True, by_sudo=True, checks_key=True)
         agent.terminate()
 
 
 def look(way):
-    [seen] = reach.look([way])
+    [seen] = ssh.look([way])
     return seen
 
 

@@ -3,7 +3,8 @@
 import re
 import sys
 
-from lab_lib import paths, report, tests
+from holdfast_cli import paths, progress
+from holdfast_cli.dev import tests
 
 
 def test_a_failure_is_named_though_much_was_printed_after_it():
@@ -31,7 +32,7 @@ def test_the_slowest_tests_are_named_with_all_their_time(tmp_path, monkeypatch, 
         "def test_quick(): pass\n"
     )
     monkeypatch.setattr(paths, "LOGS", tmp_path)
-    monkeypatch.setattr(tests, "Report", lambda name, total: report.Report(name, total, tmp_path))
+    monkeypatch.setattr(tests, "Report", lambda name, total: progress.Report(name, total, tmp_path))
     monkeypatch.setattr(tests, "_prepare", lambda _report: "there")
     monkeypatch.setitem(tests.STAGES, "unit", [[sys.executable, "-m", "pytest", "-q", "--durations=20", str(tmp_path)]])
     assert tests.main(["unit"], "") == 0
@@ -45,7 +46,7 @@ def test_the_slowest_tests_are_named_with_all_their_time(tmp_path, monkeypatch, 
 def test_a_stage_beside_the_others_fails_the_run_and_ends_before_what_measures(tmp_path, monkeypatch, capsys):
     alone = ["test", "-e", f"{tmp_path}/ended"]
     lint = f"cd {tmp_path}; until [ -e begun ]; do sleep 0.1; done; sleep 0.5; touch ended; chrt --pid $$; exit 3"
-    monkeypatch.setattr(tests, "Report", lambda name, total: report.Report(name, total, tmp_path))
+    monkeypatch.setattr(tests, "Report", lambda name, total: progress.Report(name, total, tmp_path))
     monkeypatch.setattr(tests, "_prepare", lambda _report: "there")
     monkeypatch.setattr(tests, "ALONE", alone)
     monkeypatch.setattr(tests, "STAGES", {"integration": [["touch", f"{tmp_path}/begun"], alone], "lint": [["sh", "-c", lint]]})
@@ -58,7 +59,7 @@ def test_in_a_whole_run_lint_is_beside_integration_and_simulation_beside_molecul
     meet = "touch {}; timeout 60 sh -c 'until [ -e {} ]; do sleep 0.1; done'"
     pairs = [("integration", "lint"), ("lint", "integration"), ("molecule", "simulation"), ("simulation", "molecule")]
     said = {name: meet.format(name, other) for name, other in pairs} | {"unit": "test ! -e lint"}
-    monkeypatch.setattr(tests, "Report", lambda name, total: report.Report(name, total, tmp_path))
+    monkeypatch.setattr(tests, "Report", lambda name, total: progress.Report(name, total, tmp_path))
     monkeypatch.setattr(tests, "_prepare", lambda _report: "there")
     monkeypatch.setattr(tests, "_images_ahead", lambda: None)
     monkeypatch.setattr(tests, "STAGES", {name: [["sh", "-c", f"cd {tmp_path}; {said.get(name, 'true')}"]] for name in tests.ALL})

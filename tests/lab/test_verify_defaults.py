@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 import yaml
+from holdfast_cli.deploy import init
 from host_variables import add_vault
-from lab_lib import new_inventory
 from loaded_ansible import playbook
 from role_modules import load
 from runs import ROOT
@@ -38,7 +38,7 @@ EXEMPT = {
 @pytest.fixture(scope="module")
 def inventory(tmp_path_factory) -> Path:
     place = tmp_path_factory.mktemp("defaults") / "mine"
-    assert new_inventory.main(arguments(place, ZONES), "init") == 0
+    assert init.main(arguments(place, ZONES), "init") == 0
     add_vault(place)
     return place
 

@@ -6,9 +6,9 @@ import subprocess
 import pytest
 import yaml
 from ansible.parsing.vault import VaultLib, VaultSecret
+from holdfast_cli.deploy import site
+from holdfast_cli.progress import Problem
 from host_variables import add_vault
-from lab_lib import whole_site
-from lab_lib.report import Problem
 from ssh_hosts import Servers
 
 #: Refused by preflight, before any host is touched.
@@ -159,15 +159,15 @@ def test_the_password_of_sudo_is_asked_for_once(servers_with_sudo):
 @pytest.mark.parametrize("words", ["--check", "-v", "--diff -i mine", "-i mine --list-tasks", "--limit a1", "--tags edge", "-K", "-i"])
 def test_with_other_options_it_is_all_ansibles(words, monkeypatch):
     monkeypatch.delenv("ANSIBLE_CONFIG", raising=False)
-    assert whole_site.understood(words.split()) is None
+    assert site.understood(words.split()) is None
 
 
 def test_who_steers_ansible_by_variables_gets_ansible(monkeypatch):
     for name in ("ANSIBLE_CONFIG", "ANSIBLE_NOCOLOR", "ANSIBLE_STDOUT_CALLBACK"):
         monkeypatch.delenv(name, raising=False)
     monkeypatch.setenv("ANSIBLE_VAULT_PASSWORD_FILE", "x")
-    assert whole_site.understood(["-i", "mine", "-e", "a=1"])
+    assert site.understood(["-i", "mine", "-e", "a=1"])
     monkeypatch.setenv("ANSIBLE_STDOUT_CALLBACK", "json")
-    assert whole_site.understood(["-i", "mine"]) is None
+    assert site.understood(["-i", "mine"]) is None
     with pytest.raises(Problem, match="--accept-host-keys does not go together with ANSIBLE_STDOUT_CALLBACK"):
-        whole_site.understood(["-i", "mine", "--accept-host-keys"])
+        site.understood(["-i", "mine", "--accept-host-keys"])

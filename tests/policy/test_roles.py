@@ -16,7 +16,7 @@ NEGATIVE = re.compile(r"_(no|not|without|disable|disabled|skip|dont)_")
 CONDITIONS = {"when", "that", "until", "failed_when", "changed_when"}
 MESSAGES = {"fail_msg", "success_msg", "msg"}
 PACKAGE_LOCK_SECONDS = 900
-LAB_PACKAGES = "bin/lab_lib/host/cached-packages.txt"
+LAB_PACKAGES = "cli/holdfast_cli/lab/host/cached-packages.txt"
 
 
 def specs(role: Path) -> dict[str, dict[str, Any]]:

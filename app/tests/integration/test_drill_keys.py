@@ -12,10 +12,10 @@ import pytest
 from cluster import PASSWORD, Cluster, Node, Tls, wait_for
 from pki import authority, certificate
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "bin"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "cli"))
 
-from lab_lib import drill_keys
-from lab_lib.report import Problem
+from holdfast_cli.dev import drill_keys
+from holdfast_cli.progress import Problem
 
 COUNT = 5000
 

@@ -12,8 +12,9 @@ from pathlib import Path
 import yaml
 from clients import ROOT, USERS_ENVIRONMENT
 from conftest import PORTS, Lab
-from lab_lib import hosts, machine, paths
-from lab_lib.report import Report
+from holdfast_cli import paths
+from holdfast_cli.lab import hosts, machine
+from holdfast_cli.progress import Report
 
 
 def make_hosts() -> None:

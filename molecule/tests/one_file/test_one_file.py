@@ -9,7 +9,8 @@ import subprocess
 
 import pytest
 from clients import ROOT, USERS_ENVIRONMENT
-from lab_lib import hosts, paths
+from holdfast_cli import paths
+from holdfast_cli.lab import hosts
 from measured import measured
 from own_servers import Own, make_hosts
 from regions import region_status

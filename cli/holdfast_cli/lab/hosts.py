@@ -8,9 +8,9 @@ import time
 from dataclasses import dataclass
 from pathlib import Path
 
-from . import paths
-from .paths import LAB
-from .report import Problem, Report
+from .. import paths
+from ..paths import LAB
+from ..progress import Problem, Report
 
 LABEL = "io.holdfast.lab"
 NETWORK = "holdfast-lab"

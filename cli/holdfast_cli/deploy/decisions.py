@@ -6,7 +6,7 @@ import re
 from collections import Counter
 from dataclasses import dataclass
 
-from .report import Problem
+from ..progress import Problem
 
 LABEL = "[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?"
 #: Of regions and zones. They become parts of group names, HAProxy server names and DNS records.

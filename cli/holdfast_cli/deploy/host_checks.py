@@ -13,8 +13,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from . import reach
-from .reach import Seen
+from . import ssh
+from .ssh import Seen
 
 #: Who, what is wrong, what to do.
 Row = tuple[str, str, str]
@@ -56,13 +56,13 @@ def of_addresses(bound: Mapping[str, str]) -> Iterator[Row]:
 def of_hosts(seen: Sequence[Seen], needs: Mapping[str, Needs]) -> list[Row]:
     """All are asked at once."""
     new = [host for host in seen if host.new]
-    program = Path(__file__).with_name("fit_there.py").read_text()
+    program = Path(__file__).with_name("remote_check.py").read_text()
 
     def ask(host: Seen) -> list[Row]:
         own = needs[host.way.name]
         others = [(one.way.address, port) for one in new if one is not host for port in needs[one.way.name].ports[:1]]
         call = f"print(json.dumps(look{(host.way.address, own.ports, own.directory, others)!r}))"
-        code, said, problem = reach.run(host.way, "python3 -", f"{program}\nimport json\n{call}\n")
+        code, said, problem = ssh.run(host.way, "python3 -", f"{program}\nimport json\n{call}\n")
         if code != 0:
             return [(host.way.name, f"cannot be looked at: {problem.strip().rpartition(chr(10))[2]}", "have python3 work there")]
         return [(host.way.name, *row) for row in _judge(json.loads(said.splitlines()[-1]), own, host.way.address)]

@@ -7,9 +7,9 @@ import time
 from pathlib import Path
 
 from . import paths
-from .hosts import Lab
+from .lab.hosts import Lab
 from .paths import LAB
-from .report import Problem, Report, Step, last_lines
+from .progress import Problem, Report, Step, last_lines
 
 #: A task's failure stands there twice; the line with its host counts.
 FAILED = re.compile(r"^(?:\[ERROR\]: (?!Task failed)|fatal: |failed: )(.*)")

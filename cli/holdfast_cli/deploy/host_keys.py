@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from . import ssh_failures
-from .reach import LOOK_SECONDS, Way
+from .ssh import LOOK_SECONDS, Way
 
 
 @dataclass(frozen=True)

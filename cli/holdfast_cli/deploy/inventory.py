@@ -7,11 +7,12 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from . import fit, paths
-from .hosts import ansible
-from .reach import Way
-from .report import Problem
-from .roundtrip import Client, Edge
+from .. import paths
+from ..lab.hosts import ansible
+from ..progress import Problem
+from ..smoke_test import Client, Edge
+from . import host_checks
+from .ssh import Way
 
 
 @dataclass(frozen=True)
@@ -31,8 +32,8 @@ class Inventory:
     backup_host_keys_missing: bool
     shape: list[str]
     advice: list[str]
-    needs: dict[str, fit.Needs]
-    wrong: list[fit.Row]  # what can be told without a host
+    needs: dict[str, host_checks.Needs]
+    wrong: list[host_checks.Row]  # what can be told without a host
 
     @property
     def lacks_secrets(self) -> bool:
@@ -43,7 +44,7 @@ class Inventory:
         return Client(self.ca_file, {"read": self.token_file, "write": self.token_file})
 
 
-def read(arguments: Sequence[str], environment: dict[str, str]) -> Inventory | None:
+def read_inventory(arguments: Sequence[str], environment: dict[str, str]) -> Inventory | None:
     """With the arguments that name it and give variables. None if Ansible cannot read it."""
     variables = [f"-e@{paths.ROOT}/playbooks/vars/{name}.yml" for name in ("asked", "shape")]
     command = [str(ansible("ansible")), "operations[0]", "--playbook-dir", f"{paths.ROOT}/playbooks", *variables, *arguments]
@@ -56,8 +57,8 @@ def read(arguments: Sequence[str], environment: dict[str, str]) -> Inventory | N
     if done.returncode != 0 or not answer:
         return None
     told = json.loads(json.loads(answer[1]))
-    told["wrong"] = [*fit.of_regions(told["regions"]), *fit.of_addresses(told.pop("bound"))]
-    told["needs"] = {name: fit.Needs(**one) for name, one in told["needs"].items()}
+    told["wrong"] = [*host_checks.of_regions(told["regions"]), *host_checks.of_addresses(told.pop("bound"))]
+    told["needs"] = {name: host_checks.Needs(**one) for name, one in told["needs"].items()}
     edges = [
         Edge(str(edge.get("zone", "")), region, edge["address"], edge.get("host", ""))
         for region, held in told.pop("regions").items()

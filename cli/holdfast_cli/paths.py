@@ -24,7 +24,7 @@ SSH_KEY = STATE / "ssh" / "id_ed25519"
 KNOWN_HOSTS = STATE / "ssh" / "known_hosts"
 CA_FILE = PKI / "ca.pem"
 INVENTORY = ROOT / "inventories" / "lab"
-HOST_IMAGE = ROOT / "bin" / "lab_lib" / "host"
+HOST_IMAGE = ROOT / "cli/holdfast_cli/lab/host"
 
 
 def shown(place: Path) -> Path:

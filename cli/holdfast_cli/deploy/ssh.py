@@ -9,8 +9,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
+from ..progress import Problem
 from . import ssh_failures
-from .report import Problem
 
 #: How long a host may take until it answers, and then until it has said everything.
 ANSWER_SECONDS, LOOK_SECONDS = 10, 40

@@ -13,8 +13,9 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import IO
 
-from . import hosts, paths, roundtrip
-from .report import Problem, Step
+from .. import paths, smoke_test
+from ..lab import hosts
+from ..progress import Problem, Step
 
 sys.path.insert(0, str(paths.ROOT / "app" / "src"))
 
@@ -146,7 +147,7 @@ def fill(nodes: list[Node], count: int) -> None:
 
 def loaded(lab: hosts.Lab) -> int:
     """How many keys an earlier run has loaded, 0 for none; asked as a client."""
-    status, answer = roundtrip.ask(roundtrip.edges(lab)[0], "cp", "GET", f"/read/{MARK}", role="read")
+    status, answer = smoke_test.ask(smoke_test.edges(lab)[0], "cp", "GET", f"/read/{MARK}", role="read")
     return int(str(answer.get("value"))) if status == 200 else 0
 
 
@@ -163,16 +164,16 @@ def load(lab: hosts.Lab, region: str, count: int, step: Step) -> str:
         fill(found, count)
     look(lab, count)
     if before < count:
-        roundtrip.until(time.monotonic() + 20, roundtrip.edges(lab)[0], "cp", "POST", f"/write/{MARK}", body=str(count))
+        smoke_test.until(time.monotonic() + 20, smoke_test.edges(lab)[0], "cp", "POST", f"/write/{MARK}", body=str(count))
     return "there" if before == count else f"{count} loaded"
 
 
 def look(lab: hosts.Lab, count: int) -> None:
     """A client reads a hundred of them, through every edge that serves; a Problem when one is not what it was."""
-    edges = roundtrip.edges(lab)
+    edges = smoke_test.edges(lab)
     for turn, number in enumerate(range(0, count, max(1, count // 100))):
         edge = edges[turn % len(edges)]
-        roundtrip.until(time.monotonic() + 20, edge, "cp", "GET", f"/read/{key(number)}", want=value(number), role="read")
+        smoke_test.until(time.monotonic() + 20, edge, "cp", "GET", f"/read/{key(number)}", want=value(number), role="read")
 
 
 def counted(lab: hosts.Lab, host: hosts.Host) -> dict[str, dict[str, object]]:

@@ -9,9 +9,11 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-from . import drill_keys, drill_numbers, hosts, machine, paths, roundtrip, site
+from .. import paths, playbook, smoke_test
+from ..lab import hosts, machine
+from ..progress import Problem, Report, Step, last_lines
+from . import drill_keys, drill_numbers
 from .drill_numbers import Drill
-from .report import Problem, Report, Step, last_lines
 
 EVIDENCE = paths.STATE / "evidence"
 #: How long a killed region may take to be back, closed; and copies and settling, with very many keys.
@@ -134,15 +136,15 @@ def _below(lag: object, limit: float) -> bool:
 def _serving(lab: hosts.Lab) -> str:
     """The region that serves; `no region` when none does so for some seconds, as an edge of a busy machine may miss one look."""
     end = time.monotonic() + READY_SECONDS
-    while (now := roundtrip.serving(lab)) == "no region" and time.monotonic() < end:
+    while (now := smoke_test.serving(lab)) == "no region" and time.monotonic() < end:
         time.sleep(0.5)
     return now
 
 
 def _closed(lab: hosts.Lab, region: str) -> bool:
     """Whether every edge of the region answers, and sends clients away."""
-    edges = [edge for edge in roundtrip.all_edges(lab) if edge.region == region]
-    return {roundtrip.health(edge, "cp") for edge in edges} <= roundtrip.CLOSED - {"no answer"}
+    edges = [edge for edge in smoke_test.all_edges(lab) if edge.region == region]
+    return {smoke_test.health(edge, "cp") for edge in edges} <= smoke_test.CLOSED - {"no answer"}
 
 
 def _host(lab: hosts.Lab, region: str) -> hosts.Host:
@@ -186,7 +188,7 @@ def _drill(report: Report, step: Step, runbook: str, to: str, wanted: argparse.N
 
     command = [f"{paths.VENV}/bin/ansible-playbook", f"runbooks/{runbook}.yml", "-i", "inventories/lab"]
     command += ["-e", json.dumps(variables)]
-    code = report.stream(command, on_line, cwd=paths.ROOT, env=site.playbook_environment(), stdin=subprocess.DEVNULL)
+    code = report.stream(command, on_line, cwd=paths.ROOT, env=playbook.playbook_environment(), stdin=subprocess.DEVNULL)
     made = sorted(set(EVIDENCE.glob(f"*-{runbook}")) - before)
     if not made:
         raise Problem(f"{runbook}.yml was refused (exit code {code})", "mend it, and begin again", last_lines("\n".join(lines), 12))

@@ -7,7 +7,7 @@ import secrets
 import shutil
 from pathlib import Path
 
-from . import paths
+from .. import paths
 
 PASSWORDS = (
     "secret_key",

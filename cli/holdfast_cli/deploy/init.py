@@ -11,9 +11,10 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from . import decisions, paths
+from .. import paths
+from ..progress import Problem
+from . import decisions
 from .decisions import Decisions, Host
-from .report import Problem
 
 #: Option, how its text is read, and what a terminal is asked.
 ASKED: list[tuple[str, Callable[[str], Any], str]] = [

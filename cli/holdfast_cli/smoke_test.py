@@ -14,9 +14,9 @@ from pathlib import Path
 from typing import Any
 
 from . import paths
-from .hosts import Lab
+from .lab.hosts import Lab
 from .paths import LAB
-from .report import Problem
+from .progress import Problem
 
 PORTS = {"cp": 5001, "ap": 5002}
 SETTLE_SECONDS = 20.0

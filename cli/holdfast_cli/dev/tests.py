@@ -15,8 +15,9 @@ from itertools import takewhile
 from pathlib import Path
 from typing import NamedTuple
 
-from . import machine, paths, site
-from .report import Problem, Report, Step, last_lines
+from .. import paths, playbook
+from ..lab import machine
+from ..progress import Problem, Report, Step, last_lines
 
 PYTHON = f"{paths.VENV}/bin/python"
 NAMED = re.compile(r"(FAILED|ERROR) \S+::|E {3}|fatal: |failed: \[")  # how pytest and Ansible begin a line that names a failure
@@ -76,7 +77,7 @@ STAGES: dict[str, list[list[str]]] = {
         tool("ruff", "format", "--check", "."),
         tool("yamllint", "--strict", "."),
         tool("shellcheck", *SCRIPTS),
-        tool("mypy", "bin/lab_lib"),
+        tool("mypy", "cli/holdfast_cli"),
         tool("mypy", "--config-file", "app/pyproject.toml", "app/src/holdfast"),
     ],
     "policy": [pytest("tests/policy")],
@@ -267,7 +268,7 @@ def _images_ahead() -> threading.Thread:
 
 
 def _command(report: Report, command: list[str], say: Callable[[str], None] | None = None, before: tuple[str, ...] = ()) -> Ran:
-    env = site.playbook_environment() | {"PYTHONPATH": f"{paths.ROOT}/app/src", "PY_COLORS": "0", "NO_COLOR": "1"}
+    env = playbook.playbook_environment() | {"PYTHONPATH": f"{paths.ROOT}/app/src", "PY_COLORS": "0", "NO_COLOR": "1"}
     lines: list[str] = []
 
     def on_line(line: str) -> None:

@@ -14,10 +14,11 @@ import sys
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from . import backup_keys, fit, host_keys, own_inventory, paths, reach, roundtrip, site, ssh_failures
-from .own_inventory import Inventory
-from .reach import Seen
-from .report import Problem, Report
+from .. import paths, playbook, smoke_test
+from ..progress import Problem, Report
+from . import backup_keys, host_checks, host_keys, ssh, ssh_failures
+from .inventory import Inventory, read_inventory
+from .ssh import Seen
 
 #: Variables with which the work is still ours. Who has set others of Ansible's knows what it is to do, and to say.
 OURS = {"ANSIBLE_VAULT_PASSWORD_FILE", "ANSIBLE_INVENTORY", "ANSIBLE_CONFIG"}
@@ -51,7 +52,7 @@ def understood(words: Sequence[str]) -> argparse.Namespace | None:
 def run(given: argparse.Namespace, words: Sequence[str], name: str, environment: dict[str, str]) -> int | None:
     """The exit code; None if the inventory cannot be read, for Ansible says best why. `name` is our command as it is typed here."""
     words = [word for word in words if word != "--accept-host-keys"]
-    inventory = own_inventory.read(words, environment)
+    inventory = read_inventory(words, environment)
     if inventory is None:
         return None
     again = f"{name} {shlex.join(['site', *words])}"
@@ -63,8 +64,8 @@ def run(given: argparse.Namespace, words: Sequence[str], name: str, environment:
         environment |= _have_secrets(report, inventory, words, again, environment)
         print(f"What Ansible says goes to {report.log_path}")
         with report.step("Run playbooks/site.yml") as step:
-            playbook = [f"{paths.ROOT}/playbooks/site.yml", *words]
-            step.note = site.play(report, step, playbook, again, env=environment, password=password)
+            arguments = [f"{paths.ROOT}/playbooks/site.yml", *words]
+            step.note = playbook.play(report, step, arguments, again, env=environment, password=password)
         with report.step("Write and read through every zone") as step:
             edge, step.note = _prove(inventory, f"{name} health{where} says what is wrong")
     except Problem as problem:
@@ -81,7 +82,7 @@ def run(given: argparse.Namespace, words: Sequence[str], name: str, environment:
 def _look(report: Report, inventory: Inventory, accept_keys: bool, again: str) -> str:
     """Have hosts that can be worked on. Returns the password of sudo, empty where none is wanted."""
     with report.step("Look at the hosts") as step:
-        seen = reach.look(inventory.ways)
+        seen = ssh.look(inventory.ways)
         step.note = f"{len(seen)} asked"
     seen = _with_keys(seen, accept_keys)
     password = _settle(inventory, seen, again)
@@ -105,7 +106,7 @@ def _have_secrets(report: Report, inventory: Inventory, words: Sequence[str], ag
     if inventory.lacks_secrets:
         given = {"HOLDFAST_GIVEN_SECRETS": json.dumps(backup_keys.ask(inventory.backup_keys_missing))}
         with report.step("Make the secrets") as step:
-            site.play(report, step, [f"{paths.ROOT}/playbooks/secrets.yml", *words], again, env=environment | password | given)
+            playbook.play(report, step, [f"{paths.ROOT}/playbooks/secrets.yml", *words], again, env=environment | password | given)
         print(f"The secrets are in {inventory.vault_file}, clients' tokens in {inventory.tokens_directory}. Keep a copy of both elsewhere.")
     return password
 
@@ -116,14 +117,14 @@ def _settle(inventory: Inventory, seen: list[Seen], again: str) -> str:
     if asking := [host for host in seen if host.wants_password]:
         if sys.stdin.isatty():
             password = getpass.getpass(f"Password of sudo on {', '.join(host.way.name for host in asking)}: ")
-            tried = reach.try_password(asking, password)
+            tried = ssh.try_password(asking, password)
         else:
             cure = "run this at a terminal, or set ansible_become_password in the inventory's vault"
             tried = [replace(host, wrong="sudo wants a password", cure=cure) for host in asking]
         seen = [host for host in seen if not host.wants_password] + tried
     wrong = [host for host in seen if host.wrong]
     running = any(host.used for host in seen)
-    unfit = ([] if running else inventory.wrong) + fit.of_hosts(seen, inventory.needs) + list(_backup_access(inventory))
+    unfit = ([] if running else inventory.wrong) + host_checks.of_hosts(seen, inventory.needs) + list(_backup_access(inventory))
     rows = sorted([*unfit, *((host.way.name, host.wrong, host.cure) for host in wrong)])
     if not rows:
         return password
@@ -138,7 +139,7 @@ def _settle(inventory: Inventory, seen: list[Seen], again: str) -> str:
     raise Problem(f"{cause} was touched", f"do that, then: {again}", table, code)
 
 
-def _backup_access(inventory: Inventory) -> Iterator[fit.Row]:
+def _backup_access(inventory: Inventory) -> Iterator[host_checks.Row]:
     if inventory.backup_keys_missing and not sys.stdin.isatty():
         add = "add them with ansible-vault edit" if inventory.vault_file.exists() else "write them as `name: value` into"
         yield "backups", f"{', '.join(inventory.backup_keys_missing)} not set", f"run this at a terminal, or {add} {inventory.vault_file}"
@@ -163,7 +164,7 @@ def _with_keys(seen: list[Seen], accept: bool) -> list[Seen]:
             new = []
         host_keys.keep(new)
     accepted = {key.host for key in new}
-    again = iter(reach.look([way for way in unknown if way.name in accepted]))
+    again = iter(ssh.look([way for way in unknown if way.name in accepted]))
 
     def now(host: Seen) -> Seen:
         if host.way.name in accepted:
@@ -187,9 +188,9 @@ def _prove(inventory: Inventory, cure: str) -> tuple[str, str]:
     active = inventory.active_at_first
     if not inventory.token_file.exists() or not inventory.ca_file.exists():
         note = "no token here"
-    elif not any(map(roundtrip.seen_from_here, inventory.edges)):
+    elif not any(map(smoke_test.seen_from_here, inventory.edges)):
         note = "not from here"  # which is not wrong: a jump host may be the only way in
     else:
-        active = roundtrip.active_among(inventory.edges, active, client)
-        note = roundtrip.through([edge for edge in inventory.edges if edge.region == active], KEY, client)
+        active = smoke_test.active_among(inventory.edges, active, client)
+        note = smoke_test.through([edge for edge in inventory.edges if edge.region == active], KEY, client)
     return next(edge for edge in inventory.edges if edge.region == active).url("cp"), note

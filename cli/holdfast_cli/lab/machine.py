@@ -12,9 +12,9 @@ import threading
 import time
 from pathlib import Path
 
-from . import paths
-from .paths import LAB
-from .report import Problem, Report
+from .. import paths
+from ..paths import LAB
+from ..progress import Problem, Report
 
 BASE_IMAGE = "debian:trixie-slim"
 #: As role images makes it.

@@ -8,8 +8,11 @@ import textwrap
 from pathlib import Path
 from typing import NoReturn
 
-from . import extra_vars, hosts, new_inventory, paths, site, whole_site
-from .report import Problem, answered
+from .. import paths
+from ..lab import hosts
+from ..playbook import COLLECTIONS
+from ..progress import Problem, answered
+from . import extra_vars, init, site
 
 NAME = "holdfast-deploy" if paths.INSTALLED else "bin/holdfast-deploy"
 USAGE = f"""Deploys Holdfast, a replicated key-value service, onto Debian hosts.
@@ -50,7 +53,7 @@ def _run(command: str, rest: list[str]) -> int:
     elif command == "where":
         print(paths.ROOT)
     elif command == "init":
-        return new_inventory.main(rest, NAME)
+        return init.main(rest, NAME)
     elif command in ("lab", "vault-password"):
         _become(paths.ROOT / "bin" / command, rest)
     elif command == "run" or command.startswith("runbooks/"):
@@ -64,8 +67,8 @@ def _run(command: str, rest: list[str]) -> int:
     else:
         playbook = _file("playbooks", command)
         _check_inventory(rest)
-        if playbook.stem == "site" and (given := whole_site.understood(rest)):
-            if (code := whole_site.run(given, rest, NAME, os.environ | _environment(rest))) is not None:
+        if playbook.stem == "site" and (given := site.understood(rest)):
+            if (code := site.run(given, rest, NAME, os.environ | _environment(rest))) is not None:
                 return code
             rest = [word for word in rest if word != "--accept-host-keys"]
         _play(playbook, rest)
@@ -146,4 +149,4 @@ def _environment(arguments: list[str]) -> dict[str, str]:
     asked = any(re.match("--(ask-)?vault|-[^-]*J", word) for word in arguments)
     if not asked and not {"ANSIBLE_VAULT_PASSWORD_FILE", "ANSIBLE_VAULT_IDENTITY_LIST"} & set(os.environ) and os.access(PASSWORD, os.R_OK):
         ours["ANSIBLE_VAULT_PASSWORD_FILE"] = str(PASSWORD)
-    return ours | site.COLLECTIONS
+    return ours | COLLECTIONS

@@ -1,4 +1,4 @@
-"""What fit.py has a host look at. It runs there as any user, with Python's own library alone."""
+"""What host_checks.py has a host look at. It runs there as any user, with Python's own library alone."""
 
 import errno
 import os

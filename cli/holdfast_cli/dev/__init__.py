@@ -1,0 +1,1 @@
+"""`bin/test` and `bin/drills`. Not packaged."""

@@ -1,0 +1,1 @@
+"""`bin/lab`: five hosts as containers on this machine."""
