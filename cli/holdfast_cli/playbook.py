@@ -1,4 +1,4 @@
-"""Runs a playbook, a line for each play, and says what failed where. On the lab: playbooks/site.yml."""
+"""Runs a playbook, a line for each play, and says what failed where."""
 
 import json
 import os
@@ -7,7 +7,6 @@ import time
 from pathlib import Path
 
 from . import paths
-from .lab.hosts import Lab
 from .paths import LAB
 from .progress import Problem, Report, Step, last_lines
 
@@ -17,6 +16,17 @@ RECAP = re.compile(r"^(\S+)\s+: ok=(\d+)\s+changed=(\d+)\s+unreachable=(\d+)\s+f
 
 #: A folder that is not there, so that Ansible takes the collections of our own environment and not older ones of the user's.
 COLLECTIONS = {"ANSIBLE_COLLECTIONS_PATH": f"{paths.ROOT}/collections"}
+
+
+def ansible(program: str) -> Path:
+    """One of Ansible's programs, of our own environment."""
+    place = paths.VENV / "bin" / program
+    if place.exists():
+        return place
+    if paths.INSTALLED:
+        raise Problem(f"there is no {place}", "install Holdfast with all it needs, into an environment of its own: without --no-deps")
+    alone = "python3 -m venv .venv && .venv/bin/pip install --require-hashes -r requirements.txt"
+    raise Problem("this checkout has no Python environment yet", f"sudo {LAB} makes it, and the lab. Without a lab: {alone}")
 
 
 def playbook_environment() -> dict[str, str]:
@@ -74,21 +84,6 @@ class Watcher:
         self.play_started = now
 
 
-def batches(lab: Lab) -> list[int]:
-    """How many zones to work on at a time, in the inventory's order: neighbours of different regions, never two zones of one."""
-    sizes: list[int] = []
-    regions: set[str] = set()
-    for host in lab.hosts:
-        if not host.serves:
-            continue
-        if not sizes or host.region in regions:
-            sizes.append(0)
-            regions = set()
-        sizes[-1] += 1
-        regions.add(host.region)
-    return sizes
-
-
 def play(report: Report, step: Step, arguments: list[str], again: str, password: str = "", **options: object) -> str:
     """Run ansible-playbook with its output in the log; `password` is sudo's. `again` is what to type after a failure. Returns a note."""
     watcher = Watcher(step)
@@ -105,10 +100,3 @@ def play(report: Report, step: Step, arguments: list[str], again: str, password:
         cure = f"the lines above name it; mend it and run {again} again"
         raise Problem(f"{name} failed{where}", cure, "\n".join(watcher.errors[-5:]), code)
     return f"changed={sum(watcher.changed.values())}"
-
-
-def converge(report: Report, step: Step, lab: Lab, first_time: bool) -> str:
-    """Run site.yml; on hosts that serve nothing yet all zones at once, else one of a region after the other. Returns a note."""
-    at_once = json.dumps({"rollout_hosts_at_once": "100%" if first_time else batches(lab)})
-    arguments = ["playbooks/site.yml", "-i", "inventories/lab", "-e", at_once]
-    return play(report, step, arguments, LAB, cwd=paths.ROOT, env=playbook_environment() | COLLECTIONS)

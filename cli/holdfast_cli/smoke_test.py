@@ -13,9 +13,6 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from . import paths
-from .lab.hosts import Lab
-from .paths import LAB
 from .progress import Problem
 
 PORTS = {"cp": 5001, "ap": 5002}
@@ -43,36 +40,17 @@ class Client:
 
     ca_file: Path
     token_files: dict[str, Path]
-    cure: str = f"{LAB} status shows which zones answer; docker logs on the zone's host shows why"
+    cure: str = ""
 
 
-def lab_client() -> Client:
-    return Client(paths.CA_FILE, {role: paths.TOKENS / role for role in ("read", "write")})
-
-
-def all_edges(lab: Lab) -> list[Edge]:
-    return [Edge(host.zone, host.region, host.address) for host in lab.hosts if host.serves]
-
-
-def _said(found: Sequence[Edge], client: Client | None = None) -> list[str]:
+def states(found: Sequence[Edge], client: Client) -> list[str]:
     with concurrent.futures.ThreadPoolExecutor() as pool:
         return list(pool.map(lambda edge: health(edge, "cp", client), found))
 
 
-def serving(lab: Lab) -> str:
-    """The region of which an edge says that it is ready; `no region` while none does."""
-    found = all_edges(lab)
-    ready = {edge.region for edge, state in zip(found, _said(found), strict=True) if state == "ready"}
-    return " and ".join(sorted(ready)) or "no region"
-
-
-def active_region(lab: Lab) -> str:
-    return active_among(all_edges(lab), lab.active_at_first)
-
-
-def active_among(found: Sequence[Edge], at_first: str, client: Client | None = None) -> str:
+def active_among(found: Sequence[Edge], at_first: str, client: Client) -> str:
     """The region whose edges do not send clients away; the one that was active at first while no edge answers."""
-    said = _said(found, client)
+    said = states(found, client)
     for wanted in ({"ready"}, set(said) - CLOSED):
         for edge, state in zip(found, said, strict=True):
             if state in wanted:
@@ -80,17 +58,10 @@ def active_among(found: Sequence[Edge], at_first: str, client: Client | None = N
     return at_first
 
 
-def edges(lab: Lab) -> list[Edge]:
-    """Those of the active region."""
-    active = active_region(lab)
-    return [edge for edge in all_edges(lab) if edge.region == active]
-
-
 def ask(
-    edge: Edge, mode: str, method: str, path: str, *, role: str = "write", body: str | None = None, client: Client | None = None
+    edge: Edge, mode: str, method: str, path: str, *, role: str = "write", body: str | None = None, client: Client
 ) -> tuple[int, dict[str, object]]:
-    """One request, of the lab's client if no other is given; returns (status, JSON). Raises OSError when no answer came."""
-    client = client or lab_client()
+    """One request; returns (status, JSON). Raises OSError when no answer came."""
     context = ssl.create_default_context(cafile=str(client.ca_file))
     connection = http.client.HTTPConnection(edge.address, PORTS[mode], timeout=5)
     headers = {"Authorization": f"Bearer {client.token_files[role].read_text().strip()}", "Content-Type": "text/plain"}
@@ -120,17 +91,12 @@ def until(deadline: float, edge: Edge, mode: str, method: str, path: str, want: 
         if time.monotonic() > deadline:
             raise Problem(
                 f"{method} {edge.url(mode)}{path} through zone {edge.zone} did not succeed: {said}",
-                (options.get("client") or lab_client()).cure,
+                options["client"].cure,
             )
         time.sleep(0.1)
 
 
-def run(lab: Lab) -> str:
-    """Write through each zone in turn and read the value through all; returns a note for the step's line."""
-    return through(edges(lab), "lab/round trip")
-
-
-def through(zones: Sequence[Edge], key: str, client: Client | None = None) -> str:
+def through(zones: Sequence[Edge], key: str, client: Client) -> str:
     deadline = time.monotonic() + SETTLE_SECONDS
     count = 0
     for mode in PORTS:
@@ -155,7 +121,7 @@ def seen_from_here(edge: Edge) -> bool:
     return True
 
 
-def health(edge: Edge, mode: str, client: Client | None = None) -> str:
+def health(edge: Edge, mode: str, client: Client) -> str:
     """`ready`, the reason why not, or `no answer`."""
     try:
         status, answer = ask(edge, mode, "GET", "/health", role="read", client=client)

@@ -12,7 +12,7 @@ import pytest
 ROOT = Path(__file__).resolve().parents[2]
 
 from holdfast_cli import paths, playbook, progress, smoke_test  # noqa: E402
-from holdfast_cli.lab import hosts, machine, main, secrets_files  # noqa: E402
+from holdfast_cli.lab import edges, hosts, machine, main, rollout, secrets_files  # noqa: E402
 
 
 @pytest.fixture
@@ -228,7 +228,7 @@ def test_round_trip_that_fails_is_a_problem_and_not_a_success(state, monkeypatch
     monkeypatch.setattr(smoke_test, "ask", lambda *_, **__: (503, {"error": {"code": "no_quorum"}}))
     lab = hosts.Lab("", "admin", [hosts.Host("lab-a1", "127.0.0.1", "a", "east", True)])
     with pytest.raises(progress.Problem, match="no_quorum"):
-        smoke_test.run(lab)
+        edges.round_trip(lab)
 
 
 def test_round_trip_wants_the_value_it_wrote(state, monkeypatch):
@@ -236,7 +236,7 @@ def test_round_trip_wants_the_value_it_wrote(state, monkeypatch):
     monkeypatch.setattr(smoke_test, "ask", lambda *_, **__: (200, {"value": "an older one"}))
     lab = hosts.Lab("", "admin", [hosts.Host("lab-a1", "127.0.0.1", "a", "east", True)])
     with pytest.raises(progress.Problem, match="an older one"):
-        smoke_test.run(lab)
+        edges.round_trip(lab)
 
 
 @pytest.mark.parametrize(
@@ -255,6 +255,6 @@ def test_never_two_zones_of_one_region_at_a_time():
     def lab(*regions: str) -> hosts.Lab:
         return hosts.Lab("", "", [hosts.Host(str(n), "", "", region, bool(region)) for n, region in enumerate(regions)])
 
-    assert playbook.batches(lab("east", "east", "east", "west", "")) == [1, 1, 2]
-    assert playbook.batches(lab("east", "west", "east", "west")) == [2, 2]
-    assert playbook.batches(lab("east", "east", "", "west", "west")) == [1, 2, 1]
+    assert rollout.batches(lab("east", "east", "east", "west", "")) == [1, 1, 2]
+    assert rollout.batches(lab("east", "west", "east", "west")) == [2, 2]
+    assert rollout.batches(lab("east", "east", "", "west", "west")) == [1, 2, 1]

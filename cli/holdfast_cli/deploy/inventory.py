@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from .. import paths
-from ..lab.hosts import ansible
+from ..playbook import ansible
 from ..progress import Problem
 from ..smoke_test import Client, Edge
 from . import host_checks

@@ -9,8 +9,7 @@ from pathlib import Path
 from typing import NoReturn
 
 from .. import paths
-from ..lab import hosts
-from ..playbook import COLLECTIONS
+from ..playbook import COLLECTIONS, ansible
 from ..progress import Problem, answered
 from . import extra_vars, init, site
 
@@ -131,7 +130,7 @@ def _keep_callback() -> None:
 
 def _play(playbook: Path, arguments: list[str]) -> NoReturn:
     _check_inventory(arguments)
-    _become(hosts.ansible("ansible-playbook"), [str(playbook), *arguments])
+    _become(ansible("ansible-playbook"), [str(playbook), *arguments])
 
 
 def _become(program: Path, arguments: list[str]) -> NoReturn:

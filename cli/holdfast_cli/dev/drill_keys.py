@@ -14,7 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import IO
 
 from .. import paths, smoke_test
-from ..lab import hosts
+from ..lab import edges, hosts
 from ..progress import Problem, Step
 
 sys.path.insert(0, str(paths.ROOT / "app" / "src"))
@@ -147,7 +147,7 @@ def fill(nodes: list[Node], count: int) -> None:
 
 def loaded(lab: hosts.Lab) -> int:
     """How many keys an earlier run has loaded, 0 for none; asked as a client."""
-    status, answer = smoke_test.ask(smoke_test.edges(lab)[0], "cp", "GET", f"/read/{MARK}", role="read")
+    status, answer = smoke_test.ask(edges.active(lab)[0], "cp", "GET", f"/read/{MARK}", role="read", client=edges.CLIENT)
     return int(str(answer.get("value"))) if status == 200 else 0
 
 
@@ -164,16 +164,18 @@ def load(lab: hosts.Lab, region: str, count: int, step: Step) -> str:
         fill(found, count)
     look(lab, count)
     if before < count:
-        smoke_test.until(time.monotonic() + 20, smoke_test.edges(lab)[0], "cp", "POST", f"/write/{MARK}", body=str(count))
+        smoke_test.until(time.monotonic() + 20, edges.active(lab)[0], "cp", "POST", f"/write/{MARK}", body=str(count), client=edges.CLIENT)
     return "there" if before == count else f"{count} loaded"
 
 
 def look(lab: hosts.Lab, count: int) -> None:
     """A client reads a hundred of them, through every edge that serves; a Problem when one is not what it was."""
-    edges = smoke_test.edges(lab)
+    found = edges.active(lab)
     for turn, number in enumerate(range(0, count, max(1, count // 100))):
-        edge = edges[turn % len(edges)]
-        smoke_test.until(time.monotonic() + 20, edge, "cp", "GET", f"/read/{key(number)}", want=value(number), role="read")
+        edge = found[turn % len(found)]
+        smoke_test.until(
+            time.monotonic() + 20, edge, "cp", "GET", f"/read/{key(number)}", want=value(number), role="read", client=edges.CLIENT
+        )
 
 
 def counted(lab: hosts.Lab, host: hosts.Host) -> dict[str, dict[str, object]]:

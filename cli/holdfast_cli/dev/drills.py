@@ -10,7 +10,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from .. import paths, playbook, smoke_test
-from ..lab import hosts, machine
+from ..lab import edges, hosts, machine
 from ..progress import Problem, Report, Step, last_lines
 from . import drill_keys, drill_numbers
 from .drill_numbers import Drill
@@ -136,15 +136,15 @@ def _below(lag: object, limit: float) -> bool:
 def _serving(lab: hosts.Lab) -> str:
     """The region that serves; `no region` when none does so for some seconds, as an edge of a busy machine may miss one look."""
     end = time.monotonic() + READY_SECONDS
-    while (now := smoke_test.serving(lab)) == "no region" and time.monotonic() < end:
+    while (now := edges.serving(lab)) == "no region" and time.monotonic() < end:
         time.sleep(0.5)
     return now
 
 
 def _closed(lab: hosts.Lab, region: str) -> bool:
     """Whether every edge of the region answers, and sends clients away."""
-    edges = [edge for edge in smoke_test.all_edges(lab) if edge.region == region]
-    return {smoke_test.health(edge, "cp") for edge in edges} <= smoke_test.CLOSED - {"no answer"}
+    found = [edge for edge in edges.of(lab) if edge.region == region]
+    return {edges.health(edge, "cp") for edge in found} <= smoke_test.CLOSED - {"no answer"}
 
 
 def _host(lab: hosts.Lab, region: str) -> hosts.Host:

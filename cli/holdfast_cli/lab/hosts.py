@@ -10,6 +10,7 @@ from pathlib import Path
 
 from .. import paths
 from ..paths import LAB
+from ..playbook import ansible
 from ..progress import Problem, Report
 
 LABEL = "io.holdfast.lab"
@@ -39,17 +40,6 @@ class Lab:
     active_at_first: str = ""
     monitors: tuple[Host, ...] = ()
     builders: tuple[str, ...] = ()
-
-
-def ansible(program: str) -> Path:
-    """One of Ansible's programs, of our own environment."""
-    place = paths.VENV / "bin" / program
-    if place.exists():
-        return place
-    if paths.INSTALLED:
-        raise Problem(f"there is no {place}", "install Holdfast with all it needs, into an environment of its own: without --no-deps")
-    alone = "python3 -m venv .venv && .venv/bin/pip install --require-hashes -r requirements.txt"
-    raise Problem("this checkout has no Python environment yet", f"sudo {LAB} makes it, and the lab. Without a lab: {alone}")
 
 
 def read_inventory() -> Lab:

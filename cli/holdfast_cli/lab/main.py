@@ -8,10 +8,10 @@ import sys
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
-from .. import paths, playbook, smoke_test
+from .. import paths
 from ..paths import LAB
 from ..progress import Problem, Report, answered
-from . import hosts, machine, nodes, secrets_files
+from . import edges, hosts, machine, nodes, rollout, secrets_files
 
 #: Of people on the monitors.
 PASSWORD = paths.SECRETS / "monitoring_password"
@@ -41,18 +41,18 @@ def up(_: list[str]) -> int:
     report = _checked_report("up", 10)
     try:
         lab = _create(report)
-        serving = any(smoke_test.health(edge, "cp") == "ready" for edge in smoke_test.edges(lab)) if paths.CA_FILE.exists() else False
+        serving = any(edges.health(edge, "cp") == "ready" for edge in edges.active(lab)) if paths.CA_FILE.exists() else False
         with report.step("Run playbooks/site.yml") as step:
-            step.note = playbook.converge(report, step, lab, first_time=not serving)
+            step.note = rollout.converge(report, step, lab, first_time=not serving)
         with report.step("Heal nodes that lost their data") as step:
             step.note = nodes.heal(report, lab)
         with report.step("Write and read through every zone") as step:
-            step.note = smoke_test.run(lab)
+            step.note = edges.round_trip(lab)
     except Problem as problem:
         report.fail(problem)
         return 1
     _show(lab)
-    print(NEXT.format(edge=smoke_test.edges(lab)[0].url("cp")))
+    print(NEXT.format(edge=edges.active(lab)[0].url("cp")))
     return 0
 
 
@@ -120,7 +120,7 @@ def status(rest: list[str]) -> int:
 def _as_json(lab: hosts.Lab) -> dict[str, object]:
     return {
         "hosts": {h.name: {"address": h.address, "zone": h.zone, "region": h.region} for h in lab.hosts},
-        "edges": [{"zone": e.zone, "region": e.region, "cp": e.url("cp"), "ap": e.url("ap")} for e in smoke_test.edges(lab)],
+        "edges": [{"zone": e.zone, "region": e.region, "cp": e.url("cp"), "ap": e.url("ap")} for e in edges.active(lab)],
         "ca_file": str(paths.CA_FILE),
         "token_files": {role: str(paths.TOKENS / role) for role in secrets_files.ROLES},
         "monitors": [{"name": m.name, "url": _start_page(m), "password_file": str(PASSWORD)} for m in lab.monitors],
@@ -130,12 +130,12 @@ def _as_json(lab: hosts.Lab) -> dict[str, object]:
 
 def _show(lab: hosts.Lab) -> None:
     print(f"\n{'host':<9} {'address':<14} {'region':<7} {'zone':<5} {'state':<8} {'CP :5001':<12} {'AP :5002':<12} node")
-    by_address = {edge.address: edge for edge in smoke_test.all_edges(lab)}
+    by_address = {edge.address: edge for edge in edges.of(lab)}
     states = nodes.states(lab)
     for host in lab.hosts:
         state = "running" if hosts.running(host.name) else "stopped"
         edge = by_address.get(host.address)
-        cp, ap = (smoke_test.health(edge, "cp"), smoke_test.health(edge, "ap")) if edge and state == "running" else ("-", "-")
+        cp, ap = (edges.health(edge, "cp"), edges.health(edge, "ap")) if edge and state == "running" else ("-", "-")
         node = states.get(host.name, "-")
         print(f"{host.name:<9} {host.address:<14} {host.region:<7} {host.zone:<5} {state:<8} {cp:<12} {ap:<12} {node}")
     if lab.monitors:

@@ -5,10 +5,9 @@ import json
 import shlex
 import subprocess
 
-from .. import smoke_test
 from ..paths import LAB
 from ..progress import Problem, Report
-from . import hosts
+from . import edges, hosts
 
 ASK = """for n in $(docker ps --format '{{.Names}}' --filter name=^db_g | sort); do
     docker exec $n redis-cli --raw role | grep -qx slave && state=replica || state=$(docker exec $n redis-cli hget holdfast:guard state)
@@ -35,7 +34,7 @@ def states(lab: hosts.Lab) -> dict[str, str]:
 
 def heal(report: Report, lab: hosts.Lab) -> str:
     """Run `holdfast repair --all`: a node that came back empty is filled from the others and votes again. Returns a note."""
-    active = smoke_test.active_region(lab)
+    active = edges.active_region(lab)
     first = next(host for host in lab.hosts if host.serves and host.region == active)
     output = report.command(
         [*hosts.ssh_command(lab, first), "sudo", "holdfast", "repair", "--all"],

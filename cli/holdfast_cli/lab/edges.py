@@ -1,0 +1,40 @@
+"""The lab's edges, and the client that talks to them."""
+
+from .. import paths, smoke_test
+from ..smoke_test import Client, Edge
+from .hosts import Lab
+
+CLIENT = Client(
+    paths.CA_FILE,
+    {role: paths.TOKENS / role for role in ("read", "write")},
+    f"{paths.LAB} status shows which zones answer; docker logs on the zone's host shows why",
+)
+
+
+def of(lab: Lab) -> list[Edge]:
+    return [Edge(host.zone, host.region, host.address) for host in lab.hosts if host.serves]
+
+
+def health(edge: Edge, mode: str) -> str:
+    return smoke_test.health(edge, mode, CLIENT)
+
+
+def serving(lab: Lab) -> str:
+    """The region of which an edge says that it is ready; `no region` while none does."""
+    found = of(lab)
+    ready = {edge.region for edge, state in zip(found, smoke_test.states(found, CLIENT), strict=True) if state == "ready"}
+    return " and ".join(sorted(ready)) or "no region"
+
+
+def active_region(lab: Lab) -> str:
+    return smoke_test.active_among(of(lab), lab.active_at_first, CLIENT)
+
+
+def active(lab: Lab) -> list[Edge]:
+    region = active_region(lab)
+    return [edge for edge in of(lab) if edge.region == region]
+
+
+def round_trip(lab: Lab) -> str:
+    """Write through each zone in turn and read the value through all; returns a note for the step's line."""
+    return smoke_test.through(active(lab), "lab/round trip", CLIENT)
