@@ -8,7 +8,7 @@ import pytest
 from conftest import ROOT, Break, break_tree, ids, load
 
 RULES_FILE = "roles/monitoring/files/rules.yml"
-TESTS_FILE = "tests/lab/alerts/rules_test.yml"
+TESTS_FILE = "tests/roles/monitoring/rules_test.yml"
 CODES_FILE = "app/src/holdfast/health/findings.py"
 
 

@@ -25,7 +25,7 @@ import redis
 from redis.backoff import NoBackoff
 from redis.retry import Retry
 
-sys.path.append(str(Path(__file__).resolve().parents[3] / "tests"))
+sys.path.append(str(Path(__file__).resolve().parents[3] / "tests/support"))
 from loaded_python import Started, python
 
 SRC = Path(__file__).resolve().parents[2] / "src"

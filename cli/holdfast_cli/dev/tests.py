@@ -38,6 +38,7 @@ def processes(count: int) -> tuple[str, ...]:
     return "-n", str(count), "--dist", "loadfile"
 
 
+TOOLING = tuple(f"tests/{name}" for name in ("cli", "playbooks", "plugins", "roles", "runbooks"))
 #: Those that measure.
 ALONE = pytest("-m", "alone", "app/tests/integration")
 
@@ -82,7 +83,7 @@ STAGES: dict[str, list[list[str]]] = {
     ],
     "policy": [pytest("tests/policy")],
     "unit": [
-        pytest(*processes(4), "-m", "not long", "tests/lab"),
+        pytest(*processes(4), "-m", "not long", *TOOLING),
         *(pytest("-n", "2", "-m", "not long", tests) for tests in ("app/tests/unit", "tests/repositories", "tests/restores")),
     ],
     "simulation": [["env", "SIMULATION_SEEDS=2000", *pytest("app/tests/simulation")]],
@@ -92,7 +93,8 @@ STAGES: dict[str, list[list[str]]] = {
     # What takes longer than a change should wait for: on a lab that it makes and leaves.
     "proofs": [
         pytest("app/tests/simulation"),
-        *(pytest("-m", "long", tests) for tests in ("app/tests/integration", "tests/lab", "tests/repositories", "tests/restores")),
+        pytest("-m", "long", *TOOLING),
+        *(pytest("-m", "long", tests) for tests in ("app/tests/integration", "tests/repositories", "tests/restores")),
         pytest("--durations=0", "molecule/tests/one_file", "molecule/tests/upgrade"),  # on hosts of their own
         [PYTHON, f"{paths.ROOT}/bin/lab"],
         molecule(without=("default", "failover")),

@@ -1,4 +1,4 @@
-"""The first command of each alert's page can be typed on the hosts. For playbooks: tests/lab/test_typed_commands.py."""
+"""The first command of each alert's page can be typed on the hosts. For playbooks: tests/runbooks/test_typed_commands.py."""
 
 import re
 import shlex

@@ -110,7 +110,7 @@ def test_a_renewed_one_is_served_after_the_next_run(lab, given):
 
 @pytest.mark.long
 def test_a_wrong_one_is_refused_before_anything_changes(lab, tmp_path):
-    """tests/lab has every kind; this one shows that the whole playbook stops at it."""
+    """tests/playbooks/test_certificates.py has every kind; this one shows that the whole playbook stops at it."""
     zone = lab.serving[0]
     held = Given(tmp_path, NAME)
     held.write("key", pem(Authority("x").key))

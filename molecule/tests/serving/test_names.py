@@ -269,7 +269,7 @@ def test_two_regions_under_one_epoch_are_refused(addresses, tmp_path):
 
 @pytest.mark.long
 def test_a_server_that_is_down_is_not_moved_and_is_seen_to_be_down(lab, addresses, tmp_path):
-    """tests/lab has this with a scripted gdnsd."""
+    """tests/roles/dns_failover has this with a scripted gdnsd."""
     host = lab.host("lab-dr1")
     before = ask(addresses["lab-dr1"], f"epoch.{DOMAIN}", "TXT")[1]
     host.check_output("systemctl stop gdnsd")

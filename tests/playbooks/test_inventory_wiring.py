@@ -1,0 +1,136 @@
+"""What hosts resolve to: inventories decide, playbooks/group_vars makes the rest of it, and those that were released go on as they are."""
+
+import json
+import re
+import shutil
+from pathlib import Path
+from typing import Any
+
+import pytest
+import yaml
+from loaded_ansible import playbook
+
+ROOT = Path(__file__).resolve().parents[2]
+RELEASED: dict[str, str] = yaml.safe_load((ROOT / "tests/playbooks/released_inventories.yml").read_text())
+WIRING = {path.stem: yaml.safe_load(path.read_text()) for path in (ROOT / "playbooks/group_vars").glob("*.yml")}
+VAULT = sorted(set(re.findall(r"\bvault_\w+", json.dumps(list(RELEASED.values())))))
+#: Each host's variables as its tasks see them, in one task.
+SHOW = """
+- hosts: localhost
+  gather_facts: false
+  connection: local
+  tasks:
+    - ansible.builtin.copy:
+        content: "{{ found | to_json }}"
+        dest: "{{ out }}"
+        mode: "0600"
+      vars:
+        found: >-
+          {%- set all = {} -%}
+          {%- for host in groups.all -%}
+          {%- set own, known = {}, hostvars[host] -%}
+          {%- for name in names if name in known -%}{%- set _ = own.update({name: known[name]}) -%}{%- endfor -%}
+          {%- set _ = all.update({host: own}) -%}
+          {%- endfor -%}
+          {{ all }}
+"""
+#: What the example and the lab have decided otherwise since then.
+DECIDED_SINCE = {"baseline_sysctl", "logs_service_events", "pki_renew_before_days"}
+Found = dict[str, dict[str, Any]]
+
+
+class Place:
+    """A checkout's folders as far as an inventory sees them: inventories/ENV, and .lab with the lab's secrets."""
+
+    def __init__(self, root: Path) -> None:
+        self.root = root
+        secrets = root / ".lab/secrets"
+        secrets.mkdir(parents=True)
+        for name in set(re.findall(r"/secrets/(\w+)", json.dumps(RELEASED))):
+            (secrets / name).write_text(f"the lab's {name}")
+        (secrets / "api_tokens.json").write_text("[]")
+
+    def add(self, name: str, environment: str, released: bool) -> Path:
+        """The inventory ENV of the first release or of today, as inventories/NAME."""
+        place = self.root / "inventories" / name
+        if released:
+            for path, text in RELEASED.items():
+                if path.startswith(f"{environment}/"):
+                    file = place / path.removeprefix(f"{environment}/")
+                    file.parent.mkdir(parents=True, exist_ok=True)
+                    file.write_text(text)
+                    file.chmod(0o755 if file.suffix == ".py" else 0o644)
+        else:
+            shutil.copytree(ROOT / "inventories" / environment, place)
+        if environment == "production":
+            (place / "group_vars/all/vault.yml").write_text(yaml.safe_dump({name: f"the vault's {name}" for name in VAULT}))
+        return place
+
+    def resolve(self, inventory: Path, names: list[str], wired: bool = True, **decided: Any) -> Found:
+        """Variables by host. `wired`: as a playbook of today sees them."""
+        playbooks = self.root / ("wired" if wired else "alone")
+        playbooks.mkdir(exist_ok=True)
+        (playbooks / "show.yml").write_text(SHOW)
+        if wired and not (playbooks / "group_vars").exists():
+            (playbooks / "group_vars").symlink_to(ROOT / "playbooks/group_vars")
+        out = self.root / "found.json"
+        given = decided | {"names": names, "out": str(out), "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
+        done = playbook(playbooks / "show.yml", "-i", inventory, "-e", json.dumps(given))
+        assert done.returncode == 0, done.stdout + done.stderr
+        text = out.read_text().replace(str(inventory), "INVENTORY")
+        return json.loads(text)
+
+
+@pytest.fixture
+def place(tmp_path: Path) -> Place:
+    return Place(tmp_path)
+
+
+def released_names(environment: str) -> list[str]:
+    files = [yaml.safe_load(text) or {} for path, text in RELEASED.items() if path.startswith(f"{environment}/group_vars")]
+    return sorted({name for held in files for name in held})
+
+
+def differing(one: Found, other: Found) -> dict[str, tuple[Any, Any]]:
+    """HOST NAME -> both values."""
+    return {
+        f"{host} {name}": (value, other[host].get(name, "none"))
+        for host, held in one.items()
+        for name, value in held.items()
+        if name not in DECIDED_SINCE and value != other[host].get(name, "none")
+    }
+
+
+@pytest.mark.parametrize("environment", ["production", "lab"])
+def test_hosts_resolve_to_what_they_did_when_released(place, environment):
+    """With the inventory of then, and with that of today, which leaves most of it to the wiring."""
+    names = released_names(environment)
+    then = place.add("then", environment, released=True)
+    alone = place.resolve(then, names, wired=False)
+    assert len(alone) > 4 and sum(map(len, alone.values())) > 500
+    assert differing(alone, place.resolve(then, names)) == {}
+    now = place.add("now", environment, released=False)
+    assert differing(alone, place.resolve(now, names, monitoring_wanted=False)) == {}  # nobody watched then
+
+
+def test_whatever_an_inventory_says_wins(place):
+    """Also in its group_vars/all, which Ansible by itself puts below what stands beside the playbooks."""
+    names = sorted({name for held in WIRING.values() for name in held})
+    mine = place.add("mine", "production", released=False)
+    decided = {name for path in mine.glob("group_vars/*/*.yml") for name in yaml.safe_load(path.read_text()) or {}}
+    own = {name: f"my own {name}" for name in names if name not in decided}
+    (mine / "group_vars/all/own.yml").write_text(yaml.safe_dump(own))
+    assert len(own) > 80
+    for host, found in place.resolve(mine, sorted(own)).items():
+        assert found == own, host
+
+
+def test_what_the_wiring_makes_stands_nowhere_else():
+    """In the example are decisions only."""
+    for path in (ROOT / "inventories/production/group_vars").glob("*/*.yml"):
+        again = {
+            name
+            for name, value in (yaml.safe_load(path.read_text()) or {}).items()
+            if any(held.get(name) == value and "{{" in str(value) for held in WIRING.values())
+        }
+        assert not again, path

@@ -1,0 +1,123 @@
+"""What the monitors are told, as Debian's own programs understand it."""
+
+import json
+import re
+import subprocess
+from pathlib import Path
+from typing import Any
+
+import pytest
+import yaml
+from loaded_ansible import playbook
+from redis_tasks import ROOT
+
+DEBIAN = ROOT / ".venv/debian"
+ROLE = ROOT / "roles/monitoring"
+RECEIVERS = [{"name": "critical", "webhook_configs": [{"url": "http://127.0.0.1:1/wake"}]}, {"name": "warning"}]
+TEMPLATES = (
+    "prometheus.yml",
+    "scrape.yml",
+    "settings.yml",
+    "rules.yml",
+    "alertmanager.yml",
+    "blackbox.yml",
+    "cluster.yml",
+    "amtool.yml",
+    "prometheus.env",
+    "alertmanager.env",
+)
+
+
+def program(package: str, name: str, *arguments: str | Path) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([DEBIAN / package / "usr/bin" / name, *arguments], capture_output=True, text=True)
+
+
+def written(place: Path, **more: Any) -> Path:
+    """The role's files of the lab's first monitor, with what playbooks/group_vars makes of its inventory."""
+    given = {
+        "monitoring_wanted": True,
+        "monitoring_password": "people's",
+        "monitoring_receivers": RECEIVERS,
+        "monitoring_heartbeat_url": "http://127.0.0.1:1/beat",
+        "__monitoring_templates": {},
+    } | more
+    tasks: list[dict[str, Any]] = [{"ansible.builtin.include_vars": str(ROLE / f"{part}/main.yml")} for part in ("vars",)]
+    tasks += [{"ansible.builtin.template": {"src": str(ROLE / f"templates/{name}.j2"), "dest": str(place / name)}} for name in TEMPLATES]
+    local = {"ansible_connection": "local", "ansible_become": False, "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
+    defaults = yaml.safe_load((ROLE / "defaults/main.yml").read_text())
+    (place / "group_vars").symlink_to(ROOT / "playbooks/group_vars")
+    (place / "play.yml").write_text(yaml.safe_dump([{"hosts": "lab-ops1", "gather_facts": False, "tasks": tasks}]))
+    wired = [yaml.safe_load((ROOT / f"playbooks/group_vars/{name}.yml").read_text()) for name in ("all", "monitors")]
+    own = {name: value for name, value in defaults.items() if not any(name in held for held in wired)}
+    done = playbook(place / "play.yml", "-i", ROOT / "inventories/lab", "-e", json.dumps(own | local | given))
+    assert done.returncode == 0, done.stdout + done.stderr
+    return place
+
+
+@pytest.fixture(scope="module")
+def files(tmp_path_factory) -> Path:
+    more = {"backup_wanted": True, "baseline_keeps_time": True, "redis_node_data_directory": "/mnt/volume-1/redis"}
+    return written(tmp_path_factory.mktemp("monitor"), **more)
+
+
+def test_every_program_takes_its_file(files):
+    for package, name, *arguments in [
+        ("promtool", "promtool", "check", "config", "--syntax-only", files / "prometheus.yml"),
+        ("promtool", "promtool", "check", "config", "--syntax-only", files / "scrape.yml"),
+        ("promtool", "promtool", "check", "rules", "--lint=all", files / "settings.yml", files / "rules.yml"),
+        ("prometheus-alertmanager", "amtool", "check-config", files / "alertmanager.yml"),
+        ("prometheus-blackbox-exporter", "prometheus-blackbox-exporter", "--config.check", f"--config.file={files}/blackbox.yml"),
+    ]:
+        done = program(package, name, *arguments)
+        assert done.returncode == 0, done.stdout + done.stderr
+
+
+def test_every_host_container_and_node_is_watched(files):
+    written = [yaml.safe_load((files / name).read_text())["scrape_configs"] for name in ("scrape.yml", "prometheus.yml")]
+    jobs = {job["static_configs"][0]["labels"].get("job", job["job_name"]): job["static_configs"] for jobs in written for job in jobs}
+    assert {name: len(targets) for name, targets in jobs.items()} == {
+        "host": 5, "service": 4 * 5 + 2, "edge": 4, "redis": 6, "edge_probe": 8, "tls": 8, "dns": 2, "prometheus": 2, "alertmanager": 2,
+    }  # fmt: skip
+    assert all(target["labels"]["instance"] for targets in jobs.values() for target in targets)
+    assert {target["labels"]["part_of"] for targets in jobs.values() for target in targets} == {"holdfast"}
+
+
+def test_names_and_drills_are_missed_only_where_there_are_name_servers_and_two_regions(files, tmp_path):
+    host = {"name": "a1", "address": "127.0.0.1", "region": "east", "zone": "a", "containers": [], "nodes": []}
+    small = written(tmp_path, monitoring_name_servers=[], monitoring_hosts=[host])
+    for place, samples in ((files, [{"labels": "{}", "value": 2}]), (small, [])):
+        missed = 'count(ALERTS{alertname="JobMissing", job="dns", alertstate="firing"} or ALERTS{alertname="DrillOverdue"})'
+        asked = {"expr": missed, "eval_time": "7m", "exp_samples": samples}
+        rules = [f"{place}/settings.yml", f"{place}/rules.yml"]
+        (tmp_path / "test.yml").write_text(yaml.safe_dump({"rule_files": rules, "tests": [{"promql_expr_test": [asked]}]}))
+        done = program("promtool", "promtool", "test", "rules", tmp_path / "test.yml")
+        assert done.returncode == 0, done.stdout + done.stderr
+
+
+@pytest.mark.parametrize(("unit", "evaluated"), [("s", "15s"), ("m", "1m"), pytest.param("m", "15s", marks=pytest.mark.long)])
+def test_the_rules_fire_when_they_should_and_stay_quiet_else(files, tmp_path, unit, evaluated):
+    """Cases whose samples are minutes apart last for hours."""
+    cases = (ROOT / "tests/roles/monitoring/rules_test.yml").read_text()
+    whole = yaml.safe_load(re.sub(r"((?:series|labels): '?\w+\{)(?!part_of)", r'\1part_of="holdfast", ', cases))
+    assert {case["interval"][-1] for case in whole["tests"]} == {"s", "m"}
+    part = {
+        "rule_files": [str(files / "settings.yml"), str(files / "rules.yml")],
+        "evaluation_interval": evaluated,
+        "tests": [case for case in whole["tests"] if case["interval"].endswith(unit)],
+    }
+    (tmp_path / "test.yml").write_text(yaml.safe_dump(part))
+    done = program("promtool", "promtool", "test", "rules", tmp_path / "test.yml")
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
+@pytest.mark.parametrize(
+    ("labels", "receiver"),
+    [
+        (["alertname=ServiceDown", "severity=critical"], "critical"),
+        (["alertname=NodeDown", "severity=warning"], "warning"),
+        (["alertname=Watchdog"], "heartbeat"),
+    ],
+)
+def test_who_is_told(files, labels, receiver):
+    done = program("prometheus-alertmanager", "amtool", "config", "routes", "test", f"--config.file={files}/alertmanager.yml", *labels)
+    assert done.stdout.strip() == receiver, done.stdout + done.stderr

@@ -1,0 +1,139 @@
+"""What a change of region must refuse before its point of no return: the shipped runbooks, on the stage of runbook_stage.py."""
+
+import os
+import re
+import shlex
+import shutil
+import time
+
+import pytest
+from holdfast.evidence import drill
+from runbook_stage import GIVEN, ROOT, Stage, entries, plays
+from test_open_region import NAMES, REGIONS, program, regions, ssh, wait_for
+
+__all__ = ["regions", "ssh"]  # fixtures
+
+SWITCHING = {"region/fence", "region/hand_over", "dns_failover/point", "redis_node/promote"}
+CLIENT = {"drill/client", "drill/judge", "drill/beside", "drill/replay", "region/come_back"}
+
+
+def real(stage, role, *task_files):
+    """These task files of the role are the shipped ones, with its variables and filters."""
+    place, source = stage.place / "roles" / role, ROOT / "roles" / role
+    for directory in ("defaults", "vars"):
+        shutil.copytree(source / directory, place / directory, dirs_exist_ok=True)
+    if (source / "filter_plugins").exists():
+        (place / "filter_plugins").symlink_to(source / "filter_plugins")
+    for name in task_files:
+        shutil.copy(source / f"tasks/{name}.yml", place / "tasks")
+
+
+def called(run):
+    return {entry for _, entry, _ in run.called}
+
+
+@pytest.fixture
+def failover(tmp_path, regions, ssh):
+    """Runs dr_failover.yml to east, whose real replicas are planned for, detached and promoted."""
+    east, docker = regions.east, tmp_path / "bin/docker"
+    docker.parent.mkdir()
+    settings = [f"export {name}={shlex.quote(value)}" for name, value in east.env("cp").items()]
+    docker.write_text("\n".join(["#!/bin/sh", *settings, "shift 3", f'exec {shlex.join(program(None))} "$@"', ""]))
+    docker.chmod(0o755)
+    stage = Stage(tmp_path / "stage", PATH=f"{docker.parent}:{os.environ['PATH']}")
+    real(stage, "region", "plan", "observe", "promote")
+    detach = [
+        {
+            "ansible.builtin.command": f"redis-cli -e -p {node.port} --user tester --pass {REGIONS.PASSWORD} replicaof no one",
+            "when": f"'{name}' not in redis_node_without",
+            "run_once": True,
+        }
+        for name, node in east.nodes.items()
+    ]
+    stage._role("redis_node", "promote", *detach)
+    for node in east.nodes.values():
+        node.client().config_set("replica-serve-stale-data", "yes")  # as role redis_node has it
+    return lambda *options, **more: stage.run("dr_failover", *options, to="east", confirm="east", ansible_port=ssh, **more)
+
+
+@pytest.mark.long
+def test_after_a_primary_was_dead_for_days_the_printed_advice_completes_the_failover(regions, failover):
+    west, east, reason = regions.west, regions.east, "-h says $HOME is full"
+    assert west.run("serve", "cp").write("k", "acknowledged").status == 200
+    for name, node in west.nodes.items():
+        node.client().set("holdfast:heartbeat", int(time.time() - (2 * 86_400 if name == "db_g2" else 0)) * 1000)
+    regions.in_step()
+    west.stop()
+
+    refused = failover(accept_data_loss="3d")
+    assert refused.code == 2 and not called(refused) & SWITCHING, refused.said
+    assert refused.records[0]["failed_phase"] == "phase 2 Preflight"
+    [option] = set(re.findall(r"-e (\w+=\S+)", refused.said))
+    done = failover("-e", option, reason=reason)
+    assert done.code == 0 and called(done) > {"dns_failover/check_point", "dns_failover/point", "drill/client"}, done.said
+    assert [east.nodes[name].client().role()[0] for name in NAMES] == [b"master", b"slave", b"master"]
+    assert east.guard("db_g1")["reason"] == reason
+    app = east.run("serve", "cp")
+    assert wait_for("east serves", lambda: app.read("k").json.get("value")) == "acknowledged"
+
+
+@pytest.mark.long
+def test_a_mistyped_node_is_refused_before_the_names_move(failover):
+    refused = failover("-e", "without=db-g2")
+    assert refused.code == 2 and "db-g2" in refused.said and not called(refused) & SWITCHING, refused.said
+
+
+@pytest.fixture(scope="module")
+def stage(tmp_path_factory):
+    made = Stage(tmp_path_factory.mktemp("stage"))
+    real(made, "drill", "credentials")
+    return made
+
+
+@pytest.fixture
+def credentials(tmp_path):
+    files = {"drill_authorization_file": tmp_path / "token", "drill_ca_file": tmp_path / "ca.pem"}
+    for path in files.values():
+        path.write_text("something\n")
+    return {name: str(path) for name, path in files.items()}
+
+
+@pytest.mark.parametrize("runbook", ["dr_failover", "dr_failback", "open_region"])
+def test_the_names_are_checked_in_preflight(runbook):
+    """tests/roles/dns_failover/test_dns_update_role.py has the check itself; test_runbook_gate.py shows that a failed Preflight ends the run."""
+    assert "dns_failover/check_point" in [entry for play in plays(runbook) if play["name"] == "2 Preflight" for entry in entries(play)]
+
+
+@pytest.mark.parametrize(("runbook", "switch"), [("dr_failover", "promote"), pytest.param("open_region", "open", marks=pytest.mark.long)])
+def test_an_outage_runbook_without_the_token_ends_as_switched_not_verified(stage, credentials, runbook, switch):
+    os.remove(credentials["drill_authorization_file"])
+    done = stage.run(runbook, **credentials)
+    assert done.code == 0 and f"region/{switch}" in called(done) and "drill/client" not in called(done), done.said
+    assert done.said.index(credentials["drill_authorization_file"]) < done.said.index("3 Confirm"), "the warning comes first"
+    [record] = done.records
+    assert record["facts"]["outcome"] == "switched, not verified" in done.said.rpartition("Evidence:")[2], done.said
+    assert drill.parse(record, record["run"]).runbook == runbook, "readers of format 1 open it"
+
+
+@pytest.mark.parametrize("runbook", sorted(GIVEN))
+def test_every_runbook_that_acts_as_a_client_checks_its_credentials_in_preflight(runbook):
+    used = [(play["name"], entry) for play in plays(runbook) for entry in entries(play)]
+    assert (("2 Preflight", "drill/credentials") in used) == any(entry in CLIENT for _, entry in used)
+
+
+@pytest.mark.parametrize(
+    ("runbook", "lost"),
+    [pytest.param("restore_node", "drill_authorization_file", marks=pytest.mark.long), ("dr_failback", "drill_ca_file")],
+)
+def test_other_runbooks_refuse_an_empty_file_before_any_change(stage, credentials, runbook, lost):
+    os.truncate(credentials[lost], 0)
+    refused = stage.run(runbook, **credentials)
+    assert refused.code == 2 and credentials[lost] in refused.said, refused.said
+    assert all(entry.startswith("lock/") for entry in called(refused)), refused.said
+
+
+@pytest.mark.long
+def test_a_lost_token_does_not_block_the_rotation_that_replaces_it(stage, credentials):
+    os.remove(credentials["drill_authorization_file"])
+    done, refused = stage.runs("rotate_secrets", [credentials, credentials | {"__rotation_kinds": ["redis"]}])
+    assert (done.code, refused.code) == (0, 2), done.said + refused.said

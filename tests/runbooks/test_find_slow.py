@@ -1,0 +1,136 @@
+"""runbooks/find_slow.yml takes parts out and in again: the roles' own tasks, where `holdfast` and Docker keep in files what runs."""
+
+import os
+import shutil
+from pathlib import Path
+
+import pytest
+from runbook_stage import ROOT, Run, Stage
+
+#: Says what a host measures; HOST comes from the interpreter of its modules.
+HOLDFAST = """#!{python} -IS
+import json, os, pathlib
+host, nodes = os.environ["HOST"], ["db_g1", "db_g2", "db_g3"]
+place = pathlib.Path(os.environ["STATES"])
+own = {{"a1": ["db_g1"], "b1": ["db_g2", "db_g3"], "d1": ["db_g1"]}}[host]
+took = lambda ms: {{"average": ms, "median": ms, "worst": ms, "tried": 9, "lost": 0}}
+states = dict.fromkeys(own, "votes") | dict.fromkeys(["app_cp_1", "app_ap_1"], "ready") | {{"app_replicate": "runs"}}
+states |= {{name: "stopped" for name in states if (place / f"{{host}} {{name}}").exists()}}
+print(json.dumps({{
+    "region": "west" if host == "d1" else "east", "serves": host != "d1", "states": states, "replicas": {{}}, "edge": {{}},
+    "ways": {{node: took(0.2) for node in nodes}}, "reads": {{node: took(300 if node == "db_g1" else 1) for node in nodes}},
+    "nodes": {{}}, "host": {{}},
+}}))
+"""
+DOCKER = """#!/bin/sh
+case "$*" in
+  ps*) exit ;;  # nobody restarts a node here: tests/roles/redis_node/test_redis_voters.py has that
+  exec*) echo PONG; exit ;;
+esac
+[ "$1" = compose ] && shift
+action=$1; shift
+for name; do
+  echo "$action $HOST $name" >> "$STATES/done"
+  if [ "$action" = stop ]; then touch "$STATES/$HOST $name"; else rm -f "$STATES/$HOST $name"; fi
+done
+"""
+
+
+class Zones:
+    """Two hosts that serve, and one that stands by."""
+
+    def __init__(self, place: Path) -> None:
+        self.states = place / "states"
+        self.states.mkdir()
+        self.stage = Stage(place / "stage", STATES=str(self.states), PATH=f"{place}:{os.environ['PATH']}")
+        for name, text in {"holdfast": HOLDFAST.format(python=shutil.which("python3")), "docker": DOCKER}.items():
+            (place / name).write_text(text)
+            (place / name).chmod(0o755)
+        for host in ("a1", "b1", "d1", "o1"):
+            (place / host).write_text(f'#!/bin/sh\nexport HOST={host}\nexec {ROOT}/.venv/bin/python "$@"\n')
+            (place / host).chmod(0o755)
+        for role, files in {
+            "slow": ("look", "tell", "plan", "verify"),
+            "app": ("drain", "start"),
+            "redis_node": ("leave", "majority"),
+            "restore": ("start",),
+        }.items():
+            there = self.stage.place / "roles" / role
+            for name in [*(f"tasks/{file}.yml" for file in files), "defaults/main.yml", "vars/main.yml"]:
+                (there / name).parent.mkdir(exist_ok=True)
+                (there / name).write_text((ROOT / "roles" / role / name).read_text().replace("/opt/holdfast", str(place)))
+        shutil.copytree(ROOT / "roles/redis_node/library", self.stage.place / "roles/redis_node/library")
+        self.more = {
+            "ansible_python_interpreter": f"{place}/{{{{ inventory_hostname }}}}",
+            "app_local_nodes": ["db_g1"],
+            "redis_node_nodes": [{"name": "db_g1"}],
+        }
+
+    def run(self, **given: str) -> Run:
+        part = given.get("out") or given.get("back") or ""
+        left = tuple({"out", "confirm"} - set(given) - ({"confirm"} if part else set()))
+        return self.stage.run("find_slow", without=left, **self.more, **({"confirm": part} if part else {}), **given)
+
+    def done(self) -> list[str]:
+        """What Docker was told since the last time."""
+        told = self.states / "done"
+        lines = told.read_text().splitlines() if told.exists() else []
+        told.unlink(missing_ok=True)
+        return lines
+
+
+@pytest.fixture(scope="module")
+def zones(tmp_path_factory: pytest.TempPathFactory) -> Zones:
+    return Zones(tmp_path_factory.mktemp("zones"))
+
+
+def test_without_a_part_it_only_looks(zones):
+    looked = zones.run()
+    assert looked.code == 0 and zones.done() == [], looked.said
+    assert "The node a1/db_g1 is slow: a small read takes 300 ms, and 0.8 ms elsewhere." in looked.said, looked.said
+    assert "-e out=a1/db_g1 -e '{reason: clients wait}'" in looked.said and "Left out: west, which does not serve." in looked.said, (
+        looked.said
+    )
+
+
+REPLICAS = ["app_ap_1", "app_cp_1", "app_replicate"]
+
+
+def test_of_a_zone_the_replicas_go_before_the_node(zones):
+    out = zones.run(out="a1")
+    assert out.code == 0 and zones.done() == [f"stop a1 {name}" for name in [*REPLICAS, "db_g1"]], out.said
+    assert "it does not run" in out.said, "the table after the change"
+    for part in zones.states.iterdir():
+        part.unlink()
+
+
+@pytest.mark.long
+def test_a_part_goes_out_once_and_comes_back_once_and_one_that_is_needed_stays(zones):
+    assert zones.run(out="a1/db_g1").code == 0 and zones.done() == ["stop a1 db_g1"]
+    assert zones.run(out="a1/app_cp_1").code == 0 and zones.done() == ["stop a1 app_cp_1"]
+    for given, said in (
+        ({"out": "a1/db_g1"}, "a1/db_g1 is out already. -e back=a1/db_g1 takes it in again. Nothing was changed."),
+        ({"out": "b1/db_g2"}, "no majority of east's 3: b1/db_g3"),
+        ({"out": "b1/app_cp_1"}, "no replica of the cp face is ready in east"),
+        ({"back": "b1"}, "b1 is not out"),
+        ({"out": "a1/db_g7"}, "a1 has no db_g7. Its parts are db_g1, app_ap_1, app_cp_1, or a1 as a whole. Nothing was changed."),
+    ):
+        refused = zones.run(**given)
+        assert refused.code == 2 and said in refused.said and zones.done() == [], refused.said
+    back = zones.run(back="a1")
+    assert back.code == 0 and zones.done() == [f"start a1 {name}" for name in ["db_g1", *REPLICAS]], back.said
+    assert not list(zones.states.iterdir())
+
+
+@pytest.mark.parametrize(
+    ("given", "said"),
+    [
+        ({"out": "a9"}, "'a9' is no part. Give -e out=<host> or <host>/<container>, such as a1"),
+        ({"out": ""}, "'' is no part"),
+        ({"back": "a1/db_g1/x"}, "Give -e back="),
+        ({"out": "a1", "back": "b1"}, "not both"),
+    ],
+)
+def test_a_part_that_is_none_is_refused_before_anything_is_touched(zones, given, said):
+    refused = zones.run(**given)
+    assert refused.code == 2 and said in refused.said and not refused.called and "is undefined" not in refused.said, refused.said

@@ -1,0 +1,128 @@
+"""ansible-playbook for tests that start it often: loaded once for each set of settings, and forked for each run.
+
+A run has its own arguments, directory and environment. Ansible reads ansible.cfg and the variables ANSIBLE_* when it is loaded, so
+runs share a process only if theirs are the same. All share the modules that Ansible has packed, and the templates that it has compiled.
+What needs signals or a terminal starts the program itself.
+"""
+
+import atexit
+import json
+import os
+import subprocess
+import sys
+import tempfile
+from collections import defaultdict
+from pathlib import Path
+
+from loaded_python import python
+
+ROOT = Path(__file__).resolve().parents[2]
+#: Reads runs, a line each, and says the exit code of each.
+PROGRAM = """
+import atexit, gc, hashlib, json, os, shutil, signal, sys, tempfile, warnings
+from ansible import constants
+from ansible.cli.playbook import PlaybookCLI
+from ansible.executor import module_common
+from ansible.parsing.vault import VaultSecretsContext
+from ansible.utils.context_objects import GlobalCLIArgs
+from ansible.utils.path import cleanup_tmp_file
+from ansible.utils.vars import load_options_vars
+warnings.filterwarnings("ignore", "AnsibleCollectionFinder has already been configured")
+first, plugins, kept = sys.argv[1:]
+def packed_once(pack=module_common._find_module_utils, **given):
+    "By what is in the module: Ansible goes by its name, which two roles may share."
+    own, constants.DEFAULT_LOCAL_TMP = constants.DEFAULT_LOCAL_TMP, f"{kept}/{hashlib.sha256(given['b_module_data']).hexdigest()}"
+    try:
+        return pack(**given)
+    finally:
+        constants.DEFAULT_LOCAL_TMP = own
+module_common._find_module_utils = packed_once
+with open(os.devnull, "w") as sys.stdout:  # a first run, for all that is loaded on the way
+    PlaybookCLI(["ansible-playbook", "-i", "localhost,", "-c", "local", first + "/first.yml"]).run()
+shutil.rmtree(first)
+sys.stdout = sys.__stdout__
+VaultSecretsContext._current = GlobalCLIArgs._Singleton__instance = load_options_vars.options_vars = None
+sys.path.append(plugins)
+import prepared_workers
+prepared_workers.compute_in_place()
+prepared_workers.share_templates(kept)
+gc.freeze()
+for line in sys.stdin:
+    run = json.loads(line)
+    child = os.fork()
+    if not child:
+        signal.alarm(run["seconds"])
+        os.environ.clear()
+        os.environ.update(run["env"])
+        os.chdir(run["cwd"])
+        os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
+        for number, name in enumerate(run["output"], 1):
+            os.dup2(os.open(name, os.O_WRONLY | os.O_APPEND), number)
+        constants.DEFAULT_VAULT_PASSWORD_FILE = constants.config.get_config_value("DEFAULT_VAULT_PASSWORD_FILE")
+        constants.DEFAULT_LOCAL_TMP = tempfile.mkdtemp(prefix="ansible-local-")
+        atexit.unregister(cleanup_tmp_file)
+        atexit.register(cleanup_tmp_file, constants.DEFAULT_LOCAL_TMP)
+        sys.argv, sys.executable = run["command"], run["env"]["ANSIBLE_PYTHON_INTERPRETER"]
+        try:
+            PlaybookCLI.cli_executor(run["command"])
+        except SystemExit as ended:
+            atexit._run_exitfuncs()
+            sys.stdout.flush()
+            sys.stderr.flush()
+            os._exit(ended.code or 0)  # to take everything apart first would take a while
+    print(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]), flush=True)
+"""
+FIRST = """
+- hosts: all
+  gather_facts: false
+  strategy: linear  # Mitogen's would leave processes that later runs share
+  tasks:
+    - ansible.builtin.set_fact: {a: 1}
+    - ansible.builtin.assert: {that: a == 1}
+    - ansible.builtin.command: {cmd: "true"}
+    - ansible.builtin.stat: {path: /}
+    - ansible.builtin.copy: {content: "", dest: "{{ playbook_dir }}/file"}
+    - ansible.builtin.debug: {msg: "{{ [a] | map('string') | join }}"}
+"""
+#: Variables with which a shell may steer the programs under test.
+STEERING = ("ANSIBLE_", "AWS_", "RESTIC_")
+KEPT = tempfile.TemporaryDirectory(prefix="ansible-kept-")
+#: Processes that wait for a run, by their settings.
+waiting: defaultdict[str, list["subprocess.Popen[str]"]] = defaultdict(list)
+
+
+def playbook(
+    *arguments: str | Path, program: Path = ROOT / ".venv/bin/ansible-playbook", cwd: Path = ROOT, seconds: int = 300, **more: str
+) -> "subprocess.CompletedProcess[str]":
+    """Run it as `subprocess.run` would. `more` are variables beside those of the tests; `program` is what the run takes for its own."""
+    env = {name: value for name, value in os.environ.items() if not name.startswith(STEERING)}
+    env |= {"ANSIBLE_NOCOLOR": "1", "ANSIBLE_PIPELINING": "1", "ANSIBLE_PYTHON_INTERPRETER": python(), "ANSIBLE_STRATEGY": "linear"} | more
+    command = [str(program), *map(str, arguments)]
+    settings = {name: value for name, value in env.items() if name.startswith("ANSIBLE_") and name != "ANSIBLE_VAULT_PASSWORD_FILE"}
+    at = cwd if (cwd / "ansible.cfg").exists() else ROOT / "tests"  # where there is none
+    free = waiting[json.dumps([str(at), settings], sort_keys=True)]
+    loaded = free.pop() if free else _load(at, {name: value for name, value in env.items() if not name.startswith("ANSIBLE_")} | settings)
+    with tempfile.TemporaryDirectory() as place:
+        output = [Path(place, name) for name in ("stdout", "stderr")]
+        for each in output:
+            each.touch()
+        run = {"command": command, "cwd": str(cwd), "env": env, "output": [str(each) for each in output], "seconds": seconds}
+        assert loaded.stdin and loaded.stdout
+        loaded.stdin.write(json.dumps(run) + "\n")
+        loaded.stdin.flush()
+        code = int(loaded.stdout.readline())
+        free.append(loaded)
+        return subprocess.CompletedProcess(command, code, *(each.read_text() for each in output))
+
+
+def _load(cwd: Path, env: dict[str, str]) -> "subprocess.Popen[str]":
+    place = tempfile.mkdtemp(prefix="ansible-")
+    Path(place, "first.yml").write_text(FIRST)
+    command = [sys.executable, "-c", PROGRAM, place, str(ROOT / "plugins"), KEPT.name]
+    return subprocess.Popen(command, cwd=cwd, env=env, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+
+
+@atexit.register
+def end() -> None:
+    for loaded in [each for free in waiting.values() for each in free]:
+        loaded.communicate()
