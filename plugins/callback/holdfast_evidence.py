@@ -4,10 +4,11 @@ Role `evidence` speaks to it by `set_stats` (`holdfast_evidence`); it speaks to 
 because Ansible's workers inherit it. The file is there from Open on and says "interrupted" until something better is known, so not even
 a kill leaves a run without a record.
 
-It also holds the gate before each phase (plugins/runbook_gate.py). A run that ends there puts back what it has changed, if phase 5 Switch
+It also holds the gate before each phase (plugins/ansible_patches/runbook_gate.py).
+A run that ends there puts back what it has changed, if phase 5 Switch
 was not begun, and says what to do.
 
-Before the first task it checks the -e arguments and makes free text literal (plugins/runbook_arguments.py).
+Before the first task it checks the -e arguments and makes free text literal (plugins/runbook_support/runbook_arguments.py).
 """
 
 from __future__ import annotations
@@ -49,10 +50,8 @@ from ansible.utils.vars import load_extra_vars
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-import drill_evidence
-import runbook_arguments
-import runbook_gate
-import runbook_stop
+from ansible_patches import runbook_gate
+from runbook_support import drill_evidence, runbook_arguments, runbook_stop
 
 PHASE = re.compile(r"(\d+)\.? (\S.*)")
 #: `prefix`: the beginning of users' keys, as `key` is one.

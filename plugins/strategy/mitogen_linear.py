@@ -26,7 +26,7 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "plugins"))
 
 with contextlib.suppress(ImportError):  # another ansible-core than ours, which does without
-    import prepared_workers
+    from ansible_patches import prepared_workers
 
     prepared_workers.load_plugins()
     prepared_workers.share_templates(constants.DEFAULT_LOCAL_TMP)  # which goes with the run

@@ -18,8 +18,8 @@ from runs import ROOT, Runs
 
 sys.path.insert(0, str(ROOT / "plugins"))
 
-import runbook_arguments
 from holdfast_cli.deploy import extra_vars
+from runbook_support import runbook_arguments
 
 TEXT = load("evidence", "evidence_text", "filter_plugins")
 #: Writes down what a task gets, then fails, so that an undo step gets the reason too.

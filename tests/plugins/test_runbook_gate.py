@@ -167,7 +167,7 @@ def test_control_with_the_gate_open_a_later_phase_is_reached(tmp_path):
     """Ansible alone moves the public names after a phase 1 that two hosts did not pass."""
     shutil.copytree(ROOT / "plugins", tmp_path / "open/plugins")
     (tmp_path / "open/cli").symlink_to(ROOT / "cli")
-    gate = tmp_path / "open/plugins/runbook_gate.py"
+    gate = tmp_path / "open/plugins/ansible_patches/runbook_gate.py"
     gate.write_text(gate.read_text().replace("if self._shut:", "if False:"))
     assert "if False:" in gate.read_text()
     ungated = Stage(tmp_path / "stage", ANSIBLE_CALLBACK_PLUGINS=str(tmp_path / "open/plugins/callback"))

@@ -100,7 +100,7 @@ def credentials(tmp_path):
 
 @pytest.mark.parametrize("runbook", ["dr_failover", "dr_failback", "open_region"])
 def test_the_names_are_checked_in_preflight(runbook):
-    """tests/roles/dns_failover/test_dns_update_role.py has the check itself; test_runbook_gate.py shows that a failed Preflight ends the run."""
+    """test_dns_update_role.py has the check itself; test_runbook_gate.py shows that a failed Preflight ends the run."""
     assert "dns_failover/check_point" in [entry for play in plays(runbook) if play["name"] == "2 Preflight" for entry in entries(play)]
 
 

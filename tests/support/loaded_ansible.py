@@ -43,7 +43,7 @@ shutil.rmtree(first)
 sys.stdout = sys.__stdout__
 VaultSecretsContext._current = GlobalCLIArgs._Singleton__instance = load_options_vars.options_vars = None
 sys.path.append(plugins)
-import prepared_workers
+from ansible_patches import prepared_workers
 prepared_workers.compute_in_place()
 prepared_workers.share_templates(kept)
 gc.freeze()

@@ -122,7 +122,7 @@ from ansible.executor.process.worker import WorkerProcess
 from ansible.plugins import strategy
 from ansible.plugins.strategy.linear import StrategyModule as Linear
 sys.path.append({str(ROOT / "plugins")!r})
-from prepared_workers import run_in_place
+from ansible_patches.prepared_workers import run_in_place
 class Here(WorkerProcess):
     start = run_in_place
 class StrategyModule(Linear):

@@ -92,7 +92,7 @@ def test_the_command_is_there_for_whoever_is_on_the_host(lab, serving_name):
 
 @pytest.mark.long
 def test_the_command_is_there_while_no_instance_of_the_service_runs(lab):
-    """tests/roles/leftovers has this with scripted containers."""
+    """tests/roles/app has this with scripted containers."""
     name = lab.serving[0]
     host = lab.host(name)
     names = host.check_output("docker ps --format '{{.Names}}' | grep -E '^app_[ca]p_'").split()

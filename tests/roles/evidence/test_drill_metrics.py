@@ -15,7 +15,7 @@ SPEC = importlib.util.spec_from_file_location("drill_metrics", MODULE)
 assert SPEC and SPEC.loader
 METRICS = importlib.util.module_from_spec(SPEC)
 SPEC.loader.exec_module(METRICS)
-SPEC = importlib.util.spec_from_file_location("drill_evidence", ROOT / "plugins/drill_evidence.py")
+SPEC = importlib.util.spec_from_file_location("drill_evidence", ROOT / "plugins/runbook_support/drill_evidence.py")
 assert SPEC and SPEC.loader
 DRILL = importlib.util.module_from_spec(SPEC)
 SPEC.loader.exec_module(DRILL)

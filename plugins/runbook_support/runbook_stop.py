@@ -141,4 +141,4 @@ def write(file: Path, undo: list[Undo]) -> None:
     plain = json.loads(json.dumps(plays))  # Ansible's own kinds of text are none to YAML
     file.write_text(yaml.dump(plain, Dumper=LiteralDumper, sort_keys=False, width=140))
     if not (given := file.with_name("group_vars")).is_symlink():  # what the roles are given, as beside the runbooks
-        given.symlink_to(Path(__file__).resolve().parents[1] / "playbooks/group_vars")
+        given.symlink_to(Path(__file__).resolve().parents[2] / "playbooks/group_vars")

@@ -1,0 +1,1 @@
+"""Patches to ansible-core and Mitogen."""
