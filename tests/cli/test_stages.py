@@ -1,10 +1,11 @@
 """What bin/test shows of a stage that failed."""
 
 import re
+import subprocess
 import sys
 
 from holdfast_cli import paths, progress
-from holdfast_cli.dev import tests
+from holdfast_cli.dev import programs, proofs, tests
 
 
 def test_a_failure_is_named_though_much_was_printed_after_it():
@@ -33,7 +34,7 @@ def test_the_slowest_tests_are_named_with_all_their_time(tmp_path, monkeypatch, 
     )
     monkeypatch.setattr(paths, "LOGS", tmp_path)
     monkeypatch.setattr(tests, "Report", lambda name, total: progress.Report(name, total, tmp_path))
-    monkeypatch.setattr(tests, "_prepare", lambda _report: "there")
+    monkeypatch.setattr(programs, "prepare", lambda _report: "there")
     monkeypatch.setitem(tests.STAGES, "unit", [[sys.executable, "-m", "pytest", "-q", "--durations=20", str(tmp_path)]])
     assert tests.main(["unit"], "") == 0
     said = capsys.readouterr().out
@@ -47,7 +48,7 @@ def test_a_stage_beside_the_others_fails_the_run_and_ends_before_what_measures(t
     alone = ["test", "-e", f"{tmp_path}/ended"]
     lint = f"cd {tmp_path}; until [ -e begun ]; do sleep 0.1; done; sleep 0.5; touch ended; chrt --pid $$; exit 3"
     monkeypatch.setattr(tests, "Report", lambda name, total: progress.Report(name, total, tmp_path))
-    monkeypatch.setattr(tests, "_prepare", lambda _report: "there")
+    monkeypatch.setattr(programs, "prepare", lambda _report: "there")
     monkeypatch.setattr(tests, "ALONE", alone)
     monkeypatch.setattr(tests, "STAGES", {"integration": [["touch", f"{tmp_path}/begun"], alone], "lint": [["sh", "-c", lint]]})
     assert tests.main(["integration", "lint"], "") == 1
@@ -60,8 +61,28 @@ def test_in_a_whole_run_lint_is_beside_integration_and_simulation_beside_molecul
     pairs = [("integration", "lint"), ("lint", "integration"), ("molecule", "simulation"), ("simulation", "molecule")]
     said = {name: meet.format(name, other) for name, other in pairs} | {"unit": "test ! -e lint"}
     monkeypatch.setattr(tests, "Report", lambda name, total: progress.Report(name, total, tmp_path))
-    monkeypatch.setattr(tests, "_prepare", lambda _report: "there")
+    monkeypatch.setattr(programs, "prepare", lambda _report: "there")
     monkeypatch.setattr(tests, "_images_ahead", lambda: None)
     monkeypatch.setattr(tests, "STAGES", {name: [["sh", "-c", f"cd {tmp_path}; {said.get(name, 'true')}"]] for name in tests.ALL})
     assert tests.main([], "") == 0
     assert re.search(r"lint beside them, molecule \d+ s, simulation beside them; failed: nothing", capsys.readouterr().out)
+
+
+def test_proof_groups_are_chosen_by_name():
+    everything = [f"proofs {name}" for name in proofs.GROUPS]
+    assert not set(proofs.GROUPS) & set(tests.ALL)
+    assert tests.stages(["proofs"]) == everything
+    assert tests.stages(["policy", "proofs", "lint"]) == ["policy", *everything, "lint"]
+    assert tests.stages(["proofs", "backup", "edge"]) == ["proofs backup", "proofs edge"]
+    listed = subprocess.check_output([paths.ROOT / "bin/test", "proofs", "--list"], text=True)
+    assert [line.split()[0] for line in listed.splitlines()] == list(proofs.GROUPS)
+    assert tests.main(["proofs", "bakup"], "") == 2
+
+
+def test_every_test_that_the_gate_leaves_out_is_in_a_proof_group():
+    named = {word for group in proofs.GROUPS.values() for command in group.commands for word in command if "tests/" in word}
+    named = {word for word in named if not word.startswith("-")}
+    assert [word for word in named if not (paths.ROOT / word).exists()] == []
+    for file in (file for top in ("app/tests", "molecule/tests", "tests") for file in (paths.ROOT / top).rglob("test_*.py")):
+        if file.parent.name in ("proofs", "one_file", "upgrade") or re.search(r"pytest\.mark\.(long|first_is_enough)", file.read_text()):
+            assert any(file.is_relative_to(paths.ROOT / word) for word in named), file

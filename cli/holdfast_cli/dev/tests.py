@@ -3,7 +3,6 @@
 import contextlib
 import os
 import re
-import shutil
 import signal
 import subprocess
 import threading
@@ -18,19 +17,12 @@ from typing import NamedTuple
 from .. import paths, playbook
 from ..lab import machine
 from ..progress import Problem, Report, Step, last_lines
+from . import programs, proofs
+from .commands import TOOLING, molecule, pytest, tool
 
-PYTHON = f"{paths.VENV}/bin/python"
 NAMED = re.compile(r"(FAILED|ERROR) \S+::|E {3}|fatal: |failed: \[")  # how pytest and Ansible begin a line that names a failure
 DURATION = re.compile(r"(\d+\.\d+)s (?:setup|call|teardown) +(\S+::\S+)")  # of pytest's slowest tests
 COUNTS = re.compile(r"(\d+ (?:passed|failed|errors?|skipped|successful))")
-
-
-def tool(name: str, *arguments: str) -> list[str]:
-    return [f"{paths.VENV}/bin/{name}", *arguments]
-
-
-def pytest(*arguments: str) -> list[str]:
-    return [PYTHON, "-m", "pytest", "-q", "-ra", "--color=no", "--durations=20", *arguments]
 
 
 def processes(count: int) -> tuple[str, ...]:
@@ -38,18 +30,8 @@ def processes(count: int) -> tuple[str, ...]:
     return "-n", str(count), "--dist", "loadfile"
 
 
-TOOLING = tuple(f"tests/{name}" for name in ("cli", "playbooks", "plugins", "roles", "runbooks"))
 #: Those that measure.
 ALONE = pytest("-m", "alone", "app/tests/integration")
-
-# What the programs need that are unpacked and not installed.
-LIBRARIES = {
-    "libwrap.so.0": "libwrap0",
-    "libnftables.so.1": "libnftables1",
-    "libedit.so.2": "libedit2",
-    "libseccomp.so.2": "libseccomp2",
-    "libgnutls.so.30": "libgnutls30",
-}
 
 REDIS_IMAGE = "roles/redis_node/files/image"
 SCRIPTS = (
@@ -63,11 +45,6 @@ SCRIPTS = (
     "roles/backup/files/holdfast-restic",
     ".ci/run",
 )
-
-
-def molecule(without: tuple[str, ...]) -> list[str]:
-    """All scenarios but these, on a lab that is up, or on one that it makes and removes."""
-    return tool("molecule", "test", "--all", *(word for name in without for word in ("--exclude", name)))
 
 
 STAGES: dict[str, list[list[str]]] = {
@@ -90,20 +67,7 @@ STAGES: dict[str, list[list[str]]] = {
     "integration": [pytest(*processes(5), "-m", "not (alone or long)", "app/tests/integration"), ALONE],
     # Molecule remembers, outside the checkout, that it has made hosts which may be gone since.
     "molecule": [tool("molecule", "reset"), molecule(without=("firewall", "quick_try", "zone_loss"))],
-    # What takes longer than a change should wait for: on a lab that it makes and leaves.
-    "proofs": [
-        pytest("app/tests/simulation"),
-        pytest("-m", "long", *TOOLING),
-        *(pytest("-m", "long", tests) for tests in ("app/tests/integration", "tests/repositories", "tests/restores")),
-        pytest("--durations=0", "molecule/tests/one_file", "molecule/tests/upgrade"),  # on hosts of their own
-        [PYTHON, f"{paths.ROOT}/bin/lab"],
-        molecule(without=("default", "failover")),
-        *(
-            pytest("--durations=0", "-m", "long", f"molecule/tests/{scenario}")
-            for scenario in ("serving", "failover", "firewall", "zone_loss")
-        ),
-        pytest("--durations=0", "molecule/tests/proofs"),
-    ],
+    **{f"proofs {name}": group.commands for name, group in proofs.GROUPS.items()},
 }
 FAST = ["policy", "unit", "integration", "lint", "simulation"]
 ALL = ["policy", "unit", "integration", "lint", "molecule", "simulation"]
@@ -123,22 +87,34 @@ class Ran(NamedTuple):
     lines: list[str]
 
 
+def stages(arguments: list[str]) -> list[str]:
+    """`proofs` stands for the groups that are named beside it, or for all of them."""
+    if "proofs" not in arguments:
+        return FAST if arguments == ["--fast"] else arguments or ALL
+    groups = [f"proofs {name}" for name in [word for word in arguments if word in proofs.GROUPS] or proofs.GROUPS]
+    return [name for word in arguments if word not in proofs.GROUPS for name in (groups if word == "proofs" else [word])]
+
+
 def main(arguments: list[str], usage: str) -> int:
     """Run the chosen stages; 0 when all passed. A stage that fails does not keep the later ones from running."""
     if {"-h", "--help"} & set(arguments):
         print(usage)
         return 0
-    chosen = FAST if arguments == ["--fast"] else arguments or ALL
+    if arguments == ["proofs", "--list"]:
+        print(proofs.listing())
+        return 0
+    chosen = stages(arguments)
     if unknown := [name for name in chosen if name not in STAGES]:
-        print(f"Cause: bin/test has no stage {unknown[0]!r}\nCure:  choose from {', '.join(STAGES)}, or --fast")
+        print(f"Cause: bin/test has no stage or proof group {unknown[0]!r}")
+        print(f"Fix:   choose from {', '.join(ALL)}, proofs or --fast. bin/test proofs --list shows the groups")
         return 2
     report = Report("test", len(chosen) + 1)
     passed, failed = [], []
     seconds: defaultdict[str, float] = defaultdict(float)
     beside = ThreadPoolExecutor(2)
     try:
-        with report.step("Have what the tests need") as step:
-            step.note = _prepare(report)
+        with report.step("Install what the tests need") as step:
+            step.note = programs.prepare(report)
         begun: dict[str, list[Future[Ran]]] = {}
         for number, name in enumerate(chosen):
             ahead = _images_ahead() if name == "integration" and "molecule" in chosen[number:] else None
@@ -180,74 +156,6 @@ def _end(process: "subprocess.Popen[str]") -> None:
     with contextlib.suppress(ProcessLookupError):
         os.killpg(process.pid, signal.SIGTERM)
     process.terminate()
-
-
-def _prepare(report: Report) -> str:
-    (paths.VENV / "bin").mkdir(parents=True, exist_ok=True)
-    environment = ThreadPoolExecutor(1).submit(machine.python_environment, report)
-    server = paths.VENV / "bin" / "redis-server"
-    packages = [] if shutil.which("wrk") else ["wrk"]  # loads app/benchmarks
-    if not any(shutil.which(name) for name in ("chromium-headless-shell", "chromium")):  # opens the reports of drills
-        packages += ["chromium-headless-shell", "fonts-dejavu-core"]
-    # Debian's redis-server package would also start a service; the same program is in redis-tools.
-    links = not shutil.which("redis-server") and not server.exists()
-    if links and not Path("/usr/bin/redis-check-rdb").exists():
-        packages.append("redis-tools")
-    packages += [package for library, package in LIBRARIES.items() if not list(Path("/usr/lib").glob(f"*/{library}"))]
-    if packages:
-        machine.install(report, packages)
-    for package in ("openssh-server", "chrony", "nftables"):  # installed, they would start what they are
-        machine.unpacked(report, package)
-    exporters = [f"prometheus-{name}" for name in ("node-exporter", "redis-exporter", "blackbox-exporter")]
-    for package in ("prometheus", "promtool", "prometheus-alertmanager", *exporters):  # of the release that the hosts have
-        machine.unpacked(report, package, "trixie")
-    machine.unpacked(report, "docker.io", "trixie")  # the hosts' engine checks settings; an older one cannot
-    # With the C library that it was built with: this machine's may be older.
-    libraries = ("libc6", "libcap2", "libestr0", "libfastjson4", "libsystemd0", "libuuid1", "zlib1g")
-    machine.unpacked(report, "rsyslog", "trixie", libraries)
-    # The hosts' restic: an older one knows neither --retry-lock nor says by its exit code that there is no repository.
-    for name in ("restic", "restic-rest-server"):
-        program = paths.VENV / "bin" / name
-        if not program.exists():
-            program.symlink_to(machine.unpacked(report, name, "trixie") / "usr/bin" / name)
-    if links:
-        server.symlink_to("/usr/bin/redis-check-rdb")
-    _name_server(report)
-    _edge(report)
-    return environment.result()
-
-
-def _edge(report: Report) -> None:
-    """The edges' HAProxy, which is Debian 13's. On an older Debian it needs the C library and all else that it was built with."""
-    program = paths.VENV / "bin" / "haproxy"
-    if program.exists():
-        return
-    libraries: tuple[str, ...] = (
-        "libc6",
-        "libcrypt1",
-        "libgcc-s1",
-        "libjemalloc2",
-        "liblua5.4-0",
-        "libopentracing-c-wrapper0t64",
-        "libopentracing1",
-    )
-    libraries += ("libpcre2-8-0", "libssl3t64", "libstdc++6", "libzstd1", "zlib1g")
-    files = machine.unpacked(report, "haproxy", "trixie", libraries)
-    [loader] = (files / "usr").glob("lib*/ld-linux-*.so.*")
-    [found] = (files / "usr/lib").glob("*/libc.so.6")
-    program.write_text(f'#!/bin/sh\nexec {loader} --library-path {found.parent} {files}/usr/sbin/haproxy "$@"\n')
-    program.chmod(0o755)
-
-
-def _name_server(report: Report) -> None:
-    """The program of Debian's bind9, which some tests send updates to; its package would also start it, on port 53."""
-    program = paths.VENV / "bin" / "named"
-    with contextlib.suppress(OSError):  # not there yet; another code: its libraries were upgraded since
-        if subprocess.run([program, "-v"], capture_output=True).returncode == 0:
-            return
-    machine.install(report, ["bind9-libs"])
-    shutil.rmtree(paths.VENV / "debian" / "bind9", ignore_errors=True)  # of the libraries before these
-    shutil.copy(machine.unpacked(report, "bind9") / "usr/sbin/named", program)
 
 
 def _images_ahead() -> threading.Thread:
@@ -307,8 +215,10 @@ def _judge(name: str, ran: Iterable[Ran], seconds: defaultdict[str, float]) -> s
         if code != 0:
             shown = " ".join(Path(word).name if word.startswith("/") else word for word in command)
             broken.append(f"$ {shown}   (exit code {code})\n{why(lines)}")
+            if command[:2] == proofs.LAB:  # what follows would fail for lack of a lab, or run on somebody else's
+                break
     if broken:
-        raise Problem(f"{name}: {len(broken)} of {len(STAGES[name])} commands failed", f"mend it, then bin/test {name}", "\n".join(broken))
+        raise Problem(f"{name}: {len(broken)} of {len(STAGES[name])} commands failed", f"fix it and run bin/test {name}", "\n".join(broken))
     return ", ".join(counts) or "ok"
 
 

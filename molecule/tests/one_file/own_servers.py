@@ -9,12 +9,20 @@ import time
 from dataclasses import replace
 from pathlib import Path
 
+import pytest
 import yaml
 from clients import ROOT, USERS_ENVIRONMENT
 from conftest import PORTS, Lab
 from holdfast_cli import paths
 from holdfast_cli.lab import hosts, machine
 from holdfast_cli.progress import Report
+from regions import region_status
+
+SERVERS, MORE = {"lab-a1": "1", "lab-b1": "2", "lab-c1": "3"}, {"lab-ops1": "4", "lab-e1": "5"}
+REGION = "eu-central-1"
+SITE = ("site", "-i", "mine", "--accept-host-keys")
+CHANGE = ("run", "change_zones", "-i", "mine", "-e", f"reason='a test of the lab' confirm={REGION}")
+UNCHANGED = re.compile(r"Run playbooks/site.yml +changed=0 ")
 
 
 def make_hosts() -> None:
@@ -103,3 +111,37 @@ class Own(Lab):
 
     def line(self, name: str, zone: str) -> str:
         return f"            {name}: {{ansible_host: {self.hosts[name]['address']}, zone: '{zone}'}}\n"
+
+    def inits(self) -> None:
+        given = [f"--host={name},{self.hosts[name]['address']},{REGION},{zone}" for name, zone in SERVERS.items()]
+        given += ["--user=root", f"--key={paths.SSH_KEY}", f"--admins={hosts.address_prefix()}.1"]
+        self.types("init", "mine", *given, "--domain=none", "--clients=any", "--backups=operations")
+        assert len(self.file.read_text().splitlines()) <= 30
+        self.says_that_hosts_are_containers()
+
+    def adds_standby(self) -> None:
+        self.edits("^(?=    operations:)", f"        region_west:\n          hosts:\n{self.line('lab-dr1', '1')}")
+        both = "{hosts: {lab-a1: {}, lab-dr1: {}}}"
+        self.edits("monitors: .*", f"monitors: {both}\n    name_servers: {both}")
+        self.edits("public_domain: .*", "public_domain: holdfast.test")
+        self.says("small", app_replicas=1)  # six zones with two of each face keep two processors busy before any client comes
+
+    def adds_zones(self) -> None:
+        self.edits("^(?=        region_west:)", "".join(self.line(name, zone) for name, zone in MORE.items()))
+
+
+def has_nodes(user, count: int) -> None:
+    """So many vote, and their copies follow."""
+    names, status = [f"db_g{number + 1}" for number in range(count)], region_status(user, "lab-a1")
+    assert "changing" not in status
+    assert {name: (one["state"], one["recorded_nodes"]) for name, one in status["nodes"].items()} == dict.fromkeys(names, ("member", names))
+    assert {name: one["link"] for name, one in status["peers"].items()} == dict.fromkeys(names, "up")
+
+
+@pytest.fixture(scope="module")
+def user(tmp_path_factory):
+    make_hosts()
+    own = Own(tmp_path_factory.mktemp("user"))
+    own.installs()
+    yield own
+    subprocess.run([ROOT / "bin/lab", "down"], env=USERS_ENVIRONMENT, check=True, capture_output=True)

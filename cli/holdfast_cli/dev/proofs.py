@@ -1,0 +1,72 @@
+"""The proofs: tests that take too long for the gate, in groups that each start from nothing.
+
+Keep a group within 45 minutes on two cores, including the six that a new lab takes. Split one that outgrows that.
+"""
+
+from typing import NamedTuple
+
+from .. import paths
+from .commands import PYTHON, TOOLING, molecule, pytest
+
+LAB = [PYTHON, f"{paths.ROOT}/bin/lab"]
+NODE_FAULTS = "node or password or certificate or disk or damaged"
+GIVEN_CERTIFICATE = "molecule/tests/serving/test_given_certificate.py"
+
+
+class Group(NamedTuple):
+    about: str
+    commands: list[list[str]]
+
+
+def on_new_lab(about: str, *commands: list[str]) -> Group:
+    """Replaces the checkout's lab, and leaves the new one up for a look at what failed."""
+    return Group(about, [[*LAB, "down"], LAB, *commands])
+
+
+def on_own_hosts(about: str, file: str) -> Group:
+    return Group(about, [pytest("-s", f"molecule/tests/{file}.py")])
+
+
+def proof(*names: str) -> list[str]:
+    return pytest(*(f"molecule/tests/proofs/test_{name}.py" for name in names))
+
+
+def long(*arguments: str) -> list[str]:
+    return pytest("-m", "long", *arguments)
+
+
+GROUPS = {
+    "service": Group("10,000 simulation seeds; long integration tests", [pytest("app/tests/simulation"), long("app/tests/integration")]),
+    "tooling": Group("the long tests of tests/", [long(*TOOLING), long("tests/repositories"), long("tests/restores")]),
+    "install": on_own_hosts("from a Git URL: three servers, then a standby, then a new address", "one_file/test_one_file"),
+    "newest": on_own_hosts("from a wheel, on the newest Python and ansible-core: deploy, failover, failback", "one_file/test_newest"),
+    "more_zones": on_own_hosts("from three zones to five, with an interrupted run", "one_file/test_more_zones"),
+    "fewer_zones": on_own_hosts("from five zones to three", "one_file/test_fewer_zones"),
+    "upgrade": on_own_hosts("from the first release to this one, and back", "upgrade/test_upgrade"),
+    "serving": on_new_lab("DNS, images, app instances, the checklist", long("molecule/tests/serving", f"--ignore={GIVEN_CERTIFICATE}")),
+    "edge": on_new_lab("your own certificate; replacing an edge", long(GIVEN_CERTIFICATE), proof("edge")),
+    "zone_loss": on_new_lab(
+        "a lost zone, the firewall, the Compose quick start",
+        molecule(without=("default", "failover")),
+        long("molecule/tests/firewall"),
+        long("molecule/tests/zone_loss"),
+    ),
+    "failover": on_new_lab("power loss, a partition, bin/drills", long("molecule/tests/failover"), proof("drills", "partition")),
+    "monitoring": on_new_lab("scraping, notifications, health during an outage", proof("monitoring", "messages", "health_in_trouble")),
+    "node_faults": on_new_lab("each node fault raises its alert, and the suggested fix works", [*proof("faults"), "-k", NODE_FAULTS]),
+    "other_faults": on_new_lab("the same for edges, hosts, the network and clocks", [*proof("faults"), "-k", f"not ({NODE_FAULTS})"]),
+    "repair": on_new_lab("heal_data, find_slow, open_region", proof("cures")),
+    "backup": on_new_lab("backups on the operations host, SFTP and S3", proof("backup", "backup_elsewhere")),
+    "restore_node": on_new_lab("restoring a node under load", proof("restore")),
+    "restore_region": on_new_lab("point-in-time restore of a region and of keys", proof("restore_region")),
+    "versions": on_new_lab("rollouts and rollbacks under load", proof("deploy", "versions")),
+    "replace_host": on_new_lab("replacing each kind of host under load", proof("replace_host")),
+    "update_hosts": on_new_lab("patching under load; site.yml without Mitogen", proof("update_hosts", "plain_linear")),
+    "rotate_secrets": on_new_lab("rotating every secret under load", proof("rotate_secrets")),
+    "rotate_certificates": on_new_lab("rotating certificates and the CA under load", proof("rotate_certificates")),
+}
+
+
+def listing() -> str:
+    width = max(map(len, GROUPS))
+    return "\n".join(f"{name:<{width}}  {group.about}" for name, group in GROUPS.items())

@@ -1,0 +1,25 @@
+"""A region with a standby grows from three zones to five while clients write."""
+
+from measured import measured
+from own_servers import CHANGE, SITE, has_nodes
+from rotations import kill_at
+from stored import Stored
+from watched import nobody_woken
+
+pytest_plugins = ["own_servers"]
+
+
+def test_two_zones_more_though_the_run_is_killed_and_no_request_fails(user, tmp_path):
+    user.inits()
+    user.adds_standby()
+    user.types(*SITE)
+    stored = Stored(user, "three")
+    stored.write()
+    with nobody_woken(user), measured(user, tmp_path):
+        user.adds_zones()
+        assert "runbooks/change_zones.yml" in user.types(*SITE, fails=True)
+        kill_at("Wait for the change, or", [user.deploy, *CHANGE], **user.where)
+        assert "runs change_zones on lab-b1" in user.types(*SITE, fails=True)
+        user.types(*CHANGE)
+    has_nodes(user, 5)
+    assert stored.missing() == []
