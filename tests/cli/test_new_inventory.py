@@ -9,8 +9,8 @@ import pytest
 import yaml
 from holdfast_cli.deploy import decisions, init
 from holdfast_cli.progress import Problem
+from init_arguments import OPTIONS, STANDBY, ZONES, arguments
 from loaded_ansible import ROOT
-from test_one_file import OPTIONS, STANDBY, ZONES, arguments
 
 A, B, C = ZONES
 

@@ -10,9 +10,9 @@ from pathlib import Path
 
 import pytest
 import yaml
-from test_lost_hosts import run
+from loaded_ansible import ROOT
+from plays import run
 
-ROOT = Path(__file__).resolve().parents[2]
 #: What nobody needs who deploys. A new folder at the top belongs here or into the package.
 LEFT_OUT = re.compile(
     r"(\.ci|\.config|molecule|tests|app/tests|app/benchmarks)/|cli/holdfast_cli/dev/|bin/(test|drills|holdfast-deploy)$"

@@ -5,22 +5,17 @@ All cases are hosts of one playbook run, each with files of its own, so that the
 
 import re
 import subprocess
-import sys
 from collections.abc import Callable
 from pathlib import Path
 
 import pytest
 import yaml
+from authority import Authority, Given, Key, pem
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import rsa
 from cryptography.x509.oid import ExtendedKeyUsageOID
-from loaded_ansible import playbook
+from loaded_ansible import ROOT, playbook
 from loaded_python import ansible_vault
-
-ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "molecule/tests"))
-
-from authority import Authority, Given, Key, pem  # noqa: E402
 
 NAME, PASSPHRASE = "kv.example.net", "a passphrase for one test"
 PLAY = """

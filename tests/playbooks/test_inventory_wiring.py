@@ -8,9 +8,8 @@ from typing import Any
 
 import pytest
 import yaml
-from loaded_ansible import playbook
+from loaded_ansible import ROOT, playbook
 
-ROOT = Path(__file__).resolve().parents[2]
 RELEASED: dict[str, str] = yaml.safe_load((ROOT / "tests/playbooks/released_inventories.yml").read_text())
 WIRING = {path.stem: yaml.safe_load(path.read_text()) for path in (ROOT / "playbooks/group_vars").glob("*.yml")}
 VAULT = sorted(set(re.findall(r"\bvault_\w+", json.dumps(list(RELEASED.values())))))

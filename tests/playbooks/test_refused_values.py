@@ -4,13 +4,11 @@ All cases are hosts of one playbook run.
 """
 
 import re
-from pathlib import Path
 
 import pytest
 import yaml
 from loaded_ansible import playbook
 
-ROOT = Path(__file__).resolve().parents[2]
 PLAY = """
 - hosts: all
   gather_facts: false

@@ -10,11 +10,9 @@ from pathlib import Path
 import pytest
 import yaml
 from holdfast_cli.deploy import init
-from loaded_ansible import playbook
+from init_arguments import ZONES, arguments
+from loaded_ansible import ROOT, playbook
 from loaded_python import ansible_vault, python
-from test_one_file import ZONES, arguments
-
-ROOT = Path(__file__).resolve().parents[2]
 
 
 @pytest.fixture

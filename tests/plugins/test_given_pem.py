@@ -3,7 +3,6 @@
 import os
 import re
 import subprocess
-import sys
 from collections.abc import Callable
 from pathlib import Path
 
@@ -11,13 +10,9 @@ import pytest
 import yaml
 from ansible.parsing.dataloader import DataLoader
 from ansible.plugins.loader import lookup_loader
+from authority import Authority, Given, pem
 from cryptography.hazmat.primitives.asymmetric import rsa
-from loaded_ansible import playbook
-
-ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "molecule/tests"))
-
-from authority import Authority, Given, pem  # noqa: E402
+from loaded_ansible import ROOT, playbook
 
 NAME = "kv.example.net"
 lookup_loader.add_directory(str(ROOT / "plugins/lookup"))

@@ -4,9 +4,8 @@ import shutil
 from pathlib import Path
 
 import pytest
-from loaded_ansible import playbook
+from loaded_ansible import ROOT, playbook
 
-ROOT = Path(__file__).resolve().parents[2]
 SECRET = "9f1c4a77e0b24d5c8a3e"
 
 

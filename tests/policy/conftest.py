@@ -5,49 +5,16 @@ Every rule has a control: a small tree that obeys all rules (`good_tree`), broke
 
 import fnmatch
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from pathlib import Path
-from typing import Any
 
 import pytest
-import yaml
 
 ROOT = Path(__file__).resolve().parents[2]
 SECRET = re.compile(r"password|secret|passphrase|token")
 
 Rule = Callable[[Path], list[str]]
 Break = tuple[Rule, str, str, str]
-
-
-class Loader(yaml.CSafeLoader):
-    """PyYAML's safe loader; `!vault` and other tags become what they hold."""
-
-
-Loader.add_multi_constructor(
-    "!", lambda loader, _suffix, node: loader.construct_scalar(node) if isinstance(node, yaml.ScalarNode) else None
-)
-
-
-def load(path: Path) -> Any:
-    return yaml.load(path.read_text(), Loader)  # noqa: S506 - a safe loader
-
-
-def roles(root: Path) -> list[Path]:
-    return sorted(path for path in (root / "roles").iterdir() if path.is_dir())
-
-
-def tasks(listed: Any) -> Iterator[dict[str, Any]]:
-    """All tasks of a task file or of a play's list, those inside blocks as well; the blocks themselves too."""
-    for task in listed or []:
-        yield task
-        for part in ("block", "rescue", "always"):
-            yield from tasks(task.get(part))
-
-
-def role_tasks(role: Path) -> Iterator[tuple[Path, dict[str, Any]]]:
-    for path in sorted((role / "tasks").glob("*.yml")):
-        for task in tasks(load(path)):
-            yield path, task
 
 
 def tracked(root: Path) -> list[Path]:

@@ -5,7 +5,8 @@ import re
 from pathlib import Path
 
 import pytest
-from conftest import ROOT, Break, break_tree, ids, load
+from conftest import ROOT, Break, break_tree, ids
+from role_sources import load
 
 RULES_FILE = "roles/monitoring/files/rules.yml"
 TESTS_FILE = "tests/roles/monitoring/rules_test.yml"

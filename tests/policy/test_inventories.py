@@ -6,7 +6,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from conftest import ROOT, SECRET, Break, break_tree, ids, load
+from conftest import ROOT, SECRET, Break, break_tree, ids
+from role_sources import load
 
 REFERENCE = re.compile(r"\{\{ (\w+)(?: if \w+ else '')? \}\}")  # none where what would use it is not there
 LOOKS_SECRET = re.compile(r"[0-9a-fA-F]{16,}|(?=\S*\d)(?=\S*[a-z])(?=\S*[A-Z])[A-Za-z0-9+/_=-]{20,}|-----BEGIN .*", re.S)

@@ -9,7 +9,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from conftest import ROOT, break_tree, load, tasks
+from conftest import ROOT, break_tree
+from role_sources import load, tasks
 
 PINNED = {"ansible_connection": "local", "ansible_become": False, "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
 

@@ -5,7 +5,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from conftest import ROOT, Break, break_tree, ids, load, role_tasks, roles, tasks
+from conftest import ROOT, Break, break_tree, ids
+from role_sources import load, role_tasks, roles, tasks
 
 PHASES = ["Open", "Preflight", "Confirm", "Prepare", "Switch", "Verify", "Release", "Close"]
 HEADER = ["When to use", "When not to use", "Users see", "Duration", "Inverse", "Command"]

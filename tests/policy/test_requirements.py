@@ -7,7 +7,8 @@ import tomllib
 from pathlib import Path
 
 import pytest
-from conftest import ROOT, Break, break_tree, ids, load
+from conftest import ROOT, Break, break_tree, ids
+from role_sources import load
 
 COLLECTIONS = Path(sysconfig.get_path("purelib")) / "ansible_collections"
 LOCKS = ["requirements.txt", "app/requirements.txt", "app/requirements-build.txt"]

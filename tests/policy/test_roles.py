@@ -7,50 +7,18 @@ from typing import Any
 
 import jinja2
 import pytest
-from conftest import ROOT, SECRET, Break, break_tree, ids, load, role_tasks, roles, tasks
+from conftest import ROOT, SECRET, Break, break_tree, ids
+from role_sources import load, role_tasks, roles, specs, tasks, templates
 
 WANTS_UNIT = re.compile(r"timeout|drain|window|delay|interval|grace|_life|_age|memory|max_value|drift|staleness|_before|_size")
 UNITS = re.compile(r"_(seconds|ms|minutes|hours|days|bytes)$")
 NEGATIVE = re.compile(r"_(no|not|without|disable|disabled|skip|dont)_")
-#: Keys of a task whose text is an expression without braces, and those whose text is for people.
-CONDITIONS = {"when", "that", "until", "failed_when", "changed_when"}
-MESSAGES = {"fail_msg", "success_msg", "msg"}
 PACKAGE_LOCK_SECONDS = 900
 LAB_PACKAGES = "cli/holdfast_cli/lab/host/cached-packages.txt"
 
 
-def specs(role: Path) -> dict[str, dict[str, Any]]:
-    """Every option of the role, over all entry points."""
-    points = load(role / "meta/argument_specs.yml")["argument_specs"]
-    return {name: option for point in points.values() for name, option in point.get("options", {}).items()}
-
-
 def defaults(role: Path) -> dict[str, Any]:
     return load(role / "defaults/main.yml") or {}
-
-
-def written(held: Any, key: str = "") -> Iterator[tuple[str, str]]:
-    """Every text of a YAML file with the key that it belongs to."""
-    if isinstance(held, dict):
-        for name, value in held.items():
-            yield from written(value, str(name))
-    elif isinstance(held, list):
-        for value in held:
-            yield from written(value, key)
-    elif isinstance(held, str):
-        yield key, held
-
-
-def templates(root: Path) -> Iterator[tuple[str, str]]:
-    """All Jinja of roles, playbooks and runbooks, but messages: (file, text)."""
-    for path in sorted(path for place in ("roles", "playbooks", "runbooks") for path in (root / place).rglob("*")):
-        name = str(path.relative_to(root))
-        if path.suffix == ".j2":
-            yield name, path.read_text()
-        elif path.suffix == ".yml" and not {"files", "meta"} & set(path.parts):
-            for key, text in written(load(path)):
-                if key not in MESSAGES:
-                    yield name, f"{{{{ {text} }}}}" if key in CONDITIONS and "{{" not in text else text
 
 
 def unconverted(node: jinja2.nodes.Node, kinds: dict[str, str]) -> Iterator[str]:

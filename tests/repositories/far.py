@@ -1,7 +1,5 @@
 """Role backup's own tasks and programs at work on this machine, with their files below a directory instead of /."""
 
-import importlib.machinery
-import importlib.util
 import json
 import os
 import re
@@ -10,9 +8,9 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
-from loaded_ansible import playbook
+from loaded_ansible import ROOT, playbook
+from role_modules import load_file
 
-ROOT = Path(__file__).resolve().parents[2]
 PASSWORD = "the password of the repositories, 32 and more"
 
 #: What is asked of docker: a backup that was collected, a restore and its verification. What a drill hands over is kept for a look.
@@ -29,12 +27,7 @@ TASKS = "- hosts: all\n  gather_facts: false\n  tasks:\n"
 
 
 def load(name: str, role: str = "backup") -> ModuleType:
-    loader = importlib.machinery.SourceFileLoader(name, str(ROOT / "roles" / role / "files" / name))
-    spec = importlib.util.spec_from_loader(name, loader)
-    assert spec
-    module = importlib.util.module_from_spec(spec)
-    loader.exec_module(module)
-    return module
+    return load_file(f"roles/{role}/files/{name}")
 
 
 class Host:

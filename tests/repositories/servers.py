@@ -15,16 +15,12 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-ROOT = Path(__file__).resolve().parents[2]
+from loaded_ansible import ROOT
+from local_servers import free_port
+
 UNPACKED = ROOT / ".venv/debian/openssh-server"
 #: One of Debian's own users. It has no shell, as on a server that gives files and nothing else.
 USER = "backup"
-
-
-def free_port() -> int:
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return int(probe.getsockname()[1])
 
 
 def new_key(path: Path) -> str:

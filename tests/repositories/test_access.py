@@ -5,16 +5,12 @@ import os
 import re
 import stat
 import subprocess
-import sys
 
 import pytest
-from far import ROOT, Host
+from authority import Authority, pem
+from far import Host
 from loaded_ansible import playbook
 from servers import new_key
-
-sys.path.insert(0, str(ROOT / "molecule/tests"))
-
-from authority import Authority, pem
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="the files are root's, which needs root")
 

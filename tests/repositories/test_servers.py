@@ -3,17 +3,13 @@
 import json
 import os
 import subprocess
-import sys
 from pathlib import Path
 from subprocess import PIPE
 
 import pytest
+from authority import Authority, pem
 from far import ROOT, Host, load
 from servers import KINDS, served
-
-sys.path.insert(0, str(ROOT / "molecule/tests"))
-
-from authority import Authority, pem
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="servers run as users of their own, and files are root's, which needs root")
 

@@ -1,7 +1,6 @@
 """Role restore on real nodes: what comes back does not vote before it was healed, what was there is kept, a refusal changes nothing."""
 
 import fcntl
-import importlib.util
 import json
 import os
 import re
@@ -11,16 +10,14 @@ import subprocess
 
 import pytest
 from loaded_ansible import playbook
-from restores import KINDS, ROOT, moment, next_second, repository, running, west_fenced
+from restores import KINDS, moment, next_second, repository, running, west_fenced
+from role_modules import load_file
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="the role gives files to the node's user, which needs root")
 
 
 def load_module():
-    spec = importlib.util.spec_from_file_location("restore_find", ROOT / "roles/restore/library/restore_find.py")
-    module = importlib.util.module_from_spec(spec)
-    spec.loader.exec_module(module)
-    return module
+    return load_file("roles/restore/library/restore_find.py")
 
 
 @pytest.fixture

@@ -10,9 +10,8 @@ from pathlib import Path
 
 import pytest
 import yaml
-from loaded_ansible import playbook
+from loaded_ansible import ROOT, playbook
 
-ROOT = Path(__file__).resolve().parents[2]
 LISTEN = "import socket, sys; s = socket.create_server(('127.0.0.1', 0)); print(s.getsockname()[1], flush=True); sys.stdin.read()"
 
 

@@ -4,7 +4,6 @@ import json
 import shutil
 import sys
 from collections.abc import Callable
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -16,12 +15,8 @@ from ansible.plugins.loader import filter_loader, init_plugin_loader
 from ansible.template import Templar, trust_as_template
 from ansible.vars.hostvars import HostVars
 from ansible.vars.manager import VariableManager
-
-ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/policy"))
-
-from conftest import load, role_tasks, roles  # noqa: E402
-from test_roles import specs, templates  # noqa: E402
+from loaded_ansible import ROOT
+from role_sources import load, role_tasks, roles, specs, templates
 
 #: A host with nodes that is a name server too.
 HOST = "d1.west.example.net"

@@ -8,8 +8,8 @@ import time
 
 import pytest
 from holdfast.evidence import drill
+from real_regions import NAMES, PASSWORD, program, regions, ssh, wait_for
 from runbook_stage import GIVEN, ROOT, Stage, entries, plays
-from test_open_region import NAMES, REGIONS, program, regions, ssh, wait_for
 
 __all__ = ["regions", "ssh"]  # fixtures
 
@@ -44,7 +44,7 @@ def failover(tmp_path, regions, ssh):
     real(stage, "region", "plan", "observe", "promote")
     detach = [
         {
-            "ansible.builtin.command": f"redis-cli -e -p {node.port} --user tester --pass {REGIONS.PASSWORD} replicaof no one",
+            "ansible.builtin.command": f"redis-cli -e -p {node.port} --user tester --pass {PASSWORD} replicaof no one",
             "when": f"'{name}' not in redis_node_without",
             "run_once": True,
         }

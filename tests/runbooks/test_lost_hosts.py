@@ -7,18 +7,8 @@ import threading
 
 import pytest
 import yaml
-from loaded_ansible import playbook
+from plays import run
 from runs import ROOT
-
-LOCAL = {"ansible_connection": "local", "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
-
-
-def run(place, play, hosts, *arguments):
-    """(exit code, what was said) of ``play`` with the project's roles, or those of ``place``."""
-    (place / "hosts.json").write_text(json.dumps({"all": {"vars": LOCAL, "children": {play["hosts"]: {"hosts": hosts}}}}))
-    (place / "play.yml").write_text(json.dumps([play | {"become": False, "gather_facts": False}]))
-    done = playbook("-i", place / "hosts.json", place / "play.yml", *arguments)
-    return done.returncode, " ".join((done.stdout + done.stderr).split())
 
 
 class Zones:

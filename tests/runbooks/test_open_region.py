@@ -1,40 +1,18 @@
 """runbooks/open_region.yml with what role region really does, on real nodes of two regions. The other roles are those of the stage."""
 
-import importlib.util
 import json
 import shutil
-import socket
-import sys
-import threading
 
 import pytest
+from real_regions import NAMES, program, regions, ssh, wait_for
+from role_modules import load
 from runbook_stage import ROOT, Stage
-from test_region_plan import region
 
-sys.path.append(str(ROOT / "app/tests/integration"))
-
-from cluster import program, wait_for
-
-#: By its place, as the lab's tests have a module of that name as well.
-SPEC = importlib.util.spec_from_file_location("regions_of_nodes", ROOT / "app/tests/integration/regions.py")
-assert SPEC
-assert SPEC.loader
-REGIONS = importlib.util.module_from_spec(SPEC)
-SPEC.loader.exec_module(REGIONS)
-NAMES, Regions = REGIONS.NAMES, REGIONS.Regions
+__all__ = ["regions", "ssh"]  # fixtures
+region = load("region", "region", "filter_plugins")
 REAL = ("opening", "closed", "open", "fence")
 #: Each host runs the command `holdfast` of its own region.
 HERE = "stage_directory ~ '/../holdfast-' ~ region"
-
-
-@pytest.fixture
-def regions(tmp_path):
-    made = Regions(tmp_path)
-    try:
-        made.start()
-        yield made
-    finally:
-        made.stop()
 
 
 @pytest.fixture
@@ -54,23 +32,6 @@ def stage(tmp_path, regions):
         script.write_text("\n".join(["#!/bin/sh", *words, '[ "$1" != holdfast ] || shift', f'exec {" ".join(program(None))} "$@"', ""]))
         script.chmod(0o755)
     return made
-
-
-@pytest.fixture
-def ssh():
-    """A port at which every host answers as SSH does."""
-    with socket.create_server(("127.0.0.1", 0)) as server:
-
-        def greet():
-            while True:
-                try:
-                    with server.accept()[0] as link:
-                        link.sendall(b"SSH-2.0-x\r\n")
-                except OSError:
-                    return
-
-        threading.Thread(target=greet, daemon=True).start()
-        yield server.getsockname()[1]
 
 
 def test_after_a_power_cut_of_everything(regions, stage, ssh):

@@ -18,12 +18,12 @@ from holdfast.nodes.guard import FENCED, MEMBER, PROMOTED, RECOVERING
 from holdfast.nodes.status import Status
 from host_variables import add_vault
 from loaded_ansible import ROOT, playbook
-from test_dashboards import play
-from test_monitoring import program
-from test_typed_commands import code, problem
+from monitoring_files import program
+from plays import play
+from typed_commands import code, problem
 
 sys.path.append(str(ROOT / "app/tests/unit"))
-from test_region import AWAY, NAMES, copy, primary
+from statuses import AWAY, NAMES, copy, primary
 
 HOST = "a1.east.example.net"
 #: What a reader of a page fills in. Alerts and `holdfast health` may leave only a decision open.

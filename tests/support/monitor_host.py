@@ -8,9 +8,9 @@ from pathlib import Path
 
 import yaml
 from loaded_ansible import ROOT, playbook
+from local_servers import free_port
 from redis_tasks import program
 from role_modules import load
-from test_exporters import free_port
 
 Monitor = load("monitoring", "monitoring_ask", "module_utils").Monitor
 PACKAGE = ROOT / ".venv/debian/prometheus-alertmanager"

@@ -11,9 +11,8 @@ from typing import Any
 
 import redis
 import yaml
-from loaded_ansible import playbook
+from loaded_ansible import ROOT, playbook
 
-ROOT = Path(__file__).resolve().parents[2]
 #: Notes whose turn it is. redis-cli without an address is the node's own.
 DOCKER = """#!/bin/sh
 echo "$2" >> {place}/asked

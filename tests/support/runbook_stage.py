@@ -14,9 +14,8 @@ from pathlib import Path
 from typing import Any
 
 import yaml
-from loaded_ansible import playbook
+from loaded_ansible import ROOT, playbook
 
-ROOT = Path(__file__).resolve().parents[2]
 AT_ONCE = 2
 IMPORT = "ansible.builtin.import_playbook"
 HOSTS = {"a1": "east", "b1": "east", "d1": "west", "o1": ""}

@@ -11,9 +11,8 @@ import subprocess
 import time
 from pathlib import Path
 
-from loaded_ansible import playbook
+from loaded_ansible import ROOT, playbook
 
-ROOT = Path(__file__).resolve().parents[2]
 OPERATOR = f"anna@{socket.gethostname()}"
 REASON = '{"reason": "a try of the framework"}'
 

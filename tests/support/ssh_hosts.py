@@ -6,9 +6,9 @@ import select
 import subprocess
 from pathlib import Path
 
+from init_arguments import arguments
 from own_host import OwnHost
 from runs import ROOT
-from test_one_file import arguments
 
 ZONES = ["a1,192.0.2.11,east,a", "b1,192.0.2.12,east,b", "c1,192.0.2.13,east,c"]
 #: It wants a password and runs commands, though as the same user: what Ansible asks of it, and what -n and -S mean.

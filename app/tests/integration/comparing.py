@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from cluster import TOKENS, App, program
-from regions import Region
+from two_regions import Region
 
 SOURCE = Path(__file__).resolve().parents[2] / "src"
 

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 from backups import Backups
 from cluster import Cluster
-from regions import Regions
 from restored import Restorable
+from two_regions import Regions
 
 
 def _made(path: Path) -> Iterator[Cluster]:

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from backups import Backups, next_second
 from cluster import loaded
-from regions import FAST, NAMES, Region
+from two_regions import FAST, NAMES, Region
 
 
 class Restorable(Region):

@@ -10,9 +10,9 @@ from typing import Any
 import pytest
 from backups import moment as shown
 from cluster import TOKENS, App, wait_for
-from regions import NAMES
 from restored import Restorable
 from test_region_restored import everywhere, first_and_second, start
+from two_regions import NAMES
 
 from holdfast.backup.compare import Compared, compare
 

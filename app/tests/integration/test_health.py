@@ -16,8 +16,8 @@ import pytest
 from backups import moment as shown
 from cluster import Cluster, Tls, program, wait_for
 from pki import authority, certificate
-from regions import Regions
 from restored import Restorable
+from two_regions import Regions
 
 from holdfast.health import reach as bare
 from holdfast.health.judge import HUNG, REFUSED, SILENT

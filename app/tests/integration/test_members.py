@@ -13,8 +13,8 @@ from pathlib import Path
 import pytest
 from backups import moment as shown
 from cluster import COMMAND_TIMEOUT_SEC, PASSWORD, USUAL, App, Cluster, Node, loaded, wait_for
-from regions import FAST, Regions
 from restored import Restorable
+from two_regions import FAST, Regions
 
 THREE, FIVE = ("db_g1", "db_g2", "db_g3"), ("db_g1", "db_g2", "db_g3", "db_g4", "db_g5")
 CHANGING = {"CHANGING_NODES": "db_g4,db_g5", "NETWORK_TIMEOUT_SEC": COMMAND_TIMEOUT_SEC}

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 from cluster import App, Cluster, Node, loaded, wait_for
-from regions import Regions
+from two_regions import Regions
 
 THREE, FIVE = ("db_g1", "db_g2", "db_g3"), ("db_g1", "db_g2", "db_g3", "db_g4", "db_g5")
 KEYS = [f"k{i}" for i in range(30)]

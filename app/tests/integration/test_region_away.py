@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 from cluster import App, wait_for
-from regions import Regions
+from two_regions import Regions
 
 from holdfast.region.command import LOOK_SEC
 

@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 from cluster import SECRET_KEY, TOKENS, App, wait_for
 from comparing import compare, replay
-from regions import NAMES, Regions
+from two_regions import NAMES, Regions
 
 HERE = Path(__file__).resolve().parent
 HARD = 'a/ü€ "%2F\\/\u2028?x=1#'  # a key that every layer might spoil

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from cluster import App, wait_for
 from comparing import compare, replay
-from regions import NAMES, Region, Regions
+from two_regions import NAMES, Region, Regions
 
 
 def found(region: Region, out: Path) -> tuple[dict[str, dict[str, str]], dict[str, object]]:

@@ -8,7 +8,7 @@ import time
 from pathlib import Path
 
 from cluster import App, loaded, wait_for
-from regions import NAMES, WITHIN_SECONDS, Region, Regions
+from two_regions import NAMES, WITHIN_SECONDS, Region, Regions
 
 RACING = (str(Path(__file__).resolve().parent / "racing_fence.py"),)
 

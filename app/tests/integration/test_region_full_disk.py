@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from cluster import App, wait_for
-from regions import NAMES, Region, Regions
 from test_node_faults import ended, fill_disk
+from two_regions import NAMES, Region, Regions
 
 FULL = "db_g2"
 

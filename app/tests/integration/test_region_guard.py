@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 from cluster import PASSWORD, App, Cluster, wait_for
-from regions import NAMES, WITHIN_SECONDS, Regions
+from two_regions import NAMES, WITHIN_SECONDS, Regions
 
 PAUSED = (str(Path(__file__).resolve().parent / "paused_move.py"),)
 

@@ -9,8 +9,8 @@ from pathlib import Path
 
 from cluster import App, Cluster, program, wait_for
 from comparing import compare
-from regions import NAMES, Region, Regions
 from test_region_compare_epochs import cut, write
+from two_regions import NAMES, Region, Regions
 
 CUT_OFF = (str(Path(__file__).resolve().parent / "cut_off_opening.py"),)
 

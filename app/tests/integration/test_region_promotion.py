@@ -7,7 +7,7 @@ import subprocess
 from pathlib import Path
 
 from cluster import loaded, wait_for
-from regions import NAMES, Regions
+from two_regions import NAMES, Regions
 
 HERE = Path(__file__).resolve().parent
 CUT_OFF = (str(HERE / "cut_off_promotion.py"),)

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 from backups import moment as shown
 from cluster import App, wait_for
-from regions import NAMES
 from restored import Restorable
+from two_regions import NAMES
 
 
 def start(east: Restorable) -> tuple[App, App]:

@@ -16,9 +16,9 @@ from typing import Any
 
 import pytest
 from cluster import App, wait_for
-from regions import NAMES, Regions
 from test_probe import token
 from test_probe_faults import lines, report, start
+from two_regions import NAMES, Regions
 
 HERE = Path(__file__).resolve().parent
 TOKEN = "X-Session-Token"

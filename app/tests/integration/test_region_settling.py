@@ -7,8 +7,8 @@ import subprocess
 import sys
 
 from cluster import wait_for
-from regions import NAMES, Regions
 from test_repair import load
+from two_regions import NAMES, Regions
 
 
 def registers(regions: Regions, name: str, pattern: str = "cp:*") -> dict[bytes, dict[bytes, bytes]]:

@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 from cluster import SRC, TOKENS, wait_for
-from regions import NAMES, Regions
+from two_regions import NAMES, Regions
 
 from holdfast.probe.records import stamp
 

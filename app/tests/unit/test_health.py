@@ -11,7 +11,7 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from test_region import AWAY, NAMES, copy, primary
+from statuses import AWAY, NAMES, copy, primary
 
 import holdfast
 from holdfast.cli import main

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
+from statuses import AWAY, NAMES, copy, primary
 
 from holdfast.nodes.guard import FENCED, MEMBER, PROMOTED, RECOVERING, Guard
 from holdfast.nodes.status import Status, served_by, serving_epoch, superseded_by, with_last_heartbeat
@@ -12,23 +13,7 @@ from holdfast.region.fence import copies_behind
 from holdfast.region.promotion import promote_plan
 from holdfast.region.serving import RegionRefused, fenced_at, left_below, may_confirm, to_close, to_fence, to_unfence
 
-NAMES = ("a", "b", "c")
-
-
-def primary(
-    node: str, region: str = "west", epoch: int = 1, state: str = MEMBER, confirmed: bool = True, **more: object
-) -> Status:
-    guard = Guard(state, region, node, epoch, 1, f"inc-{node}")
-    made = Status(True, guard=guard, run_id=f"run-{node}", confirmed=f"run-{node}" if confirmed else "an older run")
-    return replace(made, **more)  # type: ignore[arg-type]
-
-
-def copy(node: str, region: str = "west", epoch: int = 1) -> Status:
-    return replace(primary(node, region, epoch), role="replica", link="up")
-
-
 GRACE = 60.0
-AWAY = Status(False, "connect")
 WEST = {n: primary(n) for n in NAMES}
 EAST = {n: copy(n) for n in NAMES}
 LOOSE = {n: primary(n) for n in NAMES}  # east, after REPLICAOF NO ONE: still the guards of west

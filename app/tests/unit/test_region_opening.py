@@ -6,7 +6,7 @@ import re
 from dataclasses import replace
 
 import pytest
-from test_region import AWAY, NAMES, copy, primary
+from statuses import AWAY, NAMES, copy, primary
 
 from holdfast.nodes.guard import FENCED, MEMBER, PROMOTED, RECOVERING
 from holdfast.nodes.status import Status

@@ -7,9 +7,9 @@ import uuid
 from datetime import UTC, datetime
 
 import pytest
+from audit_log import wait_for
 
 FILE = "/var/log/holdfast/audit.jsonl"
-WITHIN_SEC = 10
 
 
 def entries(lab, host_name: str, word: str = "", **wanted: str) -> list[dict]:
@@ -21,17 +21,6 @@ def entries(lab, host_name: str, word: str = "", **wanted: str) -> list[dict]:
     found = [json.loads(line) for line in lines]
     assert all({"ts", "host", "stream", "source", "event"} <= set(entry) and entry["stream"] == "audit" for entry in found)
     return [entry for entry, line in zip(found, lines, strict=True) if word in line and wanted.items() <= entry.items()]
-
-
-def wait_for(look) -> list[dict]:
-    """What ``look`` returns, once there is something. A look takes time: only one that began too late shows that the line is late."""
-    end = time.monotonic() + WITHIN_SEC
-    while True:
-        began = time.monotonic()
-        if found := look():
-            return found
-        assert began < end, f"not on record within {WITHIN_SEC} s"
-        time.sleep(0.3)
 
 
 def now() -> str:

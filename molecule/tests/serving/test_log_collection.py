@@ -5,7 +5,7 @@ import socket
 import uuid
 
 import pytest
-from test_audit_log import wait_for
+from audit_log import wait_for
 
 SETTINGS = "/etc/holdfast/logs/send/settings.json"
 

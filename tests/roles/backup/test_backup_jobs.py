@@ -3,8 +3,6 @@
 restic and docker are played by a script that writes down how it was called and does what the test says.
 """
 
-import importlib.machinery
-import importlib.util
 import itertools
 import json
 import os
@@ -15,6 +13,7 @@ from types import ModuleType
 from typing import Any
 
 import pytest
+from role_modules import load_file
 
 FILES = Path(__file__).parents[3] / "roles/backup/files"
 COLLECTED = '{"event": "BACKUP_COLLECTED", "moment": "2026-05-01T10:14:59Z", "line": "1"}'
@@ -32,12 +31,7 @@ for word, code, text in json.loads((place / "answers").read_text()):
 
 
 def load(name: str) -> ModuleType:
-    spec = importlib.util.spec_from_loader(name, importlib.machinery.SourceFileLoader(name, str(FILES / name)))
-    assert spec
-    assert spec.loader
-    module = importlib.util.module_from_spec(spec)
-    spec.loader.exec_module(module)
-    return module
+    return load_file(f"roles/backup/files/{name}")
 
 
 class Machine:

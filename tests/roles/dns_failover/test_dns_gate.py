@@ -1,7 +1,5 @@
 """A name server that was off while the names were moved does not start with the region they left; against name servers of a few lines."""
 
-import importlib.machinery
-import importlib.util
 import json
 import socket
 import struct
@@ -12,13 +10,10 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
+from role_modules import load_file
 
 FILE = str(Path(__file__).parents[3] / "roles/dns_failover/files/dns-failover-gate")
-SPEC = importlib.util.spec_from_loader("gate", importlib.machinery.SourceFileLoader("gate", FILE))
-assert SPEC
-assert SPEC.loader
-MODULE = importlib.util.module_from_spec(SPEC)
-SPEC.loader.exec_module(MODULE)
+MODULE = load_file(FILE)
 
 HERE = "127.0.0.1"
 

@@ -1,8 +1,6 @@
 """The name servers' watch: when it calls an edge dead, against TLS servers of a few lines."""
 
 import asyncio
-import importlib.machinery
-import importlib.util
 import json
 import ssl
 import subprocess
@@ -10,13 +8,10 @@ from pathlib import Path
 
 import pytest
 from loaded_ansible import playbook
+from role_modules import load_file
 
 FILE = str(Path(__file__).parents[3] / "roles/dns_failover/files/dns-failover-watch")
-SPEC = importlib.util.spec_from_loader("watch", importlib.machinery.SourceFileLoader("watch", FILE))
-assert SPEC
-assert SPEC.loader
-MODULE = importlib.util.module_from_spec(SPEC)
-SPEC.loader.exec_module(MODULE)
+MODULE = load_file(FILE)
 
 
 def verdicts(checks: str) -> str:

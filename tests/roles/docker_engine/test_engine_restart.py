@@ -1,11 +1,9 @@
 """A change of the engine's settings restarts it on one host after the other, though the play works on all at once."""
 
 import os
-from pathlib import Path
 
-from loaded_ansible import playbook
+from loaded_ansible import ROOT, playbook
 
-ROOT = Path(__file__).resolve().parents[3]
 PLAY = f"""
 - hosts: all
   gather_facts: false

@@ -3,7 +3,6 @@
 import http.client
 import http.server
 import json
-import socket
 import socketserver
 import subprocess
 import sys
@@ -13,6 +12,7 @@ from collections.abc import Iterator
 
 import jinja2
 import pytest
+from local_servers import free_port
 from redis_tasks import ROOT
 
 HAPROXY = ROOT / ".venv/bin/haproxy"
@@ -58,11 +58,6 @@ class Names(socketserver.BaseRequestHandler):
         wants_ipv4 = query[end - 4 : end - 2] == b"\0\1"
         answer = b"\xc0\x0c\0\1\0\1\0\0\0\1\0\4\x7f\0\0\1" if wants_ipv4 else b""
         sender.sendto(query[:2] + b"\x81\x80\0\1\0" + bytes([wants_ipv4]) + b"\0\0\0\0" + query[12:end] + answer, self.client_address)
-
-
-def free_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as found:
-        return int(found.getsockname()[1])
 
 
 class Edge:

@@ -1,6 +1,5 @@
 """The numbers of drills on the hosts that are scraped: the newest of all control machines, whole at any moment."""
 
-import importlib.util
 import json
 import os
 import signal
@@ -8,17 +7,12 @@ import subprocess
 import time
 
 import pytest
+from role_modules import load_file
 from runs import ROOT, Runs
 
 MODULE = ROOT / "roles/evidence/library/drill_metrics.py"
-SPEC = importlib.util.spec_from_file_location("drill_metrics", MODULE)
-assert SPEC and SPEC.loader
-METRICS = importlib.util.module_from_spec(SPEC)
-SPEC.loader.exec_module(METRICS)
-SPEC = importlib.util.spec_from_file_location("drill_evidence", ROOT / "plugins/runbook_support/drill_evidence.py")
-assert SPEC and SPEC.loader
-DRILL = importlib.util.module_from_spec(SPEC)
-SPEC.loader.exec_module(DRILL)
+METRICS = load_file("roles/evidence/library/drill_metrics.py")
+DRILL = load_file("plugins/runbook_support/drill_evidence.py")
 NOW = 2_000_000_000.0
 SHORT = {"at": "last_run_timestamp_seconds", "ok": "last_run_success", "success": "last_success_timestamp_seconds"}
 SHORT |= {"rto": "rto_seconds", "rpo": "rpo_seconds"}

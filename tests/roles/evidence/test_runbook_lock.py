@@ -1,19 +1,16 @@
 """The lock of runbooks: who may take it, and that of many who try at once one has it."""
 
-import importlib.util
 import json
 import subprocess
 import time
 
 import pytest
+from role_modules import load_file
 from runs import OPERATOR, ROOT
 
 
 def lock_module():
-    spec = importlib.util.spec_from_file_location("runbook_lock", ROOT / "roles/evidence/library/runbook_lock.py")
-    module = importlib.util.module_from_spec(spec)
-    spec.loader.exec_module(module)
-    return module
+    return load_file("roles/evidence/library/runbook_lock.py")
 
 
 @pytest.mark.parametrize(

@@ -4,7 +4,6 @@ import http.client
 import http.server
 import json
 import re
-import shutil
 import socket
 import ssl
 import subprocess
@@ -17,36 +16,14 @@ from typing import Any
 import pytest
 import yaml
 from loaded_ansible import playbook
+from local_servers import NEW, certificate, free_port, openssl
 from redis_tasks import ROOT, node
 
 DEBIAN = ROOT / ".venv/debian"
 ROLE = ROOT / "roles/exporters"
 PASSWORD = "of the user that reads counters, 32"
-NEW = ["-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2"]
 #: Who comes with which certificate: all are of the private CA.
 MONITOR, SERVICE = "monitoring.lab-ops1", "registry.lab-b1"
-
-
-def free_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as found:
-        return int(found.getsockname()[1])
-
-
-def openssl(place: Path, *arguments: str) -> None:
-    subprocess.run(["openssl", *arguments], cwd=place, check=True, capture_output=True)
-
-
-def certificate(place: Path, name: str) -> ssl.SSLContext:
-    """One as role pki makes it, in a directory of its own; and a client with it."""
-    own = place / name
-    own.mkdir()
-    shutil.copy(place / "ca.pem", own / "ca.pem")
-    names = f"subjectAltName=DNS:{name.partition('.')[2]},DNS:localhost,IP:127.0.0.1"
-    signed = ["-CA", "ca.pem", "-CAkey", "ca.key", "-addext", names, "-addext", "basicConstraints=critical,CA:FALSE"]
-    openssl(place, "req", *NEW, *signed, "-subj", f"/CN={name}", "-keyout", f"{name}/tls.key", "-out", f"{name}/tls.crt")
-    client = ssl.create_default_context(cafile=str(place / "ca.pem"))
-    client.load_cert_chain(own / "tls.crt", own / "tls.key")
-    return client
 
 
 class Service(http.server.BaseHTTPRequestHandler):

@@ -1,13 +1,8 @@
 """The bill of materials: package URLs as the specification writes them, and the same image gives the same bill."""
 
-import importlib.util
-from pathlib import Path
+from role_modules import load_file
 
-SPEC = importlib.util.spec_from_file_location("cyclonedx", Path(__file__).parents[3] / "roles/images/filter_plugins/cyclonedx.py")
-assert SPEC
-assert SPEC.loader
-MODULE = importlib.util.module_from_spec(SPEC)
-SPEC.loader.exec_module(MODULE)
+MODULE = load_file("roles/images/filter_plugins/cyclonedx.py")
 
 LINES = [
     "deb\tzlib1g\t1:1.3.dfsg+really1.3.1-1\tamd64",

@@ -3,7 +3,7 @@
 import json
 
 import pytest
-from test_lost_hosts import run
+from plays import run
 
 
 @pytest.fixture(scope="module", params=["plain", "tests", "benchmarks/x.egg-info", ".pytest_cache"])

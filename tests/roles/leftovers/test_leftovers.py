@@ -9,7 +9,6 @@ from pathlib import Path
 import pytest
 from loaded_ansible import playbook
 
-ROOT = Path(__file__).resolve().parents[3]
 DOCKER = """#!/usr/bin/python3
 import json, pathlib, sys
 place = pathlib.Path(__file__).parent

@@ -16,8 +16,8 @@ from typing import Any
 import pytest
 import yaml
 from loaded_ansible import playbook
+from local_servers import NEW, certificate, free_port, openssl
 from redis_tasks import ROOT
-from test_exporters import NEW, certificate, free_port, openssl
 
 ROLE = ROOT / "roles/logs"
 DEBIAN = ROOT / ".venv/debian/rsyslog"

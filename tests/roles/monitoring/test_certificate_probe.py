@@ -13,9 +13,9 @@ import yaml
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
-from test_dashboards import until
-from test_exporters import free_port
-from test_monitoring import DEBIAN, ROOT, written
+from loaded_ansible import ROOT
+from local_servers import free_port, until
+from monitoring_files import DEBIAN, written
 
 
 def self_signed(path: Path, name: str, days: int) -> float:

@@ -4,24 +4,21 @@ import json
 import re
 import shutil
 import subprocess
-import time
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
 
 import pytest
 import requests
 import yaml
-from loaded_ansible import playbook
+from local_servers import free_port, until
+from plays import play
 from redis_tasks import ROOT
-from test_exporters import free_port
 
 DEBIAN = ROOT / ".venv/debian"
 ROLE = ROOT / "roles/monitoring"
 PAGES = yaml.safe_load((ROLE / "files/dashboards.yml").read_text())
 PANELS = [(page["name"], panel) for page in PAGES for panel in page["panels"]]
 QUERIES = [query for _, panel in PANELS for query in panel["queries"].values()]
-HERE = {"ansible_become": False, "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
 #: What the panels ask of others than the service: of exporters, HAProxy, Prometheus, and the text files of drills and backups.
 OTHERS = {
     "haproxy_backend_active_servers",
@@ -39,14 +36,6 @@ OTHERS = {
     "redis_memory_used_bytes",
     "up",
 }
-
-
-def play(place: Path, what: dict[str, Any], inventory: Path, **given: Any) -> None:
-    (place / "group_vars").symlink_to(ROOT / "playbooks/group_vars")
-    (place / "play.yml").write_text(yaml.safe_dump([what]))
-    done = playbook(place / "play.yml", "-i", inventory, "-e", json.dumps(HERE | given))
-    assert done.returncode == 0, done.stdout + done.stderr
-    assert "group definition" not in done.stdout + done.stderr, "it takes what lies beside an inventory for a part of it"
 
 
 @pytest.fixture(scope="module")
@@ -93,13 +82,6 @@ def get(url: str) -> int:
         return requests.get(url, timeout=10).status_code
     except requests.ConnectionError:
         return 0
-
-
-def until(ready, log: Path) -> None:
-    end = time.monotonic() + 60
-    while not ready():
-        assert time.monotonic() < end, log.read_text()
-        time.sleep(0.05)
 
 
 def test_every_page_is_served(monitor):

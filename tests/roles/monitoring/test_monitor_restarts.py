@@ -5,9 +5,9 @@ import socket
 import pytest
 import yaml
 from host_variables import resolve
+from local_servers import free_port
 from monitor_host import ROLE, ROOT, Alertmanager, install
 from role_modules import load
-from test_exporters import free_port
 
 daemon = load("monitoring", "monitoring_daemon")
 CONFIG = "{route: {receiver: NAME}, receivers: [{name: NAME}]}"

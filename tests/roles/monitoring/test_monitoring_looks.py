@@ -9,9 +9,9 @@ from threading import Thread
 
 import pytest
 import yaml
+from local_servers import free_port
 from role_modules import load
 from runs import ROOT
-from test_exporters import free_port
 
 alerts = load("monitoring", "monitoring_alerts")
 looks = load("monitoring", "monitoring_looks")

@@ -9,7 +9,6 @@ from cryptography import x509
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_pem_private_key
 from loaded_ansible import playbook
 
-ROOT = Path(__file__).resolve().parents[3]
 PASSPHRASE = "a passphrase for one test"
 PLAY = """
 - hosts: localhost

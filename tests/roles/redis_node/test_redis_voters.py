@@ -1,6 +1,5 @@
 """A node is restarted only while the others are a majority of confirmed voters, by what real nodes say of themselves."""
 
-import importlib.util
 import json
 import os
 import shutil
@@ -11,13 +10,10 @@ import time
 import pytest
 import redis
 from loaded_ansible import playbook
+from role_modules import load_file
 from runs import ROOT
 
-SPEC = importlib.util.spec_from_file_location("redis_node_voters", ROOT / "roles/redis_node/library/redis_node_voters.py")
-assert SPEC
-assert SPEC.loader
-MODULE = importlib.util.module_from_spec(SPEC)
-SPEC.loader.exec_module(MODULE)
+MODULE = load_file("roles/redis_node/library/redis_node_voters.py")
 NODES = ("db_g1", "db_g2", "db_g3")
 EARLIER = "e" * 40
 TASKS = ROOT / "roles/redis_node/tasks/majority.yml"

@@ -4,8 +4,8 @@ import json
 import shutil
 
 import pytest
+from plays import run
 from runs import ROOT
-from test_lost_hosts import run
 
 #: Answers each command of `holdfast region` as it is told (exit code, standard output, standard error), and notes it.
 DOCKER = """#!/usr/bin/env python3

@@ -1,6 +1,5 @@
 """An edit of the inventory that changes on what acknowledged writes rest is refused: the shipped tasks, with real nodes."""
 
-import importlib.util
 import json
 import os
 import subprocess
@@ -8,7 +7,7 @@ import subprocess
 import pytest
 from loaded_ansible import playbook
 from redis_tasks import node, port_of, program
-from role_modules import load
+from role_modules import load, load_file
 from runs import ROOT
 
 #: As on each host: the nodes that run there, and the settings of its service.
@@ -32,9 +31,7 @@ PLAY = [
         ],
     }
 ]
-SPEC = importlib.util.spec_from_file_location("region_edits", ROOT / "roles/region/filter_plugins/region_edits.py")
-EDITS = importlib.util.module_from_spec(SPEC)
-SPEC.loader.exec_module(EDITS)
+EDITS = load_file("roles/region/filter_plugins/region_edits.py")
 THREE, FIVE = ("db_g1", "db_g2", "db_g3"), ("db_g1", "db_g2", "db_g3", "db_g4", "db_g5")
 
 

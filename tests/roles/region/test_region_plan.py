@@ -1,17 +1,13 @@
 """What a runbook concludes from `holdfast region status`: epochs, how far behind, and what it refuses."""
 
-import importlib.util
 import itertools
 import re
 from datetime import UTC, datetime, timedelta
-from pathlib import Path
 
 import pytest
+from role_modules import load_file
 
-ROOT = Path(__file__).resolve().parents[3]
-SPEC = importlib.util.spec_from_file_location("region", ROOT / "roles/region/filter_plugins/region.py")
-region = importlib.util.module_from_spec(SPEC)
-SPEC.loader.exec_module(region)
+region = load_file("roles/region/filter_plugins/region.py")
 
 
 NOW, DAY = datetime.now(UTC), 86_400.0

@@ -1,17 +1,12 @@
 """What a restore of a region is told before it begins: which run it goes on with, under which epochs, and why not."""
 
-import importlib.util
 import re
-from pathlib import Path
 from typing import Any
 
 import pytest
+from role_modules import load_file
 
-ROOT = Path(__file__).resolve().parents[3]
-spec = importlib.util.spec_from_file_location("restore_region_filters", ROOT / "roles/restore_region/filter_plugins/restore_region.py")
-assert spec and spec.loader
-filters = importlib.util.module_from_spec(spec)
-spec.loader.exec_module(filters)
+filters = load_file("roles/restore_region/filter_plugins/restore_region.py")
 
 TO = "2026-05-01T10:14:59Z"
 ENDED = {"run": "r1", "to": TO, "undo": "", "fence": 4, "ended": True}

@@ -1,22 +1,17 @@
 """The checklist's look at the age of backups notices one that is late, one that never was, and a proof that is too old."""
 
-import importlib.util
 import os
 from pathlib import Path
 
 import pytest
+from role_modules import load_file
 
-ROOT = Path(__file__).resolve().parents[3]
 NOW = 1_800_000_000.0
 
 
 @pytest.fixture(scope="module")
 def look():
-    spec = importlib.util.spec_from_file_location("verify_backups", ROOT / "roles/verify/library/verify_backups.py")
-    assert spec and spec.loader
-    module = importlib.util.module_from_spec(spec)
-    spec.loader.exec_module(module)
-    return module
+    return load_file("roles/verify/library/verify_backups.py")
 
 
 def written(place: Path, **ages: float) -> Path:

@@ -10,10 +10,10 @@ import pytest
 import yaml
 from holdfast_cli.deploy import init
 from host_variables import add_vault
+from init_arguments import ZONES, arguments
 from loaded_ansible import playbook
 from role_modules import load
 from runs import ROOT
-from test_one_file import ZONES, arguments
 
 HOST = load("verify", "verify_host")
 FILTERS = load("verify", "verify", "filter_plugins")

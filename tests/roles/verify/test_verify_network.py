@@ -1,29 +1,19 @@
 """The checklist's look at TLS notices a server that takes what is old: the control of what it says about edges and the registry."""
 
-import importlib.util
 import socket
 import ssl
-import sys
 import threading
 import warnings
-from pathlib import Path
 
 import pytest
-
-ROOT = Path(__file__).resolve().parents[3]
-sys.path.insert(0, str(ROOT / "molecule/tests"))
-
-from authority import Authority, pem  # noqa: E402
+from authority import Authority, pem
+from role_modules import load_file
 
 NAME = "edge.example.net"
 
 
 def look():
-    spec = importlib.util.spec_from_file_location("verify_network", ROOT / "roles/verify/library/verify_network.py")
-    assert spec and spec.loader
-    module = importlib.util.module_from_spec(spec)
-    spec.loader.exec_module(module)
-    return module
+    return load_file("roles/verify/library/verify_network.py")
 
 
 @pytest.fixture

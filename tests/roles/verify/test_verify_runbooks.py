@@ -1,11 +1,11 @@
 """The checklist's look at runbooks: one that is missing, that nobody would find, or that Ansible does not take fails it."""
 
-import importlib.util
 import json
 import shutil
 
 import pytest
 from loaded_ansible import playbook
+from role_modules import load_file
 from runs import ROOT
 
 ITEM = "Runbooks for common incidents are there"
@@ -15,11 +15,7 @@ TAKEN, REFUSED = {"rc": 0, "stderr": ""}, {"rc": 4, "stderr": "[WARNING]: x\n[ER
 
 @pytest.fixture(scope="module")
 def filters():
-    spec = importlib.util.spec_from_file_location("verify_filters", ROOT / "roles/verify/filter_plugins/verify.py")
-    assert spec and spec.loader
-    module = importlib.util.module_from_spec(spec)
-    spec.loader.exec_module(module)
-    return module
+    return load_file("roles/verify/filter_plugins/verify.py")
 
 
 @pytest.mark.parametrize(

@@ -1,20 +1,17 @@
 """What ran, what runs and what is to run: from the Compose files of this release and the one before to the record and back."""
 
-import importlib.util
 import json
 import subprocess
 
 import pytest
 import yaml
 from loaded_ansible import playbook
+from role_modules import load_file
 from runs import ROOT
 
 
 def load(role, name):
-    spec = importlib.util.spec_from_file_location(name, ROOT / f"roles/{role}/filter_plugins/{name}.py")
-    module = importlib.util.module_from_spec(spec)
-    spec.loader.exec_module(module)
-    return module
+    return load_file(f"roles/{role}/filter_plugins/{name}.py")
 
 
 APP, VERSIONS = load("app", "app_version"), load("versions", "versions")

@@ -1,0 +1,39 @@
+"""Ports, certificates and readiness checks for servers that tests start on loopback."""
+
+import shutil
+import socket
+import ssl
+import subprocess
+import time
+from pathlib import Path
+
+NEW = ["-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2"]
+
+
+def free_port() -> int:
+    with socket.create_server(("127.0.0.1", 0)) as found:
+        return int(found.getsockname()[1])
+
+
+def openssl(place: Path, *arguments: str) -> None:
+    subprocess.run(["openssl", *arguments], cwd=place, check=True, capture_output=True)
+
+
+def certificate(place: Path, name: str) -> ssl.SSLContext:
+    """One as role pki makes it, in a directory of its own; and a client with it."""
+    own = place / name
+    own.mkdir()
+    shutil.copy(place / "ca.pem", own / "ca.pem")
+    names = f"subjectAltName=DNS:{name.partition('.')[2]},DNS:localhost,IP:127.0.0.1"
+    signed = ["-CA", "ca.pem", "-CAkey", "ca.key", "-addext", names, "-addext", "basicConstraints=critical,CA:FALSE"]
+    openssl(place, "req", *NEW, *signed, "-subj", f"/CN={name}", "-keyout", f"{name}/tls.key", "-out", f"{name}/tls.crt")
+    client = ssl.create_default_context(cafile=str(place / "ca.pem"))
+    client.load_cert_chain(own / "tls.crt", own / "tls.key")
+    return client
+
+
+def until(ready, log: Path) -> None:
+    end = time.monotonic() + 60
+    while not ready():
+        assert time.monotonic() < end, log.read_text()
+        time.sleep(0.05)

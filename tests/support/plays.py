@@ -1,0 +1,27 @@
+"""Run a single play on this machine."""
+
+import json
+from pathlib import Path
+from typing import Any
+
+import yaml
+from loaded_ansible import ROOT, playbook
+
+LOCAL = {"ansible_connection": "local", "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
+HERE = {"ansible_become": False, "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
+
+
+def run(place, play, hosts, *arguments):
+    """(exit code, what was said) of ``play`` with the project's roles, or those of ``place``."""
+    (place / "hosts.json").write_text(json.dumps({"all": {"vars": LOCAL, "children": {play["hosts"]: {"hosts": hosts}}}}))
+    (place / "play.yml").write_text(json.dumps([play | {"become": False, "gather_facts": False}]))
+    done = playbook("-i", place / "hosts.json", place / "play.yml", *arguments)
+    return done.returncode, " ".join((done.stdout + done.stderr).split())
+
+
+def play(place: Path, what: dict[str, Any], inventory: Path, **given: Any) -> None:
+    (place / "group_vars").symlink_to(ROOT / "playbooks/group_vars")
+    (place / "play.yml").write_text(yaml.safe_dump([what]))
+    done = playbook(place / "play.yml", "-i", inventory, "-e", json.dumps(HERE | given))
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert "group definition" not in done.stdout + done.stderr, "it takes what lies beside an inventory for a part of it"

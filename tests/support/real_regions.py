@@ -1,0 +1,42 @@
+"""Fixtures for runbook tests on real Redis nodes in two regions, and the parts of the service's test cluster that they use."""
+
+import socket
+import sys
+import threading
+
+import pytest
+from loaded_ansible import ROOT
+
+sys.path.append(str(ROOT / "app/tests/integration"))
+
+from cluster import PASSWORD, program, wait_for
+from two_regions import NAMES, Regions
+
+__all__ = ["NAMES", "PASSWORD", "program", "regions", "ssh", "wait_for"]
+
+
+@pytest.fixture
+def regions(tmp_path):
+    made = Regions(tmp_path)
+    try:
+        made.start()
+        yield made
+    finally:
+        made.stop()
+
+
+@pytest.fixture
+def ssh():
+    """A port at which every host answers as SSH does."""
+    with socket.create_server(("127.0.0.1", 0)) as server:
+
+        def greet():
+            while True:
+                try:
+                    with server.accept()[0] as link:
+                        link.sendall(b"SSH-2.0-x\r\n")
+                except OSError:
+                    return
+
+        threading.Thread(target=greet, daemon=True).start()
+        yield server.getsockname()[1]
