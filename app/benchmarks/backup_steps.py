@@ -1,4 +1,4 @@
-"""What the benchmarks of the backup share: a node full of records, and a command with the most memory it had."""
+"""Steps of the restore benchmark: fill a node with records, and run a command while measuring its peak memory."""
 
 from __future__ import annotations
 

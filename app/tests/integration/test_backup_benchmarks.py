@@ -1,10 +1,9 @@
-"""The benchmarks of the backup print what happened: a slow restore and a service that stalls show."""
+"""The restore benchmark reports what happened: a slow restore shows in its figures."""
 
 from __future__ import annotations
 
 import json
 import os
-import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -53,33 +52,12 @@ def test_a_small_restore_is_measured_and_a_slow_one_shows(tmp_path: Path) -> Non
     assert not list(tmp_path.iterdir())
 
 
-@pytest.mark.long
-def test_a_load_beside_backups_is_measured_and_stalls_show(tmp_path: Path) -> None:
-    small = ("--pairs", "1", "--seconds", "4", "--keys", "2000")
-    small += ("--directory", str(tmp_path), "--repository", str(tmp_path))
-    plain, stalled = measured("backup_load.py", *small), measured("backup_load.py", *small, "--disturb")
-    for result in (plain, stalled):
-        assert result["errors"] == 0
-        for window in result["pairs"][0].values():
-            assert 150 < window["rate"] < 230
-            assert 0 < window["p50"] < window["p99"]
-    assert plain["backups"] >= 1
-    wanted = {"collect --census", "watch", *(["restic backup"] if shutil.which("restic") else [])}
-    assert set(plain["peak_mib"]) == wanted
-    assert all(LEAST_MIB < mib < MOST_MIB for mib in plain["peak_mib"].values()), plain["peak_mib"]
-    assert stalled["pairs"][0]["with"]["p99"] > 100
-    assert stalled["ratio_p99"] > 2
-    assert not list(tmp_path.iterdir())
-
-
-@pytest.mark.parametrize("name", ["restore.py", "backup_load.py"])
-def test_what_is_missing_is_named_with_a_cure(name: str, tmp_path: Path) -> None:
-    without = run(name, path=str(tmp_path))
+def test_what_is_missing_is_named_with_a_cure(tmp_path: Path) -> None:
+    without = run("restore.py", path=str(tmp_path))
     assert without.returncode == 2
     assert "redis-server" in without.stderr
     assert "install" in without.stderr
-    large = ("--sizes", "1000000000") if name == "restore.py" else ("--keys", "1000000000000")
-    full = run(name, *large, "--directory", str(tmp_path))
+    full = run("restore.py", "--sizes", "1000000000", "--directory", str(tmp_path))
     assert full.returncode == 2
     assert "GB free" in full.stderr
     assert "make room" in full.stderr
