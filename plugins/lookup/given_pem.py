@@ -84,7 +84,7 @@ class Held(NamedTuple):
 
     @property
     def public_key(self) -> bytes:
-        return self.thing.public_key().public_bytes(serialization.Encoding.DER, serialization.PublicFormat.SubjectPublicKeyInfo)
+        return bytes(self.thing.public_key().public_bytes(serialization.Encoding.DER, serialization.PublicFormat.SubjectPublicKeyInfo))
 
 
 def blocks(raw: bytes) -> list[tuple[str, str]]:
@@ -126,7 +126,8 @@ def binary(raw: bytes) -> str:
 
 def read(raw: bytes, labels: tuple[str, ...]) -> list[Held]:
     """The certificates, or the keys, of a file; raises Fault if it has none or one cannot be read."""
-    found, others = [], []
+    found: list[Held] = []
+    others = []
     for label, body in blocks(raw):
         if label not in labels:
             others.append(label)

@@ -20,7 +20,7 @@ try:
     import dns.tsig
     import dns.update
 except ImportError:
-    dns = None
+    dns = None  # type: ignore[assignment]
 
 DOCUMENTATION = """
 module: dns_failover_update

@@ -43,7 +43,7 @@ taken_over: {type: dict, returned: always, description: "The lock that was taken
 
 def read(path: Path) -> dict[str, Any]:
     try:
-        held = json.loads(path.read_text())
+        held: dict[str, Any] = json.loads(path.read_text())
     except FileNotFoundError:
         return {}
     except ValueError:

@@ -33,6 +33,7 @@ if ! apt-cache policy < /dev/null | grep --quiet '[a-z]-security/'; then
     exit 3
 fi
 # Not only what apt would install from there: a point release may hold the same fix under a higher version.
+# shellcheck disable=SC2046  # one argument per package
 apt-cache policy $(dpkg-query --show --showformat='${binary:Package} ' < /dev/null) < /dev/null |
     awk '/^[^ ]/ { name = $1; sub(/:$/, "", name) }
          /^  Installed: / { installed = $2 }

@@ -3,6 +3,7 @@
 import time
 from collections.abc import Callable
 from datetime import UTC, datetime
+from functools import partial
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -119,9 +120,9 @@ def main() -> None:
         # They tell each other; each is told all the same, as one of them may be cut off.
         alertmanagers = [Monitor(f"https://{address}:9093", *login) for address in given["monitors"]]
         for region in given["silence"]:
-            each(alertmanagers, lambda one, region=region: silence(one, region, given["seconds"], given["reason"]))
+            each(alertmanagers, partial(silence, region=region, seconds=given["seconds"], reason=given["reason"]))
         for region in given["unsilence"]:
-            each(alertmanagers, lambda one, region=region: unsilence(one, region))
+            each(alertmanagers, partial(unsilence, region=region))
     except (OSError, ValueError) as why:
         module.fail_json(msg=f"No monitor answers this machine as it should ({why}). playbooks/verify.yml says what is wrong with them.")
     module.exit_json(**result)

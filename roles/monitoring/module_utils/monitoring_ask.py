@@ -24,7 +24,7 @@ class Monitor:
         data = None if said is None else json.dumps(said).encode()
         request = urllib.request.Request(self.url + path, data, headers, method=method)
         with self.opener.open(request, timeout=SECONDS) as answer:
-            return answer.read().decode()
+            return str(answer.read(), "utf-8")
 
     def json(self, path: str, method: str = "GET", said: Any = None) -> Any:
         """Raises OSError, and ValueError if it is none."""

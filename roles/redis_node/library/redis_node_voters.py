@@ -121,7 +121,7 @@ def ask(through: str, where: list[str]) -> Said | None:
 
 
 def look(node: str, others: list[dict[str, str]]) -> dict[str, Said | None]:
-    where = {node: []} | {other["name"]: ["-h", other["address"], "-p", str(other["port"])] for other in others}
+    where: dict[str, list[str]] = {node: []} | {other["name"]: ["-h", other["address"], "-p", str(other["port"])] for other in others}
     with ThreadPoolExecutor(max_workers=min(16, len(where))) as pool:
         return dict(zip(where, pool.map(lambda options: ask(node, options), where.values()), strict=True))
 

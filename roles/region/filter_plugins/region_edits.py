@@ -20,7 +20,8 @@ def _known(hosts: Hosts, given: list[str]) -> tuple[list[str], str]:
         return latest["nodes"], "by their own records"
     lists = Counter(tuple(host["said"]["nodes"]) for host in hosts.values() if host["said"]["nodes"])
     # Of two that are as frequent, the inventory's: the other one is that of hosts that missed a run.
-    return list(max(lists, key=lambda one: (lists[one], list(one) == given), default=())), "by what the service was started with"
+    commonest = max(lists, key=lambda one: (lists[one], list(one) == given), default=())
+    return list(commonest), "by what the service was started with"
 
 
 def _other_nodes(region: str, hosts: Hosts) -> list[str]:

@@ -108,7 +108,7 @@ def accept(held: Store, kinds: list[str], tokens_directory: Path) -> Store:
 def use(held: Store) -> Store:
     """The new values are used, the old ones still accepted."""
     rotation = held[ROTATION]
-    after = held | rotation["new"] | {f"{name}_previous": old for name, old in rotation["retired"].items() if name in OVERLAPPING}
+    after: Store = held | rotation["new"] | {f"{name}_previous": old for name, old in rotation["retired"].items() if name in OVERLAPPING}
     return after | {ROTATION: rotation | {"stage": "use", "reached": False}}
 
 

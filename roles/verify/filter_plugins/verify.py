@@ -5,19 +5,22 @@ import re
 from collections.abc import Sequence
 from datetime import datetime
 from pathlib import Path
+from typing import Any
 
 SECTIONS = ("Security", "Configuration", "Monitoring", "Data persistence", "High availability")
 INCIDENT = re.compile(r"^\| (.+?) \| `(\w+\.yml)`", re.MULTILINE)
 
 
-def verdicts(looks: list[dict], accepted: dict[str, str], *more: dict, strict: bool = True, pending: Sequence[str] = ()) -> list[dict]:
+def verdicts(
+    looks: list[dict[str, Any]], accepted: dict[str, str], *more: dict[str, Any], strict: bool = True, pending: Sequence[str] = ()
+) -> list[dict[str, Any]]:
     """`looks`: {host, items}, items with section, item, passed, evidence. An item passes when it passes for every host that has it.
 
     `accepted`: item -> why this inventory lives without it. It is looked at all the same, and what is no item is refused.
 
     An item is pending when it is not set up or not due yet: it says so itself, or `pending` names it. Unless `strict`, it only warns.
     """
-    merged: dict[tuple[str, str], list[tuple[str, dict]]] = {}
+    merged: dict[tuple[str, str], list[tuple[str, dict[str, Any]]]] = {}
     for look in [*looks, *more]:
         for entry in look["items"]:
             merged.setdefault((entry["section"], entry["item"]), []).append((look["host"], entry))
@@ -39,7 +42,7 @@ def verdicts(looks: list[dict], accepted: dict[str, str], *more: dict, strict: b
     return sorted(rows, key=lambda row: SECTIONS.index(row["section"]))
 
 
-def _evidence(entries: list[tuple[str, dict]]) -> dict[str, str]:
+def _evidence(entries: list[tuple[str, dict[str, Any]]]) -> dict[str, str]:
     """Host -> what it says; a host may have an item several times."""
     said: dict[str, str] = {}
     for host, entry in entries:
@@ -47,7 +50,7 @@ def _evidence(entries: list[tuple[str, dict]]) -> dict[str, str]:
     return said
 
 
-def verdict_table(rows: list[dict], width: int = 100) -> list[str]:
+def verdict_table(rows: list[dict[str, Any]], width: int = 100) -> list[str]:
     """The rows as lines of text: section, verdict, item, then the evidence, once for hosts that say the same."""
     lines = []
     for number, row in enumerate(rows):
@@ -67,13 +70,13 @@ def verdict_table(rows: list[dict], width: int = 100) -> list[str]:
     return [*lines, "", f"{count['PASS']} passed, {accepted}{warned}{count['FAIL']} failed"]
 
 
-def host_look(variables: dict) -> dict:
+def host_look(variables: dict[str, Any]) -> dict[str, Any]:
     """What the role recorded on a host, as a look; a host that was not reached fails one item."""
     unreached = {"section": "High availability", "item": "Every host answers", "passed": False, "evidence": "not reached"}
     return {"host": variables["inventory_hostname"], "items": variables.get("__verify_items", [unreached])}
 
 
-def image_item(result: dict) -> dict:
+def image_item(result: dict[str, Any]) -> dict[str, Any]:
     """An item from what images/files/inspect.sh printed about one image."""
     name, lines = result["item"]["key"], result.get("stdout_lines") or []
     pending = [line.split("\t")[1] for line in lines if line.startswith("pending\t")]
@@ -89,7 +92,7 @@ def image_item(result: dict) -> dict:
     }
 
 
-def drill_item(evidence: str, now: float, has_standby: bool, days: int = 90) -> dict:
+def drill_item(evidence: str, now: float, has_standby: bool, days: int = 90) -> dict[str, Any]:
     """An item from the records in the directory of evidence: the newest fail-over that was a drill and passed must be young enough."""
     records = [json.loads(path.read_text()) for path in Path(evidence).glob("*-dr_failover/record.json")]
     passed = [
@@ -113,7 +116,7 @@ def drill_item(evidence: str, now: float, has_standby: bool, days: int = 90) -> 
     }
 
 
-def runbooks_item(directory: str, taken: dict) -> dict:
+def runbooks_item(directory: str, taken: dict[str, Any]) -> dict[str, Any]:
     """An item from the incidents in the directory's README.md, a row of a table each, and from what --syntax-check of all runbooks said."""
     readme = Path(directory) / "README.md"
     incidents = INCIDENT.findall(readme.read_text()) if readme.is_file() else []
@@ -135,7 +138,7 @@ def runbooks_item(directory: str, taken: dict) -> dict:
 class FilterModule:
     """Ansible's way to find the filters."""
 
-    def filters(self) -> dict:
+    def filters(self) -> dict[str, Any]:
         return {
             "verdicts": verdicts,
             "verdict_table": verdict_table,

@@ -45,7 +45,7 @@ def versions_behind(here: Mapping[str, Any], version: str, images: Mapping[str, 
 
 def _is_on(version: Version, host: str, here: Mapping[str, Any]) -> bool:
     images = {name: [image] for name, image in version["images"].items()}
-    return here["images"] == images and here["settings"] == settings_of(version, host)
+    return bool(here["images"] == images and here["settings"] == settings_of(version, host))
 
 
 def versions_running(hosts: Mapping[str, Mapping[str, Any]], known: Sequence[Version], locked: Mapping[str, Any]) -> Version:
