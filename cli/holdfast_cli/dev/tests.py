@@ -17,7 +17,7 @@ from typing import NamedTuple
 from .. import paths, playbook
 from ..lab import machine
 from ..progress import Problem, Report, Step, last_lines
-from . import programs, proofs
+from . import lint, programs, proofs
 from .commands import TOOLING, molecule, pytest, tool
 
 NAMED = re.compile(r"(FAILED|ERROR) \S+::|E {3}|fatal: |failed: \[")  # how pytest and Ansible begin a line that names a failure
@@ -33,31 +33,9 @@ def processes(count: int) -> tuple[str, ...]:
 #: Those that measure.
 ALONE = pytest("-m", "alone", "app/tests/integration")
 
-REDIS_IMAGE = "roles/redis_node/files/image"
-SCRIPTS = (
-    f"{REDIS_IMAGE}/redis-node",
-    f"{REDIS_IMAGE}/redis-cli",
-    *(f"roles/redis_node/files/{name}.sh" for name in ("follow", "promote", "swap")),
-    "roles/app/files/holdfast",
-    "roles/baseline/files/holdfast-ssh-change",
-    "roles/edge/files/replace.sh",
-    "roles/membership/files/leave.sh",
-    "roles/backup/files/holdfast-restic",
-    ".ci/run",
-)
-
 
 STAGES: dict[str, list[list[str]]] = {
-    "lint": [
-        tool("ansible-lint", "--offline", "-q", "roles"),
-        tool("ansible-lint", "--offline", "-q", "--exclude", "roles/"),
-        tool("ruff", "check", "."),
-        tool("ruff", "format", "--check", "."),
-        tool("yamllint", "--strict", "."),
-        tool("shellcheck", *SCRIPTS),
-        tool("mypy", "cli/holdfast_cli"),
-        tool("mypy", "--config-file", "app/pyproject.toml", "app/src/holdfast"),
-    ],
+    "lint": lint.commands(),
     "policy": [pytest("tests/policy")],
     "unit": [
         pytest(*processes(4), "-m", "not long", *TOOLING),
