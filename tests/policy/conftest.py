@@ -3,7 +3,6 @@
 Every rule has a control: a small tree that obeys all rules (`good_tree`), broken in one place, on which the rule must object.
 """
 
-import fnmatch
 import re
 from collections.abc import Callable
 from pathlib import Path
@@ -15,25 +14,6 @@ SECRET = re.compile(r"password|secret|passphrase|token")
 
 Rule = Callable[[Path], list[str]]
 Break = tuple[Rule, str, str, str]
-
-
-def tracked(root: Path) -> list[Path]:
-    """The files that are part of the project: all but what .gitignore names."""
-    patterns = [line.strip().rstrip("/") for line in (root / ".gitignore").read_text().splitlines() if line.strip()] + [".git", ".ansible"]
-    found = []
-    for place in root.iterdir():
-        found += _kept(place, root, patterns)
-    return sorted(found)
-
-
-def _kept(place: Path, root: Path, patterns: list[str]) -> list[Path]:
-    relative = str(place.relative_to(root))
-    if any(fnmatch.fnmatch(relative if "/" in pattern else place.name, pattern) for pattern in patterns):
-        return []
-    if not place.is_dir():
-        return [place]
-    # What a link leads to is looked at where it stands.
-    return [] if place.is_symlink() else [path for inside in place.iterdir() for path in _kept(inside, root, patterns)]
 
 
 def write(root: Path, files: dict[str, str]) -> Path:
@@ -58,8 +38,25 @@ def break_tree(root: Path, name: str, old: str, new: str) -> Path:
     return root
 
 
-def ids(breaks: list[Break]) -> list[str]:
-    return [f"{rule.__name__}-{number}" for number, (rule, *_) in enumerate(breaks)]
+def rule_tests(rules: list[Rule], good: dict[str, str], breaks: list[Break]) -> tuple[Callable[..., None], ...]:
+    """Three tests: the project passes each rule, so does the `good` tree, and each of the `breaks` makes its rule fail."""
+    assert {rule for rule, *_ in breaks} == set(rules), "every rule needs a negative control"
+    each_rule = pytest.mark.parametrize("rule", rules, ids=lambda rule: rule.__name__)
+    ids = [f"{rule.__name__}-{number}" for number, (rule, *_) in enumerate(breaks)]
+
+    @each_rule
+    def test_project(rule):
+        assert rule(ROOT) == []
+
+    @each_rule
+    def test_good_tree(rule, tree):
+        assert rule(tree(good)) == []
+
+    @pytest.mark.parametrize(("rule", "name", "old", "new"), breaks, ids=ids)
+    def test_control(rule, name, old, new, tree):
+        assert rule(break_tree(tree(good), name, old, new)) != []
+
+    return test_project, test_good_tree, test_control
 
 
 @pytest.fixture

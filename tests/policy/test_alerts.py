@@ -4,8 +4,7 @@ import ast
 import re
 from pathlib import Path
 
-import pytest
-from conftest import ROOT, Break, break_tree, ids
+from conftest import Break, rule_tests
 from role_sources import load
 
 RULES_FILE = "roles/monitoring/files/rules.yml"
@@ -111,16 +110,4 @@ BREAKS: list[Break] = [
 ]
 
 
-@pytest.mark.parametrize("rule", RULES, ids=lambda rule: rule.__name__)
-def test_project(rule):
-    assert rule(ROOT) == []
-
-
-@pytest.mark.parametrize("rule", RULES, ids=lambda rule: rule.__name__)
-def test_good_tree(rule, tree):
-    assert rule(tree(GOOD)) == []
-
-
-@pytest.mark.parametrize(("rule", "name", "old", "new"), BREAKS, ids=ids(BREAKS))
-def test_control(rule, name, old, new, tree):
-    assert rule(break_tree(tree(GOOD), name, old, new)) != []
+test_project, test_good_tree, test_control = rule_tests(RULES, GOOD, BREAKS)

@@ -5,7 +5,8 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from conftest import ROOT, tracked
+from conftest import ROOT
+from holdfast_cli.dev.lint import project_files
 
 
 def git(place: Path, *arguments: str | Path) -> str:
@@ -29,7 +30,7 @@ def changed_by_windows(place: Path, files: list[Path]) -> list[str]:
 
 @pytest.mark.skipif(not shutil.which("git"), reason="there is no git")
 def test_no_file_is_changed_by_a_checkout_on_windows(tmp_path):
-    files = [path for path in tracked(ROOT) if path.is_file() and not path.is_symlink()]
+    files = [path for path in project_files(ROOT) if path.is_file() and not path.is_symlink()]
     names = {str(path.relative_to(ROOT)) for path in files}
     assert {"app/compose/make-secrets.sh", "roles/redis_node/files/image/redis-node", "bin/lab"} < names
     assert changed_by_windows(tmp_path, files) == []

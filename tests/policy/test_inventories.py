@@ -5,8 +5,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-import pytest
-from conftest import ROOT, SECRET, Break, break_tree, ids
+from conftest import ROOT, SECRET, Break, rule_tests
 from role_sources import load
 
 REFERENCE = re.compile(r"\{\{ (\w+)(?: if \w+ else '')? \}\}")  # none where what would use it is not there
@@ -173,23 +172,7 @@ BREAKS: list[Break] = [
 ]
 
 
-@pytest.mark.parametrize("rule", RULES, ids=lambda rule: rule.__name__)
-def test_project(rule):
-    assert rule(ROOT) == []
-
-
-@pytest.mark.parametrize("rule", RULES, ids=lambda rule: rule.__name__)
-def test_good_tree(rule, tree):
-    assert rule(tree(GOOD)) == []
-
-
-@pytest.mark.parametrize(("rule", "name", "old", "new"), BREAKS, ids=ids(BREAKS))
-def test_control(rule, name, old, new, tree):
-    assert rule(break_tree(tree(GOOD), name, old, new)) != []
-
-
-def test_every_rule_has_a_control():
-    assert {rule for rule, *_ in BREAKS} == set(RULES)
+test_project, test_good_tree, test_control = rule_tests(RULES, GOOD, BREAKS)
 
 
 def test_host_keys_are_checked():

@@ -3,8 +3,7 @@
 import ast
 from pathlib import Path
 
-import pytest
-from conftest import ROOT, Break, break_tree, ids
+from conftest import ROOT, Break, rule_tests
 
 #: Lowest first. A folder, or a module that stands in none, imports only what is on a line above its own.
 ORDER = """
@@ -131,23 +130,7 @@ BREAKS: list[Break] = [
 ]
 
 
-@pytest.mark.parametrize("rule", RULES, ids=lambda rule: rule.__name__)
-def test_project(rule):
-    assert rule(ROOT) == []
-
-
-@pytest.mark.parametrize("rule", RULES, ids=lambda rule: rule.__name__)
-def test_good_tree(rule, tree):
-    assert rule(tree(GOOD)) == []
-
-
-@pytest.mark.parametrize(("rule", "name", "old", "new"), BREAKS, ids=ids(BREAKS))
-def test_control(rule, name, old, new, tree):
-    assert rule(break_tree(tree(GOOD), name, old, new)) != []
-
-
-def test_every_rule_has_a_control():
-    assert {rule for rule, *_ in BREAKS} == set(RULES)
+test_project, test_good_tree, test_control = rule_tests(RULES, GOOD, BREAKS)
 
 
 def test_the_algorithms_are_there():

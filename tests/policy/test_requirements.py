@@ -6,8 +6,7 @@ import sysconfig
 import tomllib
 from pathlib import Path
 
-import pytest
-from conftest import ROOT, Break, break_tree, ids
+from conftest import ROOT, Break, rule_tests
 from role_sources import load
 
 COLLECTIONS = Path(sysconfig.get_path("purelib")) / "ansible_collections"
@@ -105,20 +104,4 @@ BREAKS: list[Break] = [
 ]
 
 
-@pytest.mark.parametrize("rule", RULES, ids=lambda rule: rule.__name__)
-def test_project(rule):
-    assert rule(ROOT) == []
-
-
-@pytest.mark.parametrize("rule", RULES, ids=lambda rule: rule.__name__)
-def test_good_tree(rule, tree):
-    assert rule(tree(GOOD)) == []
-
-
-@pytest.mark.parametrize(("rule", "name", "old", "new"), BREAKS, ids=ids(BREAKS))
-def test_control(rule, name, old, new, tree):
-    assert rule(break_tree(tree(GOOD), name, old, new)) != []
-
-
-def test_every_rule_has_a_control():
-    assert {rule for rule, *_ in BREAKS} == set(RULES)
+test_project, test_good_tree, test_control = rule_tests(RULES, GOOD, BREAKS)

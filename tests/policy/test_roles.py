@@ -6,8 +6,7 @@ from pathlib import Path
 from typing import Any
 
 import jinja2
-import pytest
-from conftest import ROOT, SECRET, Break, break_tree, ids
+from conftest import ROOT, SECRET, Break, rule_tests
 from role_sources import load, role_tasks, roles, specs, tasks, templates
 
 WANTS_UNIT = re.compile(r"timeout|drain|window|delay|interval|grace|_life|_age|memory|max_value|drift|staleness|_before|_size")
@@ -125,8 +124,8 @@ def failures_are_not_hidden(root: Path) -> list[str]:
             where = f"{role.name}/{path.name}: {task.get('name')}"
             if "ignore_errors" in task or "ignore_unreachable" in task:
                 wrong.append(f"{where}: ignores errors")
-            if task.get("failed_when") is False and not str(task.get("name")).startswith(("Read ", "Pull ")):
-                wrong.append(f"{where}: cannot fail and does more than look")
+            if task.get("failed_when") is False and "register" not in task:
+                wrong.append(f"{where}: cannot fail, and its result is not registered")
             if "tags" in task:
                 wrong.append(f"{where}: has tags; they belong into the playbook")
     return wrong
@@ -248,7 +247,7 @@ BREAKS: list[Break] = [
     (roles_stand_alone, "roles/lamp/meta/main.yml", "", "dependencies: [socket]\n"),
     (roles_stand_alone, "roles/lamp/templates/lamp.j2", "lamp_password", "groups['zones']"),
     (failures_are_not_hidden, MAIN, "  no_log: true", "  ignore_errors: true"),
-    (failures_are_not_hidden, MAIN, "Read the lamp", "Start the lamp"),
+    (failures_are_not_hidden, MAIN, "  register: __lamp_read\n", ""),
     (failures_are_not_hidden, MAIN, "  no_log: true", "  tags: [x]"),
     (secrets_are_not_shown, MAIN, "      no_log: true\n", ""),
     (secrets_are_not_shown, MAIN, "  diff: false\n", ""),
@@ -259,23 +258,7 @@ BREAKS: list[Break] = [
 ]
 
 
-@pytest.mark.parametrize("rule", RULES, ids=lambda rule: rule.__name__)
-def test_project(rule):
-    assert rule(ROOT) == []
-
-
-@pytest.mark.parametrize("rule", RULES, ids=lambda rule: rule.__name__)
-def test_good_tree(rule, tree):
-    assert rule(tree(GOOD)) == []
-
-
-@pytest.mark.parametrize(("rule", "name", "old", "new"), BREAKS, ids=ids(BREAKS))
-def test_control(rule, name, old, new, tree):
-    assert rule(break_tree(tree(GOOD), name, old, new)) != []
-
-
-def test_every_rule_has_a_control():
-    assert {rule for rule, *_ in BREAKS} == set(RULES)
+test_project, test_good_tree, test_control = rule_tests(RULES, GOOD, BREAKS)
 
 
 def test_there_are_roles():
