@@ -10,17 +10,21 @@ import contextlib
 import hashlib
 import marshal
 import os
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 from ansible._internal._task import TaskContext
 from ansible._internal._templating._jinja_bits import AnsibleEnvironment, _TemplateCompileContext
 from ansible.errors import AnsibleError
+from ansible.executor import task_result
 from ansible.executor.process.worker import WorkerProcess
 from ansible.executor.task_executor import TaskExecutor
-from ansible.executor.task_result import _RawTaskResult
 from ansible.plugins.loader import action_loader, filter_loader, lookup_loader, test_loader
 
+from . import series
+
+BEFORE_2_21 = series() < (2, 21)
 compile_anew = AnsibleEnvironment.compile
 start_process = WorkerProcess.start
 #: These reach no host and wait for nothing.
@@ -36,21 +40,41 @@ def load_plugins() -> None:
         list(loader.all(class_only=True))
 
 
+@contextlib.contextmanager
+def task_context(worker: Any, task: Any) -> Iterator[dict[str, Any]]:
+    """The context that a worker process runs its task in. Yields a copy of the task's variables."""
+    variables = dict(worker._task_vars)
+    with TaskContext(task) if BEFORE_2_21 else TaskContext.create(task, variables, worker._host.name) as context:
+        try:
+            yield variables
+        finally:
+            if tracker := getattr(context, "_new_secrets", None):  # 2.22 relies on the process's exit to release it
+                tracker.unregister()
+
+
 def run_in_place(worker: Any) -> None:
-    """What the worker's process would do."""
-    task = worker._task.copy(exclude_tasks=True)  # as a process has it: what is filled in for one host is not there for the next
-    given = worker._host, task, dict(worker._task_vars), worker._play_context, worker._loader, worker._shared_loader_obj
-    with TaskContext(task):
-        said = TaskExecutor(*given, worker._final_q, worker._variable_manager).run()
-    worker._final_q.send_task_result(_RawTaskResult(host=worker._host, task=task, return_data=said, task_fields=task.dump_attrs()))
+    """`WorkerProcess._run` without the fork."""
+    host, queue = worker._host, worker._final_q
+    task = worker._task.copy(exclude_tasks=True)  # values templated for one host must not reach the next
+    shared = worker._play_context, worker._loader, worker._shared_loader_obj, queue, worker._variable_manager
+    with task_context(worker, task) as variables:
+        if BEFORE_2_21:
+            result = TaskExecutor(host, task, variables, *shared).run()
+            queue.send_task_result(task_result._RawTaskResult(host=host, task=task, return_data=result, task_fields=task.dump_attrs()))
+            return
+        task.squash()
+        result = TaskExecutor(host, *shared).run()
+        result.finalize_registered_values()
+        task.ignore_errors, task.ignore_unreachable = result.ignore_errors, result.ignore_unreachable
+        queue.send_task_result(host, task, result)
 
 
 def is_skipped(worker: Any) -> bool:
     task = worker._task
-    if not task.when or task.loop is not None:  # a loop has a condition for each item
+    if not task.when or task.loop is not None:  # a loop evaluates the condition per item
         return False
-    with TaskContext(task), contextlib.suppress(AnsibleError):  # the process comes to that error too, and reports it
-        return not task._resolve_conditional(task.when, worker._task_vars)
+    with task_context(worker, task) as variables, contextlib.suppress(AnsibleError):  # the worker hits the same error and reports it
+        return not task._resolve_conditional(task.when, variables)
     return False
 
 

@@ -13,7 +13,7 @@ import functools
 from collections.abc import Callable
 from typing import Any
 
-from ansible.executor.task_queue_manager import AnsibleEndPlay, TaskQueueManager
+from ansible.executor.task_queue_manager import TaskQueueManager
 
 
 @dataclasses.dataclass(frozen=True)
@@ -39,6 +39,9 @@ class Gate:
         self._shut = False
 
     def put_up(self) -> None:
+        """Call `require_tested` first."""
+        from ansible.executor.task_queue_manager import AnsibleEndPlay  # here, so that the callback loads on any release and can refuse it
+
         run = TaskQueueManager.run
 
         @functools.wraps(run)

@@ -13,8 +13,8 @@ SECRET = "9f1c4a77e0b24d5c8a3e"
     ("content", "said"),
     [
         (f"vault_mine: {SECRET}\n\tx: 1\n".encode(), ":2:1 cannot be read: YAML parsing failed: Tabs"),
-        (f"# Frau Müller\nvault_mine: {SECRET}\n".encode("cp1252"), " cannot be read: It is not saved as UTF-8. Save it so"),
-        (f"vault_mine: {SECRET}\n".encode("utf-16"), " cannot be read: It is not saved as UTF-8. Save it so"),
+        (f"# Frau Müller\nvault_mine: {SECRET}\n".encode("cp1252"), " cannot be read: It is not valid UTF-8"),
+        (f"vault_mine: {SECRET}\n".encode("utf-16"), " cannot be read: It is not valid UTF-8"),
     ],
     ids=["tab", "cp1252", "utf-16"],
 )

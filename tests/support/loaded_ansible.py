@@ -60,6 +60,9 @@ for line in sys.stdin:
             os.dup2(os.open(name, os.O_WRONLY | os.O_APPEND), number)
         constants.DEFAULT_VAULT_PASSWORD_FILE = constants.config.get_config_value("DEFAULT_VAULT_PASSWORD_FILE")
         constants.DEFAULT_LOCAL_TMP = tempfile.mkdtemp(prefix="ansible-local-")
+        if rpc := sys.modules.get("ansible._internal._rpc_host"):  # since 2.21; its thread does not survive the fork
+            rpc.LocalManager._shared_instance = None
+            rpc._server_ready.clear()
         atexit.unregister(cleanup_tmp_file)
         atexit.register(cleanup_tmp_file, constants.DEFAULT_LOCAL_TMP)
         sys.argv, sys.executable = run["command"], run["env"]["ANSIBLE_PYTHON_INTERPRETER"]

@@ -1,0 +1,77 @@
+"""The linear strategy over Mitogen. Importing this module patches Mitogen."""
+
+from __future__ import annotations
+
+import contextlib
+import gc
+import json
+import os
+import shlex
+from pathlib import Path
+from typing import Any
+
+from ansible import constants
+from ansible.errors import AnsibleParserError
+from ansible.plugins.strategy.linear import StrategyModule as Linear
+from ansible_mitogen import affinity, planner, transport_config
+from ansible_mitogen.strategy import StrategyMixin
+
+from . import ROOT
+
+split_at_spaces = transport_config.parse_python_path
+search_collections = planner._load_collections
+
+
+def parse_python_path(interpreter: str | None, **others: Any) -> Any:
+    """Mitogen splits the interpreter like a shell command, but the checkout's path may contain spaces or quotes."""
+    if interpreter and os.path.isfile(interpreter):
+        return [interpreter]
+    return split_at_spaces(interpreter, **others)
+
+
+def find_collections_once(invocation: Any) -> None:
+    """Mitogen loads every installed collection to find its path, in each task that uses one of them."""
+    found = Path(constants.DEFAULT_LOCAL_TMP) / "collections.json"
+    if found.exists():
+        invocation._extra_sys_paths.update(json.loads(found.read_text()))
+        return
+    search_collections(invocation)
+    draft = found.with_suffix(f".{os.getpid()}")
+    with contextlib.suppress(OSError):  # a full disk
+        draft.write_text(json.dumps(sorted(invocation._extra_sys_paths)))
+        draft.replace(found)
+
+
+# Mitogen pins its processes to cores; with two cores that puts Ansible, its workers and SSH all on the second.
+affinity.policy = affinity.Policy()
+transport_config.parse_python_path = parse_python_path
+planner._load_collections = find_collections_once
+
+
+def with_file_name(error: AnsibleParserError) -> AnsibleParserError:
+    """Ansible does not name the variables file that it cannot read. The file's lines stay hidden, as they may hold secrets."""
+    source, message = getattr(error.__context__, "obj", None), str(error)
+    if source is None or str(source) in message:
+        return error
+    if isinstance(source, bytes):  # the vault's content, not its path
+        program = shlex.quote(str(ROOT / "bin/vault-password"))
+        fix = f'Set the password file in each new shell: export ANSIBLE_VAULT_PASSWORD_FILE="$({program})"'
+        return AnsibleParserError(f"The vault cannot be opened: {message} {fix}")
+    if "codec can't" in message:
+        message = "It is not valid UTF-8. Save it as UTF-8, then run this again."
+    return AnsibleParserError(f"{source} cannot be read: {message}")
+
+
+class StrategyModule(StrategyMixin, Linear):
+    def run(self, *args: Any, **kwargs: Any) -> Any:
+        # Every task forks: keep what is in memory by now out of the children's garbage collection.
+        gc.collect()
+        gc.freeze()
+        # Ansible has one worker slot per host, so a task would wait for the previous task's process to exit.
+        self._workers.extend([None] * (self._tqm._forks - len(self._workers)))
+        for ours in ROOT.glob("playbooks/vars/*.yml"):  # as vars_files they would be parsed again for each task and host
+            self._loader.load_from_file(str(ours), unsafe=True, trusted_as_template=True)
+        try:
+            return super().run(*args, **kwargs)
+        except AnsibleParserError as error:
+            raise with_file_name(error) from None
