@@ -46,11 +46,11 @@ from ansible import context
 from ansible.errors import AnsibleError
 from ansible.plugins.callback import CallbackBase
 from ansible.template import Templar
-from ansible.utils.vars import load_extra_vars
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from ansible_patches import runbook_gate
+from ansible_patches import require_tested, runbook_gate
+from ansible_patches.runbook_data import custom_stats, load_extra_vars
 from runbook_support import drill_evidence, runbook_arguments, runbook_stop
 
 PHASE = re.compile(r"(\d+)\.? (\S.*)")
@@ -194,6 +194,8 @@ class CallbackModule(CallbackBase):
 
     def v2_playbook_on_start(self, playbook: Any) -> None:
         path = Path(playbook._file_name).resolve()
+        if path.name == PUT_BACK or path.parent.name == "runbooks":
+            require_tested()
         if path.name == PUT_BACK:  # part of the run that wrote it, with the same arguments
             normalize_arguments(playbook)
         else:
@@ -265,7 +267,7 @@ class CallbackModule(CallbackBase):
 
     def v2_runner_on_ok(self, result: Any) -> None:
         self._ended(skipped=False, acted=bool(result._result.get("changed")))
-        said = (result._result.get("ansible_stats") or {}).get("data", {}).get("holdfast_evidence")
+        said = custom_stats(result).get("holdfast_evidence")
         if isinstance(said, dict):
             self._told(result._host.get_name(), said, bool(result._task_fields.get("become")))
 
