@@ -1,5 +1,6 @@
 """What `holdfast-deploy site` knows of the user's inventory: Ansible reads it, and answers playbooks/vars/asked.yml."""
 
+import base64
 import json
 import re
 import subprocess
@@ -48,7 +49,7 @@ def read_inventory(arguments: Sequence[str], environment: dict[str, str]) -> Inv
     """With the arguments that name it and give variables. None if Ansible cannot read it."""
     variables = [f"-e@{paths.ROOT}/playbooks/vars/{name}.yml" for name in ("asked", "shape")]
     command = [str(ansible("ansible")), "operations[0]", "--playbook-dir", f"{paths.ROOT}/playbooks", *variables, *arguments]
-    command += ["-m", "ansible.builtin.debug", "-a", "msg={{ asked | to_json }}"]
+    command += ["-m", "ansible.builtin.debug", "-a", "msg={{ asked | to_json | b64encode }}"]  # Ansible masks words that equal a password
     done = subprocess.run(command, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True)
     answer = re.search(r'^\s*"msg": (".*")$', done.stdout, re.M)
     if "no vault secrets" in done.stdout + done.stderr:
@@ -56,7 +57,7 @@ def read_inventory(arguments: Sequence[str], environment: dict[str, str]) -> Inv
         raise Problem("the inventory's vault is encrypted, and its password is not on this machine", cure)
     if done.returncode != 0 or not answer:
         return None
-    told = json.loads(json.loads(answer[1]))
+    told = json.loads(base64.b64decode(json.loads(answer[1])))
     told["wrong"] = [*host_checks.of_regions(told["regions"]), *host_checks.of_addresses(told.pop("bound"))]
     told["needs"] = {name: host_checks.Needs(**one) for name, one in told["needs"].items()}
     edges = [
