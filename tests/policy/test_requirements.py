@@ -2,24 +2,29 @@
 
 import json
 import re
+import runpy
 import sysconfig
 import tomllib
 from pathlib import Path
 
 from conftest import ROOT, Break, rule_tests
+from holdfast_cli import NEWEST_PYTHON, OLDEST_PYTHON
+from packaging.requirements import Requirement
+from packaging.specifiers import SpecifierSet
 from role_sources import load
 
 COLLECTIONS = Path(sysconfig.get_path("purelib")) / "ansible_collections"
 LOCKS = ["requirements.txt", "app/requirements.txt", "app/requirements-build.txt"]
+PYTHONS = [f"3.{minor}" for minor in range(OLDEST_PYTHON[1], NEWEST_PYTHON[1] + 1)]
 
 
 def collections_match(root: Path, installed: Path = COLLECTIONS) -> list[str]:
-    """requirements.yml names the versions that the `ansible` package brings."""
+    """requirements.yml allows the versions that the `ansible` package brings."""
     wrong = []
     for item in load(root / "requirements.yml")["collections"]:
         manifest = installed / item["name"].replace(".", "/") / "MANIFEST.json"
         version = json.loads(manifest.read_text())["collection_info"]["version"] if manifest.is_file() else "nowhere"
-        if item.get("version") != version:
+        if version == "nowhere" or version not in SpecifierSet(item["version"]):
             wrong.append(f"{item['name']} is {item.get('version')} in requirements.yml and {version} in the ansible package")
     return wrong
 
@@ -54,26 +59,46 @@ def locks_are_hashed(root: Path) -> list[str]:
     return wrong
 
 
-def versions(root: Path) -> dict[str, str]:
-    return dict(entry.split()[0].split("==") for entry in entries((root / "requirements.txt").read_text()))
+def unlocked(root: Path, lines: list[str]) -> list[str]:
+    """Requirements that requirements.txt does not satisfy with exactly one version, on each supported Python."""
+    lock = [Requirement(entry.partition("--hash")[0]) for entry in entries((root / "requirements.txt").read_text())]
+    wanted = [Requirement(line) for line in lines]
+    wrong = []
+    for python in PYTHONS:
+        environment = {"python_version": python, "python_full_version": f"{python}.0"}
+        needed, locked = ([each for each in group if not each.marker or each.marker.evaluate(environment)] for group in (wanted, lock))
+        for name in {each.name for each in wanted}:
+            asked, found = ([str(each.specifier) for each in group if each.name == name] for group in (needed, locked))
+            if len(found) != 1 or asked not in (found, [""]):
+                wrong.append(f"{name} on Python {python}: {asked} is required, {found} is in requirements.txt")
+    return wrong
+
+
+def project(root: Path) -> dict:
+    return tomllib.loads((root / "pyproject.toml").read_text())["project"]
 
 
 def the_package_needs_the_same(root: Path) -> list[str]:
     """What pip installs with holdfast-deploy is what the checkout is tested with."""
-    locked = versions(root)
-    needed = [line.partition("==") for line in tomllib.loads((root / "pyproject.toml").read_text())["project"]["dependencies"]]
-    return [f"{name} is {version or 'free'} in pyproject.toml" for name, _, version in needed if locked.get(name) != version]
+    needed = project(root)["dependencies"]
+    return [f"{line} is not pinned" for line in needed if not Requirement(line).specifier] + unlocked(root, needed)
 
 
 def pins_are_locked(root: Path) -> list[str]:
     """What requirements.in asks for by version is locked at that version, the rest at some version."""
-    locked = versions(root)
-    wrong = []
-    for line in (root / "requirements.in").read_text().splitlines():
-        match = re.match(r"(\w[\w-]*)(?:==(\S+))?", line)
-        if match and (match[1] not in locked or (match[2] and locked[match[1]] != match[2])):
-            wrong.append(f"{match[0]} is {locked.get(match[1])} in requirements.txt")
-    return wrong
+    return unlocked(root, [line.partition("#")[0] for line in entries((root / "requirements.in").read_text())])
+
+
+def test_pip_and_the_launchers_accept_the_same_pythons():
+    accepted = SpecifierSet(project(ROOT)["requires-python"])
+    assert list(accepted.filter(f"3.{minor}" for minor in range(40))) == PYTHONS
+
+
+def test_the_patches_accept_exactly_the_pinned_releases():
+    tested = runpy.run_path(str(ROOT / "plugins/ansible_patches/__init__.py"))["TESTED"]
+    for name, series in tested.items():
+        pinned = re.findall(rf"^{name}==(\d+)\.(\d+)", (ROOT / "requirements.txt").read_text(), re.M)
+        assert {(int(major), int(minor)) for major, minor in pinned} == series
 
 
 RULES = [collections_match, used_collections_are_required, locks_are_hashed, pins_are_locked, the_package_needs_the_same]
@@ -81,7 +106,7 @@ RULES = [collections_match, used_collections_are_required, locks_are_hashed, pin
 HASH = "--hash=sha256:" + "0" * 64
 GOOD = {
     "requirements.yml": "collections:\n"
-    + "".join(f"  - {{name: {c['name']}, version: {c['version']}}}\n" for c in load(ROOT / "requirements.yml")["collections"]),
+    + "".join(f"  - {{name: {c['name']}, version: '{c['version']}'}}\n" for c in load(ROOT / "requirements.yml")["collections"]),
     "roles/lamp/tasks/main.yml": "- name: x\n  community.docker.docker_image:\n",
     "playbooks/site.yml": "",
     "runbooks/x.yml": "",
@@ -89,7 +114,7 @@ GOOD = {
     "requirements.in": "lamp==1.0\nshade  # why\n",
 } | dict.fromkeys(LOCKS, f"lamp==1.0 \\\n    {HASH}\n    # via x\nshade==2 \\\n    {HASH}\n")
 BREAKS: list[Break] = [
-    (collections_match, "requirements.yml", "version: ", "version: 99."),
+    (collections_match, "requirements.yml", ">=", ">=99."),
     (collections_match, "requirements.yml", "community.docker", "community.podman"),
     (used_collections_are_required, "roles/lamp/tasks/main.yml", "community.docker", "community.podman"),
     (locks_are_hashed, "requirements.txt", "shade==2 \\\n    " + HASH, "shade==2"),
@@ -100,6 +125,7 @@ BREAKS: list[Break] = [
     (pins_are_locked, "requirements.in", "shade", "shadow"),
     (the_package_needs_the_same, "pyproject.toml", "==1.0", "==1.1"),
     (the_package_needs_the_same, "pyproject.toml", "==1.0", ""),
+    (the_package_needs_the_same, "pyproject.toml", "==1.0", "==1.0; python_version < '3.13'"),
     (the_package_needs_the_same, "pyproject.toml", "lamp", "moon"),
 ]
 
