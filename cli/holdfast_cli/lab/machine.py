@@ -7,12 +7,13 @@ import re
 import shutil
 import signal
 import subprocess
+import sys
 import tempfile
 import threading
 import time
 from pathlib import Path
 
-from .. import paths
+from .. import paths, unsupported_python
 from ..paths import LAB
 from ..progress import Problem, Report
 
@@ -98,30 +99,57 @@ def unpacked(report: Report, package: str, suite: str = "", libraries: tuple[str
     return place
 
 
-def _makes_environments(python: str) -> bool:
-    asked = "import ensurepip, sys, venv; sys.exit(sys.version_info < (3, 11))"
-    return bool(shutil.which(python)) and subprocess.run([python, "-c", asked], capture_output=True).returncode == 0
+def _version(python: str, module: str = "sys") -> tuple[int, ...]:
+    """The interpreter's major and minor version; empty if it does not run or lacks `module`."""
+    if not shutil.which(python):
+        return ()
+    done = subprocess.run([python, "-c", f"import sys, {module}; print('%d %d' % sys.version_info[:2])"], capture_output=True, text=True)
+    return tuple(int(part) for part in done.stdout.split()) if done.returncode == 0 else ()
+
+
+def _supported(python: str, module: str) -> bool:
+    return not unsupported_python(python, _version(python, module))
+
+
+def _chosen_python() -> str:
+    """The interpreter that HOLDFAST_PYTHON names, if it is set."""
+    if python := os.environ.get("HOLDFAST_PYTHON", ""):
+        version = _version(python)
+        if problem := unsupported_python(python, version) if version else f"{python} is not a Python interpreter":
+            raise Problem(problem, "set HOLDFAST_PYTHON to a supported interpreter, such as /usr/bin/python3.13, or unset it")
+    return python
+
+
+def _create_environment(report: Report, python: str) -> None:
+    """Replace the interpreter and packages of `.venv`. The Debian programs that tests unpack into it stay."""
+    # Debian's own first: one that was built without optimizations, as pyenv does, takes 1.4 times as long for Ansible's work.
+    python = python or next((each for each in ("/usr/bin/python3", sys.executable) if _supported(each, "ensurepip")), sys.executable)
+    if not _version(python, "ensurepip"):
+        install(report, ["python3-venv"])
+    python = os.path.realpath(shutil.which(python) or python)  # it may be a link inside .venv
+    for old in (paths.VENV / ".requirements", *paths.VENV.glob("bin/python*"), *paths.VENV.glob("bin/pip*")):
+        old.unlink(missing_ok=True)
+    shutil.rmtree(paths.VENV / "lib", ignore_errors=True)
+    report.command([python, "-m", "venv", str(paths.VENV)], cure="remove .venv, then run the same command again")
 
 
 def python_environment(report: Report) -> str:
-    """Make `.venv` from requirements.txt (pinned and hashed); returns a note for the step's line. Where installed, pip has made it."""
+    """Create or update `.venv` from requirements.txt; returns a note for the step's line. A pip installation is its own environment.
+
+    `.venv` keeps its interpreter unless that no longer works or HOLDFAST_PYTHON names another version.
+    """
+    if not shutil.which("ssh"):
+        install(report, ["openssh-client"])
     if paths.INSTALLED:
-        if not shutil.which("ssh"):
-            install(report, ["openssh-client"])
         return "there"
+    chosen, current = _chosen_python(), f"{paths.VENV}/bin/python"
+    if not _supported(current, "pip") or (chosen and _version(chosen) != _version(current)):
+        _create_environment(report, chosen)
     stamp, digest = paths.VENV / ".requirements", hashlib.sha256((paths.ROOT / "requirements.txt").read_bytes()).hexdigest()
     if stamp.exists() and stamp.read_text() == digest:
         return "there"
-    # Debian's own first: one that was built without optimizations, as pyenv does, takes 1.4 times as long for Ansible's work.
-    python = next(filter(_makes_environments, ("/usr/bin/python3", "python3")), "")
-    needed = [] if python else ["python3-venv"]
-    needed += [] if shutil.which("ssh") else ["openssh-client"]
-    if needed:
-        install(report, needed)
     pip_cure = "check that this machine reaches its Python package index (pip config list), then run the same command again"
     stamp.unlink(missing_ok=True)
-    if not (paths.VENV / "bin/pip").exists():
-        report.command([python or "python3", "-m", "venv", str(paths.VENV)], cure="remove .venv, then run the same command again")
     pip = [f"{paths.VENV}/bin/pip", "install", "--disable-pip-version-check", "--no-compile"]  # most of it is never run
     report.command(
         [*pip, "--require-hashes", "-r", f"{paths.ROOT}/requirements.txt"],
