@@ -26,13 +26,13 @@ def series(package: str = "ansible-core") -> tuple[int, ...]:
     return tuple(int(part) for part in version.split(".")[:2])
 
 
-def tested(package: str = "ansible-core") -> bool:
+def is_tested(package: str = "ansible-core") -> bool:
     return series(package) in TESTED[package]
 
 
 def require_tested() -> None:
     """Exit with code 2 on an untested ansible-core. Ansible turns any other exception from a callback into a warning and carries on."""
-    if tested():
+    if is_tested():
         return
     known = ", ".join(f"{major}.{minor}" for major, minor in sorted(TESTED["ansible-core"]))
     print(

@@ -6,14 +6,14 @@ would print as "$REDACTED$y", and suggested commands would lose "runbooks" and "
 
 from __future__ import annotations
 
-from . import series, tested
+from . import is_tested, series
 
 #: playbooks/secrets.yml rejects shorter secrets. Passwords that Ansible prompts for or passes to modules are masked at any length.
 SHORTEST_SECRET = 16
 
 
 def apply() -> None:
-    if not tested() or series() < (2, 22):
+    if not is_tested() or series() < (2, 22):
         return
     from ansible._internal._yaml import _constructor
     from ansible.module_utils.secrets import register_secret

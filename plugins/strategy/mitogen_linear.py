@@ -21,13 +21,13 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 import ansible_patches
 
-if ansible_patches.tested():
+if ansible_patches.is_tested():
     from ansible_patches import prepared_workers
 
     prepared_workers.load_plugins()
     prepared_workers.share_templates(constants.DEFAULT_LOCAL_TMP)  # removed when the run ends
     prepared_workers.compute_in_place()
-    if ansible_patches.tested("mitogen"):
+    if ansible_patches.is_tested("mitogen"):
         from ansible_patches.mitogen_strategy import StrategyModule  # noqa: F401
 else:
     Display().warning("Holdfast is not tested with this ansible-core: playbooks run without Mitogen, and runbooks refuse to start.")
