@@ -33,7 +33,7 @@ class Failure:
         said, task = result._result, result._task
         items = [item for item in said.get("results") or [] if isinstance(item, dict) and item.get("failed")]
         answer = str((items or [said])[0].get("msg", "")) if ANSWERS.fullmatch(task.action) else ""
-        return cls(str(result.task_name), answer[:LONGEST], bool(task.run_once))
+        return cls(str(task.name or task.get_name()), answer[:LONGEST], bool(task.run_once))
 
 
 @dataclasses.dataclass(frozen=True)
