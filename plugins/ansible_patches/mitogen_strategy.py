@@ -11,15 +11,16 @@ from pathlib import Path
 from typing import Any
 
 from ansible import constants
+from ansible.collections.list import list_collection_dirs
 from ansible.errors import AnsibleParserError
 from ansible.plugins.strategy.linear import StrategyModule as Linear
+from ansible.utils.collection_loader import AnsibleCollectionConfig
 from ansible_mitogen import affinity, planner, transport_config
 from ansible_mitogen.strategy import StrategyMixin
 
 from . import ROOT
 
 split_at_spaces = transport_config.parse_python_path
-search_collections = planner._load_collections
 
 
 def parse_python_path(interpreter: str | None, **others: Any) -> Any:
@@ -35,7 +36,9 @@ def find_collections_once(invocation: Any) -> None:
     if found.exists():
         invocation._extra_sys_paths.update(json.loads(found.read_text()))
         return
-    search_collections(invocation)
+    # Ansible's internal collection has no manifest, which since 2.21 prints a warning.
+    roots = [root for root in AnsibleCollectionConfig.collection_paths if Path(root).name != "_internal"]
+    invocation._extra_sys_paths.update(os.fsdecode(path) for path in list_collection_dirs(search_paths=roots))
     draft = found.with_suffix(f".{os.getpid()}")
     with contextlib.suppress(OSError):  # a full disk
         draft.write_text(json.dumps(sorted(invocation._extra_sys_paths)))
