@@ -2,16 +2,12 @@
 
 from __future__ import annotations
 
-import contextlib
 import gc
-import json
 import os
 import shlex
 from pathlib import Path
 from typing import Any
 
-from ansible import constants
-from ansible.collections.list import list_collection_dirs
 from ansible.errors import AnsibleParserError
 from ansible.plugins.strategy.linear import StrategyModule as Linear
 from ansible.utils.collection_loader import AnsibleCollectionConfig
@@ -30,25 +26,19 @@ def parse_python_path(interpreter: str | None, **others: Any) -> Any:
     return split_at_spaces(interpreter, **others)
 
 
-def find_collections_once(invocation: Any) -> None:
-    """Mitogen loads every installed collection to find its path, in each task that uses one of them."""
-    found = Path(constants.DEFAULT_LOCAL_TMP) / "collections.json"
-    if found.exists():
-        invocation._extra_sys_paths.update(json.loads(found.read_text()))
-        return
-    # Ansible's internal collection has no manifest, which since 2.21 prints a warning.
-    roots = [root for root in AnsibleCollectionConfig.collection_paths if Path(root).name != "_internal"]
-    invocation._extra_sys_paths.update(os.fsdecode(path) for path in list_collection_dirs(search_paths=roots))
-    draft = found.with_suffix(f".{os.getpid()}")
-    with contextlib.suppress(OSError):  # a full disk
-        draft.write_text(json.dumps(sorted(invocation._extra_sys_paths)))
-        draft.replace(found)
+def find_collections(invocation: Any) -> None:
+    """Mitogen loads every installed collection to find its path, in each task that uses one. Since 2.21 that also prints a warning."""
+    found: dict[tuple[str, ...], str] = {}
+    for root in AnsibleCollectionConfig.collection_paths:
+        for path in Path(root).glob("ansible_collections/*/*/"):
+            found.setdefault(path.parts[-2:], str(path))  # the first one shadows the others
+    invocation._extra_sys_paths.update(found.values())
 
 
 # Mitogen pins its processes to cores; with two cores that puts Ansible, its workers and SSH all on the second.
 affinity.policy = affinity.Policy()
 transport_config.parse_python_path = parse_python_path
-planner._load_collections = find_collections_once
+planner._load_collections = find_collections
 
 
 def with_file_name(error: AnsibleParserError) -> AnsibleParserError:
