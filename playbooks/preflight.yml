@@ -1,6 +1,6 @@
 # Nothing is touched here. A wrong variable on any host stops the run for all; a host that is down is named and left out.
 - name: It is shown what the inventory comes to
-  hosts: zones:operations
+  hosts: zones:operations:all[0]  # all[0] reports an inventory that has neither group
   gather_facts: false
   tags: always
   vars_files: [vars/shape.yml]
@@ -17,20 +17,6 @@
   tags: always
   vars_files: [vars/shape.yml]
   tasks:
-    # A tool that rewrites the file turns the YAML alias into a second copy, which later edits then miss.
-    - name: Assert that given_groups agrees with the groups
-      ansible.builtin.assert:
-        that: >-
-          given_hosts[inventory_hostname].ansible_host | default('') == ansible_host
-          and given_hosts[inventory_hostname].zone | default('') == zone | default('')
-          and given_hosts | difference(groups.zones + groups.operations) | length == 0
-        fail_msg: >-
-          given_groups and the inventory's groups differ, at
-          {{ given_hosts | difference(groups.zones + groups.operations) | join(', ') or inventory_hostname }}.
-          Make the same edit in both, or join them again: write `children: &groups` below all, and `given_groups: *groups`.
-        quiet: true
-      when: given_groups is defined
-
     - name: Assert that the vault has the keys of the backup server
       ansible.builtin.assert:
         that: backup_keys_missing | length == 0
@@ -77,24 +63,25 @@
       - pki_accepts_new_ca
       - verify_strict
     lists: [baseline_ntp_servers, dns_failover_asked_servers, dns_failover_left_out, edge_server_names, firewall_admin_networks, logs_service_events]
-    values_wrong: >-
-      {%- set wrong = [] -%}
-      {%- for name in switches -%}
-      {%- set given = lookup('ansible.builtin.vars', name, default=true) -%}
-      {%- if given | string | lower not in ['true', 'false', 'yes', 'no', 'on', 'off', '1', '0'] -%}
-      {%- set _ = wrong.append(name ~ " is '" ~ given ~ "': write true or false") -%}
-      {%- endif -%}
-      {%- endfor -%}
-      {%- for name in lists if lookup('ansible.builtin.vars', name, default=[]) is string -%}
-      {%- set _ = wrong.append(name ~ " is text: write a list, on the command line as -e '{\"" ~ name ~ "\": [\"...\"]}'") -%}
-      {%- endfor -%}
-      {{ wrong }}
   tasks:
-    - name: Assert that switches and lists are such
+    - name: Check boolean variables
       ansible.builtin.assert:
-        that: values_wrong | length == 0
-        fail_msg: "{{ values_wrong | join('. ') }}."
+        that: invalid | length == 0
+        fail_msg: "Not a boolean: {{ invalid | map('join', '=') | join(', ') }}. Use true or false."
         quiet: true
+      vars:
+        invalid: >-
+          {{ switches | zip(q('ansible.builtin.vars', *switches, default=true) | map('string') | map('lower'))
+             | rejectattr('1', 'in', ['true', 'false', 'yes', 'no', 'on', 'off', '1', '0']) }}
+    - name: Check list variables
+      ansible.builtin.assert:
+        that: invalid | length == 0
+        fail_msg: >-
+          Not a list: {{ invalid | join(', ') }}. In an INI file, write {{ invalid | first | default('') }}=["a", "b"].
+          On the command line, write -e '{"{{ invalid | first | default('') }}": ["a", "b"]}'.
+        quiet: true
+      vars:
+        invalid: "{{ lists | zip(q('ansible.builtin.vars', *lists, default=[])) | selectattr('1', 'string') | map('first') }}"
     # Binding would not tell: role baseline sets ip_nonlocal_bind.
     - name: Read the host's own addresses
       ansible.builtin.command: cat /proc/net/fib_trie

@@ -1,12 +1,11 @@
-# What the roles are given, made from an inventory's decisions. Whatever an inventory says of a variable wins (precedence in ansible.cfg).
+# Role variables derived from the inventory. A variable that the inventory sets always wins (precedence in ansible.cfg).
 
-# Decisions that an inventory need not make. One of a single file (inventories/production/README.md) gives its groups and hosts as given_groups, and the rest
-# follows from them. Not from hostvars, which is not there where one host's variables are read for another.
-given_groups: "{{ undef(hint='the inventory does not set this, nor given_groups, from which it would follow: see inventories/production/README.md') }}"
-given_hosts: "{{ ([given_groups.operations.hosts] + given_groups.zones.children.values() | map(attribute='hosts') | list) | combine }}"
-# Inventories without main_region depend on the order of their keys; preflight advises them to set it.
-main_region_assumed: "{{ main_region | default(given_groups.zones.children | first | regex_replace('^region_', '')) | string }}"
-regions: "{{ lookup('given_regions', given_groups.zones.children, main=main_region_assumed) }}"
+# Defaults for what an inventory may leave out. plugins/lookup/topology.py derives them from the groups and hosts. Use that lookup instead of hostvars in any
+# variable that is read for another host: Ansible does not provide hostvars while it evaluates hostvars[host].name.
+given_hosts: "{{ lookup('topology', 'hosts') }}"
+# Inventories without main_region depend on the order of their hosts; preflight advises them to set it.
+main_region_assumed: "{{ main_region | string if main_region is defined else lookup('topology', 'first_region') }}"
+regions: "{{ lookup('topology', 'regions', main=main_region_assumed) }}"
 region_active_at_first: "{{ main_region_assumed }}"
 region_rpo_seconds: 300
 host_networks: "{{ given_hosts.values() | map(attribute='ansible_host') | list }}"
@@ -119,12 +118,7 @@ logs_archive_wanted: "{{ backup_wanted | bool and logs_archive_days | int > 0 }}
 # Who reads the numbers of every host: those of the group monitors (playbooks/monitoring.yml). Without one nothing is installed and no port is open.
 monitoring_wanted: true
 monitors_there: "{{ groups.monitors | default([]) if monitoring_wanted | bool else [] }}"
-exporters_monitors: >-
-  {%- set found = [] -%}
-  {%- for name in monitors_there -%}
-  {%- set _ = found.append({'name': name, 'address': hostvars[name].ansible_host}) -%}
-  {%- endfor -%}
-  {{ found }}
+exporters_monitors: "{{ lookup('topology', 'addresses', names=monitors_there) }}"
 exporters_bind_address: "{{ ansible_host }}"
 exporters_host_port: 9100
 exporters_containers_port: 9101
@@ -137,15 +131,10 @@ monitor_pki_roles: >-
      + ([{'role': 'monitoring', 'tasks_from': 'run'}] if inventory_hostname in monitors_there else []) }}
 
 # Where audit logs are collected: {region: monitor}. Hosts of a region without a monitor send theirs to the monitor outside the regions, else the first.
-logs_monitors: >-
-  {%- set found = {} -%}
-  {%- for name in monitors_there -%}
-  {%- set _ = found.setdefault(hostvars[name].region | default(''), name) -%}
-  {%- endfor -%}
-  {{ found }}
+logs_monitors: "{{ lookup('topology', 'log_collectors', monitors=monitors_there) }}"
 logs_fallback_monitor: "{{ logs_monitors[''] | default(logs_monitors.values() | first | default('')) }}"
 logs_monitor: "{{ logs_monitors[region | default('')] | default(logs_fallback_monitor) }}"
-logs_collector: "{{ {'name': logs_monitor, 'address': hostvars[logs_monitor].ansible_host} if logs_monitors else {} }}"
+logs_collector: "{{ lookup('topology', 'addresses', names=[logs_monitor]) | first if logs_monitors else {} }}"
 logs_port: 6514
 logs_hides_addresses: "{{ region | default('') not in logs_monitors }}"
 
@@ -163,36 +152,12 @@ monitoring_data_directories: >-
       + groups.operations | map('extract', hostvars) | map(attribute='backup_server_directory', default='/srv/holdfast/restic')) | unique }}
 
 # Every host of both regions, and what it shows.
-monitoring_hosts: >-
-  {%- set found = [] -%}
-  {%- for name in (groups.zones + groups.operations) | unique -%}
-  {%- set host = hostvars[name] -%}
-  {%- set _ = found.append({'name': name, 'address': host.ansible_host, 'region': host.region | default(''), 'zone': host.zone | default('') | string,
-                            'containers': host.exporters_containers | default([]), 'nodes': host.redis_node_nodes | default([])}) -%}
-  {%- endfor -%}
-  {{ found }}
+monitoring_hosts: "{{ lookup('topology', 'scrape_targets') }}"
 # Certificates that the edges' health probes do not see: those of the nodes, the registry and the backups' server, and edge_certificate_file.
 monitoring_tls: >-
-  {%- set found = [] -%}
-  {%- for host in monitoring_hosts -%}
-  {%- for node in host.nodes -%}{%- set _ = found.append(host | combine({'port': node.port})) -%}{%- endfor -%}
-  {%- if host.name in groups.zones and hostvars[host.name].edge_certificate_file | default('') -%}
-  {%- set edge = hostvars[host.name] -%}
-  {%- set _ = found.append(host | combine({'port': edge.edge_cp_port | int, 'server_name': edge.edge_server_names | default([]) | first | default('')})) -%}
-  {%- endif -%}
-  {%- if host.name in groups.operations -%}
-  {%- for port in [registry_port | int] + ([backup_server_port | int] if backup_server_wanted | bool else []) -%}
-  {%- set _ = found.append(host | combine({'port': port})) -%}
-  {%- endfor -%}
-  {%- endif -%}
-  {%- endfor -%}
-  {{ found }}
-monitoring_name_servers: >-
-  {%- set found = [] -%}
-  {%- for name in groups.name_servers | default([]) -%}
-  {%- set _ = found.append({'name': name, 'address': hostvars[name].ansible_host}) -%}
-  {%- endfor -%}
-  {{ found }}
+  {{ lookup('topology', 'tls_targets', hosts=monitoring_hosts,
+            operations_ports=[registry_port | int] + ([backup_server_port | int] if backup_server_wanted | bool else [])) }}
+monitoring_name_servers: "{{ lookup('topology', 'addresses', names=groups.name_servers | default([])) }}"
 
 # Thresholds that follow from other decisions, or from those roles' own defaults.
 monitoring_max_staleness_ms: "{{ lookup('ansible.builtin.vars', 'app_max_staleness_ms', default=5000) | int }}"

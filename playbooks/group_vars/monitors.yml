@@ -5,14 +5,7 @@ monitoring_health_image: "{{ images_locked.app | default('') if monitoring_reade
 
 # Whose audit logs are collected here.
 logs_bind_address: "{{ ansible_host }}"
-logs_senders: >-
-  {%- set found = [] -%}
-  {%- for name in (groups.zones + groups.operations) | unique -%}
-  {%- if logs_monitors[hostvars[name].region | default('')] | default(logs_fallback_monitor) == inventory_hostname -%}
-  {%- set _ = found.append(name) -%}
-  {%- endif -%}
-  {%- endfor -%}
-  {{ found }}
+logs_senders: "{{ lookup('topology', 'log_senders', monitor=inventory_hostname, collectors=logs_monitors, fallback=logs_fallback_monitor) }}"
 logs_collector_pki_roles: "{{ [{'role': 'logs', 'tasks_from': 'collect'}] if monitors_there else [] }}"
 
 # Parts of firewall_openings of every host that is a monitor: people, the other monitor, and the hosts that send their logs.

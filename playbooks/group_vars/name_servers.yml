@@ -3,12 +3,7 @@ dns_failover_domain: "{{ public_domain }}"
 dns_failover_bind_address: "{{ ansible_host }}"
 dns_failover_ca_file: "{{ pki_ca_file }}"
 dns_failover_regions: "{{ dict(regions.keys() | zip(regions.values() | map(attribute='edges'))) }}"
-dns_failover_name_servers: >-
-  {%- set found = [] -%}
-  {%- for name in groups.name_servers -%}
-  {%- set _ = found.append({'name': 'ns' ~ loop.index ~ '.' ~ public_domain, 'address': given_hosts[name].ansible_host}) -%}
-  {%- endfor -%}
-  {{ found }}
+dns_failover_name_servers: "{{ lookup('topology', 'name_servers', domain=public_domain) }}"
 # Where the first name server begins. Later each keeps what it holds, or takes over what the other one holds under a higher epoch.
 dns_failover_initial_region: "{{ region_active_at_first }}"
 

@@ -51,12 +51,7 @@ versions_images: {app: "{{ app_image }}", edge: "{{ edge_image }}"}
 versions_serving: "{{ groups.versions_serving | default([]) }}"
 # Clients that judge a new version ask each zone by itself.
 drill_zones: >-
-  {%- set asked = [] -%}
-  {%- for edge in regions[region].edges if edge.host in versions_serving -%}
-  {%- set at = 'https://' ~ edge.address ~ ':' -%}
-  {%- set _ = asked.append({'zone': edge.zone | string, 'cp': at ~ edge_cp_port | int, 'ap': at ~ edge_ap_port | int}) -%}
-  {%- endfor -%}
-  {{ asked }}
+  {{ lookup('topology', 'edge_urls', edges=regions[region].edges | selectattr('host', 'in', versions_serving), cp=edge_cp_port | int, ap=edge_ap_port | int) }}
 
 docker_engine_compose_files: >-
   {{ ['redis_node.yaml', 'app.yaml', 'edge.yaml'] + (['backup.yaml'] if backup_wanted | bool else []) + (['exporters.yaml'] if exporters_monitors else []) }}
@@ -102,7 +97,7 @@ leftovers_images: >-
      + (versions_known | rejectattr('left', 'defined') | list)[:3] | map(attribute='images') | map('dict2items') | flatten | map(attribute='value') | list }}
 
 # Who reaches a zone, besides SSH: a part of firewall_openings. `any` is everybody, `containers` the host's own.
-client_networks: "{{ served_networks if 'any' in served_networks else (served_networks + host_networks + firewall_admin_networks) | unique }}"
+client_networks: "{{ served_networks if 'any' in served_networks else [served_networks, host_networks, firewall_admin_networks] | flatten | unique }}"
 # The clients' own networks. The edges hand requests to each other, monitors ask them, and runbooks look as clients: all of these are let in as well.
 served_networks: [any]
 zone_openings:
@@ -124,9 +119,4 @@ pki_subject_alternative_names: "{{ host_names + (['DNS:cp.' ~ public_domain, 'DN
 pki_edge_endpoints:
   - {name: edge, address: "{{ ansible_host }}", port: 5001}
   - {name: edge, address: "{{ ansible_host }}", port: 5002}
-pki_node_endpoints: >-
-  {%- set found = [] -%}
-  {%- for node in redis_node_nodes -%}
-  {%- set _ = found.append({'name': 'redis_node', 'address': node.address, 'port': node.port}) -%}
-  {%- endfor -%}
-  {{ found }}
+pki_node_endpoints: "{{ lookup('topology', 'node_endpoints', nodes=redis_node_nodes) }}"

@@ -137,11 +137,7 @@ def test_text_stays_text(tmp_path):
     hosts = ["a1.example.net,192.0.2.11,east,1", "b1.example.net,192.0.2.12,east,no", "c1.example.net,192.0.2.13,east,1e3"]
     assert init.main(arguments(tmp_path / "mine", hosts), "init") == 0
     held = yaml.safe_load((tmp_path / "mine/hosts.yml").read_text())
-    assert [host["zone"] for host in held["all"]["vars"]["given_groups"]["zones"]["children"]["region_east"]["hosts"].values()] == [
-        "1",
-        "no",
-        "1e3",
-    ]
+    assert [host["zone"] for host in held["all"]["children"]["zones"]["children"]["region_east"]["hosts"].values()] == ["1", "no", "1e3"]
 
 
 @pytest.mark.parametrize(

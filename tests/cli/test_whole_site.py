@@ -54,7 +54,7 @@ def test_from_a_yes_to_what_preflight_refuses(servers_with_bucket):
     servers = servers_with_bucket
     code, said = servers.site("-e", NOBODY, typed={"(yes/no)": "yes", "key ID": "AKEYOFOURS", "secret access key": "its+secret/part"})
     assert code == 2 and "firewall_admin_networks is empty" in said, said
-    assert "no standby: losing the region" in said and "Make the secrets" in said, said
+    assert "no standby" in said and "Make the secrets" in said, said
     password = servers.home / ".holdfast-vault-password"
     assert f"The vault's password is in {password}. Keep a copy of it elsewhere." in said and password.stat().st_mode & 0o077 == 0
     again = f"run bin/holdfast-deploy site -i mine -e '{NOBODY}' again"

@@ -129,19 +129,12 @@ def test_an_inventory_that_an_earlier_init_wrote_means_the_same(shapes, tmp_path
     names = "regions region_active_at_first kept_directory"
     shutil.copytree(shapes / "standby", tmp_path / "standby")
     file = tmp_path / "standby/hosts.yml"
-    file.write_text(re.sub(r", node_number: \d|    (main_region|production_state_dir): .*\n", "", file.read_text()))
+    text = re.sub(r", node_number: \d|    (main_region|production_state_dir): .*\n", "", file.read_text())
+    file.write_text(text.replace("  children:", "  children: &groups", 1) + "    given_groups: *groups\n")
     earlier, now = (resolve(place / "standby", names, tmp_path / name) for name, place in (("earlier", tmp_path), ("now", shapes)))
     assert earlier == now
     said = without_hosts(tmp_path / "standby", tmp_path).stdout
-    assert "main_region: east" in said and f"production_state_dir: {Path.home()}/holdfast-standby" in said, said
-
-
-def test_an_edit_of_one_copy_of_the_hosts_is_refused(shapes, tmp_path):
-    shutil.copytree(shapes / "three", tmp_path / "three")
-    file = tmp_path / "three/hosts.yml"
-    file.write_text(json.dumps(yaml.safe_load(file.read_text())).replace("192.0.2.12", "192.0.2.22", 1))
-    done = without_hosts(tmp_path / "three", tmp_path)
-    assert done.returncode == 2 and "given_groups" in done.stdout and "UNREACHABLE" not in done.stdout, done.stdout
+    assert "main_region: east" in said and f"production_state_dir: {Path.home()}/holdfast-standby" in said and "given_groups" in said, said
 
 
 def test_preflight_names_the_place_of_missing_backup_keys(tmp_path):
@@ -206,31 +199,22 @@ def test_a_standby_of_one_host_and_an_operations_host(tmp_path):
 @pytest.mark.parametrize(
     ("shape", "said", "unsaid"),
     [
-        (
-            "three",
-            [
-                "db_g1, service, edge, registry, backups of all, monitor",
-                "no standby: losing the region",
-                "up to 4 minutes",
-                "on a1.example.net, in",
-            ],
-            [],
-        ),
-        ("standby", ["db_g1, service, edge, monitor, name server", "cp.kv.example.net", "on a1.example.net, in"], ["no standby"]),
-        ("example", ["registry, backups of all, monitor, name server"], ["This does not survive"]),
+        ("three", ["db_g1, app, edge, registry, backup server, monitor", "no standby", "4 minutes", "backup_repository"], []),
+        ("standby", ["db_g1, app, edge, monitor, name server", "cp.kv.example.net", "backup_repository"], ["no standby"]),
+        ("example", ["registry, backup server, monitor, name server"], ["Risks"]),
     ],
 )
 def test_preflight_shows_what_it_comes_to_before_it_asks_a_host(shapes, shape, said, unsaid, tmp_path):
     done = without_hosts(shapes / shape, tmp_path)
-    shown, _, after = done.stdout.partition("PLAY [Every host answers]")
-    assert done.returncode == 4 and "UNREACHABLE" in after, done.stdout
+    shown, _, after = done.stdout.partition("UNREACHABLE")
+    assert done.returncode == 4 and after, done.stdout
     assert [text for text in said if text not in shown] == [] and [text for text in unsaid if text in shown] == [], shown
     assert "production_state_dir" not in shown and "main_region" not in shown
-    assert f"playbooks/site.yml -i {shapes / shape}" in shown
+    assert f"holdfast-deploy site -i {shapes / shape}" in shown
 
 
 def test_the_minutes_lost_are_those_of_the_backups(shapes, tmp_path):
-    assert "up to 2 minutes of writes" in without_hosts(shapes / "three", tmp_path, "-e", "backup_aof_minutes=2").stdout
+    assert "2 minutes" in without_hosts(shapes / "three", tmp_path, "-e", "backup_aof_minutes=2").stdout
 
 
 @pytest.mark.parametrize("shape", ["standby", *(pytest.param(shape, marks=pytest.mark.long) for shape in ("three", "example"))])

@@ -148,7 +148,7 @@ def text(decided: Decisions, state: str) -> str:
     lines = [
         "# What only you know. The rest follows from it in playbooks/group_vars: a variable of theirs that you set here wins.",
         "all:",
-        "  children: &groups",
+        "  children:",
         "    zones:",
         "      children:",
     ]
@@ -173,7 +173,6 @@ def text(decided: Decisions, state: str) -> str:
         "      children: {zones: {}, operations: {}}",
         f"      vars: {{ansible_user: {_yaml(decided.user)}{key}}}",
         "  vars:",
-        "    given_groups: *groups  # the hosts above",
         f"    main_region: {_yaml(regions[0])}  # serves first, and has one node per host; the standby mirrors its nodes",
         f"    {_state_variable(state)}  # CA, tokens, run records",
         f"    public_domain: {_yaml(decided.domain)}",

@@ -16,7 +16,7 @@ pytest_plugins = ["own_servers"]
 def test_from_empty_servers_to_a_service(user):
     user.inits()
     said = user.types(*SITE)
-    assert "no standby: losing the region means a restore" in said and "18 reads ok" in said, said
+    assert "no standby" in said and "18 reads ok" in said, said
     for log in (user.kept / "log").iterdir():  # all zones at once, as nothing served
         assert log.read_text().count("PLAY [Every serving zone answers on both faces]") == 1
     client = user.client()

@@ -8,7 +8,7 @@ from role_modules import load
 from runs import ROOT
 
 PLAN = load("membership", "membership_plan", "filter_plugins").membership_plan
-GIVEN = runpy.run_path(str(ROOT / "plugins/lookup/given_regions.py"))["regions"]
+PLACE_NODES = runpy.run_path(str(ROOT / "plugins/lookup/topology.py"))["place_nodes"]
 FOUR_AND_FIVE = ["db_g4", "db_g5"]
 
 
@@ -20,7 +20,7 @@ def regions(east: str, west: str = "w", **numbers: int) -> dict:
     def hosts(zones: str) -> dict:
         return {z: {"ansible_host": at(z), "zone": z} | ({"node_number": numbers[z]} if z in numbers else {}) for z in zones}
 
-    return GIVEN({f"region_{name}": {"hosts": hosts(zones)} for name, zones in (("east", east), ("west", west)) if zones})
+    return PLACE_NODES({name: hosts(zones) for name, zones in (("east", east), ("west", west)) if zones}, "east")
 
 
 def plan(running: dict, wanted: dict, gone=(), note=None, serving="east") -> dict:
@@ -71,7 +71,7 @@ def test_nodes_that_have_left_are_not_waited_for_unless_they_join_again():
 def test_zones_in_the_middle_leave_where_the_others_keep_their_numbers():
     assert "node_number" in plan(regions("abcde"), regions("ace"))["refusal"]
     assert plan(regions("abcde"), regions("ace", c=3, e=5))["leaving"] == ["db_g2", "db_g4"]
-    with pytest.raises(AnsibleError, match="e would have the node db_g3"):
+    with pytest.raises(AnsibleError, match="db_g3"):
         regions("ace", c=3)
 
 

@@ -1,0 +1,290 @@
+"""Derives nodes, edges, monitors and endpoints from the parsed inventory, whatever its format.
+
+playbooks/group_vars calls this lookup for defaults only, so a variable that an inventory sets still wins. It is a lookup and not a vars
+plugin because only a lookup sees the variables of other hosts with Ansible's own precedence and templating.
+"""
+
+from __future__ import annotations
+
+DOCUMENTATION = """
+name: topology
+short_description: Derives nodes, edges, monitors and endpoints from the inventory
+description:
+  - Each term names a view, which is a public method of the class Topology. Keyword arguments are passed to that method.
+  - Reads the groups zones, region_NAME and operations, and the host variables ansible_host, zone and node_number. --limit has no effect.
+author: Holdfast
+"""
+EXAMPLES = """
+regions: "{{ lookup('topology', 'regions', main='east') }}"
+exporters_monitors: "{{ lookup('topology', 'addresses', names=groups.monitors) }}"
+"""
+
+import os
+from collections.abc import Mapping, Sequence
+from functools import cached_property
+from typing import Any
+
+from ansible.errors import AnsibleError
+from ansible.module_utils.parsing.convert_bool import boolean
+from ansible.plugins.lookup import LookupBase
+from ansible.template import AnsibleUndefined
+from jinja2 import UndefinedError
+
+Record = dict[str, Any]
+Variables = Mapping[str, Any]
+REDIS_PORT = 6379
+BACKUP_KEYS = {"s3": ["s3_key_id", "s3_secret_key"], "sftp": ["ssh_key"]}
+
+
+def get(variables: Variables, *names: str, default: Any = None) -> Any:
+    """The first of the variables that is defined. Like the filter `default`, this hides no other templating error."""
+    for name in names:
+        try:
+            value = variables.get(name)
+        except UndefinedError as error:
+            if not isinstance(getattr(error, "source", None), AnsibleUndefined):
+                raise
+        else:
+            if value is not None and not isinstance(value, AnsibleUndefined):
+                bool(value)  # raises an error that Ansible deferred
+                return value
+    return default
+
+
+def numbered_edges(hosts: Mapping[str, Variables]) -> dict[int, Record]:
+    """A region's edges in the order of their zones' names, by the number of each host's own node."""
+    edges: dict[int, Record] = {}
+    for position, (name, host) in enumerate(sorted(hosts.items(), key=lambda item: str(item[1]["zone"])), 1):
+        given = str(host.get("node_number", position))  # scripts and inventory plugins often return numbers as strings
+        number = int(given) if given.isdecimal() else 0
+        if number < 1:
+            raise AnsibleError(f"node_number of {name} is {given!r}. Set it to an integer from 1 up.")
+        if number in edges:
+            raise AnsibleError(f"{edges[number]['host']} and {name} would both run db_g{number}. Give each a distinct node_number.")
+        edges[number] = {"zone": host["zone"], "host": name, "address": host["ansible_host"]}
+    return edges
+
+
+def place_nodes(hosts_by_region: Mapping[str, Mapping[str, Variables]], main: str) -> dict[str, Record]:
+    """The variable `regions`, main region first.
+
+    The main region has one node per host, and the standby has nodes of the same names. A standby with fewer hosts runs several nodes
+    on each, on the ports above 6379.
+    """
+    edges = {region: numbered_edges(hosts) for region, hosts in hosts_by_region.items()}
+    if main not in edges:
+        raise AnsibleError(f"main_region is {main}, but no host is in the group region_{main}. Set it to one of: {', '.join(edges)}.")
+    regions = {}
+    for region in sorted(edges, key=lambda name: name != main):
+        own, nodes = edges[region], []
+        for number in sorted(edges[main]):
+            offset, position = divmod(number - 1, len(own))
+            edge, port = (own[number], REDIS_PORT) if number in own else (list(own.values())[position], REDIS_PORT + offset)
+            nodes.append({"name": f"db_g{number}", "host": edge["host"], "address": edge["address"], "port": port})
+        regions[region] = {"nodes": nodes, "edges": list(own.values())}
+    return regions
+
+
+class Topology:
+    """The views of one inventory. Addresses, regions and zones of the nodes are read once; all else follows set_fact."""
+
+    def __init__(self, groups: Mapping[str, list[str]], hostvars: Any) -> None:
+        self.groups, self.hostvars = groups, hostvars
+
+    def _members(self, *groups: str) -> list[str]:
+        return list(dict.fromkeys(name for group in groups for name in self.groups.get(group, [])))
+
+    @cached_property
+    def _hosts(self) -> dict[str, Record]:
+        for group, purpose in (("zones", "one host per zone"), ("operations", "the registry's host, which may also be in zones")):
+            if not self.groups.get(group):
+                raise AnsibleError(f"The inventory has no hosts in the group {group}. Add that group, with {purpose}.")
+        hosts = {}
+        for name in self._members("operations", "zones"):
+            variables, in_zone = self.hostvars[name], name in self.groups["zones"]
+            keys = ("ansible_host", "zone", "node_number") if in_zone else ("ansible_host",)
+            hosts[name] = {key: value for key in keys if (value := get(variables, key, default="")) != ""}
+            if missing := [key for key in keys[:2] if key not in hosts[name]]:
+                example = "ansible_host=192.0.2.11 zone=a" if in_zone else "ansible_host=192.0.2.20"
+                raise AnsibleError(f"{name} has no {' and no '.join(missing)}. Set it in the inventory, for example: {example}")
+        return hosts
+
+    @cached_property
+    def _hosts_by_region(self) -> dict[str, dict[str, Record]]:
+        hosts, regions = self._hosts, dict[str, dict[str, Record]]()
+        for name in self.groups["zones"]:
+            region = get(self.hostvars[name], "region")  # by default, from the host's group
+            if not region or not isinstance(region, str):
+                raise AnsibleError(f"{name} has no region name. Add it to a group region_NAME, such as region_east.")
+            regions.setdefault(region, {})[name] = hosts[name]
+        for region, members in regions.items():
+            if strays := [name for name in self._members(f"region_{region}") if name in self.groups["zones"] and name not in members]:
+                raise AnsibleError(
+                    f"{strays[0]} is in the group region_{region}, but its region is {self.hostvars[strays[0]]['region']}. "
+                    "Put it in one region group only, and remove or correct its variable region."
+                )
+        return regions
+
+    def hosts(self) -> dict[str, Record]:
+        return {name: dict(host) for name, host in self._hosts.items()}
+
+    def is_derived(self) -> bool:
+        """False if the inventory writes out `regions` itself."""
+        return isinstance(self.hostvars.raw_get(self.groups["zones"][0])["regions"], str)
+
+    def first_region(self) -> str:
+        return next(iter(self._hosts_by_region))
+
+    def regions(self, main: str) -> dict[str, Record]:
+        return place_nodes(self._hosts_by_region, main)
+
+    def addresses(self, names: Sequence[str]) -> list[Record]:
+        return [{"name": name, "address": get(self.hostvars[name], "ansible_host", default=name)} for name in names]
+
+    def name_servers(self, domain: str) -> list[Record]:
+        return [host | {"name": f"ns{number}.{domain}"} for number, host in enumerate(self.addresses(self._members("name_servers")), 1)]
+
+    def log_collectors(self, monitors: Sequence[str]) -> dict[str, str]:
+        """The first monitor of each region. A monitor outside the regions has the key ''."""
+        collectors: dict[str, str] = {}
+        for name in monitors:
+            collectors.setdefault(get(self.hostvars[name], "region", default=""), name)
+        return collectors
+
+    def log_senders(self, monitor: str, collectors: Mapping[str, str], fallback: str) -> list[str]:
+        names = self._members("zones", "operations")
+        return [name for name in names if collectors.get(get(self.hostvars[name], "region", default=""), fallback) == monitor]
+
+    def scrape_targets(self) -> list[Record]:
+        return [
+            {
+                "name": name,
+                "address": get(host, "ansible_host", default=name),
+                "region": get(host, "region", default=""),
+                "zone": str(get(host, "zone", default="")),
+                "containers": get(host, "exporters_containers", default=[]),
+                "nodes": get(host, "redis_node_nodes", default=[]),
+            }
+            for name in self._members("zones", "operations")
+            for host in [self.hostvars[name]]
+        ]
+
+    def tls_targets(self, hosts: Sequence[Variables], operations_ports: Sequence[int]) -> list[Record]:
+        """TLS ports whose certificates the health probes of the edges do not see."""
+        targets = []
+        for host in hosts:
+            targets += [{**host, "port": node["port"]} for node in host["nodes"]]
+            if host["name"] in self.groups["zones"] and get(edge := self.hostvars[host["name"]], "edge_certificate_file"):
+                names = get(edge, "edge_server_names") or [""]
+                targets.append({**host, "port": int(edge["edge_cp_port"]), "server_name": names[0]})
+            if host["name"] in self.groups["operations"]:
+                targets += [{**host, "port": port} for port in operations_ports]
+        return targets
+
+    def node_endpoints(self, nodes: Sequence[Variables]) -> list[Record]:
+        return [{"name": "redis_node", "address": node["address"], "port": node["port"]} for node in nodes]
+
+    def edge_urls(self, edges: Sequence[Variables], **ports: int) -> list[Record]:
+        return [{"zone": str(edge["zone"])} | {mode: f"https://{edge['address']}:{port}" for mode, port in ports.items()} for edge in edges]
+
+    def connections(self, ssh_options: Sequence[str]) -> list[Record]:
+        """How Ansible reaches each host. `ssh_options` are the configured ssh_args, ssh_common_args and ssh_extra_args."""
+        connections = []
+        for name in self._members("zones", "operations", "name_servers"):
+            host = self.hostvars[name]
+            options = zip(("ansible_ssh_args", "ansible_ssh_common_args", "ansible_ssh_extra_args"), ssh_options, strict=True)
+            password = get(host, "ansible_password", "ansible_ssh_pass")
+            sudo_password = get(host, "ansible_become_password", "ansible_become_pass", "ansible_sudo_pass")
+            connections.append(
+                {
+                    "name": name,
+                    "address": get(host, "ansible_host", default=name),
+                    "port": int(get(host, "ansible_ssh_port", "ansible_port") or 0),
+                    "arguments": " ".join(filter(None, (get(host, option, default=configured) for option, configured in options))),
+                    "user": get(host, "ansible_ssh_user", "ansible_user", default=""),
+                    "key": os.path.expanduser(get(host, "ansible_ssh_private_key_file", "ansible_private_key_file", default="")),
+                    "checks_key": boolean(get(host, "ansible_ssh_host_key_checking", "ansible_host_key_checking", default=True), False),
+                    "over_ssh": get(host, "ansible_connection", default="ssh") in ("ssh", "smart") and password is None,
+                    "by_sudo": get(host, "ansible_become_method", default="sudo") == "sudo" and sudo_password is None,
+                }
+            )
+        return connections
+
+    def requirements(self) -> dict[str, Record]:
+        """The ports, memory and data directory that each host must provide."""
+        requirements = {}
+        for name in self._members("zones", "operations", "name_servers"):
+            host = self.hostvars[name]
+            nodes = host["redis_node_nodes"] if name in self.groups["zones"] else []
+            ports = [node["port"] for node in nodes] + ([host["edge_cp_port"], host["edge_ap_port"]] if nodes else [])
+            if name in self.groups["operations"]:
+                ports += [host["registry_port"]] + ([host["backup_server_port"]] if boolean(host["backup_server_wanted"], False) else [])
+            requirements[name] = {
+                "ports": [int(port) for port in ports],
+                "directory": host["redis_node_data_directory"] if nodes else "/srv/holdfast",
+                "data_bytes": len(nodes) * int(get(host, "redis_node_maxmemory_bytes", default=1 << 30)),
+                "binds_address": host["binds_own_address"],
+            }
+        return requirements
+
+    def missing_backup_keys(self, kind: str, access: Variables, vault: Sequence[str]) -> list[str]:
+        """Vault variables that backup_access refers to and that do not exist yet."""
+        unset = [f"vault_backup_{key}" for key in BACKUP_KEYS.get(kind, []) if key in access and get(access, key) is None]
+        return [name for name in unset if name not in vault]
+
+    def table(self, regions: Mapping[str, Variables], monitors: Sequence[str], backup_server: bool) -> list[str]:
+        services = {
+            "app, edge": self._members("zones"),
+            "registry": self._members("operations"),
+            "backup server": self._members("operations") if backup_server else [],
+            "monitor": monitors,
+            "name server": self._members("name_servers"),
+        }
+        rows = [["HOST", "REGION", "ZONE", "SERVICES"]]
+        for name in self._members("zones", "operations"):
+            runs = [node["name"] for region in regions.values() for node in region["nodes"] if node["host"] == name]
+            runs += [service for service, hosts in services.items() if name in hosts]
+            rows.append([name, *(str(get(self.hostvars[name], key, default="-")) for key in ("region", "zone")), ", ".join(runs)])
+        widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+        return ["  ".join(map(str.ljust, row, widths)).rstrip() for row in rows]
+
+    def risks(self, regions: Mapping[str, Variables], active: str, backup_minutes: int, backup_server: bool) -> list[str]:
+        """Failures that the deployment does not tolerate. `backup_minutes` is 0 without backups."""
+        risks = []
+        if active in regions and len({node["host"] for node in regions[active]["nodes"]}) < 3:
+            risks.append(f"{active} has fewer than three zones: losing one can cost the quorum and stop CP writes.")
+        if len(regions) == 1:
+            loss = f"a restore and up to {backup_minutes} minutes of lost writes" if backup_minutes else "losing all data (backups are off)"
+            risks.append(f"There is no standby region: losing the region means {loss}.")
+        if backup_server and (shared := [name for name in self.groups["operations"] if name in self.groups["zones"]]):
+            risks.append(
+                f"The backups are on {', '.join(shared)} and would be lost with its region. Set backup_repository to another site."
+            )
+        return ["", "Risks:", *(f"  {risk}" for risk in risks)] if risks else []
+
+
+def find_hostvars(variables: Variables) -> Any:
+    """Ansible leaves `hostvars` out while it evaluates `hostvars[host].regions`, so take it from the template that asked for that."""
+    if "hostvars" in variables:
+        return variables["hostvars"]
+    from ansible._internal._templating._utils import TemplateContext  # there is no public way to the enclosing template
+
+    context = TemplateContext.current()
+    while context and "hostvars" not in context.templar.available_variables:
+        context = context._parent_ctx
+    if not context:
+        raise AnsibleError("The topology lookup needs hostvars, so it works only within a play.")
+    return context.templar.available_variables["hostvars"]
+
+
+class LookupModule(LookupBase):
+    """Keeps one Topology per process, because most tasks evaluate `regions` several times."""
+
+    cached: Topology | None = None
+    place_nodes = staticmethod(place_nodes)  # for the lookup given_regions
+
+    def run(self, terms: list[str], variables: Any = None, **options: Any) -> list[Any]:
+        topology = LookupModule.cached
+        if not topology or topology.groups is not variables["groups"]:  # Ansible replaces `groups` whenever the inventory changes
+            topology = LookupModule.cached = Topology(variables["groups"], find_hostvars(variables))
+        return [getattr(topology, view)(**options) for view in terms]
