@@ -1,49 +1,49 @@
-# Nothing is touched here. A wrong variable on any host stops the run for all; a host that is down is named and left out.
-- name: It is shown what the inventory comes to
+# Changes nothing. An invalid variable on any host stops the whole run; an unreachable host is reported and skipped.
+- name: Show the topology
   hosts: zones:operations:all[0]  # all[0] reports an inventory that has neither group
   gather_facts: false
   tags: always
   vars_files: [vars/shape.yml]
   tasks:
-    - name: Show who runs what, and what that does not survive
+    - name: Show hosts, services and risks
       ansible.builtin.debug:
         msg: "{{ shape_lines }}"
       run_once: true
 
-- name: Check the inventory itself
+- name: Check the inventory
   hosts: zones:operations
   gather_facts: false
   any_errors_fatal: true
   tags: always
   vars_files: [vars/shape.yml]
   tasks:
-    - name: Assert that the vault has the keys of the backup server
+    - name: Check the backup credentials
       ansible.builtin.assert:
         that: backup_keys_missing | length == 0
         fail_msg: >-
-          backup_access needs {{ backup_keys_missing | join(' and ') }}. holdfast-deploy site asks for them at a terminal.
-          Or add them yourself: ansible-vault edit {{ inventory_dir }}/group_vars/all/vault.yml
+          backup_access needs {{ backup_keys_missing | join(' and ') }}. Run holdfast-deploy site in a terminal to be prompted for them,
+          or add them to the vault: ansible-vault edit {{ inventory_dir }}/group_vars/all/vault.yml
         quiet: true
 
-    - name: Assert that no remote server is named localhost
+    - name: Check that no remote server is named localhost
       ansible.builtin.assert:
         that: inventory_hostname not in ['localhost', '127.0.0.1', '::1'] or hostvars[inventory_hostname].ansible_connection | default('') == 'local'
         fail_msg: >-
-          A server is named {{ inventory_hostname }}, so the steps for the control machine, which handle the CA's key and the vault, would run on it.
-          Give it another name in the inventory.
+          A remote server is named {{ inventory_hostname }}, so the control machine's tasks, which handle the CA key and the vault, would run on it.
+          Rename it in the inventory.
         quiet: true
 
-- name: Every host answers
+- name: Connect to the hosts
   hosts: zones:operations
   gather_facts: false
   become: true
   tags: always
   tasks:
-    - name: Read the host's facts
+    - name: Gather facts
       ansible.builtin.setup:
         gather_subset: ["!all", "!min", "distribution", "pkg_mgr", "python", "service_mgr"]
 
-- name: Every variable is right
+- name: Check all hosts
   hosts: zones:operations
   gather_facts: false
   become: true
@@ -51,7 +51,7 @@
   tags: always
   vars_files: [vars/reached.yml]
   vars:
-    # Of these, text that says neither yes nor no would count as no, and text in place of a list would be taken apart.
+    # An unrecognized string would count as false, and a string instead of a list would be split into characters.
     switches:
       - app_audit_pseudonymise
       - audit_owns_kernel
@@ -82,103 +82,103 @@
         quiet: true
       vars:
         invalid: "{{ lists | zip(q('ansible.builtin.vars', *lists, default=[])) | selectattr('1', 'string') | map('first') }}"
-    # Binding would not tell: role baseline sets ip_nonlocal_bind.
-    - name: Read the host's own addresses
+    # A test bind would always succeed, because the role baseline sets ip_nonlocal_bind.
+    - name: Read the local IP addresses
       ansible.builtin.command: cat /proc/net/fib_trie
       register: routes
       changed_when: false
       check_mode: false
-    - name: Assert that the host has the address on which its services listen
+    - name: Check that ansible_host is a local address
       ansible.builtin.assert:
         that: ansible_host in own_addresses
         fail_msg: >-
           {{ inventory_hostname }} does not have the address {{ ansible_host }}, only {{ own_addresses | join(', ') or 'loopback' }}.
-          Its services would listen where no packet arrives. Use its own address as ansible_host, from a machine that reaches it:
-          NAT is not supported.
+          Its services would be unreachable, because NAT is not supported. Set ansible_host to one of the host's own addresses,
+          and deploy from a machine that can reach it.
         quiet: true
       vars:
         own_addresses: "{{ routes.stdout | regex_findall('-- (?!127[.])([0-9.]+)\n(?: +/.*\n)*? +/32 host LOCAL') | unique }}"
       when: binds_own_address and ansible_host is match('(?!127[.])[0-9.]+$')
-    - name: Assert that each service gets its certificate
+    - name: Check that every service gets a certificate
       ansible.builtin.assert:
         that: certificates_hidden | length == 0
         fail_msg: >-
-          {{ inventory_hostname }} gets no certificate for {{ certificates_hidden | join(', ') }}. Where a host is in the groups zones and operations, and the
-          inventory sets pki_certificates for each of them, one list hides the other. Remove pki_certificates, pki_roles, pki_endpoints and
-          firewall_openings from both groups: playbooks/group_vars joins the parts.
+          {{ inventory_hostname }} would get no certificate for {{ certificates_hidden | join(', ') }}. If a host is in both zones and operations, and
+          the inventory sets pki_certificates for both groups, one list overrides the other. Remove pki_certificates, pki_roles, pki_endpoints and
+          firewall_openings from both groups: their defaults cover such a host.
         quiet: true
       vars:
         certificates_hidden: >-
           {{ ((['redis_node', 'app', 'edge'] if 'zones' in group_names else []) + (['registry'] if 'operations' in group_names else []))
              | difference(pki_certificates | map(attribute='name')) }}
-    - name: Assert what baseline needs
+    - name: Run preflight checks for baseline
       ansible.builtin.import_role: {name: baseline, tasks_from: preflight}
-    - name: Assert what firewall needs
+    - name: Run preflight checks for firewall
       ansible.builtin.import_role: {name: firewall, tasks_from: preflight}
-    - name: Assert what docker_engine needs
+    - name: Run preflight checks for docker_engine
       ansible.builtin.import_role: {name: docker_engine, tasks_from: preflight}
-    - name: Assert what pki needs
+    - name: Run preflight checks for pki
       ansible.builtin.import_role: {name: pki, tasks_from: preflight}
-    - name: Assert that no runbook is at work
+    - name: Check that no runbook is running
       ansible.builtin.import_role: {name: evidence, tasks_from: idle}
-    - name: Assert what logs needs
+    - name: Run preflight checks for logs
       ansible.builtin.import_role: {name: logs, tasks_from: preflight}
-    - name: Assert what audit needs
+    - name: Run preflight checks for audit
       ansible.builtin.import_role: {name: audit, tasks_from: preflight}
-    - name: Assert what exporters need
+    - name: Run preflight checks for exporters
       ansible.builtin.include_role: {name: exporters, tasks_from: preflight}
       when: exporters_monitors | length > 0
-    - name: Assert what monitoring needs
+    - name: Run preflight checks for monitoring
       ansible.builtin.include_role: {name: monitoring, tasks_from: preflight}
       when: inventory_hostname in monitors_there
 
-- name: Every variable of the operations hosts is right
+- name: Check the operations hosts
   hosts: operations
   gather_facts: false
   become: true
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Assert what registry needs
+    - name: Run preflight checks for registry
       ansible.builtin.import_role: {name: registry, tasks_from: preflight}
-    - name: Assert what the repository server of backups needs
+    - name: Run preflight checks for the backup server
       ansible.builtin.include_role: {name: backup, tasks_from: server_preflight}
       when: backup_wanted | bool
 
-- name: Every variable of the name servers is right
+- name: Check the name servers
   hosts: name_servers
   gather_facts: false
   become: true
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Assert what dns_failover needs
+    - name: Run preflight checks for dns_failover
       ansible.builtin.import_role: {name: dns_failover, tasks_from: preflight}
 
-- name: Every variable of the zones is right
+- name: Check the zones
   hosts: zones
   gather_facts: false
   become: true
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Assert that the regions are those that the nodes know
+    - name: Compare the inventory's regions with the deployed nodes
       ansible.builtin.import_role: {name: region, tasks_from: recorded}
-    - name: Assert what redis_node needs
+    - name: Run preflight checks for redis_node
       ansible.builtin.import_role: {name: redis_node, tasks_from: preflight}
-    - name: Assert what app needs
+    - name: Run preflight checks for app
       ansible.builtin.import_role: {name: app, tasks_from: preflight}
-    - name: Assert what edge needs
+    - name: Run preflight checks for edge
       ansible.builtin.import_role: {name: edge, tasks_from: preflight}
-    - name: Assert what backups need
+    - name: Run preflight checks for backup
       ansible.builtin.include_role: {name: backup, tasks_from: preflight}
       when: backup_wanted | bool
 
-- name: The checks need not be made again in this run
+- name: Finish preflight
   hosts: zones:operations
   gather_facts: false
   tags: always
   tasks:
-    - name: Record that the checks have passed
+    - name: Record that preflight passed
       ansible.builtin.set_fact:
         preflight_passed: true

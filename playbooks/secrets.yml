@@ -1,8 +1,9 @@
-# Makes every secret of an inventory that is not there yet, into its encrypted vault; never replaces one. Run it once for a new inventory:
+# Generates an inventory's missing secrets and stores them in its encrypted vault. Never replaces a secret.
+# `holdfast-deploy site` runs this when needed. To run it by itself:
 #   export ANSIBLE_VAULT_PASSWORD_FILE="$(bin/vault-password)"
-#   ansible-playbook playbooks/secrets.yml -i inventories/<yours>
-# The clients' tokens are then in the directory named at the end, one file each: the vault holds only their hashes. That of the runbooks stays there.
-- name: The inventory's vault holds every secret
+#   holdfast-deploy secrets -i INVENTORY
+# Client tokens are written to the directory shown at the end, one per file. The vault stores only their hashes.
+- name: Generate missing secrets
   hosts: operations
   connection: local
   gather_facts: false
@@ -16,7 +17,7 @@
     password_file: "{{ lookup('ansible.builtin.config', 'DEFAULT_VAULT_PASSWORD_FILE') | default('', true) }}"
     tokens_dir: "{{ kept_directory }}/tokens"
     owner_file: "{{ kept_directory }}/inventory"
-    # What holdfast-deploy site has asked for, as JSON: keys of a backup server elsewhere.
+    # Credentials for an external backup server that holdfast-deploy site prompted for, as JSON.
     given: "{{ lookup('ansible.builtin.env', 'HOLDFAST_GIVEN_SECRETS') | default('{}', true) | from_json }}"
     names:
       - vault_app_secret_key
@@ -30,49 +31,49 @@
       - vault_monitoring_password
       - vault_backup_repository_password
       - vault_backup_server_secret
-    # Empty but while runbooks/rotate_secrets.yml is at work.
+    # Empty except during runbooks/rotate_secrets.yml.
     names_previous:
       - vault_app_secret_key_previous
       - vault_redis_node_service_password_previous
       - vault_redis_node_operator_password_previous
       - vault_redis_node_replica_password_previous
-    # What is there already, whoever wrote it, stays as it is: text in the clear, comments included.
+    # The decrypted text of the existing vault. It is kept, including comments.
     held_text: "{{ lookup('vault_text', vault_file, secrets=names + names_previous) }}"
     held: "{{ held_text | from_yaml or {} }}"
   tasks:
-    - name: Assert that the vault has a password
+    - name: Check the vault password file
       ansible.builtin.assert:
         that: password_file is file
         fail_msg: >-
-          There is no vault password. This makes one, or finds the one that was made, and then every playbook opens the vault:
+          No vault password file is set. This command creates one, or finds the existing one, for all playbooks:
           export ANSIBLE_VAULT_PASSWORD_FILE="$({{ (playbook_dir | dirname ~ '/bin/vault-password') | quote }})"
         quiet: true
       run_once: true
 
-    - name: Assert that what is in the vault can be taken over
+    - name: Check the format of the existing vault
       ansible.builtin.assert:
         that: fault == ''
-        fail_msg: "{{ vault_file }} {{ fault }}. Then run this again."
+        fail_msg: "{{ vault_file }} {{ fault }}. Then rerun the command."
         quiet: true
       vars:
         fault: "{{ lookup('vault_text', vault_file, secrets=names + names_previous, want='faults') }}"
       run_once: true
 
-    - name: Assert that nothing in the vault is weak
+    - name: Check the vault for weak secrets
       ansible.builtin.assert:
         that: held[item] is undefined or (held[item] | length >= 16 and held[item] is not search('(?i)change.?me|placeholder|secret$|password$|example'))
-        fail_msg: "{{ item }} in {{ vault_file }} is short or a placeholder. Remove it with ansible-vault edit, then run this again."
+        fail_msg: "{{ item }} in {{ vault_file }} is shorter than 16 characters or a placeholder. Remove it with ansible-vault edit, then rerun the command."
         quiet: true
       loop: "{{ names }}"
       run_once: true
 
-    # Tokens that are there would be taken over: staging's admin token would be production's.
-    - name: Assert that the state directory is not another inventory's
+    # Existing tokens would be reused, so staging's admin token would also work in production.
+    - name: Check that no other inventory uses the state directory
       ansible.builtin.assert:
         that: not in_use or owner == inventory_dir | realpath
         fail_msg: >-
-          {{ kept_directory }} holds the tokens or the CA of {{ owner or 'another inventory' }}. Give this inventory a directory of its own: set
-          production_state_dir in its variables. If they do belong to this inventory: echo {{ inventory_dir | realpath | quote }} > {{ owner_file | quote }}
+          {{ kept_directory }} contains the tokens or the CA of {{ owner or 'another inventory' }}. Set production_state_dir in this inventory to
+          a separate directory. If they do belong to this inventory, run: echo {{ inventory_dir | realpath | quote }} > {{ owner_file | quote }}
         quiet: true
       vars:
         in_use: >-
@@ -82,14 +83,14 @@
       run_once: true
       when: held.vault_app_api_tokens is undefined
 
-    - name: Create the directory of the clients' tokens
+    - name: Create the token directory
       ansible.builtin.file:
         path: "{{ tokens_dir }}"
         state: directory
         mode: "0700"
       run_once: true
 
-    - name: Record whose state directory it is
+    - name: Record the owner of the state directory
       ansible.builtin.copy:
         content: "{{ inventory_dir | realpath }}\n"
         dest: "{{ owner_file }}"
@@ -97,7 +98,7 @@
       run_once: true
       when: held.vault_app_api_tokens is undefined
 
-    - name: Write the clients' tokens
+    - name: Generate the client tokens
       ansible.builtin.copy:
         content: "{{ lookup('ansible.builtin.password', '/dev/null', length=43, chars=['ascii_letters', 'digits']) }}"
         dest: "{{ tokens_dir }}/{{ item }}"
@@ -109,7 +110,7 @@
       run_once: true
       when: held.vault_app_api_tokens is undefined
 
-    - name: Create the directory of the vault
+    - name: Create the vault directory
       ansible.builtin.file:
         path: "{{ vault_file | dirname }}"
         state: directory
@@ -117,9 +118,9 @@
       run_once: true
       when: vault_file | dirname is not directory
 
-    - name: Write the vault, encrypted
+    - name: Write the encrypted vault
       ansible.builtin.command:
-        # In one step at the end: a run that is killed leaves the old one or the new one.
+        # Replaced atomically: an interrupted run leaves either the old vault or the new one.
         argv: [sh, -euc, 'umask 077; "$0" "$1" encrypt --output "$2.new"; mv "$2.new" "$2"',
                "{{ ansible_playbook_python }}", "{{ ansible_playbook_python | dirname }}/ansible-vault", "{{ vault_file | realpath }}"]
         stdin: "{{ held_text }}{{ lookup('ansible.builtin.template', 'vault.yml.j2') }}"
@@ -136,13 +137,13 @@
 
     - name: Report why the vault could not be written
       ansible.builtin.fail:
-        msg: "{{ vault_file }} could not be written, and is as it was: {{ encrypted.stderr | default('', true) or encrypted.msg }}"
+        msg: "{{ vault_file }} could not be written and is unchanged: {{ encrypted.stderr | default('', true) or encrypted.msg }}"
       run_once: true
       when: encrypted.rc | default(0) != 0
 
-    - name: Write where the secrets are
+    - name: Show where the secrets are
       ansible.builtin.debug:
         msg: >-
-          The vault is {{ vault_file }}. The clients' tokens are in {{ tokens_dir }}: hand them out, then remove them from this machine,
-          but for that of the runbooks.
+          The vault is {{ vault_file }}. The client tokens are in {{ tokens_dir }}. Distribute them, then delete them from this machine,
+          except for the file named runbooks.
       run_once: true

@@ -1,7 +1,7 @@
-# The lab: five containers on this machine that act as hosts. bin/lab makes them, with the addresses given here.
+# The lab: five containers on this machine that act as hosts. bin/lab creates them with the addresses given here.
 all:
   children:
-    # Hosts with nodes, service and edge. Which region answers clients is no matter of this list: the other one follows it, closed.
+    # Hosts that run Redis nodes, app instances and an edge. The order does not decide which region is active.
     zones:
       children:
         region_east:
@@ -15,17 +15,17 @@ all:
     operations:
       hosts:
         lab-ops1: {lab_host_number: 15}
-    # Who answers for the public names: one in each region.
+    # Authoritative DNS servers for the public domain, one in each region.
     name_servers:
       hosts:
         lab-ops1:
         lab-dr1:
-    # Who watches: one in each region, and each of them sees every host.
+    # One monitor in each region. Each scrapes every host.
     monitors:
       hosts:
         lab-ops1:
         lab-dr1:
-    # Every host; not the control machine.
+    # All hosts, but not the control machine.
     lab:
       children:
         zones:

@@ -1,15 +1,13 @@
-# An example to copy: three zones of an active region, three zones of a standby region, one operations host.
-# Replace names and addresses with your own. A host's name is in its certificate, so it must be the name (DNS or
-# /etc/hosts) that clients and the other zones use. ansible_host must be an address of the host itself, not a name and not
-# one behind NAT: services listen on it and it is in the certificate.
+# An example to copy: an active and a standby region of three zones each, and one operations host. Replace the names and addresses with your own.
+# A host's name goes into its certificate, so it must be the name (DNS or /etc/hosts) that clients and the other zones use. ansible_host must be an IP address
+# of the host itself, without NAT: services listen on it, and it is in the certificate too.
 all:
   children:
-    # Hosts with nodes, service and edge. Which region answers clients is no matter of this list: the other one follows it, closed,
-    # and only runbooks change that. Without a standby region list one region only, and leave the other out of group_vars/all/regions.yml.
+    # Hosts that run Redis nodes, app instances and an edge. The order does not decide which region is active: see group_vars/all/regions.yml. Without a
+    # standby region, list only one region, here and in that file.
     zones:
       children:
-        # One host for each failure domain. Two zones that share power, a switch or a storage array are one zone in truth,
-        # and their loss is the loss of the majority.
+        # One host per failure domain. Two zones that share power, a switch or a storage array fail together, and take the quorum with them.
         region_east:
           hosts:
             a1.east.example.net: {ansible_host: 192.0.2.11, zone: a}
@@ -20,21 +18,21 @@ all:
             d1.west.example.net: {ansible_host: 198.51.100.11, zone: d}
             e1.west.example.net: {ansible_host: 198.51.100.12, zone: e}
             f1.west.example.net: {ansible_host: 198.51.100.13, zone: f}
-    # The registry and the image builds. Zones serve without it, so it needs no twin; a deploy waits until it is back.
+    # Runs the registry and builds the images. The zones keep serving without it, so it needs no redundancy; only deployments have to wait for it.
     operations:
       hosts:
         ops1.example.net: {ansible_host: 192.0.2.20}
-    # Who answers for the public names. Two, in different regions: the names must outlive either.
+    # Authoritative DNS servers for the public domain. Use two in different regions, so that DNS survives the loss of either.
     name_servers:
       hosts:
         ops1.example.net:
         d1.west.example.net:
-    # Who watches: one in each region, and each of them sees every host. Without any, nothing is shown to anybody.
+    # One monitor in each region. Each scrapes every host. Without monitors there are no dashboards or alerts.
     monitors:
       hosts:
         ops1.example.net:
         d1.west.example.net:
-    # Every host; not the control machine.
+    # All hosts, but not the control machine.
     production:
       children:
         zones:

@@ -234,5 +234,5 @@ upkeep_regions: "{{ regions }}"
 upkeep_addresses: "{{ dict(monitoring_hosts | map(attribute='name') | zip(monitoring_hosts | map(attribute='address'))) }}"
 upkeep_only_here: >-
   {{ (['the backups of all hosts (/srv/holdfast/restic)'] if 'operations' in group_names and backup_server_wanted | bool else [])
-     + (['what its monitor has recorded, and the audit logs that are collected there (/var/lib/prometheus, /var/log/holdfast/hosts)']
+     + (['the metrics and the collected audit logs of its monitor (/var/lib/prometheus, /var/log/holdfast/hosts)']
         if inventory_hostname in monitors_there else []) }}

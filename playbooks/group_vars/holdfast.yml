@@ -1,4 +1,4 @@
-# What is right for production and not what the roles take by themselves, for an inventory of one file: all its hosts are in the group holdfast.
+# Production defaults for the hosts in the group holdfast, where `holdfast-deploy init` puts all of them.
 app_log_level: WARNING
 # The checklist warns of what is not set up or not due yet, such as alert receivers, and does not fail for it.
 verify_strict: false

@@ -58,17 +58,15 @@ from cryptography.hazmat.primitives.serialization import pkcs7, pkcs12
 BLOCK = re.compile(r"-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \1-----", re.S)
 CERTIFICATES = ("CERTIFICATE", "X509 CERTIFICATE")
 KEYS = ("PRIVATE KEY", "RSA PRIVATE KEY", "EC PRIVATE KEY")
-LOCKED = (
-    "cannot be read as a key without a passphrase, which nobody types when a host starts. Unlock it: openssl pkey -in {file} -out {new}"
-)
+LOCKED = "is protected by a passphrase, so services cannot load it at boot. Decrypt it: openssl pkey -in {file} -out {new}"
 # What people take for a certificate or a key, by its label, and what to do.
 OTHERS = {
     "ENCRYPTED PRIVATE KEY": LOCKED,
-    "OPENSSH PRIVATE KEY": "holds a key for SSH. Name the key with which the certificate was requested",
-    "CERTIFICATE REQUEST": "holds the request for a certificate. Name the file that the CA sent back",
-    "NEW CERTIFICATE REQUEST": "holds the request for a certificate. Name the file that the CA sent back",
-    "TRUSTED CERTIFICATE": "is in a form of OpenSSL's own. Convert it: openssl x509 -in {file} -out {new}",
-    "PKCS7": "is in PKCS#7 form. Convert it: openssl pkcs7 -in {file} -print_certs -out {new}",
+    "OPENSSH PRIVATE KEY": "contains an SSH key. Use the private key of the certificate",
+    "CERTIFICATE REQUEST": "contains a certificate signing request (CSR). Use the certificate that the CA issued",
+    "NEW CERTIFICATE REQUEST": "contains a certificate signing request (CSR). Use the certificate that the CA issued",
+    "TRUSTED CERTIFICATE": "is in OpenSSL's trusted certificate format. Convert it: openssl x509 -in {file} -out {new}",
+    "PKCS7": "is in PKCS#7 format. Convert it: openssl pkcs7 -in {file} -print_certs -out {new}",
 }
 
 
@@ -104,11 +102,14 @@ def written(label: str, content: bytes) -> str:
 def binary(raw: bytes) -> str:
     """What a file without any PEM block is, and what to do with it."""
     for read, said in (
-        (x509.load_der_x509_certificate, "is a certificate in DER form. Convert it: openssl x509 -inform DER -in {file} -out {new}"),
-        (pkcs7.load_der_pkcs7_certificates, "is in PKCS#7 form. Convert it: openssl pkcs7 -inform DER -in {file} -print_certs -out {new}"),
+        (x509.load_der_x509_certificate, "is a certificate in DER format. Convert it: openssl x509 -inform DER -in {file} -out {new}"),
+        (
+            pkcs7.load_der_pkcs7_certificates,
+            "is in PKCS#7 format. Convert it: openssl pkcs7 -inform DER -in {file} -print_certs -out {new}",
+        ),
         (
             lambda der: serialization.load_der_private_key(der, None),
-            "is a key in DER form. Convert it: openssl pkey -inform DER -in {file} -out {new}",
+            "is a key in DER format. Convert it: openssl pkey -inform DER -in {file} -out {new}",
         ),
     ):
         try:
@@ -121,7 +122,7 @@ def binary(raw: bytes) -> str:
     except ValueError as problem:
         if "password" not in str(problem).lower():
             return ""
-    return "is in PKCS#12 form. Convert it, then name the new file as certificate and as key: openssl pkcs12 -in {file} -nodes -out {new}"
+    return "is in PKCS#12 format. Convert it, and use the new file as both certificate and key: openssl pkcs12 -in {file} -nodes -out {new}"
 
 
 def read(raw: bytes, labels: tuple[str, ...]) -> list[Held]:
@@ -138,13 +139,13 @@ def read(raw: bytes, labels: tuple[str, ...]) -> list[Held]:
             der = base64.b64decode("".join(body.split()), validate=True)
             thing = x509.load_der_x509_certificate(der) if labels is CERTIFICATES else serialization.load_der_private_key(der, None)
         except (ValueError, TypeError, binascii.Error):
-            raise Fault(f"is damaged in the {label.lower()} that comes as number {len(found) + 1}. Copy the file again, whole") from None
+            raise Fault(f"is corrupt: {label.lower()} {len(found) + 1} cannot be parsed. Copy the complete file again") from None
         found.append(Held(thing, written("CERTIFICATE" if labels is CERTIFICATES else label, der)))
     if found:
         return found
     wanted = "certificate" if labels is CERTIFICATES else "private key"
     said = next((OTHERS[label] for label in others if label in OTHERS), "") or ("" if others else binary(raw))
-    raise Fault(said or f"holds no {wanted}. Name a PEM file with -----BEGIN {wanted.upper()}----- in it")
+    raise Fault(said or f"contains no {wanted}. Use a PEM file with a -----BEGIN {wanted.upper()}----- line")
 
 
 def chain(certificates: list[Held], keys: list[Held]) -> list[Held]:
@@ -171,7 +172,7 @@ class LookupModule(LookupBase):
         if not os.path.isfile(place):  # not where the command was typed: where Ansible looks for a role's files
             place = self.find_file_in_search_path(self._variables, "files", path, ignore_missing=True) or place
         if not os.path.isfile(place):
-            raise Fault("is no file on the control machine. Put it there or correct the path")
+            raise Fault("is not a file on the control machine. Create it or correct the path")
         return read(self._loader.get_text_file_contents(place, encoding="latin-1").encode("latin-1"), labels)
 
     def _faults(self, path: str, half: str) -> str:

@@ -57,12 +57,12 @@ def replaced(text: str, secrets: list[str]) -> str:
     try:
         root = yaml.compose(text, yaml.SafeLoader)
     except yaml.MarkedYAMLError as error:
-        line = f" in line {error.problem_mark.line + 1}" if error.problem_mark else ""
-        raise Fault(f"is no YAML{line}: {error.problem}. Mend it (ansible-vault edit, if it is encrypted)") from None
+        line = f" on line {error.problem_mark.line + 1}" if error.problem_mark else ""
+        raise Fault(f"has invalid YAML{line}: {error.problem}. Fix it (with ansible-vault edit, if it is encrypted)") from None
     if root is None or root.tag == NOTHING:  # nothing but comments
         return text
     if not isinstance(root, yaml.MappingNode):
-        raise Fault("holds no variables. Write each as `name: value`, with a space after the colon")
+        raise Fault("is not a mapping of variables. Write each as `name: value`, with a space after the colon")
     for start, end, new in sorted(set(changes(root, secrets)), reverse=True):
         text = text[:start] + new + ("\n" if text[start:end].endswith("\n") else "") + text[end:]
     if root.flow_style or root.start_mark.column or text.rstrip().endswith("\n..."):  # nothing could be written below it
@@ -82,8 +82,8 @@ def changes(root: yaml.MappingNode, secrets: list[str]) -> Iterator[tuple[int, i
             yield value.start_mark.index, value.end_mark.index, json.dumps(value.value)
         else:
             raise Fault(
-                f"has a value of {name.value} in line {name.start_mark.line + 1} that YAML takes for a number, a date or the like, and "
-                "reads otherwise than it was typed. Put it in quotes"
+                f"sets {name.value} on line {name.start_mark.line + 1} to a value that YAML would change by parsing it as a number, "
+                "date or boolean. Put it in quotes"
             )
 
 
@@ -94,7 +94,7 @@ def decrypted(node: yaml.Node) -> Iterator[tuple[int, int, str]]:
             plain = str(EncryptedString(ciphertext=node.value))
         except AnsibleError:
             raise Fault(
-                f"has a value in line {node.start_mark.line + 1} that was encrypted with another password. Encrypt it with this one"
+                f"has a value on line {node.start_mark.line + 1} that uses a different vault password. Re-encrypt it with the current one"
             ) from None
         yield node.start_mark.index, node.end_mark.index, json.dumps(plain)
     elif isinstance(node, yaml.CollectionNode):

@@ -21,24 +21,24 @@ A, B, C = ZONES
         ([A, B, "a1.example.net,192.0.2.13,east,c"], {}, "2 hosts have the name a1.example.net"),
         ([A, B, "c1.example.net,192.0.2.11,east,c"], {}, "2 hosts have the address 192.0.2.11"),
         ([A, B, "c1.example.net,192.0.2.13,east,b"], {}, "2 hosts have the zone b"),
-        ([A, B, "c1.example.net,192.0.2.300,east,c"], {}, "'192.0.2.300' of c1.example.net is no IPv4 address"),
-        ([A, B, "c1.example.net,127.0.0.1,east,c"], {}, "127.0.0.1 of c1.example.net is reached by no other host"),
+        ([A, B, "c1.example.net,192.0.2.300,east,c"], {}, "c1.example.net: '192.0.2.300'"),
+        ([A, B, "c1.example.net,127.0.0.1,east,c"], {}, "c1.example.net: 127.0.0.1"),
         ([A, B, ",,east,c"], {}, "zone c has no host"),
-        ([A, B, "c1.example.net,192.0.2.13,east"], {}, "is no host"),
+        ([A, B, "c1.example.net,192.0.2.13,east"], {}, "'c1.example.net,192.0.2.13,east'"),
         ([A, B, "c_1,192.0.2.13,east,c"], {}, "'c_1'"),
         ([A, B, C, "operations,192.0.2.20"], {}, "operations"),
         ([A, B, "c1.example.net,169.254.0.13,east,c"], {}, "169.254.0.13"),
         ([A, B, "c1.example.net,192.0.2.13,far:east,c"], {}, "'far:east'"),
         ([A, B, C, "d1,192.0.2.21,none,d"], {}, "'none'"),
         (["ops1.example.net,192.0.2.20"], {}, "no host has a zone"),
-        ([A, B, C, "ops1,192.0.2.20", "ops2,192.0.2.21"], {}, "two hosts are for operations alone"),
+        ([A, B, C, "ops1,192.0.2.20", "ops2,192.0.2.21"], {}, "operations host"),
         ([A, "d1,192.0.2.21,west,d", "g1,192.0.2.31,north,g"], {}, "there are 3 regions: east, west, north"),
         ([A, B, C, "d1,192.0.2.14,east,d"], {}, "east has 4 zones"),
         ([A, *STANDBY], {}, "west has more zones than east"),
-        (ZONES, {"admins": "10.0.0.0/99"}, "'10.0.0.0/99' is no network"),
-        (ZONES, {"admins": "any"}, "'any' is no network"),
-        (ZONES, {"clients": "10.0.0.0/8,everybody"}, "'everybody' is no network"),
-        (ZONES, {"user": "the admin"}, "'the admin' is no name of a user"),
+        (ZONES, {"admins": "10.0.0.0/99"}, "'10.0.0.0/99'"),
+        (ZONES, {"admins": "any"}, "'any'"),
+        (ZONES, {"clients": "10.0.0.0/8,everybody"}, "'everybody'"),
+        (ZONES, {"user": "the admin"}, "'the admin'"),
         (ZONES, {"admins": "192.0.2.5/2"}, "192.0.2.5/2"),
         (ZONES, {"clients": "10.1.2.3/8"}, "10.1.2.3/8"),
         (ZONES, {"user": "root@192.0.2.11"}, "root@192.0.2.11"),
@@ -50,9 +50,9 @@ A, B, C = ZONES
         (ZONES, {"backups": "s3:https://key:sec/ret@s3.example.net/bucket"}, "'s3:https://key:***@s3.example.net/bucket'"),
         (ZONES, {"backups": "s3:https://s3.example.net/Bucket"}, "Bucket"),
         (ZONES, {"backups": "sftp:backup@192.0.2.9:relative"}, "relative"),
-        (ZONES, {"backups": "sftp:backup:hunter2@192.0.2.9:/x"}, "'sftp:backup:***@192.0.2.9:/x' is no place for backups"),
-        (ZONES, {"domain": ""}, "--domain is missing"),
-        ([], {}, "--host is missing"),
+        (ZONES, {"backups": "sftp:backup:hunter2@192.0.2.9:/x"}, "'sftp:backup:***@192.0.2.9:/x'"),
+        (ZONES, {"domain": ""}, "--domain"),
+        ([], {}, "--host"),
     ],
 )
 def test_what_could_not_work_is_refused(tmp_path, monkeypatch, hosts, given, said):
@@ -115,7 +115,7 @@ def test_folders_of_the_same_name_get_state_directories_of_their_own(tmp_path, m
 def test_what_is_there_is_kept(tmp_path):
     (tmp_path / "hosts.yml").write_text("mine")
     for more in ([], ["--example"]):
-        with pytest.raises(Problem, match="is there already"):
+        with pytest.raises(Problem, match="not empty"):
             init.main([*arguments(tmp_path, ZONES), *more], "init")
     assert (tmp_path / "hosts.yml").read_text() == "mine"
 
@@ -127,7 +127,7 @@ def test_a_terminal_is_asked_for_what_is_missing_until_it_can_be_used(tmp_path, 
     monkeypatch.setattr("builtins.input", lambda question: asked.append(question) or next(answers))
     assert init.main(arguments(tmp_path / "mine", [], admins=""), "init") == 0
     assert [question.split()[0] for question in asked] == ["Host"] * 5 + ["Networks"] * 2
-    assert "'10.0.0.0/99' is no network" in capsys.readouterr().out
+    assert "'10.0.0.0/99'" in capsys.readouterr().out
     assert init.main(arguments(tmp_path / "same/mine", ZONES), "init") == 0
     assert (tmp_path / "mine/hosts.yml").read_text() == (tmp_path / "same/mine/hosts.yml").read_text()
 

@@ -125,14 +125,14 @@ CASES = {
     "roots-from-windows": (given(trust=lambda held: "\ufeff" + pem(held.root.certificate).replace("\n", "\r\n")), "^passed$"),
     "key-in-a-vault": (given(key=vaulted), "^passed$"),
     "key-of-another": (given(key=lambda _: pem(Authority("x").key)), r"^edge_key_file .* is the key of another certificate\. Name the key"),
-    "key-with-a-passphrase": (given(key=lambda held: pem(held.key, PASSPHRASE)), "cannot be read as a key without a passphrase"),
-    "key-is-no-file": (given(key=lambda _: None), "edge_key_file names .*, which is no file"),
+    "key-with-a-passphrase": (given(key=lambda held: pem(held.key, PASSPHRASE)), "^edge_key_file .* openssl pkey -in"),
+    "key-is-no-file": (given(key=lambda _: None), "^edge_key_file .* not a file"),
     "without-the-intermediate": (
         given(certificate=lambda held: pem(held.certificate)),
         r"unable to get local issuer certificate\. Append the intermediates",
     ),
     "foreign-root": (given(trust=lambda _: pem(Authority("Test root").certificate)), "does not lead to a root of edge_trust_file"),
-    "no-certificate": (given(certificate=lambda _: "nothing of the kind\n"), "holds no certificate"),
+    "no-certificate": (given(certificate=lambda _: "nothing of the kind\n"), "BEGIN CERTIFICATE"),
     "no-names": (given(names=lambda _: []), "^edge_certificate_file needs edge_key_file"),
     "name-lacking": (
         given(names=lambda _: [NAME, "other.example.net"]),

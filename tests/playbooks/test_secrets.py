@@ -170,10 +170,7 @@ def test_a_password_that_yaml_would_change_is_named_and_not_shown(mine):
     before = place.read_bytes()
     done = make(mine)
     assert done.returncode == 2 and place.read_bytes() == before
-    assert (
-        f"{place} has a value of vault_registry_password in line 2 that YAML takes for a number" in done.stdout
-        and "in quotes" in done.stdout
-    )
+    assert re.search(rf"{re.escape(str(place))} .*vault_registry_password .*line 2\b.*quotes", done.stdout), done.stdout
     assert "01234567012345670123" not in done.stdout + done.stderr
 
 
@@ -261,4 +258,4 @@ def test_nothing_is_asked_of_a_host_with_a_vault_that_cannot_be_opened(mine):
     assert refused.returncode != 0 and "ok: [" not in said, said[-2000:]
     assert "Decryption failed" in said and "vault" in said, said[-2000:]
     opened = run(mine, *look)
-    assert "TASK [Read the host's facts]" in opened.stdout and "Decryption failed" not in opened.stdout + opened.stderr
+    assert "TASK [Gather facts]" in opened.stdout and "Decryption failed" not in opened.stdout + opened.stderr

@@ -114,13 +114,13 @@ def key_locked_the_old_way(held: Given, place: Path) -> str:
 
 
 OTHER_FORMS = {  # what was saved -> the half that was wanted, and what is said
-    in_der: ("certificates", "is a certificate in DER form"),
-    in_pkcs12: ("certificates", "is in PKCS#12 form"),
-    in_pkcs7: ("certificates", "is in PKCS#7 form"),
-    lambda held, place: in_pkcs7(held, place, "PEM"): ("certificates", "is in PKCS#7 form"),
-    key_in_der: ("key", "is a key in DER form"),
-    key_locked: ("key", "cannot be read as a key without a passphrase"),
-    key_locked_the_old_way: ("key", "cannot be read as a key without a passphrase"),
+    in_der: ("certificates", "DER"),
+    in_pkcs12: ("certificates", "PKCS#12"),
+    in_pkcs7: ("certificates", "PKCS#7"),
+    lambda held, place: in_pkcs7(held, place, "PEM"): ("certificates", "PKCS#7"),
+    key_in_der: ("key", "DER"),
+    key_locked: ("key", "passphrase"),
+    key_locked_the_old_way: ("key", "passphrase"),
 }
 
 
@@ -141,11 +141,11 @@ def test_the_command_that_it_names_makes_a_file_that_is_taken(held, tmp_path, sa
 @pytest.mark.parametrize(
     ("text", "half", "said"),
     [
-        ("nothing of the kind\n", "certificates", "holds no certificate. Name a PEM file with -----BEGIN CERTIFICATE----- in it"),
-        ("", "key", "holds no private key"),
-        ("{certificate}", "key", "holds no private key"),
-        ("{request}", "certificates", "holds the request for a certificate. Name the file that the CA sent back"),
-        ("{certificate:.400}\n-----END CERTIFICATE-----\n", "certificates", "is damaged in the certificate that comes as number 1"),
+        ("nothing of the kind\n", "certificates", "-----BEGIN CERTIFICATE-----"),
+        ("", "key", "-----BEGIN PRIVATE KEY-----"),
+        ("{certificate}", "key", "-----BEGIN PRIVATE KEY-----"),
+        ("{request}", "certificates", "CSR"),
+        ("{certificate:.400}\n-----END CERTIFICATE-----\n", "certificates", "certificate 1 "),
     ],
 )
 def test_what_is_something_else_is_called_by_its_name(held, tmp_path, text, half, said):

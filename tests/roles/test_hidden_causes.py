@@ -77,7 +77,7 @@ def test_why_htpasswd_fails_is_shown(tmp_path):
 
 
 def test_why_the_vault_cannot_be_written_is_shown(tmp_path):
-    listed = tasks("playbooks/secrets.yml", "Write the vault, encrypted")
+    listed = tasks("playbooks/secrets.yml", "Write the encrypted vault")
     ansible_vault(Path(python()).parent)
     (tmp_path / "vault.yml.j2").write_text("secret: {{ lookup('env', 'NEW') }}")
     code, said = run(tmp_path, listed, vault_file=f"{tmp_path}/vault.yml", held_text="", password_file=f"{tmp_path}/no-such-password")

@@ -1,4 +1,4 @@
-"""The answers to `init`: each is read in the forms that providers and other tools print, or refused with the reason and the fix."""
+"""Parses and validates the answers to `init`, in the formats that cloud providers and other tools print."""
 
 import ipaddress
 import os
@@ -18,7 +18,7 @@ REPOSITORIES = {
     "s3": r"^s3:https://[^/@\s]+/[a-z0-9][a-z0-9.-]+(/[^/?#\s]+)*/?$",
     "sftp": r"^sftp:(//[A-Za-z0-9._-]+@[A-Za-z0-9.-]+(:[0-9]+)?//[^/\s]\S*|[A-Za-z0-9._-]+@[A-Za-z0-9.-]+:/\S*)$",
 }
-HOST_CURE = "write NAME,ADDRESS,REGION,ZONE, such as a1.example.net,192.0.2.11,east,a"
+HOST_CURE = "use NAME,ADDRESS,REGION,ZONE, such as a1.example.net,192.0.2.11,east,a"
 
 
 @dataclass(frozen=True)
@@ -51,13 +51,13 @@ def host(text: str) -> Host:
     if len(fields) == 4 and fields[3] and not fields[0]:
         raise Problem(f"zone {fields[3]} has no host", HOST_CURE)
     if len(fields) not in (2, 4) or not all(fields):
-        raise Problem(f"{text!r} is no host", f"{HOST_CURE}; NAME,ADDRESS for a host of its own for operations")
+        raise Problem(f"{text!r} is not a valid host", f"{HOST_CURE}, or NAME,ADDRESS for a dedicated operations host")
     name, address, *place = fields
     name = name.removesuffix(".")
     if not re.fullmatch(rf"{LABEL}(\.{LABEL})*", name) or len(name) > 253:
         raise Problem(f"{name!r} is not a valid host name", "it goes into certificates, so use letters, digits, - and dots only")
     if RESERVED.fullmatch(name):
-        raise Problem(f"{name} is a name that Ansible or the inventory already uses", f"call the host something else, such as {name}1")
+        raise Problem(f"{name} is reserved by Ansible or the inventory", f"choose another host name, such as {name}1")
     for kind, value, example in zip(("region", "zone"), place, ("eu-central-1", "eu-central-1a"), strict=False):
         if not PLACE.fullmatch(value) or value == "none":
             raise Problem(f"{value!r} is not a valid {kind} name", f"use up to 50 letters, digits, - and _, such as {example}")
@@ -68,9 +68,9 @@ def _address(text: str, name: str) -> str:
     try:
         address = ipaddress.IPv4Interface(text).ip  # `ip address` prints the prefix length too
     except ValueError:
-        raise Problem(f"{text!r} of {name} is no IPv4 address", "write the host's own, such as 192.0.2.11") from None
+        raise Problem(f"{name}: {text!r} is not an IPv4 address", "use the host's own address, such as 192.0.2.11") from None
     if address.is_loopback or address.is_unspecified or address.is_multicast or address.is_link_local or address.is_reserved:
-        raise Problem(f"{address} of {name} is reached by no other host", "write the address that the others reach")
+        raise Problem(f"{name}: {address} is not a routable address", "use an address that the other hosts can reach")
     return str(address)
 
 
@@ -79,7 +79,7 @@ def hosts(given: list[Host]) -> list[Host]:
     keys = {
         "name": [one.name for one in given],
         "address": [one.address for one in given],
-        "zone": [f"{one.zone} of {one.region}" for one in given if one.zone],
+        "zone": [f"{one.zone} in {one.region}" for one in given if one.zone],
     }
     for what, values in keys.items():
         [(value, count)] = Counter(values).most_common(1) or [("", 0)]
@@ -89,25 +89,25 @@ def hosts(given: list[Host]) -> list[Host]:
     if not regions:
         raise Problem("no host has a zone", HOST_CURE)
     if len(regions) > 2:
-        raise Problem(f"there are {len(regions)} regions: {', '.join(regions)}", "name one that serves, and one more as its standby")
+        raise Problem(f"there are {len(regions)} regions: {', '.join(regions)}", "use one active region and at most one standby region")
     first, *standby = regions
     if standby and regions[standby[0]] > regions[first]:
         raise Problem(
-            f"{standby[0]} has more zones than {first}, which serves first", f"name the hosts of {standby[0]} first, or fewer of them"
+            f"the standby region {standby[0]} has more zones than {first}", f"list the hosts of {standby[0]} first, or remove some of them"
         )
     if sum(not one.region for one in given) > 1:
-        raise Problem("two hosts are for operations alone", "name one, or give the other a region and a zone")
+        raise Problem("there is more than one dedicated operations host", "keep one, and give the others a region and a zone")
     if regions[first] < 3 or regions[first] % 2 == 0:
-        raise Problem(f"{first} has {regions[first]} zones", "name 3, 5 or 7: an even number survives no more than one less")
+        raise Problem(f"{first} has {regions[first]} zones", "use 3, 5 or 7: an even count adds no fault tolerance to the quorum")
     return given
 
 
 def user(text: str) -> str:
     if "@" in text:
-        fix = f"write the user alone: {text.partition('@')[0]}. If the @ is part of the name, set ansible_user in hosts.yml afterwards"
+        fix = f"give only the user name: {text.partition('@')[0]}. If the @ is part of the name, set ansible_user in hosts.yml afterwards"
         raise Problem(f"{text!r} looks like user@host", fix)
     if not re.fullmatch(r"\w[\w.-]*", text, re.ASCII):
-        raise Problem(f"{text!r} is no name of a user", "write the one that may log in with SSH and become root, such as admin or root")
+        raise Problem(f"{text!r} is not a valid user name", "use an account that can log in with SSH and become root, such as admin")
     return text
 
 
@@ -116,11 +116,11 @@ def key(text: str) -> str:
     if text.lower() in ("", "none", "agent"):
         return ""
     if text.startswith(("-----", "ssh-", "ecdsa-")) and " " in text:
-        raise Problem("this is a key's text, not its path", "write the path of the private key, such as ~/.ssh/id_ed25519, or agent")
+        raise Problem("this is the content of a key, not its path", "give the path of the private key, such as ~/.ssh/id_ed25519, or agent")
     if text.lower().endswith(".ppk"):
         raise Problem(f"{text} is a PuTTY key, which ssh cannot read", "convert it: puttygen KEY.ppk -O private-openssh -o KEY")
     if not text.isprintable() or re.search("[{}]", text):
-        raise Problem(f"{text!r} is no private SSH key", "write its path, such as ~/.ssh/id_ed25519, or agent")
+        raise Problem(f"{text!r} is not a valid key path", "give the path of the private key, such as ~/.ssh/id_ed25519, or agent")
     # Without the private key beside it, the public key tells ssh which of an agent's keys to use.
     if os.path.isfile(os.path.expanduser(private := text.removesuffix(".pub"))):
         text = private
@@ -136,7 +136,7 @@ def domain(text: str) -> str:
     except UnicodeError:
         name = ""
     if not re.fullmatch(rf"({LABEL}\.)+(?![0-9]+$){LABEL}", name) or len(f"epoch.{name}") > 253:
-        raise Problem(f"{text!r} is no domain", "write one of your own, such as kv.example.net (clients use cp.kv.example.net), or none")
+        raise Problem(f"{text!r} is not a valid domain", "use a domain that you control, such as kv.example.net, or none")
     return name
 
 
@@ -147,9 +147,9 @@ def networks(text: str) -> list[str]:
         try:
             given = ipaddress.ip_interface(each)
         except ValueError:
-            raise Problem(f"{each!r} is no network", "write 192.0.2.0/24 or a single address; 0.0.0.0/0 is everybody") from None
+            raise Problem(f"{each!r} is not a valid network", "use CIDR (192.0.2.0/24) or one address; 0.0.0.0/0 allows all") from None
         if given.ip != given.network.network_address:
-            fix = f"write {given.ip} for that address alone, or {given.network} for all {given.network.num_addresses:,} addresses"
+            fix = f"use {given.ip} for that address alone, or {given.network} for all {given.network.num_addresses:,} addresses"
             raise Problem(f"{each} is ambiguous: it has host bits set", fix)
         found.append(str(given.network))
     return list(dict.fromkeys(found))
@@ -167,11 +167,11 @@ def backups(text: str) -> str:
     if any(re.match(form, repository) for form in REPOSITORIES.values()) and "{" not in repository:
         return repository
     if text.startswith("s3://"):
-        fix = "s3://bucket names no server. Write s3:https://HOST/bucket, such as s3:https://s3.eu-central-1.amazonaws.com/bucket"
+        fix = "s3://bucket lacks the endpoint. Use s3:https://HOST/bucket, such as s3:https://s3.eu-central-1.amazonaws.com/bucket"
     elif text.startswith("s3:http:"):
-        fix = "the access keys need TLS. Write s3:https://host/bucket"
+        fix = "S3 requires TLS. Use s3:https://host/bucket"
     elif text.startswith("sftp:"):
-        fix = "write sftp:user@host:/path or sftp://user@host:port//path, with an absolute path and without a password"
+        fix = "use sftp:user@host:/path or sftp://user@host:port//path, with an absolute path and without a password"
     else:
-        fix = "write s3:https://host/bucket or sftp:user@host:/path, without a password, or operations for the operations host"
-    raise Problem(f"{re.sub(r':(?!//)[^:@]+@', ':***@', text)!r} is no place for backups", fix)
+        fix = "use s3:https://host/bucket or sftp:user@host:/path, without a password, or operations for the operations host"
+    raise Problem(f"{re.sub(r':(?!//)[^:@]+@', ':***@', text)!r} is not a valid backup location", fix)

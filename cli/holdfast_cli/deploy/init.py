@@ -1,4 +1,4 @@
-"""Write an inventory of one file: what only its user knows. playbooks/group_vars makes the rest of it."""
+"""`holdfast-deploy init`: write a one-file inventory. playbooks/group_vars derives all other variables from it."""
 
 import argparse
 import contextlib
@@ -18,22 +18,22 @@ from .decisions import Decisions, Host
 
 #: Option, how its text is read, and what a terminal is asked.
 ASKED: list[tuple[str, Callable[[str], Any], str]] = [
-    ("user", decisions.user, "SSH user: root, or one who may use sudo"),
-    ("key", decisions.key, "That user's private SSH key (~/.ssh/id_ed25519), or agent to let ssh find it"),
-    ("domain", decisions.domain, "Domain of the public names (kv.example.net), or none: clients are given the edges' addresses"),
-    ("admins", decisions.networks, "Networks of administrators, this machine's among them (203.0.113.0/24)"),
-    ("clients", decisions.clients, "Networks of clients (192.0.2.0/24), or any"),
-    ("backups", decisions.backups, "Where backups go: sftp:user@host:/path, s3:https://host/bucket, or operations for the operations host"),
+    ("user", decisions.user, "SSH user (root, or a user with sudo)"),
+    ("key", decisions.key, "Path of the private SSH key (e.g. ~/.ssh/id_ed25519), or 'agent' to let ssh find it"),
+    ("domain", decisions.domain, "Domain for the DNS records (e.g. kv.example.net), or 'none' if clients connect by IP address"),
+    ("admins", decisions.networks, "Networks allowed to use SSH, including this machine's (e.g. 203.0.113.0/24)"),
+    ("clients", decisions.clients, "Networks allowed to use the API (e.g. 192.0.2.0/24), or 'any'"),
+    ("backups", decisions.backups, "Backup location (sftp:user@host:/path, s3:https://host/bucket, or 'operations' for that host)"),
 ]
-HOSTS = "Host as NAME,ADDRESS,REGION,ZONE; an empty line ends them"
+HOSTS = "Host as NAME,ADDRESS,REGION,ZONE (empty line to finish)"
 #: What YAML takes for something else than text.
 WORDS = re.compile("true|false|yes|no|on|off|null|y|n", re.I)
-NEXT = """{about} Its CA, tokens and run records will be in {state}.
-This deploys it, and first asks for what is missing or says where it goes:
+NEXT = """{about} Its CA, tokens and run records will be stored in {state}.
+To deploy it (you will be prompted for anything missing):
   {name} site -i {folder}"""
 ACCESS = {
     "s3": '{s3_key_id: "{{ vault_backup_s3_key_id }}", s3_secret_key: "{{ vault_backup_s3_secret_key }}"}',
-    "sftp": '{ssh_key: "{{ vault_backup_ssh_key }}", host_keys: []}  # the server\'s, from its /etc/ssh/ssh_host_ed25519_key.pub',
+    "sftp": '{ssh_key: "{{ vault_backup_ssh_key }}", host_keys: []}  # add the server\'s /etc/ssh/ssh_host_ed25519_key.pub',
 }
 
 
@@ -42,7 +42,7 @@ def main(arguments: list[str], name: str) -> int:
     given = _parser(name).parse_args(arguments)
     folder = given.folder
     if folder.exists() and any(folder.iterdir()):
-        raise Problem(f"{folder} is there already", "edit its hosts.yml, or name another folder")
+        raise Problem(f"{folder} is not empty", "edit its hosts.yml, or choose another directory")
     try:
         decided = None if given.example else _decide(given)
         folder.mkdir(parents=True, exist_ok=True)
@@ -52,11 +52,11 @@ def main(arguments: list[str], name: str) -> int:
         else:
             _copy_example(folder, state)
     except OSError as problem:
-        raise Problem(f"{folder} cannot be written: {problem.strerror or problem}", "name a folder where you may write") from None
+        raise Problem(f"cannot write to {folder}: {problem.strerror or problem}", "choose a writable directory") from None
     except (KeyboardInterrupt, EOFError):
-        print("\nStopped. Nothing was written.")
+        print("\nCancelled. Nothing was written.")
         return 130
-    about = f"{folder} has the example. Make it yours: {folder}/README.md says how." if given.example else f"{folder}/hosts.yml is written."
+    about = f"Copied the example to {folder}; its README.md explains what to edit." if given.example else f"Wrote {folder}/hosts.yml."
     print(NEXT.format(about=about, folder=folder, name=name, state=state))
     return 0
 
@@ -87,12 +87,13 @@ def _copy_example(folder: Path, state: str) -> None:
 
 
 def _parser(name: str) -> argparse.ArgumentParser:
-    about = "Write an inventory of one file. At a terminal it asks for what no option says."
+    about = "Create a one-file inventory. In a terminal, missing options are prompted for."
     parser = argparse.ArgumentParser(prog=f"{name} init", description=about)
-    parser.add_argument("folder", type=_folder, help="that gets the file hosts.yml")
-    parser.add_argument("--example", action="store_true", help="copy the full example instead, in which every setting has a comment")
-    parser.add_argument("--host", action="append", metavar="NAME,ADDRESS,REGION,ZONE", help="once for each; the first region serves first")
-    about = "for the CA, tokens and run records; by default ~/holdfast-FOLDER, with a number if another inventory has that"
+    parser.add_argument("folder", type=_folder, help="new or empty directory for hosts.yml")
+    parser.add_argument("--example", action="store_true", help="copy the full, commented example inventory instead")
+    about = "repeat for each host; the first region starts as the active one. NAME,ADDRESS adds a dedicated operations host"
+    parser.add_argument("--host", action="append", metavar="NAME,ADDRESS,REGION,ZONE", help=about)
+    about = "where to keep the CA, tokens and run records (default: ~/holdfast-FOLDER, numbered if already in use)"
     parser.add_argument("--state-directory", type=_state_directory, metavar="DIRECTORY", help=about)
     for option, _, question in ASKED:
         parser.add_argument(f"--{option}", help=question)
@@ -101,20 +102,20 @@ def _parser(name: str) -> argparse.ArgumentParser:
 
 def _folder(text: str) -> Path:
     if not re.fullmatch(r"[\w./-]+", text):
-        raise argparse.ArgumentTypeError(f"{text!r} is no name of an inventory: write letters, digits, - and _")
+        raise argparse.ArgumentTypeError(f"{text!r} is not a valid directory name: use letters, digits, - and _")
     return Path(text)
 
 
 def _state_directory(text: str) -> str:
     if not re.fullmatch(r"(~/)?[\w ./-]+", text):
-        raise argparse.ArgumentTypeError(f"{text!r} cannot be used: write letters, digits, - and _")
+        raise argparse.ArgumentTypeError(f"{text!r} is not a valid directory name: use letters, digits, - and _")
     return text if text.startswith("~/") else str(Path(text).absolute())
 
 
 def _decide(given: argparse.Namespace) -> Decisions:
     missing = [f"--{name}" for name in ("host", *(name for name, *_ in ASKED)) if getattr(given, name) is None]
     if missing and not sys.stdin.isatty():
-        raise Problem(f"{', '.join(missing)} is missing", "give the option; without a terminal nobody can be asked")
+        raise Problem(f"missing options: {', '.join(missing)}", "pass them, or run init in a terminal to be prompted")
     hosts = decisions.hosts([decisions.host(each) for each in given.host]) if given.host else _ask_hosts()
     answers = {
         name: _ask(question, read) if getattr(given, name) is None else read(getattr(given, name).strip()) for name, read, question in ASKED
@@ -146,7 +147,7 @@ def text(decided: Decisions, state: str) -> str:
     # One in each region, so that they outlive either.
     watching = [operations, *(next(host for host in zones if host.region == region) for region in regions[1:])]
     lines = [
-        "# What only you know. The rest follows from it in playbooks/group_vars: a variable of theirs that you set here wins.",
+        "# Holdfast inventory. All other settings are derived from it; a variable that you add under vars overrides its default.",
         "all:",
         "  children:",
         "    zones:",
@@ -162,22 +163,22 @@ def text(decided: Decisions, state: str) -> str:
         ]
     own = "{}" if operations.zone else f"{{ansible_host: {operations.address}}}"
     lines += [
-        f"    operations: {{hosts: {{{_yaml(operations.name)}: {own}}}}}  # registry and backups",
+        f"    operations: {{hosts: {{{_yaml(operations.name)}: {own}}}}}  # runs the registry and the backup server",
         f"    monitors: {_members(watching)}",
     ]
     if decided.domain and len(regions) > 1:
-        lines.append(f"    name_servers: {_members(watching)}  # have the domain delegated to them")
+        lines.append(f"    name_servers: {_members(watching)}  # delegate the domain to these hosts")
     key = f", ansible_ssh_private_key_file: {_yaml(decided.key)}" if decided.key else ""
     lines += [
         "    holdfast:",
         "      children: {zones: {}, operations: {}}",
         f"      vars: {{ansible_user: {_yaml(decided.user)}{key}}}",
         "  vars:",
-        f"    main_region: {_yaml(regions[0])}  # serves first, and has one node per host; the standby mirrors its nodes",
+        f"    main_region: {_yaml(regions[0])}  # one node per host, active at first; do not change it after a failover",
         f"    {_state_variable(state)}  # CA, tokens, run records",
         f"    public_domain: {_yaml(decided.domain)}",
-        f"    firewall_admin_networks: {json.dumps(decided.admins)}",
-        f"    served_networks: {json.dumps(decided.clients)}  # of clients",
+        f"    firewall_admin_networks: {json.dumps(decided.admins)}  # allowed to use SSH",
+        f"    served_networks: {json.dumps(decided.clients)}  # allowed to use the API",
         f"    backup_repository: {_yaml(decided.backups or '{{ operations_repository }}')}",
     ]
     if decided.backups:

@@ -1,4 +1,4 @@
-"""What `holdfast-deploy site` knows of the user's inventory: Ansible reads it, and answers playbooks/vars/asked.yml."""
+"""Reads the user's inventory for `holdfast-deploy site`, by having Ansible evaluate playbooks/vars/asked.yml."""
 
 import base64
 import json
@@ -53,7 +53,7 @@ def read_inventory(arguments: Sequence[str], environment: dict[str, str]) -> Inv
     done = subprocess.run(command, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True)
     answer = re.search(r'^\s*"msg": (".*")$', done.stdout, re.M)
     if "no vault secrets" in done.stdout + done.stderr:
-        cure = "copy it to ~/.holdfast-vault-password, or name its place in ANSIBLE_VAULT_PASSWORD_FILE"
+        cure = "copy it to ~/.holdfast-vault-password, or set ANSIBLE_VAULT_PASSWORD_FILE to its path"
         raise Problem("the inventory's vault is encrypted, and its password is not on this machine", cure)
     if done.returncode != 0 or not answer:
         return None

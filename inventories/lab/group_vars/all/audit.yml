@@ -1,2 +1,2 @@
-# The lab's hosts are containers on one kernel, which takes audit rules from none of them.
+# The lab's hosts are containers on a shared kernel, which does not accept audit rules from them.
 audit_owns_kernel: false

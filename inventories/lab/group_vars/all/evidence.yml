@@ -1,3 +1,3 @@
-# Where runbooks record what they did, and whether drills, which break things on purpose, may run here.
+# Where runbooks keep their run records, and whether drills, which inject faults, are allowed.
 evidence_directory: "{{ lab_state_dir | realpath }}/evidence"
 drills_allowed: true

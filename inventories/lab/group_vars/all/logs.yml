@@ -1,2 +1,2 @@
-# How long a host keeps its audit log, in days.
+# Audit log retention on each host, in days.
 logs_audit_days: 90

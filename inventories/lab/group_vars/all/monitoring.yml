@@ -1,3 +1,3 @@
-# Two monitors watch all hosts. false makes no monitors and installs nothing for them.
+# Two monitors scrape all hosts. With false, neither monitors nor exporters are installed.
 monitoring_wanted: true
 monitoring_password: "{{ lookup('ansible.builtin.file', lab_state_dir ~ '/secrets/monitoring_password') }}"

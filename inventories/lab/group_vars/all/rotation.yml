@@ -1,4 +1,4 @@
-# Where runbooks/rotate_secrets.yml finds the secrets, and where it tries the old ones.
+# Where runbooks/rotate_secrets.yml reads and writes the secrets.
 rotation_store: "{{ lab_state_dir | realpath }}/secrets"
 rotation_names:
   app_secret_key: secret_key

@@ -1,4 +1,4 @@
-# What this inventory lives without, and why. playbooks/verify.yml looks at it all the same, and shows it.
+# Checks of playbooks/verify.yml that this inventory waives, each with a reason. They still run and are reported.
 verify_accepted:
   LOG_LEVEL is WARNING or ERROR: people look at the lab to see what happens
   The kernel records changes of rights and settings: the lab's hosts are containers on one kernel, which takes audit rules from none of them

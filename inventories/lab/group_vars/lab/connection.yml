@@ -1,3 +1,3 @@
-# How the lab's hosts are reached; user, key and known hosts come from state.py.
+# SSH connection settings. The user, key and known hosts come from state.py.
 ansible_host: "{{ lab_address_prefix }}.{{ lab_host_number }}"
-mitogen_ssh_compression: false  # they are on this machine
+mitogen_ssh_compression: false  # the hosts are local

@@ -1,2 +1,2 @@
-# Whether the host has a kernel of its own, which then records what changes who may do what (auditd). False only for containers.
+# Whether the host has its own kernel, so that auditd can record changes to users and permissions. Set to false only for containers.
 audit_owns_kernel: true

@@ -1,14 +1,12 @@
-# PEM file on the control machine with the private CAs of this network, for hosts and image builds; "" for none.
-# Needed where package mirrors are reached through a proxy that re-signs TLS; image builds then fail with
-# CERTIFICATE_VERIFY_FAILED without it.
+# PEM file on the control machine with this network's private CAs, for hosts and image builds; "" for none. You need it if package mirrors are behind a
+# TLS-intercepting proxy: without it, image builds fail with CERTIFICATE_VERIFY_FAILED.
 extra_ca_certificates: ""
 
-# Time servers, the same for all hosts, instead of Debian's pool; [] for the pool. AP writes are ordered by the hosts' clocks: an hour of difference
-# parks an hour of writes.
+# NTP servers, the same for all hosts; [] for Debian's pool. AP writes are ordered by the hosts' clocks, so an hour of clock skew parks an hour of writes.
 baseline_ntp_servers: []
 
-# Whether the host sets its own clock. False only where it shares one with another system (a container).
+# Whether the host sets its own clock. Set to false only where it shares the clock of another system, as a container does.
 baseline_keeps_time: true
 
-# Most room the host's journal takes, in bytes. Too low: what sshd and the firewall said last night is gone.
+# Maximum size of the systemd journal, in bytes. If it is too small, last night's sshd and firewall logs are already gone.
 baseline_journal_max_bytes: 1073741824

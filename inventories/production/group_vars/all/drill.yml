@@ -1,6 +1,6 @@
-# A token of the role write, with rate_limit unlimited. Runbooks look with it as a client, also when they are no drill: keep the file.
+# A token with the role write and rate_limit unlimited. Keep the file: runbooks use it for their client checks, also outside drills.
 drill_authorization_file: "{{ production_state_dir }}/tokens/runbooks"
 
-# How the control machine takes the power from hosts, for drills with fault=power: a command that gets their names (a script for your baseboard
-# controllers, or your cloud's). Empty: such drills are refused.
+# The command that powers hosts off in drills with fault=power, such as a script for your BMCs or cloud API. It runs on the control machine with the host
+# names as arguments. If it is empty, such drills are refused.
 drill_power_off_command: ""

@@ -1,12 +1,12 @@
-# Where runbooks record what they did: a directory for each run, with reason, operator, phases and verdict. Keep it; auditors ask for it.
+# Where runbooks keep their run records: one directory per run, with reason, operator, phases and verdict. Keep it for audits.
 evidence_directory: "{{ production_state_dir }}/evidence"
 
-# Whether drills may run here. A drill cuts the power of a region or partitions it, on purpose. Turn it on for the day of the drill: left on, one
-# wrong -e drill=true is an outage.
+# Whether drills are allowed. A drill powers off or partitions a region on purpose. Enable this only for the day of the drill: while it is on, one mistaken -e
+# drill=true causes an outage.
 drills_allowed: false
 
-# A runbook's lock whose holder was silent for so long may be taken over, in seconds. Longer than the longest phase; too short: two runs at once.
+# Seconds of inactivity after which a runbook's lock can be taken over. It must exceed the longest phase, or two runbooks can run at once.
 evidence_lock_stale_seconds: 1800
 
-# Where the operations hosts get the numbers of the newest drills after each one: the directory of node_exporter's textfile collector.
+# The directory of node_exporter's textfile collector on the operations hosts. Each drill writes its metrics there.
 evidence_metrics_directory: /var/lib/prometheus/node-exporter

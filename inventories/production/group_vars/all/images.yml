@@ -1,7 +1,6 @@
-# Versions below which no image may hold a Debian package, beyond what Debian's own security updates say: {name: openssl, version: 3.5.9-1}.
-# An entry for which Debian has no package yet stops every build, so put only here what must not run.
+# Minimum versions of Debian packages in the images, on top of Debian's security updates, for example {name: openssl, version: 3.5.9-1}. Every build fails
+# until Debian ships that version, so list only packages whose older versions must not run.
 images_fixed_versions: []
 
-# The Debian image all others are made from. Pulled by this name; where it cannot be pulled it is built from Debian's
-# packages on the operations host. With a mirror of your own, write its name here.
+# The Debian base image. If it cannot be pulled, the operations host builds it from Debian packages. If you have a registry mirror, name the image there.
 images_base: debian:trixie-slim

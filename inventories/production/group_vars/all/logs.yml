@@ -1,16 +1,16 @@
-# How long a host keeps its audit log (/var/log/holdfast/audit.jsonl), in days. From your policy; a shorter time takes evidence away. Disk needed:
-# about 300 bytes for each write, less than a tenth of it after a day: 10 writes a second are 250 MB a day and 2 GB in 90 days.
+# Retention of each host's audit log (/var/log/holdfast/audit.jsonl), in days. Set it from your audit policy. A write takes about 300 bytes, and less than a
+# tenth of that after a day: 10 writes per second need 250 MB for the current day and 2 GB for 90 days.
 logs_audit_days: 90
 
-# A larger file is closed within the hour. Many writes or a flood of refused requests get there.
+# A file that exceeds this size, after many writes or a flood of rejected requests, is rotated within the hour.
 logs_audit_file_max_bytes: 104857600
 
-# The service's events that go into the host's audit log as well. Without this list: each write, each change of a breaker, and who was refused. Reads are
-# data access too; if your policy wants them on record, `all` adds them.
+# Service events that also go into the host's audit log. The default is writes, circuit breaker changes and rejected clients. If your policy requires reads to
+# be logged too, use all.
 # logs_service_events: [all]
 
-# How long the archive keeps them, in days; 0 for no archive. It is beside the backups, wherever these go (backup.yml).
+# Retention of the audit log archive, in days; 0 disables it. The archive is stored with the backups (backup.yml).
 logs_archive_days: 400
 
-# How long the monitors keep what all hosts sent them, in days. A monitor needs the disk of its hosts' logs together.
+# Retention of the collected audit logs on the monitors, in days. A monitor needs disk space for the logs of all hosts that send to it.
 logs_collected_days: 90

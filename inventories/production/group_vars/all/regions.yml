@@ -1,27 +1,27 @@
-# Which region is active when the system is made. Afterwards only runbooks change it, and playbooks keep what they find.
+# The active region at the first deployment. After that only runbooks change it, and playbooks keep the current one.
 region_active_at_first: east
 
-# Clients use cp.<public_domain> and ap.<public_domain>, which lead to the active region's edges. Your registrar or the parent zone delegates it to the
-# name servers (group_vars/name_servers): NS records, and the addresses of names inside the zone. Use a domain of its own: nothing else can be in it.
+# Clients use cp.<public_domain> and ap.<public_domain>, which resolve to the active region's edges. Delegate the domain to the name servers
+# (group_vars/name_servers) with NS and glue records at your registrar or in the parent zone. Use a dedicated domain: it cannot hold other records.
 public_domain: kv.example.net
 
-# A fail-over that would lose more seconds of acknowledged writes than this is refused until the operator accepts it.
+# RPO in seconds. A failover that would lose more acknowledged writes is refused until the operator accepts the loss.
 region_rpo_seconds: 300
 
-# The nodes of each region, one for each zone. 3 survive the loss of one zone, 5 of two. host is the inventory name, address what the other
-# zones and the other region reach and what is in the host's certificate. The standby region has nodes of the same names: each
-# follows its namesake, and takes its place after a fail-over.
-# Which nodes there are is decided with the first deploy: each has the others recorded, and a run with more, fewer or other names is refused before it touches
-# anything, as acknowledged writes would be lost. Addresses may change.
-# Never rename a node or give its name to another host by hand: the data directory says whose it is, and the node refuses.
+# The Redis nodes of each region, one per zone. Without this variable, they are derived from the hosts.
+# 3 nodes tolerate the loss of one zone, and 5 of two. host is the inventory name. address is what the other zones and the other region connect to, and is in
+# the host's certificate. Each standby node replicates from the node of the same name, and replaces it after a failover.
+# Addresses may change. To add or remove nodes, use the runbook change_zones: `holdfast-deploy site` refuses a different set of names before it changes
+# anything, because acknowledged writes would be lost. Never rename a node or move its name to another host by hand: its data directory records the name, and
+# the node refuses a mismatch.
 regions:
   east:
     nodes:
       - {name: db_g1, host: a1.east.example.net, address: 192.0.2.11, port: 6379}
       - {name: db_g2, host: b1.east.example.net, address: 192.0.2.12, port: 6379}
       - {name: db_g3, host: c1.east.example.net, address: 192.0.2.13, port: 6379}
-    # The zones' edges, which hand requests to each other when their own zone has nothing ready. address is what clients are given and what the
-    # name servers' checks try; host is the name in its certificate.
+    # The edges (load balancers). An edge forwards requests to the other zones when no local app instance is ready. address is what DNS returns to clients and
+    # what the name servers' health checks probe. host is the name in the edge's certificate.
     edges:
       - {zone: a, host: a1.east.example.net, address: 192.0.2.11}
       - {zone: b, host: b1.east.example.net, address: 192.0.2.12}

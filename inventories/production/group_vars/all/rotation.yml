@@ -1,2 +1,2 @@
-# The clients' new tokens, one file each: hand them out, then remove them from this machine, but for drill_authorization_file.
+# Where new client tokens are written, one per file. Distribute them, then delete all except drill_authorization_file from this machine.
 rotation_handout_directory: "{{ production_state_dir }}/tokens"

@@ -1,2 +1,2 @@
-# Items of playbooks/verify.yml that you live without, each with the reason. They are looked at and shown, and do not fail it.
+# Checks of playbooks/verify.yml that you waive, each with a reason. They still run and are reported, but do not fail the playbook.
 verify_accepted: {}

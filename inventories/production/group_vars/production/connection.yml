@@ -1,5 +1,5 @@
-# How the hosts are reached. Host keys are checked: put them into ~/.ssh/known_hosts before the first run, from a source
-# you trust (the console, the provider's API), not from the network. An unknown key stops the run with "Host key
-# verification failed"; turning the check off would hand the vault's secrets to whoever answers.
+# SSH connection settings. Host keys are checked: before the first run, add them to ~/.ssh/known_hosts from a trusted source (the console or the provider's
+# API), not from the network. An unknown key stops the run with "Host key verification failed". Do not disable the check: the vault's secrets would go to any
+# machine that answers.
 ansible_user: admin
-# That user becomes root. If its sudo wants a password: --ask-become-pass.
+# This user must be able to become root. If sudo needs a password, pass --ask-become-pass.
