@@ -12,7 +12,7 @@ logs_collector_pki_roles: "{{ [{'role': 'logs', 'tasks_from': 'collect'}] if mon
 monitoring_openings: "{{ monitoring_ways_in + (logs_openings if logs_senders else []) if monitors_there else [] }}"
 monitoring_ways_in:
   - {name: monitoring, ports: [9090, 9093], from: "{{ firewall_admin_networks + exporters_monitors | map(attribute='address') | list }}"}
-  - {name: monitoring_readers, ports: [9090], from: "{{ groups.zones | map('extract', hostvars, 'ansible_host') | list + ['containers'] }}"}
+  - {name: monitoring_readers, ports: [9090], from: "{{ lookup('topology', 'addresses', names=groups.zones) | map(attribute='address') + ['containers'] }}"}
   - {name: monitoring_cluster, ports: [9094], from: "{{ exporters_monitors | map(attribute='address') | list }}"}
 logs_openings:
-  - {name: logs, ports: ["{{ logs_port | int }}"], from: "{{ logs_senders | map('extract', hostvars, 'ansible_host') | list }}"}
+  - {name: logs, ports: ["{{ logs_port | int }}"], from: "{{ lookup('topology', 'addresses', names=logs_senders) | map(attribute='address') | list }}"}

@@ -21,7 +21,7 @@ exporters_monitors: "{{ lookup('topology', 'addresses', names=groups.monitors) }
 
 import os
 from collections.abc import Mapping, Sequence
-from functools import cached_property
+from functools import cache, cached_property
 from typing import Any
 
 from ansible.errors import AnsibleError
@@ -33,6 +33,7 @@ from jinja2 import UndefinedError
 Record = dict[str, Any]
 Variables = Mapping[str, Any]
 REDIS_PORT = 6379
+PLACEMENT = ("ansible_host", "zone", "node_number", "region")
 BACKUP_KEYS = {"s3": ["s3_key_id", "s3_secret_key"], "sftp": ["ssh_key"]}
 
 
@@ -86,10 +87,16 @@ def place_nodes(hosts_by_region: Mapping[str, Mapping[str, Variables]], main: st
 
 
 class Topology:
-    """The views of one inventory. Addresses, regions and zones of the nodes are read once; all else follows set_fact."""
+    """The views of one inventory."""
 
     def __init__(self, groups: Mapping[str, list[str]], hostvars: Any) -> None:
         self.groups, self.hostvars = groups, hostvars
+        self._placement = cache(self._read_placement)
+
+    def _read_placement(self, name: str) -> Record:
+        """Cached, because every access to hostvars merges all variables of the host. set_fact therefore cannot move a host."""
+        variables = self.hostvars[name]
+        return {key: value for key in PLACEMENT if (value := get(variables, key, default="")) != ""}
 
     def _members(self, *groups: str) -> list[str]:
         return list(dict.fromkeys(name for group in groups for name in self.groups.get(group, [])))
@@ -101,10 +108,9 @@ class Topology:
                 raise AnsibleError(f"The inventory has no hosts in the group {group}. Add that group, with {purpose}.")
         hosts = {}
         for name in self._members("operations", "zones"):
-            variables, in_zone = self.hostvars[name], name in self.groups["zones"]
-            keys = ("ansible_host", "zone", "node_number") if in_zone else ("ansible_host",)
-            hosts[name] = {key: value for key in keys if (value := get(variables, key, default="")) != ""}
-            if missing := [key for key in keys[:2] if key not in hosts[name]]:
+            in_zone = name in self.groups["zones"]
+            hosts[name] = {key: value for key, value in self._placement(name).items() if key != "region"}
+            if missing := [key for key in (("ansible_host", "zone") if in_zone else ("ansible_host",)) if key not in hosts[name]]:
                 example = "ansible_host=192.0.2.11 zone=a" if in_zone else "ansible_host=192.0.2.20"
                 raise AnsibleError(f"{name} has no {' and no '.join(missing)}. Set it in the inventory, for example: {example}")
         return hosts
@@ -113,14 +119,14 @@ class Topology:
     def _hosts_by_region(self) -> dict[str, dict[str, Record]]:
         hosts, regions = self._hosts, dict[str, dict[str, Record]]()
         for name in self.groups["zones"]:
-            region = get(self.hostvars[name], "region")  # by default, from the host's group
+            region = self._placement(name).get("region")  # by default, from the host's group
             if not region or not isinstance(region, str):
                 raise AnsibleError(f"{name} has no region name. Add it to a group region_NAME, such as region_east.")
             regions.setdefault(region, {})[name] = hosts[name]
         for region, members in regions.items():
             if strays := [name for name in self._members(f"region_{region}") if name in self.groups["zones"] and name not in members]:
                 raise AnsibleError(
-                    f"{strays[0]} is in the group region_{region}, but its region is {self.hostvars[strays[0]]['region']}. "
+                    f"{strays[0]} is in the group region_{region}, but its region is {self._placement(strays[0])['region']}. "
                     "Put it in one region group only, and remove or correct its variable region."
                 )
         return regions
@@ -139,7 +145,7 @@ class Topology:
         return place_nodes(self._hosts_by_region, main)
 
     def addresses(self, names: Sequence[str]) -> list[Record]:
-        return [{"name": name, "address": get(self.hostvars[name], "ansible_host", default=name)} for name in names]
+        return [{"name": name, "address": self._placement(name).get("ansible_host", name)} for name in names]
 
     def name_servers(self, domain: str) -> list[Record]:
         return [host | {"name": f"ns{number}.{domain}"} for number, host in enumerate(self.addresses(self._members("name_servers")), 1)]
@@ -148,25 +154,25 @@ class Topology:
         """The first monitor of each region. A monitor outside the regions has the key ''."""
         collectors: dict[str, str] = {}
         for name in monitors:
-            collectors.setdefault(get(self.hostvars[name], "region", default=""), name)
+            collectors.setdefault(self._placement(name).get("region", ""), name)
         return collectors
 
     def log_senders(self, monitor: str, collectors: Mapping[str, str], fallback: str) -> list[str]:
         names = self._members("zones", "operations")
-        return [name for name in names if collectors.get(get(self.hostvars[name], "region", default=""), fallback) == monitor]
+        return [name for name in names if collectors.get(self._placement(name).get("region", ""), fallback) == monitor]
 
     def scrape_targets(self) -> list[Record]:
         return [
             {
                 "name": name,
-                "address": get(host, "ansible_host", default=name),
-                "region": get(host, "region", default=""),
-                "zone": str(get(host, "zone", default="")),
+                "address": placement.get("ansible_host", name),
+                "region": placement.get("region", ""),
+                "zone": str(placement.get("zone", "")),
                 "containers": get(host, "exporters_containers", default=[]),
                 "nodes": get(host, "redis_node_nodes", default=[]),
             }
             for name in self._members("zones", "operations")
-            for host in [self.hostvars[name]]
+            for host, placement in [(self.hostvars[name], self._placement(name))]
         ]
 
     def tls_targets(self, hosts: Sequence[Variables], operations_ports: Sequence[int]) -> list[Record]:
@@ -244,7 +250,7 @@ class Topology:
         for name in self._members("zones", "operations"):
             runs = [node["name"] for region in regions.values() for node in region["nodes"] if node["host"] == name]
             runs += [service for service, hosts in services.items() if name in hosts]
-            rows.append([name, *(str(get(self.hostvars[name], key, default="-")) for key in ("region", "zone")), ", ".join(runs)])
+            rows.append([name, *(str(self._placement(name).get(key, "-")) for key in ("region", "zone")), ", ".join(runs)])
         widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
         return ["  ".join(map(str.ljust, row, widths)).rstrip() for row in rows]
 
