@@ -1,5 +1,5 @@
 # The topology summary that preflight and `holdfast-deploy site` print, as lists of lines.
-shape_backup_minutes: "{{ backup_aof_minutes | default(4) | int if backup_wanted | bool else 0 }}"
+shape_backup_minutes: "{{ lookup('ansible.builtin.vars', 'backup_aof_minutes', default=4) | int if backup_wanted | bool else 0 }}"
 shape_endpoints: >-
   {{ ['cp.' ~ public_domain, 'ap.' ~ public_domain] if public_domain else regions.values() | map(attribute='edges') | flatten | map(attribute='address') }}
 shape_summary: >-

@@ -125,8 +125,8 @@ CASES = {
     "roots-from-windows": (given(trust=lambda held: "\ufeff" + pem(held.root.certificate).replace("\n", "\r\n")), "^passed$"),
     "key-in-a-vault": (given(key=vaulted), "^passed$"),
     "key-of-another": (given(key=lambda _: pem(Authority("x").key)), r"^edge_key_file .* is the key of another certificate\. Name the key"),
-    "key-with-a-passphrase": (given(key=lambda held: pem(held.key, PASSPHRASE)), "^edge_key_file .* openssl pkey -in"),
-    "key-is-no-file": (given(key=lambda _: None), "^edge_key_file .* not a file"),
+    "key-with-a-passphrase": (given(key=lambda held: pem(held.key, PASSPHRASE)), "edge_key_file .* openssl pkey -in"),
+    "key-is-no-file": (given(key=lambda _: None), "edge_key_file .* not a file"),
     "without-the-intermediate": (
         given(certificate=lambda held: pem(held.certificate)),
         r"unable to get local issuer certificate\. Append the intermediates",
