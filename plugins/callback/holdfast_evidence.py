@@ -53,7 +53,8 @@ from ansible_patches import require_tested, runbook_gate
 from ansible_patches.runbook_data import custom_stats, load_extra_vars
 from runbook_support import drill_evidence, runbook_arguments, runbook_stop
 
-PHASE = re.compile(r"(\d+)\.? (\S.*)")
+#: "5 Switch: DNS" is a play of phase 5, titled "Switch".
+PHASE = re.compile(r"(\d+)\.? ([^\s:][^:]*)(?::.*)?")
 #: `prefix`: the beginning of users' keys, as `key` is one.
 SECRET = re.compile(r"password|secret|passphrase|token|key|^prefix$", re.IGNORECASE)
 #: Actions that touch no host: their time is Ansible's own.
