@@ -10,7 +10,7 @@
 # New hosts are empty, and their SSH keys are in known_hosts. Hosts that leave are out of the inventory and still run: they are reached at their addresses.
 # gone=<address>,... gives up hosts that leave and are lost for good, with the AP writes that only they had. They must stay off.
 # Interrupted: the same command goes on, or back if you have put the inventory back. confirm=<the region that serves> where nobody sits at a terminal.
-- name: 1 Open
+- name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
@@ -19,7 +19,7 @@
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
 
-- name: 1 Open
+- name: "1 Open: take the lock"
   hosts: &all zones:operations
   become: true
   any_errors_fatal: true
@@ -28,7 +28,7 @@
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
 
-- name: 2 Preflight
+- name: "2 Preflight: plan the change"
   hosts: *all
   become: true
   any_errors_fatal: true
@@ -54,7 +54,7 @@
     - name: Record that this run may have other nodes than the region
       ansible.builtin.set_fact: {region_changes_nodes: true}
 
-- name: 2 Preflight
+- name: "2 Preflight: check departing hosts"
   hosts: &leaving "{{ 'leaving' if 'leaving' in groups | default([]) else '!all' }}"
   become: true
   any_errors_fatal: true
@@ -65,10 +65,10 @@
     - name: Assert that the hosts that leave answer
       ansible.builtin.import_role: {name: membership, tasks_from: reach}
 
-- name: 2 Preflight
+- name: "2 Preflight: check the inventory"
   ansible.builtin.import_playbook: ../playbooks/preflight.yml
 
-- name: 3 Confirm
+- name: "3 Confirm: review the plan"
   hosts: *all
   become: true
   any_errors_fatal: true
@@ -80,7 +80,7 @@
         evidence_name: "{{ __membership_plan.serving }}"
         evidence_plan: "{{ __membership_plan.lines }}"
 
-- name: 4 Prepare
+- name: "4 Prepare: mark the change as started"
   hosts: *all
   become: true
   any_errors_fatal: true
@@ -98,7 +98,7 @@
         regions: "{{ __membership_plan.during }}"
         app_changing_nodes: "{{ __membership_plan.note.changing }}"
 
-- name: 4 Prepare
+- name: "4 Prepare: drain departing hosts"
   hosts: *leaving
   become: true
   any_errors_fatal: true
@@ -108,13 +108,13 @@
       ansible.builtin.import_role: {name: membership, tasks_from: drain}
 
 # New hosts are made, and their nodes run without a vote. Every instance learns of all nodes, and goes on counting those that it counted.
-- name: 4 Prepare
+- name: "4 Prepare: set up new hosts"
   ansible.builtin.import_playbook: ../playbooks/hosts.yml
 
-- name: 4 Prepare
+- name: "4 Prepare: start new nodes"
   ansible.builtin.import_playbook: ../playbooks/zones.yml
 
-- name: 5 Switch
+- name: "5 Switch: change the membership"
   hosts: *all
   become: true
   any_errors_fatal: true
@@ -138,7 +138,7 @@
         regions: "{{ __membership_plan.after }}"
         app_changing_nodes: []
 
-- name: 5 Switch
+- name: "5 Switch: reconfigure app instances"
   hosts: zones
   become: true
   serial: 1
@@ -150,16 +150,16 @@
     - name: Have every instance know these nodes alone
       ansible.builtin.import_role: {name: app}
 
-- name: 5 Switch
+- name: "5 Switch: DNS"
   ansible.builtin.import_playbook: ../playbooks/names.yml
 
-- name: 5 Switch
+- name: "5 Switch: backups"
   ansible.builtin.import_playbook: ../playbooks/backup.yml
 
-- name: 5 Switch
+- name: "5 Switch: monitoring"
   ansible.builtin.import_playbook: ../playbooks/monitoring.yml
 
-- name: 6 Verify
+- name: "6 Verify: check nodes and zones"
   hosts: zones
   become: true
   any_errors_fatal: true
@@ -172,7 +172,7 @@
     - name: Read and write as a client, through the public names
       ansible.builtin.include_role: {name: drill, tasks_from: client}
 
-- name: 7 Release
+- name: "7 Release: clean up departing hosts"
   hosts: *leaving
   become: true
   any_errors_fatal: true
@@ -187,7 +187,7 @@
       name: Note that the change is over
       ansible.builtin.import_role: {name: membership, tasks_from: done}
 
-- name: 7 Release
+- name: "7 Release: clean up remaining hosts"
   hosts: *all
   become: true
   any_errors_fatal: true
@@ -205,7 +205,7 @@
 
     - *done
 
-- name: 8 Close
+- name: "8 Close: release the lock"
   hosts: *all
   become: true
   tags: always

@@ -9,7 +9,7 @@
 #
 # With --check it shows what would change. to=<version> brings one that ran before, or from which a run went back, instead of what images.yml recorded.
 # Nodes keep their image: an older Redis may not read what a newer one has written, so there is no way back. playbooks/zones.yml gives them the new one.
-- name: 1 Open
+- name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
@@ -28,7 +28,7 @@
               {{ __evidence_run.given | default([]) | select('match', '(app|edge)_') | join(', ') }} is given with -e: the run could not go back from that,
               and the next playbook would undo it. Write it into the inventory.
 
-- name: 1 Open
+- name: "1 Open: take the lock"
   hosts: zones
   become: true
   tags: always
@@ -36,7 +36,7 @@
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
 
-- name: 2 Preflight
+- name: "2 Preflight: plan the rollout"
   hosts: zones
   become: true
   any_errors_fatal: true
@@ -64,7 +64,7 @@
     - name: Show what would change
       ansible.builtin.import_role: {name: versions, tasks_from: plan}
 
-- name: 4 Prepare
+- name: "4 Prepare: pull images and measure the baseline"
   hosts: zones
   become: true
   any_errors_fatal: true
@@ -95,7 +95,7 @@
           - {role: versions, tasks_from: leave, vars: {versions_running: "{{ __versions_to }}"}}
       when: __versions_any and not ansible_check_mode
 
-- name: 4 Prepare
+- name: "4 Prepare: roll out zone by zone"
   hosts: versions_serving:versions_standing_by
   become: true
   serial: 1
@@ -148,7 +148,7 @@
       ansible.builtin.include_role: {name: drill, tasks_from: judge}
       when: (gets_app or gets_edge) and is_asked
 
-- name: 6 Verify
+- name: "6 Verify: test as a client"
   hosts: zones
   become: true
   any_errors_fatal: true
@@ -172,7 +172,7 @@
       vars: {images_recorded: "{{ __versions_to }}"}
       when: __versions_any and not ansible_check_mode
 
-- name: 8 Close
+- name: "8 Close: release the lock"
   hosts: zones
   become: true
   tags: always

@@ -10,7 +10,7 @@
 # What only the returned region holds (acknowledged before the fail-over, and never arrived) is exported into the evidence before it is overwritten. If there is
 # any, the run stops and says how many; run it again with -e replay=safe (write back what nothing has touched since) or -e replay=none.
 # More: confirm=<region> where nobody sits at a terminal; drill=true to measure it, if allowed; dns_failover_epoch=<number> if a name server asks.
-- name: 1 Open
+- name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
@@ -26,7 +26,7 @@
           - right: "{{ replay | default('') in ['', 'safe', 'none'] }}"
             say: "replay is '{{ replay | default('') }}'. Give -e replay=safe or -e replay=none, or leave it out."
 
-- name: 1 Open
+- name: "1 Open: take the lock"
   hosts: zones
   become: true
   any_errors_fatal: true
@@ -44,7 +44,7 @@
       ansible.builtin.include_role: {name: drill, tasks_from: start}
       when: drill_wanted
 
-- name: 2 Preflight
+- name: "2 Preflight: check the active region"
   hosts: zones:!region_{{ to | default('*', true) }}
   become: true
   any_errors_fatal: true
@@ -62,7 +62,7 @@
       delegate_facts: true
       run_once: true
 
-- name: 2 Preflight
+- name: "2 Preflight: check DNS"
   hosts: name_servers
   become: true
   any_errors_fatal: true
@@ -75,7 +75,7 @@
       ansible.builtin.import_role: {name: dns_failover, tasks_from: check_point}
       vars: {dns_failover_region: "{{ to }}", dns_failover_epoch: "{{ hostvars.localhost.serving_epoch | int + 1 }}"}
 
-- name: 3 Confirm
+- name: "3 Confirm: review the plan"
   hosts: region_{{ to | default('') }}
   become: true
   tags: always
@@ -88,7 +88,7 @@
           - "export what only {{ to }} holds, then REPLACE its nodes' data by that of {{ region_other }}"
           - "then {{ region_other }} refuses, {{ to }} takes over when it has everything, and {{ region_other }} follows it"
 
-- name: 4 Prepare
+- name: "4 Prepare: resync the returning region"
   hosts: region_{{ to | default('') }}
   become: true
   any_errors_fatal: true
@@ -111,7 +111,7 @@
       delegate_facts: true
       run_once: true
 
-- name: 5 Switch
+- name: "5 Switch: fence the active region"
   hosts: zones:!region_{{ to | default('*', true) }}
   become: true
   any_errors_fatal: true
@@ -124,7 +124,7 @@
     - name: Stop accepting writes, and wait for the other region to have everything; or go on serving
       ansible.builtin.import_role: {name: region, tasks_from: hand_over, rolespec_validate: false}
 
-- name: 5 Switch
+- name: "5 Switch: DNS"
   hosts: name_servers
   become: true
   any_errors_fatal: true
@@ -137,7 +137,7 @@
     - name: Move the public names
       ansible.builtin.import_role: {name: dns_failover, tasks_from: point, rolespec_validate: false}
 
-- name: 5 Switch
+- name: "5 Switch: promote replicas"
   hosts: region_{{ to | default('') }}
   become: true
   any_errors_fatal: true
@@ -152,7 +152,7 @@
     - name: Let the region serve, and have the nodes that served follow it at once where that needs no copy
       ansible.builtin.import_role: {name: region, tasks_from: take_over, rolespec_validate: false}
 
-- name: 6 Verify
+- name: "6 Verify: test as a client"
   hosts: region_{{ to | default('') }}
   become: true
   tags: always
@@ -162,7 +162,7 @@
     - name: Read and write as a client, through the public names
       ansible.builtin.include_role: {name: drill, tasks_from: client}
 
-- name: 7 Release
+- name: "7 Release: make the old region the standby"
   hosts: zones:!region_{{ to | default('*', true) }}
   become: true
   any_errors_fatal: true
@@ -172,7 +172,7 @@
     - name: Make the nodes that served follow their namesakes, those that need a copy one after the other
       ansible.builtin.import_role: {name: redis_node, tasks_from: follow}
 
-- name: 8 Close
+- name: "8 Close: release the lock"
   hosts: zones
   become: true
   tags: always

@@ -11,7 +11,7 @@
 # region cannot be reached, so that they may still answer whoever reaches them; without=<node or host>,... for nodes of the new region that are not promoted;
 # dns_failover_epoch=<number> if a name server asks for it, because the names were moved under a higher epoch;
 # confirm=<region> where nobody sits at a terminal; drill=true fault=power|partition|none to measure it, where the inventory allows drills.
-- name: 1 Open
+- name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
@@ -29,7 +29,7 @@
           - right: "{{ accept_data_loss | default(0) | duration_seconds is number }}"
             say: "accept_data_loss is '{{ accept_data_loss | default('') }}'. Say how much may be lost, in seconds or with a unit: -e accept_data_loss=10m."
 
-- name: 1 Open
+- name: "1 Open: take the lock"
   hosts: region_{{ to | default('') }}
   become: true
   tags: always
@@ -37,7 +37,7 @@
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
 
-- name: 1 Open
+- name: "1 Open: start the drill, if any"
   hosts: &lost zones:!region_{{ to | default('*', true) }}
   become: true
   any_errors_fatal: true
@@ -64,7 +64,7 @@
       ansible.builtin.include_role: {name: firewall, tasks_from: isolate}
       when: drill_wanted and drill_fault == 'partition'
 
-- name: 2 Preflight
+- name: "2 Preflight: plan the failover"
   hosts: region_{{ to | default('') }}
   become: true
   tags: always
@@ -82,7 +82,7 @@
       delegate_facts: true
       run_once: true
 
-- name: 2 Preflight
+- name: "2 Preflight: check DNS"
   hosts: name_servers
   become: true
   any_errors_fatal: true
@@ -106,7 +106,7 @@
     - name: Record the name servers that answer as a group
       ansible.builtin.group_by: {key: name_servers_reached}
 
-- name: 3 Confirm
+- name: "3 Confirm: review the plan"
   hosts: region_{{ to | default('') }}
   become: true
   tags: always
@@ -119,7 +119,7 @@
         evidence_plan: "{{ ['close ' ~ region_other ~ '; then ' ~ to ~ ' serves, under region epoch ' ~ plan.epoch] + plan.loss + plan.behind }}"
 
 # Without any_errors_fatal: where one host cannot be closed, the others are closed all the same.
-- name: 4 Prepare
+- name: "4 Prepare: fence the old region"
   hosts: *lost
   become: true
   tags: always
@@ -151,7 +151,7 @@
             fail_msg: "This host answers, but cannot be closed. Take its power, and run this again with -e accept_unfenced={{ region }}."
             quiet: true
 
-- name: 5 Switch
+- name: "5 Switch: DNS"
   hosts: name_servers_reached
   become: true
   any_errors_fatal: true
@@ -161,7 +161,7 @@
     - name: Move the public names
       ansible.builtin.import_role: {name: dns_failover, tasks_from: point}
 
-- name: 5 Switch
+- name: "5 Switch: promote replicas"
   hosts: region_{{ to | default('') }}
   become: true
   any_errors_fatal: true
@@ -177,7 +177,7 @@
     - name: Let the region serve
       ansible.builtin.import_role: {name: region, tasks_from: promote}
 
-- name: 6 Verify
+- name: "6 Verify: test as a client"
   hosts: region_{{ to | default('') }}
   become: true
   tags: always
@@ -187,7 +187,7 @@
       ansible.builtin.include_role: {name: drill, tasks_from: client}
       when: __drill_missing | length == 0
 
-- name: 8 Close
+- name: "8 Close: release the lock"
   hosts: region_{{ to | default('') }}
   become: true
   tags: always

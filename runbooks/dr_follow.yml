@@ -9,7 +9,7 @@
 # Command: ansible-playbook runbooks/dr_follow.yml -i inventories/<env> -e to=east -e 'reason="east has power again and shall stand by"'
 #
 # What only the returned region holds is exported first, as in dr_failback.yml: replay=safe or replay=none. confirm=<region> where nobody sits at a terminal.
-- name: 1 Open
+- name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
@@ -25,7 +25,7 @@
           - right: "{{ replay | default('') in ['', 'safe', 'none'] }}"
             say: "replay is '{{ replay | default('') }}'. Give -e replay=safe or -e replay=none, or leave it out."
 
-- name: 1 Open
+- name: "1 Open: take the lock"
   hosts: zones
   become: true
   any_errors_fatal: true
@@ -34,7 +34,7 @@
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
 
-- name: 2 Preflight
+- name: "2 Preflight: check the active region"
   hosts: zones:!region_{{ to | default('*', true) }}
   become: true
   any_errors_fatal: true
@@ -53,7 +53,7 @@
       delegate_facts: true
       run_once: true
 
-- name: 3 Confirm
+- name: "3 Confirm: review the plan"
   hosts: region_{{ to | default('') }}
   become: true
   tags: always
@@ -66,7 +66,7 @@
           - "export what only {{ to }} holds, then REPLACE its nodes' data by that of {{ region_other }}"
           - "{{ region_other }} goes on serving"
 
-- name: 4 Prepare
+- name: "4 Prepare: export unreplicated writes"
   hosts: region_{{ to | default('') }}
   become: true
   any_errors_fatal: true
@@ -76,7 +76,7 @@
       ansible.builtin.import_role: {name: region, tasks_from: come_back}
       vars: {region_epoch: "{{ hostvars.localhost.serving_epoch }}", region_reason: "{{ reason }}"}
 
-- name: 5 Switch
+- name: "5 Switch: start replication"
   hosts: region_{{ to | default('') }}
   become: true
   any_errors_fatal: true
@@ -88,7 +88,7 @@
     - name: Make the nodes follow their namesakes, one after the other
       ansible.builtin.import_role: {name: redis_node, tasks_from: follow}
 
-- name: 6 Verify
+- name: "6 Verify: check replication"
   hosts: region_{{ to | default('') }}
   become: true
   tags: always
@@ -98,7 +98,7 @@
       vars: {region_planned: true}
       when: not ansible_check_mode
 
-- name: 8 Close
+- name: "8 Close: release the lock"
   hosts: zones
   become: true
   tags: always

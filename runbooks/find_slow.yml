@@ -11,7 +11,7 @@
 # stays up and hands requests to other zones; the public names leave it out within seconds. What is out stays out across a reboot. back=<part> starts it again,
 # and so does playbooks/zones.yml, which starts all that the inventory has. While another runbook is at work, `sudo holdfast slow` shows what one host sees.
 # To look, it writes some keys as a client, and five blocks beside each node's data: only a write says how long a disk takes.
-- name: 1 Open
+- name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
@@ -30,7 +30,7 @@
               {{ groups.zones | first }}/app_cp_1; hosts are {{ groups.zones | join(', ') }}. A node or container name alone is ambiguous, as several
               hosts have it. Without out and back this run only looks.
 
-- name: 1 Open
+- name: "1 Open: take the lock"
   hosts: zones
   become: true
   tags: always
@@ -38,7 +38,7 @@
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
 
-- name: 2 Preflight
+- name: "2 Preflight: measure latency"
   hosts: zones
   become: true
   any_errors_fatal: true
@@ -70,7 +70,7 @@
       when: part_named
   vars: &part {part_named: "{{ out is defined or back is defined }}"}
 
-- name: 3 Confirm
+- name: "3 Confirm: review the plan"
   hosts: zones
   become: true
   any_errors_fatal: true
@@ -86,7 +86,7 @@
           - "{{ 'the others serve meanwhile, and it stays out until back=' ~ out if out is defined else 'it serves again' }}"
       when: part_named
 
-- name: 5 Switch
+- name: "5 Switch: stop or start the part"
   hosts: zones
   become: true
   any_errors_fatal: true
@@ -120,7 +120,7 @@
       ansible.builtin.include_role: {name: app, tasks_from: start}
       when: part_here and back is defined and __slow_plan.replicas | length > 0 and not ansible_check_mode
 
-- name: 6 Verify
+- name: "6 Verify: measure again"
   hosts: zones
   become: true
   any_errors_fatal: true
@@ -139,7 +139,7 @@
       when: part_named and not ansible_check_mode
       block: [*client, *look, *seen, *tell]
 
-- name: 8 Close
+- name: "8 Close: release the lock"
   hosts: zones
   become: true
   tags: always

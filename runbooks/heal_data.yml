@@ -10,7 +10,7 @@
 # Arguments: face=cp|ap with key=<key> for that key only; confirm=<region> where nobody sits at a terminal. With --check it only shows. Where all is alike,
 # or nothing can be healed, it asks nothing. What has another cure is named with the command: entries of the future, a node that lost much, two contents of a
 # CP key, and keys that may have been deleted.
-- name: 1 Open
+- name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
@@ -25,7 +25,7 @@
               face is '{{ face | default('') }}', key is '{{ key | default('') }}'. For one key give both, as -e face=cp -e key=<key>, or -e face=ap; for all
               keys leave both out.
 
-- name: 1 Open
+- name: "1 Open: take the lock"
   hosts: zones
   become: true
   tags: always
@@ -33,7 +33,7 @@
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
 
-- name: 2 Preflight
+- name: "2 Preflight: detect the active region"
   hosts: zones
   become: true
   tags: always
@@ -47,7 +47,7 @@
     - name: Record it as groups
       ansible.builtin.group_by: {key: "side_{{ __restore_region_side }}"}
 
-- name: 2 Preflight
+- name: "2 Preflight: compare the nodes"
   hosts: side_restored
   become: true
   any_errors_fatal: true
@@ -56,7 +56,7 @@
     - name: Show in what its nodes differ, and why
       ansible.builtin.import_role: {name: region, tasks_from: differences}
 
-- name: 3 Confirm
+- name: "3 Confirm: review the plan"
   hosts: side_restored
   become: true
   any_errors_fatal: true
@@ -71,7 +71,7 @@
           - "a write whose outcome was not known counts as written afterwards, as after any read that meets it"
       when: __region_differences.healable > 0
 
-- name: 5 Switch
+- name: "5 Switch: repair the keys"
   hosts: side_restored
   become: true
   any_errors_fatal: true
@@ -85,7 +85,7 @@
       ansible.builtin.include_role: {name: region, tasks_from: heal}
       when: __region_differences.healable > 0 and not ansible_check_mode
 
-- name: 6 Verify
+- name: "6 Verify: compare again"
   hosts: side_restored
   become: true
   any_errors_fatal: true
@@ -98,7 +98,7 @@
     - name: Read and write as a client, through the public names
       ansible.builtin.include_role: {name: drill, tasks_from: client}
 
-- name: 8 Close
+- name: "8 Close: release the lock"
   hosts: zones
   become: true
   tags: always

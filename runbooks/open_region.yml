@@ -12,7 +12,7 @@
 # only that one has. More arguments: accept_data_loss=<seconds> when the other region served later; accept_unfenced=<region> when the other region or its hosts
 # cannot be reached, so that they may still answer whoever reaches them; without=<node or host>,... for nodes of this region that are gone for good;
 # dns_failover_epoch=<number> if a name server asks for it; confirm=<region> where nobody sits at a terminal.
-- name: 1 Open
+- name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
@@ -28,7 +28,7 @@
           - right: "{{ accept_data_loss | default(0) | duration_seconds is number }}"
             say: "accept_data_loss is '{{ accept_data_loss | default('') }}'. Say how much may be lost, in seconds or with a unit: -e accept_data_loss=10m."
 
-- name: 1 Open
+- name: "1 Open: take the lock"
   hosts: region_{{ to | default('') }}
   become: true
   tags: always
@@ -36,7 +36,7 @@
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
 
-- name: 2 Preflight
+- name: "2 Preflight: compare the regions"
   hosts: region_{{ to | default('') }}
   become: true
   any_errors_fatal: true
@@ -56,7 +56,7 @@
       delegate_facts: true
       run_once: true
 
-- name: 2 Preflight
+- name: "2 Preflight: check the other region"
   hosts: &other zones:!region_{{ to | default('*', true) }}
   become: true
   any_errors_fatal: true
@@ -77,7 +77,7 @@
       delegate_facts: true
       run_once: true
 
-- name: 2 Preflight
+- name: "2 Preflight: check DNS"
   hosts: name_servers
   become: true
   any_errors_fatal: true
@@ -101,7 +101,7 @@
     - name: Record the name servers that answer as a group
       ansible.builtin.group_by: {key: name_servers_reached}
 
-- name: 3 Confirm
+- name: "3 Confirm: review the plan"
   hosts: region_{{ to | default('') }}
   become: true
   tags: always
@@ -117,7 +117,7 @@
           - "{{ opening.lines | last }}"
 
 # Without any_errors_fatal: where one host cannot do it, the others do it all the same.
-- name: 4 Prepare
+- name: "4 Prepare: fence the other region"
   hosts: *other
   become: true
   tags: always
@@ -140,7 +140,7 @@
             fail_msg: "This host answers, but cannot be closed. Take its power, and run this again with -e accept_unfenced={{ region }}."
             quiet: true
 
-- name: 4 Prepare
+- name: "4 Prepare: start the services"
   hosts: region_{{ to | default('') }}
   become: true
   any_errors_fatal: true
@@ -149,7 +149,7 @@
     - name: Start what a move that was given up has stopped
       ansible.builtin.import_role: {name: region, tasks_from: start}
 
-- name: 5 Switch
+- name: "5 Switch: DNS"
   hosts: name_servers_reached
   become: true
   any_errors_fatal: true
@@ -159,7 +159,7 @@
     - name: Point the public names at the region
       ansible.builtin.import_role: {name: dns_failover, tasks_from: point}
 
-- name: 5 Switch
+- name: "5 Switch: activate the region"
   hosts: region_{{ to | default('') }}
   become: true
   any_errors_fatal: true
@@ -173,7 +173,7 @@
     - name: Let the region serve
       ansible.builtin.import_role: {name: region, tasks_from: open}
 
-- name: 6 Verify
+- name: "6 Verify: test as a client"
   hosts: region_{{ to | default('') }}
   become: true
   tags: always
@@ -183,7 +183,7 @@
       ansible.builtin.include_role: {name: drill, tasks_from: client}
       when: __drill_missing | length == 0
 
-- name: 8 Close
+- name: "8 Close: release the lock"
   hosts: region_{{ to | default('') }}
   become: true
   tags: always

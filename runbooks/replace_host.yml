@@ -13,7 +13,7 @@
 #    An old host that still runs at its old address is taken out of service first.
 # 3. Run the same command. It does what playbooks/site.yml does, and all hosts learn of the new one. Interrupted: the same command goes on.
 # confirm=<host> where nobody sits at a terminal.
-- name: 1 Open
+- name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
@@ -32,7 +32,7 @@
       ansible.builtin.import_role: {name: region, tasks_from: login}
       run_once: true
 
-- name: 1 Open
+- name: "1 Open: take the lock"
   hosts: &all zones:operations
   become: true
   tags: always
@@ -47,7 +47,7 @@
         quiet: true
       run_once: true
 
-- name: 2 Preflight
+- name: "2 Preflight: plan the replacement"
   hosts: *all
   become: true
   any_errors_fatal: true
@@ -73,10 +73,10 @@
       vars: {upkeep_nodes: "{{ __upkeep_plan.nodes }}"}
       when: __upkeep_plan.before != '' and inventory_hostname == __upkeep_plan.asked
 
-- name: 2 Preflight
+- name: "2 Preflight: check the inventory"
   ansible.builtin.import_playbook: ../playbooks/preflight.yml
 
-- name: 3 Confirm
+- name: "3 Confirm: review the plan"
   hosts: &host "{{ host | default('none_given', true) }}"
   become: true
   any_errors_fatal: true
@@ -88,7 +88,7 @@
         evidence_name: "{{ host }}"
         evidence_plan: "{{ __upkeep_steps }}"
 
-- name: 4 Prepare
+- name: "4 Prepare: mark the new host"
   hosts: *host
   become: true
   any_errors_fatal: true
@@ -99,7 +99,7 @@
       vars: {upkeep_work: replace}
       when: not __upkeep_plan.lives
 
-- name: 5 Switch
+- name: "5 Switch: drain the old host"
   hosts: *host
   become: true
   any_errors_fatal: true
@@ -119,7 +119,7 @@
       vars: {ansible_host: "{{ __upkeep_plan.before }}"}
       when: not ansible_check_mode and hostvars[__upkeep_plan.asked or inventory_hostname].__upkeep_before_runs | default(false)
 
-- name: 5 Switch
+- name: "5 Switch: stop if the old host is still in place"
   hosts: *all
   become: true
   tags: always
@@ -138,10 +138,10 @@
           ansible.builtin.include_role: {name: evidence, tasks_from: close}
 
 # What site.yml does. A long part must not let the lock grow old.
-- name: 5 Switch
+- name: "5 Switch: set up the host"
   ansible.builtin.import_playbook: ../playbooks/hosts.yml
 
-- name: 5 Switch
+- name: "5 Switch: renew the lock after host setup"
   hosts: *all
   become: true
   tags: always
@@ -150,34 +150,34 @@
       name: Renew the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: renew}
 
-- name: 5 Switch
+- name: "5 Switch: images"
   ansible.builtin.import_playbook: ../playbooks/images.yml
 
-- name: 5 Switch
+- name: "5 Switch: renew the lock after images"
   hosts: *all
   become: true
   tags: always
   tasks: [*renew]
 
-- name: 5 Switch
+- name: "5 Switch: start the zone"
   ansible.builtin.import_playbook: ../playbooks/zones.yml
 
-- name: 5 Switch
+- name: "5 Switch: renew the lock after the zone"
   hosts: *all
   become: true
   tags: always
   tasks: [*renew]
 
-- name: 5 Switch
+- name: "5 Switch: DNS"
   ansible.builtin.import_playbook: ../playbooks/names.yml
 
-- name: 5 Switch
+- name: "5 Switch: backups"
   ansible.builtin.import_playbook: ../playbooks/backup.yml
 
-- name: 5 Switch
+- name: "5 Switch: monitoring"
   ansible.builtin.import_playbook: ../playbooks/monitoring.yml
 
-- name: 6 Verify
+- name: "6 Verify: check replication"
   hosts: zones
   become: true
   any_errors_fatal: true
@@ -187,7 +187,7 @@
       ansible.builtin.include_role: {name: upkeep, tasks_from: back}
       when: __upkeep_plan.votes and inventory_hostname != host and upkeep_nodes | intersect(__upkeep_plan.nodes) | length > 0 and not ansible_check_mode
 
-- name: 6 Verify
+- name: "6 Verify: check the new host"
   hosts: *host
   become: true
   any_errors_fatal: true
@@ -203,7 +203,7 @@
     - name: Note that it has taken the old one's place
       ansible.builtin.include_role: {name: upkeep, tasks_from: done}
 
-- name: 8 Close
+- name: "8 Close: release the lock"
   hosts: *all
   become: true
   tags: always

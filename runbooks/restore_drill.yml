@@ -10,7 +10,7 @@
 #
 # Arguments: host=<inventory name> and node=<name> (all of them unless given), to=<moment as 2026-05-01T10:14:59Z> (the newest backup unless given; the drill
 # fails when that is too old).
-- name: 1 Open
+- name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
@@ -23,7 +23,7 @@
           - right: "{{ to | default('newest') == 'newest' or not to | timestamp_error }}"
             say: "-e to={{ to | default('') | timestamp_error }} Or leave it out for the newest backups."
 
-- name: 1 Open
+- name: "1 Open: take the lock"
   hosts: operations
   become: true
   any_errors_fatal: true
@@ -32,7 +32,7 @@
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
 
-- name: 2 Preflight
+- name: "2 Preflight: find the backups"
   hosts: operations
   become: true
   any_errors_fatal: true
@@ -49,7 +49,7 @@
       ansible.builtin.import_role: {name: restore, tasks_from: refresh}
       vars: {restore_to: "{{ backup_drill_to }}", restore_backups: "{{ __backup_drilled }}"}
 
-- name: 6 Verify
+- name: "6 Verify: test the backups"
   hosts: operations
   become: true
   any_errors_fatal: true
@@ -73,7 +73,7 @@
         __backup_drill_bad: "{{ __backup_drill_results | rejectattr('event', 'eq', 'RESTORE_VERIFIED') | list }}"
       when: not ansible_check_mode
 
-- name: 8 Close
+- name: "8 Close: release the lock"
   hosts: operations
   become: true
   tags: always

@@ -11,7 +11,7 @@
 # (100), above which it refuses; confirm=<key or prefix> with write=yes where nobody sits at a terminal; restore_from=repository as in restore_region.yml.
 # A key that somebody writes between the look and the writing back is left alone and named. One that was deleted at the moment is shown, and left as it is. The
 # values lie in the run's evidence directory, readable by the operator alone: remove them when they are not needed any more.
-- name: 1 Open
+- name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
@@ -28,7 +28,7 @@
           - right: "{{ not to | default('') | timestamp_error }}"
             say: "-e to={{ to | default('') | timestamp_error }}"
 
-- name: 1 Open
+- name: "1 Open: take the lock"
   hosts: zones
   become: true
   tags: always
@@ -36,7 +36,7 @@
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
 
-- name: 2 Preflight
+- name: "2 Preflight: detect the active region"
   hosts: zones
   become: true
   tags: always
@@ -50,7 +50,7 @@
     - name: Record it as groups
       ansible.builtin.group_by: {key: "side_{{ __restore_region_side }}"}
 
-- name: 2 Preflight
+- name: "2 Preflight: read the keys from backups"
   hosts: side_restored
   become: true
   any_errors_fatal: true
@@ -91,7 +91,7 @@
       ansible.builtin.include_role: {name: drill, tasks_from: beside}
       when: not ansible_check_mode
 
-- name: 3 Confirm
+- name: "3 Confirm: review the plan"
   hosts: side_restored
   become: true
   any_errors_fatal: true
@@ -105,7 +105,7 @@
         evidence_plan: ["write back what differs of the keys above, as they were at {{ restore_to }}, by ordinary writes on the face {{ drill_face }}"]
       when: write_wanted | bool
 
-- name: 5 Switch
+- name: "5 Switch: write the keys back"
   hosts: side_restored
   become: true
   any_errors_fatal: true
@@ -116,7 +116,7 @@
       ansible.builtin.include_role: {name: drill, tasks_from: replay}
       when: write_wanted | bool
 
-- name: 6 Verify
+- name: "6 Verify: read the keys again"
   hosts: side_restored
   become: true
   any_errors_fatal: true
@@ -128,7 +128,7 @@
       when: write_wanted | bool and not ansible_check_mode
       vars: {drill_replay_file: "{{ drill_extracts_directory }}/afterwards.jsonl"}
 
-- name: 7 Release
+- name: "7 Release: remove the staged data"
   hosts: side_restored
   become: true
   any_errors_fatal: true
@@ -138,7 +138,7 @@
     - name: Remove the data of the moment
       ansible.builtin.import_role: {name: restore_region, tasks_from: remove}
 
-- name: 8 Close
+- name: "8 Close: release the lock"
   hosts: zones
   become: true
   tags: always

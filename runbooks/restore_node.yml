@@ -13,7 +13,7 @@
 # to=newest (the newest backup), to=2026-05-01T10:14:59Z (a moment), to=nothing (empty). undo=<run> instead puts back what that run kept; its name is that
 # of the run's evidence. restore_from=repository takes the copy in the repository even if this host has a backup. confirm=<node> where nobody sits
 # at a terminal; drill=true with a measuring client, where allowed. For a new host use replace_host.yml.
-- name: 1 Open
+- name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
@@ -38,7 +38,7 @@
               Give -e node=<one of its nodes>; node is {{ node | default('', true) or 'not given' }}; {{ host | default('', true) or 'no host' }} has
               {{ nodes_there | join(', ') or 'none' }}.
 
-- name: 1 Open
+- name: "1 Open: take the lock"
   hosts: zones
   become: true
   tags: always
@@ -62,7 +62,7 @@
       ansible.builtin.include_role: {name: drill, tasks_from: start}
       when: drill_wanted
 
-- name: 2 Preflight
+- name: "2 Preflight: check the backup and the quorum"
   hosts: &host "{{ host | default('none_given', true) }}"
   become: true
   any_errors_fatal: true
@@ -86,7 +86,7 @@
     - name: Assert that the region serves without the node
       ansible.builtin.import_role: {name: restore, tasks_from: others}
 
-- name: 3 Confirm
+- name: "3 Confirm: review the plan"
   hosts: *host
   become: true
   tags: always
@@ -108,7 +108,7 @@
           - "what it has now is kept under the name of this run; undo=<run> brings it back"
           - "it does not vote until the others have healed it. They serve meanwhile; if one more of them fails, the CP face stops"
 
-- name: 4 Prepare
+- name: "4 Prepare: stage the data"
   hosts: *host
   become: true
   any_errors_fatal: true
@@ -124,7 +124,7 @@
       ansible.builtin.include_role: {name: restore, tasks_from: make}
       when: undo is not defined
 
-- name: 5 Switch
+- name: "5 Switch: swap the data and repair"
   hosts: *host
   become: true
   any_errors_fatal: true
@@ -154,7 +154,7 @@
     - name: Have the others heal the node, and let it vote
       ansible.builtin.import_role: {name: restore, tasks_from: repair}
 
-- name: 6 Verify
+- name: "6 Verify: check the node"
   hosts: *host
   become: true
   any_errors_fatal: true
@@ -168,7 +168,7 @@
     - name: Read and write as a client, through the public names
       ansible.builtin.include_role: {name: drill, tasks_from: client}
 
-- name: 8 Close
+- name: "8 Close: release the lock"
   hosts: zones
   become: true
   tags: always

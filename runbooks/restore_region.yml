@@ -10,7 +10,7 @@
 # The data of before stays on the hosts as <node>.before-<run>; playbooks/leftovers.yml lists it. After an interruption the same command goes on; a run that
 # exchanged no data yet is given up with -e abandon=<run>. More: without=<node or host>,... for nodes that are gone, or emptied before they return;
 # accept_unseen=<region> if nobody promotes the other one, which does not answer; restore_from=repository; confirm=<region> where nobody is at a terminal.
-- name: 1 Open
+- name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
@@ -27,7 +27,7 @@
           - right: "{{ to | default('', true) == '' or not to | timestamp_error }}"
             say: "-e to={{ to | default('') | timestamp_error }}"
 
-- name: 1 Open
+- name: "1 Open: take the lock"
   hosts: zones
   become: true
   tags: always
@@ -35,7 +35,7 @@
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
 
-- name: 2 Preflight
+- name: "2 Preflight: detect the active region"
   hosts: zones
   become: true
   tags: always
@@ -49,7 +49,7 @@
     - name: Record it as groups
       ansible.builtin.group_by: {key: "side_{{ __restore_region_side }}"}
 
-- name: 2 Preflight
+- name: "2 Preflight: stage and preview the restore"
   hosts: side_restored
   become: true
   any_errors_fatal: true
@@ -91,7 +91,7 @@
       ansible.builtin.include_role: {name: restore_region, tasks_from: preview}
       when: forward | bool and not ansible_check_mode and not __restore_region_plan.begun
 
-- name: 3 Confirm
+- name: "3 Confirm: review the plan"
   hosts: side_restored
   become: true
   any_errors_fatal: true
@@ -104,7 +104,7 @@
         evidence_name: "{{ region }}"
         evidence_plan: "{{ __restore_region_plan.lines + __restore_region_previews | default([]) + __restore_region_examples | default([]) }}"
 
-- name: 5 Switch
+- name: "5 Switch: swap the data"
   hosts: side_restored
   become: true
   any_errors_fatal: true
@@ -148,7 +148,7 @@
     - name: Write that the restore has ended and can be taken back, whatever is wrong with the standby region
       ansible.builtin.import_role: {name: restore_region, tasks_from: end}
 
-- name: 6 Verify
+- name: "6 Verify: check clients and the standby"
   hosts: side_restored
   become: true
   any_errors_fatal: true
@@ -161,7 +161,7 @@
     - name: Verify that the standby region holds what was restored
       ansible.builtin.import_role: {name: restore_region, tasks_from: verify}
 
-- name: 8 Close
+- name: "8 Close: release the lock"
   hosts: zones
   become: true
   tags: always

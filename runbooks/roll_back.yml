@@ -10,7 +10,7 @@
 # to=previous is what ran before; to=<version> one of those in versions.lock.yml beside the inventory. With --check it shows what would change.
 # Each zone serves meanwhile with one instance less of each face. rollout_hosts_at_once=1 takes one zone at a time.
 # Nodes and secrets stay as they are. If settings go back, correct the inventory afterwards: until then playbooks refuse to bring the others again.
-- name: 1 Open
+- name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
@@ -28,7 +28,7 @@
               {{ __evidence_run.given | default([]) | select('match', '(app|edge)_') | join(', ') }} is given with -e, and the version has its own:
               leave it out.
 
-- name: 1 Open
+- name: "1 Open: take the lock"
   hosts: zones
   become: true
   tags: always
@@ -36,7 +36,7 @@
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
 
-- name: 2 Preflight
+- name: "2 Preflight: select the version"
   hosts: zones
   become: true
   any_errors_fatal: true
@@ -58,7 +58,7 @@
     - name: Show what would change
       ansible.builtin.import_role: {name: versions, tasks_from: plan}
 
-- name: 3 Confirm
+- name: "3 Confirm: show the plan"
   hosts: zones
   become: true
   any_errors_fatal: true
@@ -72,7 +72,7 @@
         evidence_confirmed: "{{ to | string }}"
         evidence_plan: ["every zone runs {{ __versions_to.version }}, first one of each region, then two at a time"]
 
-- name: 4 Prepare
+- name: "4 Prepare: pull images"
   hosts: zones
   become: true
   any_errors_fatal: true
@@ -82,7 +82,7 @@
       ansible.builtin.include_role: {name: versions, tasks_from: fetch}
       when: __versions_any and not ansible_check_mode
 
-- name: 5 Switch
+- name: "5 Switch: record the rollback"
   hosts: zones
   become: true
   any_errors_fatal: true
@@ -104,7 +104,7 @@
       when: __versions_any and not ansible_check_mode
 
 # One zone shows that the version still runs, then two go at a time. Both regions side by side, so the one that serves never waits for the other.
-- name: 5 Switch
+- name: "5 Switch: roll back the zones"
   hosts: "{{ turns | flatten or 'zones' }}"
   become: true
   serial: "{{ rollout_hosts_at_once | default(turns | map('length') | list or 1) }}"
@@ -132,7 +132,7 @@
       ansible.builtin.include_role: {name: app, tasks_from: ready}
       when: __versions_behind | length > 0 and not ansible_check_mode
 
-- name: 6 Verify
+- name: "6 Verify: test as a client"
   hosts: zones
   become: true
   any_errors_fatal: true
@@ -148,7 +148,7 @@
       vars: {versions_running: "{{ __versions_to }}"}
       when: __versions_any and not ansible_check_mode
 
-- name: 8 Close
+- name: "8 Close: release the lock"
   hosts: zones
   become: true
   tags: always

@@ -10,7 +10,7 @@
 #
 # The CA takes three runs, renew=ca with stage=accept (both are trusted; hand pki_ca_file out to clients then), stage=use (the new one signs) and stage=drop
 # (the new one alone). An interrupted run is started again with the same command. confirm=leaves|<stage> where nobody sits at a terminal.
-- name: 1 Open
+- name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
@@ -25,7 +25,7 @@
           - right: "{{ renew | default('') != 'ca' or stage | default('') in ['accept', 'use', 'drop'] }}"
             say: "stage is '{{ stage | default('') }}'. A new CA takes three runs: -e stage=accept, then use, then drop."
 
-- name: 1 Open
+- name: "1 Open: take the lock"
   hosts: zones:operations
   become: true
   any_errors_fatal: true
@@ -34,7 +34,7 @@
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
 
-- name: 2 Preflight
+- name: "2 Preflight: check the stage"
   hosts: zones:operations
   become: true
   any_errors_fatal: true
@@ -56,7 +56,7 @@
       ansible.builtin.include_role: {name: pki, tasks_from: served}
       when: step == 'drop'
 
-- name: 3 Confirm
+- name: "3 Confirm: review the plan"
   hosts: zones:operations
   become: true
   tags: always
@@ -71,7 +71,7 @@
             'use': 'new keys and certificates for every service, signed by the new CA; clients that do not trust it yet will refuse them',
             'drop': 'the old CA is trusted no more, and its key removed'}[step] }}"
 
-- name: 4 Prepare
+- name: "4 Prepare: trust the new CA"
   hosts: zones:operations
   become: true
   serial: 1
@@ -90,7 +90,7 @@
       ansible.builtin.include_role: {name: pki, tasks_from: reload}
       when: step == 'accept' and not ansible_check_mode
 
-- name: 5 Switch
+- name: "5 Switch: issue new certificates"
   hosts: zones:operations
   become: true
   serial: 1
@@ -109,7 +109,7 @@
       ansible.builtin.include_role: {name: pki, tasks_from: reload}
       when: step in ['leaves', 'use'] and not ansible_check_mode
 
-- name: 6 Verify
+- name: "6 Verify: check the served certificates"
   hosts: zones:operations
   become: true
   tags: always
@@ -121,7 +121,7 @@
     - name: Read and write as a client, through the public names
       ansible.builtin.include_role: {name: drill, tasks_from: client}
 
-- name: 7 Release
+- name: "7 Release: drop the old CA"
   hosts: zones:operations
   become: true
   serial: 1
@@ -140,7 +140,7 @@
       ansible.builtin.include_role: {name: pki, tasks_from: reload}
       when: step == 'drop' and not ansible_check_mode
 
-- name: 8 Close
+- name: "8 Close: release the lock"
   hosts: zones:operations
   become: true
   tags: always

@@ -12,7 +12,7 @@
 # that the old key signed have ended by then), stage=drop, after which the old are refused. stage=accept stops half-way. An interrupted run is started again
 # with the same command.
 # More arguments: only=redis,secret_key,tokens,registry (some of them) for fewer; confirm=<stage> where nobody sits at a terminal.
-- name: 1 Open
+- name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
@@ -30,7 +30,7 @@
           - right: "{{ (only | default('', true)).split(',') | map('trim') | select | difference(kinds) | length == 0 }}"
             say: "only is '{{ only | default('') }}'. It takes redis, secret_key, tokens and registry, with commas between; leave it out for all."
 
-- name: 1 Open
+- name: "1 Open: take the lock"
   hosts: zones:operations
   become: true
   any_errors_fatal: true
@@ -39,7 +39,7 @@
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
 
-- name: 2 Preflight
+- name: "2 Preflight: check the stage"
   hosts: zones:operations
   become: true
   any_errors_fatal: true
@@ -53,7 +53,7 @@
       # Rotating the tokens is how a lost one is replaced.
       vars: {drill_credentials: "{{ ['ca'] if 'tokens' in __rotation_kinds and 'use' in __rotation_plan else ['token', 'ca'] }}"}
 
-- name: 3 Confirm
+- name: "3 Confirm: review the plan"
   hosts: zones:operations
   become: true
   tags: always
@@ -64,7 +64,7 @@
         evidence_name: "{{ stage }}"
         evidence_plan: ["rotate {{ __rotation_kinds | join(', ') }}: {{ __rotation_plan | join(', then ') }}"]
 
-- name: 4 Prepare
+- name: "4 Prepare: accept the new secrets"
   hosts: zones:operations
   become: true
   serial: 1
@@ -85,7 +85,7 @@
       ansible.builtin.include_role: {name: rotation, tasks_from: roll_out}
       when: rotation_step in __rotation_steps
 
-- name: 5 Switch
+- name: "5 Switch: use the new secrets"
   hosts: zones:operations
   become: true
   serial: 1
@@ -106,7 +106,7 @@
       ansible.builtin.include_role: {name: rotation, tasks_from: roll_out}
       when: rotation_step in __rotation_steps
 
-- name: 6 Verify
+- name: "6 Verify: test as a client"
   hosts: zones:operations
   become: true
   tags: always
@@ -118,7 +118,7 @@
       ansible.builtin.include_role: {name: rotation, tasks_from: reached}
       when: __rotation_steps | length > 0 and 'drop' not in __rotation_steps
 
-- name: 7 Release
+- name: "7 Release: drop the old secrets"
   hosts: zones:operations
   become: true
   serial: 1
@@ -139,7 +139,7 @@
       ansible.builtin.include_role: {name: rotation, tasks_from: roll_out}
       when: rotation_step in __rotation_steps
 
-- name: 7 Release
+- name: "7 Release: check that old secrets are rejected"
   hosts: zones:operations
   become: true
   any_errors_fatal: true
@@ -153,7 +153,7 @@
       ansible.builtin.include_role: {name: rotation, tasks_from: over}
       when: "'drop' in __rotation_steps"
 
-- name: 8 Close
+- name: "8 Close: release the lock"
   hosts: zones:operations
   become: true
   tags: always

@@ -10,7 +10,7 @@
 #
 # reboot=true restarts every host, reboot=false none. A host that does not come back ends the run before the next one is touched. The same command goes on
 # there. confirm=update where nobody sits at a terminal.
-- name: 1 Open
+- name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
@@ -23,7 +23,7 @@
           - right: "{{ reboot | default('') | string | lower in ['', 'true', 'false'] }}"
             say: "reboot is '{{ reboot | default('') }}'. Give -e reboot=true, -e reboot=false, or leave it out to restart what needs it. Nothing was changed."
 
-- name: 1 Open
+- name: "1 Open: take the lock"
   hosts: &all zones:operations
   become: true
   tags: always
@@ -31,7 +31,7 @@
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
 
-- name: 2 Preflight
+- name: "2 Preflight: list pending updates"
   hosts: *all
   become: true
   any_errors_fatal: true
@@ -50,7 +50,7 @@
     - name: Record which hosts that are
       ansible.builtin.import_role: {name: upkeep, tasks_from: chosen}
 
-- name: 3 Confirm
+- name: "3 Confirm: review the plan"
   hosts: *all
   become: true
   any_errors_fatal: true
@@ -63,7 +63,7 @@
         evidence_plan: "{{ __upkeep_chosen.lines }}"
       when: __upkeep_chosen.hosts | length > 0
 
-- name: 4 Prepare
+- name: "4 Prepare: mark the hosts"
   hosts: *all
   become: true
   any_errors_fatal: true
@@ -73,7 +73,7 @@
       ansible.builtin.include_role: {name: upkeep, tasks_from: begin}
       when: inventory_hostname in __upkeep_chosen.hosts
 
-- name: 5 Switch
+- name: "5 Switch: update one host at a time"
   hosts: *all
   become: true
   serial: 1
@@ -114,7 +114,7 @@
         - name: Note that it is done
           ansible.builtin.include_role: {name: upkeep, tasks_from: done}
 
-- name: 6 Verify
+- name: "6 Verify: test as a client"
   hosts: *all
   become: true
   any_errors_fatal: true
@@ -123,7 +123,7 @@
     - name: Read and write as a client, through the public names
       ansible.builtin.include_role: {name: drill, tasks_from: client}
 
-- name: 8 Close
+- name: "8 Close: release the lock"
   hosts: *all
   become: true
   tags: always

@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 from loaded_ansible import playbook
-from runbook_stage import FOUND, GIVEN, ROOT, Stage, plays
+from runbook_stage import FOUND, GIVEN, ROOT, Stage, phase_of, plays
 
 RUNBOOKS = sorted(path.stem for path in (ROOT / "runbooks").glob("*.yml"))
 #: One stands for all in `bin/test`, and `bin/test proofs` has every one.
@@ -42,7 +42,7 @@ def test_no_phase_begins_after_one_that_failed(stage, runbook):
     steps = [(play, *whole.first_of(play)) for play in whole.reached]
     for (play, _, host), ended in zip(steps, stage.runs(runbook, [{"broken": call} for _, call, _ in steps]), strict=True):
         assert ended.code == 2 and ended.reached == [other for other in whole.reached if other <= play], ended.said
-        phase = f"phase {plays(runbook)[play]['name']}"
+        phase = f"phase {phase_of(plays(runbook)[play])}"
         assert f"The run ended in {phase}, as {host} failed at" in ended.said and "NOT ALL" not in ended.said, ended.said
         assert ended.records or phase == "phase 1 Open", "there is a record as soon as one host is locked"
         for record in ended.records:
@@ -61,11 +61,11 @@ def test_no_phase_begins_after_one_that_did_not_reach_its_hosts(stage, runbook):
             assert (ended.code, ended.reached) == (0, whole.reached), ended.said
             continue
         first = plays(runbook)[needed[0]]
-        if first["name"] == "1 Open" and "any_errors_fatal" not in first and whole.hosts(needed[0]) != [dead]:
+        if phase_of(first) == "1 Open" and "any_errors_fatal" not in first and whole.hosts(needed[0]) != [dead]:
             assert ended.code == 4 and dead not in [host for _, _, host in ended.called], ended.said
             continue
         assert ended.code != 0 and max(ended.reached, default=0) <= needed[0], ended.said
-        assert f"The run ended in phase {first['name']}, as {dead} did not answer" in ended.said, ended.said
+        assert f"The run ended in phase {phase_of(first)}, as {dead} did not answer" in ended.said, ended.said
 
 
 @pytest.mark.parametrize("runbook", sorted(NEEDED))

@@ -63,6 +63,8 @@ def runbooks_have_their_phases(root: Path) -> list[str]:
         for match in found:
             if match[2] not in PHASES or PHASES.index(match[2]) + 1 != int(match[1]):
                 wrong.append(f"{path.name}: {match[0]!r} is no phase; they are " + ", ".join(f"{n} {p}" for n, p in enumerate(PHASES, 1)))
+        names = [play.get("name") for play in load(path)]
+        wrong += [f"{path.name}: several plays are named {name!r}" for name in set(names) if names.count(name) > 1]
         if numbers != sorted(numbers):
             wrong.append(f"{path.name}: the phases are out of order: {numbers}")
         for needed in ("Open", "Preflight", "Verify", "Close"):
@@ -107,7 +109,7 @@ def runbooks_leave_evidence(root: Path) -> list[str]:
                     entered.append(used.get("tasks_from", "main"))
                     if entered[-1] == "open" and play.get("tags") not in ("always", ["always"]):
                         wrong.append(f"{path.name}: the play that opens the run has no tags: always")
-        needed = ["open", "close"] + (["confirm"] if re.search(r"^ *- name: 5 Switch", path.read_text(), re.M) else [])
+        needed = ["open", "close"] + (["confirm"] if re.search(r'^ *- name: "?5 Switch', path.read_text(), re.M) else [])
         wrong += [f"{path.name}: does not import role evidence, tasks_from: {verb}" for verb in needed if verb not in entered]
     return wrong
 
@@ -210,6 +212,7 @@ BREAKS: list[Break] = [
     (plays_have_tags, "playbooks/zones.yml", ", tags: [lamp]", ""),
     (runbooks_have_their_phases, "runbooks/close.yml", "5 Switch", "5 Cutover"),
     (runbooks_have_their_phases, "runbooks/close.yml", "5 Switch", "4 Switch"),
+    (runbooks_have_their_phases, "runbooks/close.yml", "1 Open the run", "1 Open"),
     (runbooks_have_their_phases, "runbooks/close.yml", "6 Verify", "2 Preflight"),
     (runbooks_have_their_phases, "runbooks/close.yml", "- name: 8 Close\n", "- name: The end\n"),
     (runbooks_begin_with_their_arguments, "runbooks/close.yml", "tasks_from: arguments", "tasks_from: preflight"),

@@ -9,7 +9,7 @@ import time
 import pytest
 from holdfast.evidence import drill
 from real_regions import NAMES, PASSWORD, program, regions, ssh, wait_for
-from runbook_stage import GIVEN, ROOT, Stage, entries, plays
+from runbook_stage import GIVEN, ROOT, Stage, entries, phase_of, plays
 
 __all__ = ["regions", "ssh"]  # fixtures
 
@@ -101,7 +101,7 @@ def credentials(tmp_path):
 @pytest.mark.parametrize("runbook", ["dr_failover", "dr_failback", "open_region"])
 def test_the_names_are_checked_in_preflight(runbook):
     """test_dns_update_role.py has the check itself; test_runbook_gate.py shows that a failed Preflight ends the run."""
-    assert "dns_failover/check_point" in [entry for play in plays(runbook) if play["name"] == "2 Preflight" for entry in entries(play)]
+    assert "dns_failover/check_point" in [entry for play in plays(runbook) if phase_of(play) == "2 Preflight" for entry in entries(play)]
 
 
 @pytest.mark.parametrize(("runbook", "switch"), [("dr_failover", "promote"), pytest.param("open_region", "open", marks=pytest.mark.long)])
@@ -117,7 +117,7 @@ def test_an_outage_runbook_without_the_token_ends_as_switched_not_verified(stage
 
 @pytest.mark.parametrize("runbook", sorted(GIVEN))
 def test_every_runbook_that_acts_as_a_client_checks_its_credentials_in_preflight(runbook):
-    used = [(play["name"], entry) for play in plays(runbook) for entry in entries(play)]
+    used = [(phase_of(play), entry) for play in plays(runbook) for entry in entries(play)]
     assert (("2 Preflight", "drill/credentials") in used) == any(entry in CLIENT for _, entry in used)
 
 

@@ -150,6 +150,10 @@ def plays(runbook: str) -> list[dict[str, Any]]:
     return found
 
 
+def phase_of(play: dict[str, Any]) -> str:
+    return str(play["name"]).partition(":")[0]
+
+
 def beginnings(runbook: str) -> list[int]:
     """The line on which each play begins."""
     lines = enumerate((ROOT / f"runbooks/{runbook}.yml").read_text().splitlines(), 1)
