@@ -1,0 +1,13 @@
+"""Roles repeat the service's definition of the guard states that count towards a quorum."""
+
+import ast
+import re
+
+from holdfast.nodes.guard import VOTING
+from runs import ROOT
+
+
+def test_roles_and_service_agree_on_the_voting_states():
+    found = {path: re.search(r"^VOTING\b.*?= (.*)", path.read_text(), re.M) for path in ROOT.glob("roles/*/*/*.py")}
+    states = {path.name: set(ast.literal_eval(match[1])) for path, match in found.items() if match}
+    assert states and states == {name: set(VOTING) for name in states}
