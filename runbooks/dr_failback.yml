@@ -10,6 +10,8 @@
 # What only the returned region holds (acknowledged before the fail-over, and never arrived) is exported into the evidence before it is overwritten. If there is
 # any, the run stops and says how many; run it again with -e replay=safe (write back what nothing has touched since) or -e replay=none.
 # More: confirm=<region> where nobody sits at a terminal; drill=true to measure it, if allowed; dns_failover_epoch=<number> if a name server asks.
+
+# A failed phase ends the run on all hosts, and changes made before phase 5 are rolled back: see plugins/ansible_patches/runbook_gate.py.
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
@@ -31,18 +33,13 @@
   become: true
   any_errors_fatal: true
   tags: always
-  vars: {drill_wanted: "{{ drill | default(false) | bool and not ansible_check_mode }}"}
   tasks:
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
 
-    - name: Have nobody woken by a drill
-      ansible.builtin.include_role: {name: monitoring, tasks_from: silence}
-      when: drill_wanted
-
-    - name: Start the drill's client
-      ansible.builtin.include_role: {name: drill, tasks_from: start}
-      when: drill_wanted
+    - name: Set up the drill
+      ansible.builtin.include_role: {name: drill, tasks_from: setup}
+      when: drill | default(false) | bool and not ansible_check_mode
 
 - name: "2 Preflight: check the active region"
   hosts: zones:!region_{{ to | default('*', true) }}
@@ -177,12 +174,8 @@
   become: true
   tags: always
   tasks:
-    - name: End the drill's client, and compute what it saw
-      ansible.builtin.include_role: {name: drill, tasks_from: end}
-      when: drill | default(false) | bool and not ansible_check_mode
-
-    - name: Record which alerts fired, and have people told again
-      ansible.builtin.include_role: {name: monitoring, tasks_from: unsilence}
+    - name: Finish the drill
+      ansible.builtin.include_role: {name: drill, tasks_from: finish}
       when: drill | default(false) | bool and not ansible_check_mode
 
     - name: Close the run

@@ -11,6 +11,8 @@
 # region cannot be reached, so that they may still answer whoever reaches them; without=<node or host>,... for nodes of the new region that are not promoted;
 # dns_failover_epoch=<number> if a name server asks for it, because the names were moved under a higher epoch;
 # confirm=<region> where nobody sits at a terminal; drill=true fault=power|partition|none to measure it, where the inventory allows drills.
+
+# A failed phase ends the run on all hosts, and changes made before phase 5 are rolled back: see plugins/ansible_patches/runbook_gate.py.
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
@@ -42,27 +44,11 @@
   become: true
   any_errors_fatal: true
   tags: always
-  vars:
-    drill_wanted: "{{ drill | default(false) | bool and not ansible_check_mode }}"
-    drill_hosts: "{{ ansible_play_hosts_all }}"
-    drill_fault: "{{ fault | default('none') }}"
+  vars: {drill_hosts: "{{ ansible_play_hosts_all }}", drill_fault: "{{ fault | default('none') }}"}
   tasks:
-    - name: Have nobody woken by a drill
-      ansible.builtin.include_role: {name: monitoring, tasks_from: silence}
-      when: drill_wanted
-
-    - name: Start the drill's client, then the fault
-      ansible.builtin.include_role: {name: drill, tasks_from: start}
-      when: drill_wanted
-
-    - name: Record how the region is let back onto the network
-      ansible.builtin.include_role: {name: evidence, tasks_from: undo}
-      vars: {evidence_undo: [{role: firewall, tasks_from: rejoin}]}
-      when: drill_wanted and drill_fault == 'partition'
-
-    - name: Cut the region off, if that is the fault
-      ansible.builtin.include_role: {name: firewall, tasks_from: isolate}
-      when: drill_wanted and drill_fault == 'partition'
+    - name: Set up the drill
+      ansible.builtin.include_role: {name: drill, tasks_from: setup}
+      when: drill | default(false) | bool and not ansible_check_mode
 
 - name: "2 Preflight: plan the failover"
   hosts: region_{{ to | default('') }}
@@ -89,16 +75,8 @@
   tags: always
   vars: &names {dns_failover_region: "{{ to }}", dns_failover_epoch: "{{ hostvars.localhost.plan.epoch }}"}
   tasks:
-    - name: Read what the name server answers
-      ansible.builtin.import_role: {name: dns_failover, tasks_from: observe}
-
-    - name: Go on with the name servers that answer; one that is down misleads nobody
-      ansible.builtin.import_role: {name: region, tasks_from: reach}
-      vars:
-        region_moved: "{{ ansible_play_hosts_all | difference(__region_unreached) | map('extract', hostvars, ['__dns_failover_observed', 'server']) }}"
-        region_answering: >-
-          {{ __region_unreached | map('extract', hostvars, '__dns_failover_observed') | selectattr('answers') | rejectattr('server', 'in', region_moved) }}
-        region_accept_unreached: "{{ region_answering | length == 0 }}"
+    - name: Skip name servers that are down
+      ansible.builtin.import_role: {name: dns_failover, tasks_from: reach}
 
     - name: Check that the name server would accept the DNS change
       ansible.builtin.import_role: {name: dns_failover, tasks_from: check_point}
@@ -193,12 +171,8 @@
   tags: always
   vars: {next_step: "have playbooks/verify.yml say whether all is well; {{ to }} has taken over, so this need not be run again"}
   tasks:
-    - name: End the drill's client, and compute what it saw
-      ansible.builtin.include_role: {name: drill, tasks_from: end}
-      when: drill | default(false) | bool and not ansible_check_mode
-
-    - name: Record which alerts fired, and have people told again
-      ansible.builtin.include_role: {name: monitoring, tasks_from: unsilence}
+    - name: Finish the drill
+      ansible.builtin.include_role: {name: drill, tasks_from: finish}
       when: drill | default(false) | bool and not ansible_check_mode
 
     - name: Say that the switch was not verified

@@ -84,16 +84,8 @@
   tags: always
   vars: &names {dns_failover_region: "{{ to }}", dns_failover_epoch: "{{ hostvars.localhost.opening.epoch }}"}
   tasks:
-    - name: Read what the name server answers
-      ansible.builtin.import_role: {name: dns_failover, tasks_from: observe}
-
-    - name: Go on with the name servers that answer; one that is down misleads nobody
-      ansible.builtin.import_role: {name: region, tasks_from: reach}
-      vars:
-        region_moved: "{{ ansible_play_hosts_all | difference(__region_unreached) | map('extract', hostvars, ['__dns_failover_observed', 'server']) }}"
-        region_answering: >-
-          {{ __region_unreached | map('extract', hostvars, '__dns_failover_observed') | selectattr('answers') | rejectattr('server', 'in', region_moved) }}
-        region_accept_unreached: "{{ region_answering | length == 0 }}"
+    - name: Skip name servers that are down
+      ansible.builtin.import_role: {name: dns_failover, tasks_from: reach}
 
     - name: Check that the name server would accept the DNS change
       ansible.builtin.import_role: {name: dns_failover, tasks_from: check_point}

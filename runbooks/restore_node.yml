@@ -42,7 +42,6 @@
   hosts: zones
   become: true
   tags: always
-  vars: {drill_wanted: "{{ drill | default(false) | bool and not ansible_check_mode }}"}
   tasks:
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
@@ -54,13 +53,9 @@
         quiet: true
       run_once: true
 
-    - name: Have nobody woken by a drill
-      ansible.builtin.include_role: {name: monitoring, tasks_from: silence}
-      when: drill_wanted
-
-    - name: Start the drill's client
-      ansible.builtin.include_role: {name: drill, tasks_from: start}
-      when: drill_wanted
+    - name: Set up the drill
+      ansible.builtin.include_role: {name: drill, tasks_from: setup}
+      when: drill | default(false) | bool and not ansible_check_mode
 
 - name: "2 Preflight: check the backup and the quorum"
   hosts: &host "{{ host | default('none_given', true) }}"
@@ -173,12 +168,8 @@
   become: true
   tags: always
   tasks:
-    - name: End the drill's client, and compute what it saw
-      ansible.builtin.include_role: {name: drill, tasks_from: end}
-      when: drill | default(false) | bool and not ansible_check_mode
-
-    - name: Record which alerts fired, and have people told again
-      ansible.builtin.include_role: {name: monitoring, tasks_from: unsilence}
+    - name: Finish the drill
+      ansible.builtin.include_role: {name: drill, tasks_from: finish}
       when: drill | default(false) | bool and not ansible_check_mode
 
     - name: Close the run

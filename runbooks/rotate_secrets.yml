@@ -71,8 +71,8 @@
   any_errors_fatal: true
   tags: always
   vars: {rotation_step: accept}
-  tasks:
-    - name: Write new values into the store, for hosts to accept beside the old ones
+  tasks: &rotate
+    - name: Advance the rotation to this stage
       ansible.builtin.include_role: {name: rotation, tasks_from: advance}
       when: rotation_step in __rotation_steps
 
@@ -92,19 +92,7 @@
   any_errors_fatal: true
   tags: always
   vars: {rotation_step: use}
-  tasks:
-    - name: Write into the store that the new values are used, and the old ones accepted
-      ansible.builtin.include_role: {name: rotation, tasks_from: advance}
-      when: rotation_step in __rotation_steps
-
-    - name: Record the values for the roles
-      ansible.builtin.set_fact: {"{{ item.key }}": "{{ item.value }}"}
-      loop: "{{ __rotation_store.given | dict2items }}"
-      no_log: true
-
-    - name: Roll them out to the host
-      ansible.builtin.include_role: {name: rotation, tasks_from: roll_out}
-      when: rotation_step in __rotation_steps
+  tasks: *rotate
 
 - name: "6 Verify: test as a client"
   hosts: zones:operations
@@ -125,19 +113,7 @@
   any_errors_fatal: true
   tags: always
   vars: {rotation_step: drop}
-  tasks:
-    - name: Write into the store that the old values are dropped
-      ansible.builtin.include_role: {name: rotation, tasks_from: advance}
-      when: rotation_step in __rotation_steps
-
-    - name: Record the values for the roles
-      ansible.builtin.set_fact: {"{{ item.key }}": "{{ item.value }}"}
-      loop: "{{ __rotation_store.given | dict2items }}"
-      no_log: true
-
-    - name: Roll them out to the host
-      ansible.builtin.include_role: {name: rotation, tasks_from: roll_out}
-      when: rotation_step in __rotation_steps
+  tasks: *rotate
 
 - name: "7 Release: check that old secrets are rejected"
   hosts: zones:operations

@@ -137,3 +137,14 @@ def test_a_lost_token_does_not_block_the_rotation_that_replaces_it(stage, creden
     os.remove(credentials["drill_authorization_file"])
     done, refused = stage.runs("rotate_secrets", [credentials, credentials | {"__rotation_kinds": ["redis"]}])
     assert (done.code, refused.code) == (0, 2), done.said + refused.said
+
+
+def test_a_partition_drill_isolates_the_old_region_after_the_probe_has_started(tmp_path):
+    stage = Stage(tmp_path)
+    real(stage, "drill", "setup", "finish")
+    steps = ["monitoring/silence", "drill/start", "firewall/isolate", "drill/end", "monitoring/unsilence"]
+    for step in steps:
+        stage._role(*step.split("/"))
+    done = stage.run("dr_failover", drill=True, fault="partition", evidence_drills_allowed=True)
+    assert list(dict.fromkeys(entry for _, entry, _ in done.called if entry in steps)) == steps, done.said
+    assert {host for _, entry, host in done.called if entry == "firewall/isolate"} == {"a1", "b1"}

@@ -85,6 +85,7 @@ class NameServers:
             "check_point": {"ansible.builtin.debug": {"msg": "MOVED by {{ inventory_hostname }}"}},
         }.items():
             (role / f"tasks/{name}.yml").write_text(json.dumps([{"name": "Stand in"} | task]))
+        shutil.copy(ROOT / "roles/dns_failover/tasks/reach.yml", role / "tasks")
         plays = yaml.safe_load((ROOT / "runbooks/dr_failover.yml").read_text())
         [self.play] = [play for play in plays if play["hosts"] == "name_servers"]
         self.play["vars"] = {}
@@ -117,4 +118,4 @@ REACHED, AWAY = True, False
 def test_a_name_server_that_answers_and_is_not_moved_stops_a_failover(tmp_path, ssh, servers, moved):
     code, found, said = NameServers(tmp_path, ssh).run(**servers)
     assert found == moved and (code == 0) == bool(moved), said
-    assert moved or "cannot be reached, so nobody can say" in said, said
+    assert moved or f"Name server {servers['two'][1]} still answers" in said, said

@@ -221,10 +221,11 @@ class Stage:
             shutil.copy(ROOT / "roles/region" / name, roles / "region" / name)
         shutil.copytree(ROOT / "roles/versions/filter_plugins", roles / "versions/filter_plugins")
         used = {entry for path in (ROOT / "runbooks").glob("*.yml") for play in plays(path.stem) for entry in entries(play)}
-        used |= {"region/reopen", "firewall/rejoin", "restore/remove"}
+        used |= {"region/reopen", "firewall/rejoin", "restore/remove", "dns_failover/observe"}
         for role, entry in (one.split("/") for one in sorted(used)):
-            if role != "evidence" and (role, entry) != ("region", "reach"):
+            if role != "evidence" and (role, entry) not in (("region", "reach"), ("dns_failover", "reach")):
                 self._role(role, entry, *([REMEMBER] if entry == "remember" else []))
+        shutil.copy(ROOT / "roles/dns_failover/tasks/reach.yml", roles / "dns_failover/tasks")
 
     def _role(self, role: str, entry: str, *more: dict[str, Any]) -> None:
         path = self.place / f"roles/{role}/tasks/{entry}.yml"

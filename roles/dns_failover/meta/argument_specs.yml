@@ -123,6 +123,9 @@ argument_specs:
   observe:
     short_description: Records what this server answers as the fact __dns_failover_observed. A server that is down is a result
     options: *options
+  reach:
+    short_description: Continue the play on the name servers that accept SSH
+    options: *options
   observe_there:
     short_description: As observe, but asked on the server itself, for control machines that do not reach its port 53
     options: *options

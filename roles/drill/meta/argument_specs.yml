@@ -108,6 +108,8 @@ argument_specs:
         type: bool
         default: true
         description: Whether a missing file stops the run. If false, it is a warning.
+  setup: *main
+  finish: *main
   start: *main
   client: *main
   times: *main

@@ -1,0 +1,15 @@
+- name: Silence alerts during the drill
+  ansible.builtin.include_role: {name: monitoring, tasks_from: silence}
+
+- name: Start the probe
+  ansible.builtin.import_tasks: start.yml
+
+- name: Inject a network partition
+  when: drill_fault == 'partition' and inventory_hostname in drill_hosts
+  block:
+    - name: Register the rollback of the partition
+      ansible.builtin.set_stats:
+        data: {holdfast_evidence: {undo: [{role: firewall, tasks_from: rejoin}]}}
+
+    - name: Isolate the region
+      ansible.builtin.include_role: {name: firewall, tasks_from: isolate}
