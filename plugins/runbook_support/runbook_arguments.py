@@ -20,15 +20,15 @@ from holdfast_cli.deploy import extra_vars
 
 SWITCHES = ("drill", "write", "reboot")
 BOOLEANS = dict.fromkeys(("true", "yes", "y", "on", "1"), True) | dict.fromkeys(("false", "no", "n", "off", "0"), False)
-KEYWORDS = ("face", "fault", "renew", "replay", "restore_from", "stage")
+KEYWORDS = ("face", "fault", "mode", "renew", "replay", "restore_from", "stage")
 LISTS = ("only", "gone")
 #: Each is a host, or `<host>/<container>`.
 HOSTS = ("host", "out", "back")
 COMMON = {"reason", "confirm", "take_over_lock"}
 #: A runbook that ignored one of these would do more than the operator asked for.
-RESTRICTING = {"abandon", "drill", "face", "host", "key", "node", "only", "prefix", "stage", "to", "undo", "write"}
+RESTRICTING = {"abandon", "drill", "face", "host", "key", "mode", "node", "only", "prefix", "stage", "to", "undo", "write"}
 DRY_RUN = {"check", "check_mode", "dry_run", "dryrun"}
-SYNONYMS = {"mode": "face", "limit": "host", "version": "to"}
+SYNONYMS = {"limit": "host", "version": "to"}
 
 #: Inventory name -> what else the host is called: its address and its zone.
 Aliases = Callable[[], Mapping[str, Sequence[str]]]
@@ -43,6 +43,8 @@ def refusal(command: Sequence[str], given: Mapping[str, Any], runbook: Path) -> 
     for name in extra_vars.TEXT:
         if isinstance(given.get(name), bool | float | list | dict | datetime.date):
             return f"""{name} was read as {given[name]!r}, not as text. Put it in quotes: -e '{{"{name}": "..."}}'"""
+    if len({str(given[name]).strip().lower() for name in ("mode", "face") if given.get(name)}) > 1:
+        return f"-e mode={given['mode']} conflicts with -e face={given['face']}. face is an alias of mode: give only one of them."
     taken = _documented(runbook)
     return " ".join(filter(None, (_ignored(name, value, taken, runbook) for name, value in given.items()))) if taken else ""
 
@@ -59,6 +61,8 @@ def normalized(given: Mapping[str, Any], aliases: Aliases) -> dict[str, Any]:
     for name in (*KEYWORDS, *HOSTS):  # what is typed to confirm repeats one of them
         if name in changed and given[name] == given.get("confirm") not in (given.get("key"), given.get("prefix")):
             changed["confirm"] = changed[name]
+    if given.get("mode"):  # runbooks and roles read it as `face`
+        changed["face"] = changed.get("mode", given["mode"])
     return changed
 
 
@@ -93,6 +97,8 @@ def _documented(runbook: Path) -> set[str]:
     """The arguments that the runbook's header names; none if it has no header."""
     header = re.match(r"(?:#.*\n)*", runbook.read_text())
     names = set(re.findall(r'\b([a-z_]+)(?:=|": )', header[0] if header else ""))
+    if names & {"mode", "face"}:
+        names |= {"mode", "face"}
     return names | COMMON if names else set()
 
 
