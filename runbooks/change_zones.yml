@@ -1,21 +1,23 @@
-# Both regions get the zones that the inventory has now: from three to five, back, or one in the place of another. One node joins or leaves at a time.
+# Add, remove or replace zones in both regions to match the inventory. One node joins or leaves at a time.
 #
-# When to use: you have added zones to the inventory, or taken some out, and changed nothing else since the last playbooks/site.yml.
-# When not to use: a zone stays and gets another machine (replace_host.yml); a standby region is added (playbooks/site.yml).
-# Users see: nothing. Clients that know edges by address must stop using those that leave before you begin.
-# Duration: a quarter of an hour, and the time to copy all data for each node that joins or leaves. Every instance of the service is replaced twice.
-# Inverse: change_zones.yml (with the inventory as it was)
-# Command: ansible-playbook runbooks/change_zones.yml -i inventories/<env> -e 'reason="survive the loss of two zones"'
+# When to use: you added or removed zones in the inventory and changed nothing else since the last playbooks/site.yml.
+# When not to use: a zone stays but gets a new machine (replace_host.yml), or you are adding a standby region (playbooks/site.yml).
+# Impact: none. Clients that reach edges by address must stop using the departing ones first.
+# Duration: 15 minutes, plus a full data transfer for each node that joins or leaves. Every app instance is replaced twice.
+# Rollback: change_zones.yml (with the previous inventory)
+# Command: holdfast-deploy run change_zones -i INVENTORY -e 'reason="survive the loss of two zones"'
+# Options:
+#   gone=<address>,...       departing hosts that are permanently lost, with any AP writes only they had; they must stay off
+#   confirm=<active region>  skip the prompt
 #
-# New hosts are empty, and their SSH keys are in known_hosts. Hosts that leave are out of the inventory and still run: they are reached at their addresses.
-# gone=<address>,... gives up hosts that leave and are lost for good, with the AP writes that only they had. They must stay off.
-# Interrupted: the same command goes on, or back if you have put the inventory back. confirm=<the region that serves> where nobody sits at a terminal.
+# New hosts must be empty, with their SSH keys in known_hosts. Departing hosts must be out of the inventory but still running; they are
+# reached by address. Repeat the command to resume an interrupted run, or revert the inventory first to roll it back.
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Assert that the run has what it needs, before any host is touched
+    - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
 
@@ -34,24 +36,24 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Check the client's token and CA certificate
+    - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
 
-    - name: Read which nodes each host was given
+    - name: Read each host's deployed nodes
       ansible.builtin.import_role: {name: upkeep, tasks_from: look}
 
-    - name: Read which region serves
+    - name: Detect the active region
       ansible.builtin.include_role: {name: redis_node, tasks_from: observe}
       when: inventory_hostname in groups.zones
 
-    - name: Find out which nodes join and leave
+    - name: Determine which nodes join and leave
       ansible.builtin.import_role: {name: membership}
 
-    - name: Assert that the nodes vote
+    - name: Check that the nodes vote
       ansible.builtin.include_role: {name: membership, tasks_from: preflight}
       when: inventory_hostname == __membership_plan.asked
 
-    - name: Record that this run may have other nodes than the region
+    - name: Allow the inventory to differ from the deployed nodes
       ansible.builtin.set_fact: {region_changes_nodes: true}
 
 - name: "2 Preflight: check departing hosts"
@@ -60,9 +62,9 @@
   any_errors_fatal: true
   tags: always
   vars:
-    next_step: run the same command again; if that host is lost for good, with -e gone=<its address>
+    next_step: run the same command again, adding -e gone=<address> if that host is permanently lost
   tasks:
-    - name: Assert that the hosts that leave answer
+    - name: Check the departing hosts
       ansible.builtin.import_role: {name: membership, tasks_from: reach}
 
 - name: "2 Preflight: check the inventory"
@@ -74,7 +76,7 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Show the plan and have the region typed
+    - name: Show the plan and ask for confirmation
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
       vars:
         evidence_name: "{{ __membership_plan.serving }}"
@@ -86,14 +88,14 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Note that the change has begun
+    - name: Mark the change as started
       ansible.builtin.import_role: {name: membership, tasks_from: begin}
 
-    - name: Have the monitors forget what leaves, so that it wakes nobody
+    - name: Remove the departing hosts from monitoring
       ansible.builtin.include_role: {name: monitoring}
       when: __membership_plan.leaving | length > 0 and inventory_hostname in monitors_there
 
-    - name: Record that the regions have the old nodes and the new ones for a while
+    - name: Use both old and new nodes during the change
       ansible.builtin.set_fact:
         regions: "{{ __membership_plan.during }}"
         app_changing_nodes: "{{ __membership_plan.note.changing }}"
@@ -104,10 +106,10 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Send clients to the zones that stay
+    - name: Drain the departing zones
       ansible.builtin.import_role: {name: membership, tasks_from: drain}
 
-# New hosts are made, and their nodes run without a vote. Every instance learns of all nodes, and goes on counting those that it counted.
+# New nodes start without a vote. App instances learn of all nodes but still count the quorum over the old ones.
 - name: "4 Prepare: set up new hosts"
   ansible.builtin.import_playbook: ../playbooks/hosts.yml
 
@@ -120,20 +122,20 @@
   any_errors_fatal: true
   tags: always
   vars:
-    next_step: run the same command again; it goes on, or back if you have put the inventory back
+    next_step: run the same command again to resume, or revert the inventory first to roll back
   tasks:
-    - name: Renew the lock, and record which nodes the region gets
+    - name: Renew the lock and record the new membership
       ansible.builtin.import_role: {name: evidence, tasks_from: record}
       vars: {evidence_facts: {nodes: "{{ __membership_plan.wanted }}", without: "{{ __membership_plan.without }}"}}
 
-    - name: Let one node after the other join or leave
+    - name: Add and remove nodes one at a time
       ansible.builtin.include_role: {name: membership, tasks_from: change}
       when: inventory_hostname == __membership_plan.asked and not ansible_check_mode
 
-    - name: Note which have left
+    - name: Record which nodes have left
       ansible.builtin.import_role: {name: membership, tasks_from: left}
 
-    - name: Record that the regions are those of the inventory
+    - name: Use only the inventory's nodes from here on
       ansible.builtin.set_fact:
         regions: "{{ __membership_plan.after }}"
         app_changing_nodes: []
@@ -147,7 +149,7 @@
     - name: Renew the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: renew}
 
-    - name: Have every instance know these nodes alone
+    - name: Reconfigure the app instances
       ansible.builtin.import_role: {name: app}
 
 - name: "5 Switch: DNS"
@@ -165,11 +167,11 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Assert that every node votes or follows, and every zone answers
+    - name: Check that every node and zone is healthy
       ansible.builtin.include_role: {name: upkeep, tasks_from: back}
       when: not ansible_check_mode
 
-    - name: Read and write as a client, through the public names
+    - name: Test reads and writes through DNS
       ansible.builtin.include_role: {name: drill, tasks_from: client}
 
 - name: "7 Release: clean up departing hosts"
@@ -184,7 +186,7 @@
       when: group_names | intersect(['zones', 'leaving']) | length > 0
 
     - &done
-      name: Note that the change is over
+      name: Mark the change as finished
       ansible.builtin.import_role: {name: membership, tasks_from: done}
 
 - name: "7 Release: clean up remaining hosts"
@@ -193,13 +195,13 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Have the host run only the nodes that stay
+    - name: Reconfigure the remaining nodes
       ansible.builtin.include_role: {name: redis_node}
       when: __membership_plan.leaving | length > 0 and inventory_hostname in groups.zones
 
     - *retire
 
-    - name: Close the firewall to what has left
+    - name: Close the firewall to the departed hosts
       ansible.builtin.include_role: {name: firewall}
       when: __membership_plan.leaving | length > 0
 

@@ -1,32 +1,35 @@
-# A new version of the service reaches one replica, then its zone, then the other zones. Clients judge each step, and a worse version goes back by itself.
+# Roll out a new version: a canary first, then its zone, then the other zones. A version that is worse for clients is rolled back
+#   automatically.
 #
-# When to use: playbooks/images.yml has built new images, or the inventory has other settings of the service, and clients are to get them.
-# When not to use: nothing serves yet, nodes or hosts are new, or secrets changed (playbooks/site.yml). To go back: roll_back.yml.
-# Users see: nothing. Of a version that fails, some of the requests to one replica, until it is taken back.
+# When to use: playbooks/images.yml has built new images, or the service's settings in the inventory have changed.
+# When not to use: for a first deployment, new nodes or hosts, or changed secrets (playbooks/site.yml).
+# Impact: none. A bad version fails some requests on the canary until it is rolled back.
 # Duration: 4 minutes for three zones.
-# Inverse: roll_back.yml
-# Command: ansible-playbook runbooks/deploy.yml -i inventories/<env> -e 'reason="the new release"'
+# Rollback: roll_back.yml
+# Command: holdfast-deploy run deploy -i INVENTORY -e 'reason="the new release"'
+# Options:
+#   --check       show what would change
+#   to=<version>  deploy an earlier or rolled-back version instead of the one that images.yml recorded
 #
-# With --check it shows what would change. to=<version> brings one that ran before, or from which a run went back, instead of what images.yml recorded.
-# Nodes keep their image: an older Redis may not read what a newer one has written, so there is no way back. playbooks/zones.yml gives them the new one.
+# Redis nodes keep their image, because an older Redis may be unable to read a newer one's files. playbooks/zones.yml upgrades them.
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Assert that the run has what it needs, before any host is touched
+    - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
       vars:
         evidence_arguments:
           - right: "{{ to | default('') | trim | lower is match('^$|^previous$|^([0-9][^-]*-)?[0-9a-f]{8}(-[0-9a-f]{6})?$') }}"
             say: >-
-              '{{ to | default('') }}' is no version. Leave to out for what playbooks/images.yml recorded, or give -e to=<one of versions.lock.yml beside the
-              inventory>, such as 3f2a91c2-5b1e0c.
+              '{{ to | default('') }}' is not a version. Omit it to deploy what playbooks/images.yml recorded, or give -e to=<version in the inventory's
+              versions.lock.yml>, such as 3f2a91c2-5b1e0c.
           - right: "{{ __evidence_run.given | default([]) | select('match', '(app|edge)_') | length == 0 }}"
             say: >-
-              {{ __evidence_run.given | default([]) | select('match', '(app|edge)_') | join(', ') }} is given with -e: the run could not go back from that,
-              and the next playbook would undo it. Write it into the inventory.
+              {{ __evidence_run.given | default([]) | select('match', '(app|edge)_') | join(', ') }} cannot be set with -e: it could not be rolled back, and the
+              next playbook would undo it. Set it in the inventory.
 
 - name: "1 Open: take the lock"
   hosts: zones
@@ -42,22 +45,22 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Check the client's token and CA certificate
+    - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
 
-    - name: Read which region serves, from its nodes
+    - name: Detect the active region
       ansible.builtin.import_role: {name: redis_node, tasks_from: observe}
 
-    - name: Put the host with those that serve, or with those that stand by
+    - name: Group the hosts by region state
       ansible.builtin.group_by: {key: "versions_{{ 'serving' if __redis_node_roles.values() | unique == ['primary'] else 'standing_by' }}"}
 
-    - name: Read which version runs
+    - name: Read the running version
       ansible.builtin.import_role: {name: versions, tasks_from: look}
 
-    - name: Choose the version that is meant
+    - name: Select the target version
       ansible.builtin.import_role: {name: versions, tasks_from: choose}
 
-    - name: Record its images and settings for the roles
+    - name: Apply its images and settings to the roles
       ansible.builtin.set_fact: {"{{ item.key }}": "{{ item.value }}"}
       loop: "{{ __versions_found | versions_values(inventory_hostname) | dict2items if __versions_found else [] }}"
 
@@ -70,24 +73,24 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Renew the lock, and record what changes
+    - name: Renew the lock and record the versions
       ansible.builtin.import_role: {name: evidence, tasks_from: record}
       vars: {evidence_facts: {from_version: "{{ __versions_from }}", to_version: "{{ __versions_to }}"}}
 
-    - name: Have the images on every host
+    - name: Pull the images
       ansible.builtin.include_role: {name: versions, tasks_from: fetch}
       when: __versions_any and not ansible_check_mode
 
-    - name: Look as a client before anything changes
+    - name: Measure the baseline as a client
       ansible.builtin.include_role: {name: drill, tasks_from: judge}
       when: __versions_any and not ansible_check_mode
 
-    - name: Record what ran before
+    - name: Record the running version
       ansible.builtin.include_role: {name: versions, tasks_from: record}
       vars: {versions_running: "{{ __versions_from }}"}
       when: __versions_any and not ansible_check_mode
 
-    - name: Record what is written down if the run goes back
+    - name: Register the rollback of the version records
       ansible.builtin.include_role: {name: evidence, tasks_from: undo}
       vars:
         evidence_undo:
@@ -110,7 +113,7 @@
     zone_before: "{{ {'preflight_passed': true} | combine(__versions_from | versions_values(inventory_hostname)) }}"
     preflight_passed: true
   tasks:
-    - name: Record how this zone goes back
+    - name: Register the rollback of this zone
       ansible.builtin.include_role: {name: evidence, tasks_from: undo}
       vars:
         evidence_undo:
@@ -118,21 +121,21 @@
           - {role: app, tasks_from: main, serial: 1, vars: "{{ zone_before }}"}
       when: gets_app or gets_edge
 
-    - name: Replace one instance of each face
+    - name: Deploy one canary instance per mode
       ansible.builtin.include_role: {name: app}
       vars: {app_only: &one [app_cp_1, app_ap_1]}
       when: gets_app and is_first
 
-    - name: Wait until they are ready
+    - name: Wait for the canaries to be ready
       ansible.builtin.include_role: {name: app, tasks_from: ready}
       vars: {app_only: *one}
       when: gets_app and is_first
 
-    - name: Have clients judge them
+    - name: Compare the canaries with the baseline
       ansible.builtin.include_role: {name: drill, tasks_from: judge}
       when: gets_app and is_first
 
-    - name: Replace the others of the zone
+    - name: Replace the zone's remaining instances
       ansible.builtin.include_role: {name: app}
       when: gets_app
 
@@ -140,11 +143,11 @@
       ansible.builtin.include_role: {name: edge}
       when: gets_edge
 
-    - name: Wait until all are ready
+    - name: Wait for all instances to be ready
       ansible.builtin.include_role: {name: app, tasks_from: ready}
       when: gets_app or gets_edge
 
-    - name: Have clients judge the zone
+    - name: Compare the zone with the baseline and the other zones
       ansible.builtin.include_role: {name: drill, tasks_from: judge}
       when: (gets_app or gets_edge) and is_asked
 
@@ -154,20 +157,20 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Read and write as a client, through the public names
+    - name: Test reads and writes through DNS
       ansible.builtin.include_role: {name: drill, tasks_from: client}
       when: __versions_any
 
-    - name: Look at containers, logs and metrics
+    - name: Check containers, logs and metrics
       ansible.builtin.include_role: {name: app, tasks_from: verify}
       when: __versions_any and not ansible_check_mode
 
-    - name: Record that this version runs
+    - name: Record the new version
       ansible.builtin.include_role: {name: versions, tasks_from: record}
       vars: {versions_running: "{{ __versions_to }}"}
       when: __versions_any and not ansible_check_mode
 
-    - name: Record its images as those that hosts run
+    - name: Record the deployed images
       ansible.builtin.include_role: {name: images, tasks_from: record}
       vars: {images_recorded: "{{ __versions_to }}"}
       when: __versions_any and not ansible_check_mode

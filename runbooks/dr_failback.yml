@@ -1,15 +1,19 @@
-# A region comes back and serves again, without losing a write: it follows the region that serves now, and then takes over from it as planned.
+# Fail back to a recovered region, or switch over to the standby, without losing a write. The region resyncs, then takes over.
 #
-# When to use: after dr_failover.yml, when the old region is in order again; and for a planned move of the service to the standby region.
-# When not to use: the region that serves now is lost or wrong (dr_failover.yml), or a host of either region is down: all must answer.
-# Users see: refused writes and reads for some seconds while the service moves. No acknowledged write is lost.
-# Duration: a minute, and the time in which the region's nodes are filled anew (a minute for each few GB).
-# Inverse: dr_failback.yml
-# Command: ansible-playbook runbooks/dr_failback.yml -i inventories/<env> -e to=east -e 'reason="east has power again"'
+# When to use: after dr_failover.yml, once the old region is healthy again; or for a planned switchover.
+# When not to use: the active region is lost or serves wrong data (dr_failover.yml), or any host in either region is down.
+# Impact: reads and writes fail for a few seconds during the switchover. No acknowledged write is lost.
+# Duration: a minute, plus a full resync of the region's nodes (about a minute per few GB).
+# Rollback: dr_failback.yml (to the other region)
+# Command: holdfast-deploy run dr_failback -i INVENTORY -e to=east -e 'reason="east has power again"'
+# Options:
+#   replay=safe|none             write unreplicated writes back where the key has not changed since, or write none back
+#   dns_failover_epoch=<number>  only when a name server asks for it
+#   confirm=<region>             skip the prompt
+#   drill=true                   measure the switchover, if the inventory allows drills
 #
-# What only the returned region holds (acknowledged before the fail-over, and never arrived) is exported into the evidence before it is overwritten. If there is
-# any, the run stops and says how many; run it again with -e replay=safe (write back what nothing has touched since) or -e replay=none.
-# More: confirm=<region> where nobody sits at a terminal; drill=true to measure it, if allowed; dns_failover_epoch=<number> if a name server asks.
+# Unreplicated writes on the returning region are exported to the evidence directory before the resync overwrites them. If there are any,
+# the run stops, reports how many, and asks for the replay option.
 
 # A failed phase ends the run on all hosts, and changes made before phase 5 are rolled back: see plugins/ansible_patches/runbook_gate.py.
 - name: "1 Open: check arguments"
@@ -18,15 +22,15 @@
   tags: always
   vars: {regions_there: "{{ groups | select('match', '^region_') | map('regex_replace', '^region_', '') | list }}"}
   tasks:
-    - name: Assert that the run has what it needs, before any host is touched
+    - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
       vars:
         evidence_arguments:
           - right: "{{ to | default('') in regions_there }}"
-            say: "to is '{{ to | default('') }}'. Name the region that comes back, and serves then: -e to={{ regions_there | join(' or -e to=') }}."
+            say: "to is '{{ to | default('') }}'. Name the region that should become active: -e to={{ regions_there | join(' or -e to=') }}."
           - right: "{{ replay | default('') in ['', 'safe', 'none'] }}"
-            say: "replay is '{{ replay | default('') }}'. Give -e replay=safe or -e replay=none, or leave it out."
+            say: "replay is '{{ replay | default('') }}'. Use -e replay=safe or -e replay=none, or omit it."
 
 - name: "1 Open: take the lock"
   hosts: zones
@@ -47,13 +51,13 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Check the client's token and CA certificate
+    - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
 
-    - name: Assert that this region serves, and the other does not
+    - name: Check that only this region is active
       ansible.builtin.import_role: {name: region, tasks_from: serves}
 
-    - name: Record the epoch for the other hosts
+    - name: Share the epoch with the other hosts
       ansible.builtin.set_fact: {serving_epoch: "{{ __region_seen.epoch }}"}
       delegate_to: localhost
       delegate_facts: true
@@ -65,10 +69,10 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Assert that every name server answers, and the same
+    - name: Check that all name servers answer and agree
       ansible.builtin.import_role: {name: dns_failover, tasks_from: verify}
 
-    - name: Check that the name server would accept the DNS change
+    - name: Dry-run the DNS change
       ansible.builtin.import_role: {name: dns_failover, tasks_from: check_point}
       vars: {dns_failover_region: "{{ to }}", dns_failover_epoch: "{{ hostvars.localhost.serving_epoch | int + 1 }}"}
 
@@ -77,13 +81,13 @@
   become: true
   tags: always
   tasks:
-    - name: Show the plan and have the region typed
+    - name: Show the plan and ask for confirmation
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
       vars:
         evidence_name: "{{ to }}"
         evidence_plan:
-          - "export what only {{ to }} holds, then REPLACE its nodes' data by that of {{ region_other }}"
-          - "then {{ region_other }} refuses, {{ to }} takes over when it has everything, and {{ region_other }} follows it"
+          - "Export unreplicated writes from {{ to }}, then OVERWRITE its data with that of {{ region_other }}"
+          - "Fence {{ region_other }}, promote {{ to }} once it has caught up, and make {{ region_other }} the standby"
 
 - name: "4 Prepare: resync the returning region"
   hosts: region_{{ to | default('') }}
@@ -91,18 +95,18 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Let the region back, closed, and export what only it holds
+    - name: Start the region fenced and export its unreplicated writes
       ansible.builtin.import_role: {name: region, tasks_from: come_back}
       vars: {region_epoch: "{{ hostvars.localhost.serving_epoch }}", region_reason: "{{ reason }}"}
 
-    - name: Make the nodes follow their namesakes, one after the other
+    - name: Resync the nodes as replicas, one at a time
       ansible.builtin.import_role: {name: redis_node, tasks_from: follow}
 
-    - name: Assert that the region has what the other has, and under which epoch it takes over
+    - name: Check replication and choose the new epoch
       ansible.builtin.import_role: {name: region, tasks_from: plan}
       vars: {region_planned: true}
 
-    - name: Record the plan for the other hosts
+    - name: Share the plan with the other hosts
       ansible.builtin.set_fact: {plan: "{{ __region_plan }}"}
       delegate_to: localhost
       delegate_facts: true
@@ -115,10 +119,10 @@
   tags: always
   vars: {region_epoch: "{{ hostvars.localhost.plan.epoch }}", region_reason: "{{ reason }}"}
   tasks:
-    - name: Renew the lock before what cannot be taken back
+    - name: Renew the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: renew}
 
-    - name: Stop accepting writes, and wait for the other region to have everything; or go on serving
+    - name: Stop writes and wait for the replicas to catch up
       ansible.builtin.import_role: {name: region, tasks_from: hand_over, rolespec_validate: false}
 
 - name: "5 Switch: DNS"
@@ -129,9 +133,10 @@
   vars:
     dns_failover_region: "{{ to }}"
     dns_failover_epoch: "{{ hostvars.localhost.plan.epoch }}"
-    next_step: &go_on "run runbooks/dr_failover.yml with the same -e to={{ to }}, which goes on with it"
+    next_step: &go_on >-
+      complete the promotion with `holdfast-deploy run dr_failover -i INVENTORY -e to={{ to }} -e 'reason="complete the failback"'`
   tasks:
-    - name: Move the public names
+    - name: Point the DNS records at the new region
       ansible.builtin.import_role: {name: dns_failover, tasks_from: point, rolespec_validate: false}
 
 - name: "5 Switch: promote replicas"
@@ -146,7 +151,7 @@
     redis_node_without: "{{ region_without }}"
     next_step: *go_on
   tasks:
-    - name: Let the region serve, and have the nodes that served follow it at once where that needs no copy
+    - name: Promote the replicas and demote the old primaries
       ansible.builtin.import_role: {name: region, tasks_from: take_over, rolespec_validate: false}
 
 - name: "6 Verify: test as a client"
@@ -154,9 +159,11 @@
   become: true
   tags: always
   vars:
-    next_step: &stand_by "run runbooks/dr_follow.yml for the region that served until now, so that it becomes the standby; {{ to }} serves"
+    next_step: &stand_by >-
+      make the old region the standby, as {{ to }} is already active:
+      `holdfast-deploy run dr_follow -i INVENTORY -e to=OLD_REGION -e 'reason="complete the failback"'`
   tasks:
-    - name: Read and write as a client, through the public names
+    - name: Test reads and writes through DNS
       ansible.builtin.include_role: {name: drill, tasks_from: client}
 
 - name: "7 Release: make the old region the standby"
@@ -166,7 +173,7 @@
   tags: always
   vars: {next_step: *stand_by}
   tasks:
-    - name: Make the nodes that served follow their namesakes, those that need a copy one after the other
+    - name: Make the remaining old primaries replicas, one full resync at a time
       ansible.builtin.import_role: {name: redis_node, tasks_from: follow}
 
 - name: "8 Close: release the lock"

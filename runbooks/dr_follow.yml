@@ -1,29 +1,30 @@
-# A region that came back becomes the standby of the one that serves.
+# Make a recovered region the standby of the active one.
 #
-# When to use: after dr_failover.yml, when the old region is in order again and the service shall stay where it is; or when dr_failback.yml was ended in its
-# last steps. Until then a loss of the serving region loses the data.
-# When not to use: the service shall move back at once (dr_failback.yml does this and moves), or a host of either region is down: all must answer.
-# Users see: nothing.
-# Duration: half a minute, and the time in which the region's nodes are filled anew.
-# Inverse: dr_failover.yml
-# Command: ansible-playbook runbooks/dr_follow.yml -i inventories/<env> -e to=east -e 'reason="east has power again and shall stand by"'
-#
-# What only the returned region holds is exported first, as in dr_failback.yml: replay=safe or replay=none. confirm=<region> where nobody sits at a terminal.
+# When to use: after dr_failover.yml, when the old region is healthy and the service should stay where it is; or after dr_failback.yml
+#   stopped in its last steps. Until then there is no standby, and losing the active region loses the data.
+# When not to use: the service should move back now (dr_failback.yml does both), or any host in either region is down.
+# Impact: none.
+# Duration: half a minute, plus a full resync of the region's nodes.
+# Rollback: dr_failover.yml
+# Command: holdfast-deploy run dr_follow -i INVENTORY -e to=east -e 'reason="east has power again"'
+# Options:
+#   replay=safe|none  what to do with unreplicated writes, which are exported first, as in dr_failback.yml
+#   confirm=<region>  skip the prompt
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
   vars: {regions_there: "{{ groups | select('match', '^region_') | map('regex_replace', '^region_', '') | list }}"}
   tasks:
-    - name: Assert that the run has what it needs, before any host is touched
+    - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
       vars:
         evidence_arguments:
           - right: "{{ to | default('') in regions_there }}"
-            say: "to is '{{ to | default('') }}'. Name the region that comes back, and follows then: -e to={{ regions_there | join(' or -e to=') }}."
+            say: "to is '{{ to | default('') }}'. Name the region that should become the standby: -e to={{ regions_there | join(' or -e to=') }}."
           - right: "{{ replay | default('') in ['', 'safe', 'none'] }}"
-            say: "replay is '{{ replay | default('') }}'. Give -e replay=safe or -e replay=none, or leave it out."
+            say: "replay is '{{ replay | default('') }}'. Use -e replay=safe or -e replay=none, or omit it."
 
 - name: "1 Open: take the lock"
   hosts: zones
@@ -40,14 +41,14 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Check the client's token and CA certificate
+    - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
       when: replay | default('') == 'safe'
 
-    - name: Assert that this region serves, and the other does not
+    - name: Check that only this region is active
       ansible.builtin.import_role: {name: region, tasks_from: serves}
 
-    - name: Record the epoch for the other hosts
+    - name: Share the epoch with the other hosts
       ansible.builtin.set_fact: {serving_epoch: "{{ __region_seen.epoch }}"}
       delegate_to: localhost
       delegate_facts: true
@@ -58,13 +59,13 @@
   become: true
   tags: always
   tasks:
-    - name: Show the plan and have the region typed
+    - name: Show the plan and ask for confirmation
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
       vars:
         evidence_name: "{{ to }}"
         evidence_plan:
-          - "export what only {{ to }} holds, then REPLACE its nodes' data by that of {{ region_other }}"
-          - "{{ region_other }} goes on serving"
+          - "Export unreplicated writes from {{ to }}, then OVERWRITE its data with that of {{ region_other }}"
+          - "{{ region_other }} stays active"
 
 - name: "4 Prepare: export unreplicated writes"
   hosts: region_{{ to | default('') }}
@@ -72,7 +73,7 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Let the region back, closed, and export what only it holds
+    - name: Start the region fenced and export its unreplicated writes
       ansible.builtin.import_role: {name: region, tasks_from: come_back}
       vars: {region_epoch: "{{ hostvars.localhost.serving_epoch }}", region_reason: "{{ reason }}"}
 
@@ -82,10 +83,10 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Renew the lock before what cannot be taken back
+    - name: Renew the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: record}
 
-    - name: Make the nodes follow their namesakes, one after the other
+    - name: Resync the nodes as replicas, one at a time
       ansible.builtin.import_role: {name: redis_node, tasks_from: follow}
 
 - name: "6 Verify: check replication"
@@ -93,7 +94,7 @@
   become: true
   tags: always
   tasks:
-    - name: Assert that the region has what the other has
+    - name: Check that the replicas have caught up
       ansible.builtin.import_role: {name: region, tasks_from: plan}
       vars: {region_planned: true}
       when: not ansible_check_mode

@@ -1,34 +1,37 @@
-# Finds the part that makes clients wait, with the figures of each. With out=<part> it takes that part out of service, with back=<part> in again.
+# Measure the latency of each part of the service and name the slow one. Optionally take a part out of service or bring it back.
 #
-# When to use: SlowRequests fires, or a client says that it is slow. Without out or back it only looks.
-# When not to use: requests fail (playbooks/health.yml says why), or data is in doubt (restore_node.yml).
-# Users see: nothing. While a node is out, losing one more of three stops the CP face.
-# Duration: some seconds to look; half a minute to take a part out or in, and what Redis takes to load a node's data.
-# Inverse: find_slow.yml (with back=<part>)
-# Command: ansible-playbook runbooks/find_slow.yml -i inventories/<env> -e 'reason="the shop says it is slow"'
+# When to use: SlowRequests fires, or clients report high latency.
+# When not to use: requests fail (playbooks/health.yml), or data is suspect (restore_node.yml).
+# Impact: none, but while one of three nodes is out, losing another costs CP its quorum.
+# Duration: seconds to measure; half a minute, plus Redis's load time, to stop or start a part.
+# Rollback: find_slow.yml (with back=<part>)
+# Command: holdfast-deploy run find_slow -i INVENTORY -e 'reason="the shop reports high latency"'
+# Options:
+#   out=<part>      stop an app instance (a1/app_cp_1), a node (a1/db_g1) or a zone (a1)
+#   back=<part>     start it again; playbooks/zones.yml also starts everything in the inventory
+#   confirm=<part>  skip the prompt
 #
-# A part is a replica (out=lab-a1/app_cp_1), a node (out=lab-a1/db_g1) or a zone (out=lab-a1). confirm=<part> where nobody sits at a terminal. A zone's edge
-# stays up and hands requests to other zones; the public names leave it out within seconds. What is out stays out across a reboot. back=<part> starts it again,
-# and so does playbooks/zones.yml, which starts all that the inventory has. While another runbook is at work, `sudo holdfast slow` shows what one host sees.
-# To look, it writes some keys as a client, and five blocks beside each node's data: only a write says how long a disk takes.
+# A part stays out across reboots. A stopped zone's edge stays up and forwards to other zones; DNS drops it within seconds. Measuring writes
+# a few keys as a client and five blocks next to each node's data, to time the disk. While another runbook holds the lock, use `sudo
+# holdfast slow` for one host's view.
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
   vars: {part: "{{ out | default(back | default('')) }}"}
   tasks:
-    - name: Assert that the run has what it needs, before any host is touched
+    - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
       vars:
         evidence_arguments:
           - right: "{{ out is not defined or back is not defined }}"
-            say: "Give -e out=<part> or -e back=<part>, not both: one part goes out, or comes back, at a time."
+            say: "Give -e out=<part> or -e back=<part>, not both: a run handles one part."
           - right: "{{ (out is not defined and back is not defined) or (part | split('/') | first in groups.zones and part is match('^[^/]+(/[^/]+)?$')) }}"
             say: >-
-              '{{ part }}' is no part. Give -e {{ 'back' if back is defined else 'out' }}=<host> or <host>/<container>, such as {{ groups.zones | first }} or
-              {{ groups.zones | first }}/app_cp_1; hosts are {{ groups.zones | join(', ') }}. A node or container name alone is ambiguous, as several
-              hosts have it. Without out and back this run only looks.
+              '{{ part }}' is not a part. Give -e {{ 'back' if back is defined else 'out' }}=<host> or <host>/<container>, such as {{ groups.zones | first }} or
+              {{ groups.zones | first }}/app_cp_1; hosts are {{ groups.zones | join(', ') }}. A node or container name alone is ambiguous, because several hosts
+              have it. Omit out and back to measure only.
 
 - name: "1 Open: take the lock"
   hosts: zones
@@ -44,28 +47,28 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Check the client's token and CA certificate
+    - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
       when: out is defined or back is defined
 
     - &client
-      name: Start a client that reads and writes meanwhile
+      name: Start a probe in the background
       ansible.builtin.import_role: {name: drill, tasks_from: times}
 
     - &look
-      name: Read what each host measures
+      name: Measure latency on each host
       ansible.builtin.import_role: {name: slow, tasks_from: look}
 
     - &seen
-      name: Read what the client saw
+      name: Read the probe's results
       ansible.builtin.import_role: {name: drill, tasks_from: timed}
 
     - &tell
-      name: Say what is slow
+      name: Report the slow part
       ansible.builtin.import_role: {name: slow, tasks_from: tell}
       vars: {slow_client: "{{ __drill_times }}"}
 
-    - name: Assert that the others serve without the part, or that it is out
+    - name: Check that the part can be stopped or started
       ansible.builtin.include_role: {name: slow, tasks_from: plan}
       when: part_named
   vars: &part {part_named: "{{ out is defined or back is defined }}"}
@@ -77,13 +80,13 @@
   tags: always
   vars: *part
   tasks:
-    - name: Show the plan and have the part typed
+    - name: Show the plan and ask for confirmation
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
       vars:
         evidence_name: "{{ out | default(back) }}"
         evidence_plan:
-          - "{{ 'stop' if out is defined else 'start' }} {{ (__slow_plan.replicas + __slow_plan.nodes) | join(', ') }} on {{ __slow_plan.host }}"
-          - "{{ 'the others serve meanwhile, and it stays out until back=' ~ out if out is defined else 'it serves again' }}"
+          - "{{ 'Stop' if out is defined else 'Start' }} {{ (__slow_plan.replicas + __slow_plan.nodes) | join(', ') }} on {{ __slow_plan.host }}"
+          - "{{ 'The rest keeps serving; it stays out until -e back=' ~ out if out is defined else 'It returns to service' }}"
       when: part_named
 
 - name: "5 Switch: stop or start the part"
@@ -98,17 +101,17 @@
     redis_node_only: "{{ __slow_plan.nodes }}"
     restore_nodes: "{{ __slow_plan.nodes }}"
   tasks:
-    - name: Renew the lock, and record which part it is
+    - name: Renew the lock and record the part
       ansible.builtin.import_role: {name: evidence, tasks_from: record}
       vars: {evidence_facts: "{{ {'out': out} if out is defined else {'back': back} }}"}
       when: part_named
 
-    # The replicas first: then the zone's edge hands requests to the others, before the node goes.
-    - name: Stop the replicas without a failed request
+    # App instances first, so that the edge forwards to other zones before the node stops.
+    - name: Drain the app instances
       ansible.builtin.include_role: {name: app, tasks_from: drain}
       when: part_here and out is defined and __slow_plan.replicas | length > 0 and not ansible_check_mode
 
-    - name: Stop the node, while the others are a majority
+    - name: Stop the node if the others have a quorum
       ansible.builtin.include_role: {name: redis_node, tasks_from: leave}
       when: part_here and out is defined and __slow_plan.nodes | length > 0 and not ansible_check_mode
 
@@ -116,7 +119,7 @@
       ansible.builtin.include_role: {name: restore, tasks_from: start}
       when: part_here and back is defined and __slow_plan.nodes | length > 0 and not ansible_check_mode
 
-    - name: Start the replicas
+    - name: Start the app instances
       ansible.builtin.include_role: {name: app, tasks_from: start}
       when: part_here and back is defined and __slow_plan.replicas | length > 0 and not ansible_check_mode
 
@@ -127,15 +130,15 @@
   tags: always
   vars: *here
   tasks:
-    - name: Assert that the part is out, or back at its work
+    - name: Check the state of the part
       ansible.builtin.include_role: {name: slow, tasks_from: verify}
       when: part_here and not ansible_check_mode
 
-    - name: Read and write as a client, through the public names
+    - name: Test reads and writes through DNS
       ansible.builtin.include_role: {name: drill, tasks_from: client}
       when: part_named
 
-    - name: Say what each part takes now
+    - name: Measure latency again
       when: part_named and not ansible_check_mode
       block: [*client, *look, *seen, *tell]
 

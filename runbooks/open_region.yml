@@ -1,32 +1,37 @@
-# No region serves, though nodes answer: the one that you name does again.
+# Activate a region when nodes are up but neither region is serving.
 #
-# When to use: `holdfast health` says NoRegionServes or TwoRegionsAtOneEpoch. Everything was off at once, and nobody is left who knows which region serves; both
-# regions served at one epoch and closed; or a planned move was given up halfway.
-# When not to use: a region serves; or the region that served is lost, and the other one holds copies of it (dr_failover.yml).
-# Users see: refused writes and reads until it is done. What only the other region acknowledged is not there; Confirm says how many seconds of it.
+# When to use: `holdfast health` reports NoRegionServes or TwoRegionsAtOneEpoch: after a total outage that left no node knowing the active
+#   region, after a split brain in which both regions stopped serving, or after an abandoned switchover.
+# When not to use: a region is serving; or the active region is lost and the standby has its replicas (dr_failover.yml).
+# Impact: reads and writes fail until it completes. Writes that only the other region acknowledged will be missing; the plan shows how many
+#   seconds of them.
 # Duration: under a minute.
-# Inverse: dr_failback.yml
-# Command: ansible-playbook runbooks/open_region.yml -i inventories/<env> -e to=east -e 'reason="both regions lost power at 03:10, and east served last"'
+# Rollback: dr_failback.yml
+# Command: holdfast-deploy run open_region -i INVENTORY -e to=east -e 'reason="both regions lost power at 03:10; east was active"'
+# Options:
+#   --check                      show what each region holds and change nothing
+#   accept_data_loss=<seconds>   proceed although the other region was active more recently
+#   accept_unfenced=<region>     proceed although the other region is unreachable and may still serve clients
+#   without=<node or host>,...   leave out permanently lost nodes of this region
+#   dns_failover_epoch=<number>  only when a name server asks for it
+#   confirm=<region>             skip the prompt
 #
-# With --check it shows what each region holds, and changes nothing. Nothing of the other region is overwritten: dr_follow.yml does that, and first lists what
-# only that one has. More arguments: accept_data_loss=<seconds> when the other region served later; accept_unfenced=<region> when the other region or its hosts
-# cannot be reached, so that they may still answer whoever reaches them; without=<node or host>,... for nodes of this region that are gone for good;
-# dns_failover_epoch=<number> if a name server asks for it; confirm=<region> where nobody sits at a terminal.
+# The other region's data is not overwritten. dr_follow.yml does that later, after exporting its unreplicated writes.
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
   vars: {regions_there: "{{ groups | select('match', '^region_') | map('regex_replace', '^region_', '') | list }}"}
   tasks:
-    - name: Assert that the run has what it needs, before any host is touched
+    - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
       vars:
         evidence_arguments:
           - right: "{{ to | default('') in regions_there }}"
-            say: "to is '{{ to | default('') }}'. Name the region that shall serve: -e to={{ regions_there | join(' or -e to=') }}."
+            say: "to is '{{ to | default('') }}'. Name the region to activate: -e to={{ regions_there | join(' or -e to=') }}."
           - right: "{{ accept_data_loss | default(0) | duration_seconds is number }}"
-            say: "accept_data_loss is '{{ accept_data_loss | default('') }}'. Say how much may be lost, in seconds or with a unit: -e accept_data_loss=10m."
+            say: "accept_data_loss is '{{ accept_data_loss | default('') }}'. Give seconds or a duration, such as -e accept_data_loss=10m."
 
 - name: "1 Open: take the lock"
   hosts: region_{{ to | default('') }}
@@ -43,14 +48,14 @@
   tags: always
   vars: {region_accept_unreached: "{{ accept_unfenced | default('') == region_other }}"}
   tasks:
-    - name: Check the client's token and CA certificate; an outage does not wait for them
+    - name: Check the client credentials without blocking the recovery
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
       vars: {drill_credentials_required: false}
 
-    - name: Assert that no region serves and this one may, and under which epoch
+    - name: Check that this region may be activated and choose the epoch
       ansible.builtin.import_role: {name: region, tasks_from: opening}
 
-    - name: Record that for the other hosts
+    - name: Share the plan with the other hosts
       ansible.builtin.set_fact: {opening: "{{ __region_opening }}"}
       delegate_to: localhost
       delegate_facts: true
@@ -63,14 +68,14 @@
   tags: always
   vars: &unreached {region_accept_unreached: "{{ accept_unfenced | default('') == region }}"}
   tasks:
-    - name: Go on with the hosts of the other region that answer
+    - name: Skip unreachable hosts of the other region
       ansible.builtin.import_role: {name: region, tasks_from: reach}
 
-    - name: Assert that they serve nobody
+    - name: Check that the other region is not serving
       ansible.builtin.import_role: {name: region, tasks_from: closed}
 
-    # Where the regions do not see each other.
-    - name: Record an epoch that is free in both regions
+    # The regions may be unable to see each other's epochs.
+    - name: Choose an epoch that is unused in both regions
       ansible.builtin.set_fact:
         opening: "{{ hostvars.localhost.opening | combine({'epoch': [hostvars.localhost.opening.epoch, __region_closed_below | int] | max}) }}"
       delegate_to: localhost
@@ -87,10 +92,10 @@
     - name: Skip name servers that are down
       ansible.builtin.import_role: {name: dns_failover, tasks_from: reach}
 
-    - name: Check that the name server would accept the DNS change
+    - name: Dry-run the DNS change
       ansible.builtin.import_role: {name: dns_failover, tasks_from: check_point}
 
-    - name: Record the name servers that answer as a group
+    - name: Group the reachable name servers
       ansible.builtin.group_by: {key: name_servers_reached}
 
 - name: "3 Confirm: review the plan"
@@ -99,16 +104,16 @@
   tags: always
   vars: {opening: "{{ hostvars.localhost.opening }}"}
   tasks:
-    - name: Show the plan and have the region typed
+    - name: Show the plan and ask for confirmation
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
       vars:
         evidence_name: "{{ to }}"
         evidence_plan:
           - "{{ opening.lines | first }}"
-          - "{{ to }} serves from now on, under region epoch {{ opening.epoch }}"
+          - "Activate {{ to }} at region epoch {{ opening.epoch }}"
           - "{{ opening.lines | last }}"
 
-# Without any_errors_fatal: where one host cannot do it, the others do it all the same.
+# No any_errors_fatal: if one host cannot be fenced, the others must still be.
 - name: "4 Prepare: fence the other region"
   hosts: *other
   become: true
@@ -118,18 +123,18 @@
     region_epoch: "{{ hostvars.localhost.opening.epoch }}"
     region_reason: "{{ reason }}"
   tasks:
-    - name: Go on with the hosts of the other region that answer
+    - name: Skip unreachable hosts of the other region
       ansible.builtin.import_role: {name: region, tasks_from: reach}
 
-    - name: Keep the other region closed
+    - name: Fence the other region
       block:
-        - name: Write the higher epoch into the other region's guards
+        - name: Fence the nodes
           ansible.builtin.import_role: {name: region, tasks_from: fence}
       rescue:
-        - name: Assert that a host which could not do it is known not to serve
+        - name: Require accept_unfenced for a host that could not be fenced
           ansible.builtin.assert:
             that: region_accept_unreached | bool
-            fail_msg: "This host answers, but cannot be closed. Take its power, and run this again with -e accept_unfenced={{ region }}."
+            fail_msg: "This host is reachable but could not be fenced. Power it off, then run again with -e accept_unfenced={{ region }}."
             quiet: true
 
 - name: "4 Prepare: start the services"
@@ -138,7 +143,7 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Start what a move that was given up has stopped
+    - name: Start services that an abandoned switchover stopped
       ansible.builtin.import_role: {name: region, tasks_from: start}
 
 - name: "5 Switch: DNS"
@@ -148,7 +153,7 @@
   tags: always
   vars: *names
   tasks:
-    - name: Point the public names at the region
+    - name: Point the DNS records at the region
       ansible.builtin.import_role: {name: dns_failover, tasks_from: point}
 
 - name: "5 Switch: activate the region"
@@ -158,20 +163,20 @@
   tags: always
   vars: {region_epoch: "{{ hostvars.localhost.opening.epoch }}", region_reason: "{{ reason }}"}
   tasks:
-    - name: Renew the lock, and record what each region held
+    - name: Renew the lock and record the state of both regions
       ansible.builtin.import_role: {name: evidence, tasks_from: record}
       vars: {evidence_facts: {opening: "{{ hostvars.localhost.opening }}"}}
 
-    - name: Let the region serve
+    - name: Activate the region
       ansible.builtin.import_role: {name: region, tasks_from: open}
 
 - name: "6 Verify: test as a client"
   hosts: region_{{ to | default('') }}
   become: true
   tags: always
-  vars: {next_step: &well "have playbooks/verify.yml say whether all is well; {{ to }} serves, so this need not be run again"}
+  vars: {next_step: &well "run `holdfast-deploy verify -i INVENTORY`; {{ to }} is already active, so do not repeat this runbook"}
   tasks:
-    - name: Read and write as a client, through the public names
+    - name: Test reads and writes through DNS
       ansible.builtin.include_role: {name: drill, tasks_from: client}
       when: __drill_missing | length == 0
 
@@ -181,11 +186,11 @@
   tags: always
   vars: {next_step: *well}
   tasks:
-    - name: Show what comes next
+    - name: Show the next step
       ansible.builtin.debug:
         msg: >-
-          {{ to }} serves. If {{ region_other }} does not follow it (`holdfast health` says NoStandby), make it the standby: runbooks/dr_follow.yml
-          -e to={{ region_other }}. That writes what only {{ region_other }} has into a file first.
+          {{ to }} is active. If `holdfast health` reports NoStandby, export the unreplicated writes of {{ region_other }} and make it the standby:
+          holdfast-deploy run dr_follow -i INVENTORY -e to={{ region_other }} -e 'reason="restore the standby"'
       run_once: true
       when: "'region_' ~ region_other in groups"
 

@@ -1,34 +1,35 @@
-# An empty host takes the place of one, under the same name: in the region that serves, in the standby, or for operations. Run it twice where the old one lives.
+# Replace an active, standby or operations host with an empty machine of the same name.
 #
-# When to use: a host is lost with its disk, or its machine is to be exchanged.
-# When not to use: the host comes back with its disk (start it, then playbooks/zones.yml); only its node lost data (restore_node.yml); a whole region is lost
-# (docs/regions.md, "Hosts that are lost for good").
-# Users see: nothing. Until the new node votes, losing one more of three stops the CP face.
-# Duration: half a minute to take the old one out; about six minutes for the new one, and a minute more for each 500,000 keys.
-# Inverse: playbooks/zones.yml (starts an old host again that was taken out, if it shall stay)
-# Command: ansible-playbook runbooks/replace_host.yml -i inventories/<env> -e host=lab-b1 -e 'reason="its board is broken"'
+# When to use: a host is lost along with its disk, or its hardware must be swapped.
+# When not to use: the host returns with its disk (start it, then run playbooks/zones.yml); only its node lost data (restore_node.yml); a
+#   whole region is lost (docs/regions.md).
+# Impact: none, but until the new node votes, losing another of three costs CP its quorum.
+# Duration: half a minute to drain the old host; about six minutes for the new one, plus a minute per 500,000 keys.
+# Rollback: playbooks/zones.yml (restarts a drained host that should stay after all)
+# Command: holdfast-deploy run replace_host -i INVENTORY -e host=b1 -e 'reason="mainboard failure"'
+# Options:
+#   confirm=<host>  skip the prompt
 #
-# 1. The old host still answers at the address of the inventory: this takes it out of service without a failed request, and ends. Exchange the machine.
-# 2. Put the new host's SSH key into known_hosts and, if it has another address, that into the inventory (ansible_host, and regions where you list them).
-#    An old host that still runs at its old address is taken out of service first.
-# 3. Run the same command. It does what playbooks/site.yml does, and all hosts learn of the new one. Interrupted: the same command goes on.
-# confirm=<host> where nobody sits at a terminal.
+# 1. If the old host is still up at its inventory address, the command drains it without failing a request and stops. Swap the machine.
+# 2. Add the new host's SSH key to known_hosts. If its address differs, update the inventory (ansible_host, and regions if you list them).
+#   An old host that is still running at the old address is drained first.
+# 3. Run the same command. It applies playbooks/site.yml, so that all hosts learn of the new one. Repeat it to resume an interrupted run.
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Assert that the run has what it needs, before any host is touched
+    - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
       vars:
         evidence_arguments:
           - right: "{{ host | default('') in groups.zones + groups.operations }}"
             say: >-
-              Give -e host=<one of {{ (groups.zones + groups.operations) | unique | join(', ') }}>; host is '{{ host | default('') }}'. A node name
-              such as db_g1 is ambiguous, as each region has one. Nothing was changed.
+              Give -e host=<one of {{ (groups.zones + groups.operations) | unique | join(', ') }}>; host is '{{ host | default('') }}'. A node name such as
+              db_g1 is ambiguous, because each region has one. Nothing was changed.
 
-    - name: Assert that the host answers, with a key that is known
+    - name: Check SSH access and the host key
       ansible.builtin.import_role: {name: region, tasks_from: login}
       run_once: true
 
@@ -40,10 +41,10 @@
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
 
-    - name: Assert that Ansible can work on the host
+    - name: Check that Ansible can manage the host
       ansible.builtin.assert:
         that: host in ansible_play_hosts
-        fail_msg: "{{ host }} answers to SSH, and Ansible cannot work there: it needs the inventory's user and key, sudo and Python. Nothing was changed."
+        fail_msg: "{{ host }} accepts SSH, but Ansible cannot manage it. Check the inventory's user and key, sudo and Python. Nothing was changed."
         quiet: true
       run_once: true
 
@@ -53,22 +54,22 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Check the client's token and CA certificate
+    - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
 
-    - name: Read which part each node plays, and which region serves
+    - name: Detect the node roles and the active region
       ansible.builtin.include_role: {name: redis_node, tasks_from: observe}
       when: inventory_hostname in groups.zones
 
-    - name: Assert that the host can be replaced
+    - name: Check that the host can be replaced
       ansible.builtin.import_role: {name: upkeep, tasks_from: replacement}
 
-    - name: Assert that its region serves without it
+    - name: Check that the other nodes have a quorum
       ansible.builtin.include_role: {name: upkeep, tasks_from: others}
       vars: {upkeep_nodes: "{{ __upkeep_plan.nodes }}"}
       when: __upkeep_plan.votes and inventory_hostname == __upkeep_plan.asked
 
-    - name: Read whether the old host still runs at its old address
+    - name: Check whether the old host still runs at its old address
       ansible.builtin.include_role: {name: upkeep, tasks_from: before}
       vars: {upkeep_nodes: "{{ __upkeep_plan.nodes }}"}
       when: __upkeep_plan.before != '' and inventory_hostname == __upkeep_plan.asked
@@ -82,7 +83,7 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Show the plan and have the host typed
+    - name: Show the plan and ask for confirmation
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
       vars:
         evidence_name: "{{ host }}"
@@ -94,7 +95,7 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Note on the empty host whose place it takes
+    - name: Mark the empty host as the replacement
       ansible.builtin.include_role: {name: upkeep, tasks_from: begin}
       vars: {upkeep_work: replace}
       when: not __upkeep_plan.lives
@@ -106,15 +107,15 @@
   tags: always
   vars: {redis_node_only: "{{ upkeep_nodes }}"}
   tasks:
-    - name: Renew the lock, and record what is replaced
+    - name: Renew the lock and record the replacement
       ansible.builtin.import_role: {name: evidence, tasks_from: record}
       vars: {evidence_facts: {replaced: "{{ host }}", old_one_lives: "{{ __upkeep_plan.lives }}"}}
 
-    - name: Take the old host out of service, without a failed request
+    - name: Drain the old host
       ansible.builtin.include_role: {name: upkeep, tasks_from: drain}
       when: __upkeep_plan.lives and __upkeep_plan.nodes | length > 0 and not ansible_check_mode
 
-    - name: Take it out of service at its old address
+    - name: Drain the old host at its old address
       ansible.builtin.include_role: {name: upkeep, tasks_from: drain}
       vars: {ansible_host: "{{ __upkeep_plan.before }}"}
       when: not ansible_check_mode and hostvars[__upkeep_plan.asked or inventory_hostname].__upkeep_before_runs | default(false)
@@ -124,20 +125,20 @@
   become: true
   tags: always
   tasks:
-    - name: End here where the old host lives, as an empty one has to take its place
+    - name: Stop until the machine has been swapped
       when: __upkeep_plan.lives
       block:
-        - name: Say what comes next
+        - name: Show the next step
           ansible.builtin.debug:
             msg: >-
-              {{ host }} is out of service. Switch it off, put the empty one in its place and its SSH key into known_hosts, then run the same command again.
-              If it shall stay after all: playbooks/zones.yml starts it again.
+              {{ host }} is drained. Power it off, install the empty machine, add its SSH key to known_hosts, then run the same command again. To keep the old
+              host instead, run `holdfast-deploy zones -i INVENTORY`.
           run_once: true
 
         - name: Close the run
           ansible.builtin.include_role: {name: evidence, tasks_from: close}
 
-# What site.yml does. A long part must not let the lock grow old.
+# The playbooks of site.yml, with the lock renewed after each long one.
 - name: "5 Switch: set up the host"
   ansible.builtin.import_playbook: ../playbooks/hosts.yml
 
@@ -183,7 +184,7 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Assert that the copies of its nodes follow them again
+    - name: Check that the replicas of its nodes have reconnected
       ansible.builtin.include_role: {name: upkeep, tasks_from: back}
       when: __upkeep_plan.votes and inventory_hostname != host and upkeep_nodes | intersect(__upkeep_plan.nodes) | length > 0 and not ansible_check_mode
 
@@ -193,14 +194,14 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Assert that the host does its part
+    - name: Check that the host is healthy
       ansible.builtin.include_role: {name: upkeep, tasks_from: back}
       when: __upkeep_plan.nodes | length > 0 and not ansible_check_mode
 
-    - name: Read and write as a client, through the public names
+    - name: Test reads and writes through DNS
       ansible.builtin.include_role: {name: drill, tasks_from: client}
 
-    - name: Note that it has taken the old one's place
+    - name: Mark the replacement as finished
       ansible.builtin.include_role: {name: upkeep, tasks_from: done}
 
 - name: "8 Close: release the lock"

@@ -1,27 +1,27 @@
-# Proves that backups can be restored: takes them from the repository, starts Redis on them three times without a network, and compares every key.
+# Test the backups: restore them from the repository, start an isolated Redis on each three times, and compare every key.
 #
-# When to use: weekly, by itself (holdfast-restore-drill.timer on the operations host does the same without a record here); before an upgrade or a change of
-# the backups; when somebody doubts a backup, or asks what was there at a moment.
-# When not to use: to bring data back. It changes nothing on any node, and removes what it restored. docs/backup.md says how to restore a node.
-# Users see: nothing.
-# Duration: about ten times what Redis takes to load the node's data, for each node; one after the other.
-# Inverse: restore_drill.yml (there is nothing to take back)
-# Command: ansible-playbook runbooks/restore_drill.yml -i inventories/<env> -e 'reason="weekly proof of the backups"'
-#
-# Arguments: host=<inventory name> and node=<name> (all of them unless given), to=<moment as 2026-05-01T10:14:59Z> (the newest backup unless given; the drill
-# fails when that is too old).
+# When to use: before an upgrade or a change to the backups, when a backup is in doubt, or to inspect a point in time.
+#   holdfast-restore-drill.timer on the operations host runs the same test weekly, without an evidence record.
+# When not to use: to recover data (docs/backup.md). This changes no node and deletes what it restored.
+# Impact: none.
+# Duration: about ten times Redis's load time for each node, one node at a time.
+# Rollback: restore_drill.yml (nothing to roll back)
+# Command: holdfast-deploy run restore_drill -i INVENTORY -e 'reason="weekly backup test"'
+# Options:
+#   host=<host>, node=<node>  test only these (default: all)
+#   to=2026-05-01T10:14:59Z   a point in time (default: the newest backup; the drill fails if it is too old)
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Assert that the run has what it needs, before any host is touched
+    - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
       vars:
         evidence_arguments:
           - right: "{{ to | default('newest') == 'newest' or not to | timestamp_error }}"
-            say: "-e to={{ to | default('') | timestamp_error }} Or leave it out for the newest backups."
+            say: "-e to={{ to | default('') | timestamp_error }} Omit it to test the newest backups."
 
 - name: "1 Open: take the lock"
   hosts: operations
@@ -42,10 +42,10 @@
     backup_drill_node: "{{ node | default('all') }}"
     backup_drill_to: "{{ to | default('newest') | utc_timestamp }}"
   tasks:
-    - name: Assert that there is something to restore
+    - name: Check that backups exist
       ansible.builtin.import_role: {name: backup, tasks_from: drill_preflight}
 
-    - name: Take a fresh backup where the newest one is too old for that time
+    - name: Take a fresh backup if the newest predates the target time
       ansible.builtin.import_role: {name: restore, tasks_from: refresh}
       vars: {restore_to: "{{ backup_drill_to }}", restore_backups: "{{ __backup_drilled }}"}
 
@@ -59,12 +59,12 @@
     - name: Restore, start three times and compare
       ansible.builtin.import_role: {name: backup, tasks_from: drill}
 
-    - name: Record what was restored and how long it took
+    - name: Record the results and timings
       ansible.builtin.import_role: {name: evidence, tasks_from: record}
       vars:
         evidence_facts: {moment: "{{ backup_drill_to }}", restores: "{{ __backup_drill_results | default([]) }}"}
 
-    - name: Assert that every backup was good
+    - name: Check that every backup passed
       ansible.builtin.assert:
         that: __backup_drill_bad | length == 0
         fail_msg: "{{ __backup_drill_bad | map(attribute='host') | zip(__backup_drill_bad | map(attribute='why')) | map('join', ': ') | join('; ') }}"

@@ -1,30 +1,35 @@
-# A key, or all keys that begin alike, as they were at a moment, beside what they are now; and written back, if wanted, by ordinary writes.
+# Point-in-time restore of one key or a key prefix: show the old values next to the current ones, and optionally write them back.
 #
-# When to use: some keys were overwritten or deleted by mistake, or somebody asks what a key held.
-# When not to use: most of what is stored is wrong (restore_region.yml). To see only whether a backup is good: restore_drill.yml.
-# Users see: nothing; with write=yes the old values, as if a client had written them.
-# Duration: the time in which each node's data is written and loaded once (a minute for each few GB).
-# Inverse: restore_key.yml (with the moment before this run)
-# Command: ansible-playbook runbooks/restore_key.yml -i inventories/<env> -e face=cp -e key=cart:17 -e to=2026-05-01T10:14:59Z -e 'reason="ticket 4711"'
+# When to use: keys were overwritten or deleted by mistake, or you need to know what a key held.
+# When not to use: most of the data is wrong (restore_region.yml), or you only want to test a backup (restore_drill.yml).
+# Impact: none. With write=yes, clients see the old values as ordinary writes.
+# Duration: the time to write and load each node's data once (about a minute per few GB).
+# Rollback: restore_key.yml (to a time just before this run)
+# Command: holdfast-deploy run restore_key -i INVENTORY -e mode=cp -e key=cart:17 -e to=2026-05-01T10:14:59Z -e 'reason="ticket 4711"'
+# Options:
+#   mode=cp|ap               the keyspace (required)
+#   prefix=<prefix>          all keys with this prefix, instead of key=<key>
+#   write=yes                write back the values that differ, using the operator's token
+#   max_keys=<number>        refuse if more keys match (default: 100)
+#   restore_from=repository  use the repository even if the host has a local backup
+#   confirm=<key or prefix>  skip the prompt for write=yes
 #
-# Arguments: face=cp|ap; key=<key> or prefix=<beginning>; to=<moment>; write=yes to write what differs back, with the operator's token; max_keys=<number>
-# (100), above which it refuses; confirm=<key or prefix> with write=yes where nobody sits at a terminal; restore_from=repository as in restore_region.yml.
-# A key that somebody writes between the look and the writing back is left alone and named. One that was deleted at the moment is shown, and left as it is. The
-# values lie in the run's evidence directory, readable by the operator alone: remove them when they are not needed any more.
+# A key that a client changes during the run is reported and left alone, as is a key that was deleted at the target time. The values are
+# saved in the run's evidence directory, readable only by the operator; delete them when you are done.
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Assert that the run has what it needs, before any host is touched
+    - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
       vars:
         evidence_arguments:
           - right: "{{ face | default('') in ['cp', 'ap'] }}"
-            say: "face is '{{ face | default('') }}'. Give -e face=cp or -e face=ap: each face has keys of its own."
+            say: "mode is '{{ face | default('') }}'. Use -e mode=cp or -e mode=ap; each mode has its own keyspace."
           - right: "{{ (key | default('') != '') != (prefix | default('') != '') }}"
-            say: "Give one of these: -e key=<key>, or -e prefix=<beginning of keys>."
+            say: Give either -e key=<key> or -e prefix=<prefix>.
           - right: "{{ not to | default('') | timestamp_error }}"
             say: "-e to={{ to | default('') | timestamp_error }}"
 
@@ -41,13 +46,13 @@
   become: true
   tags: always
   tasks:
-    - name: Check the client's token and CA certificate
+    - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
 
-    - name: Read which region serves
+    - name: Detect the active region
       ansible.builtin.import_role: {name: restore_region, tasks_from: side}
 
-    - name: Record it as groups
+    - name: Group the hosts by region state
       ansible.builtin.group_by: {key: "side_{{ __restore_region_side }}"}
 
 - name: "2 Preflight: read the keys from backups"
@@ -68,26 +73,26 @@
     drill_epoch: "{{ __restore_region_epoch }}"
     write_wanted: "{{ write | default(false) | bool }}"
   tasks:
-    - name: Assert that it is said which keys are wanted, and of when
+    - name: Check the keys and the target time
       ansible.builtin.import_role: {name: restore_region, tasks_from: keys}
 
-    - name: Find the backups for the moment
+    - name: Find the backups for the target time
       ansible.builtin.import_role: {name: restore, tasks_from: find}
 
-    - name: Record how it is removed, however the run ends
+    - name: Register cleanup of the staged data
       ansible.builtin.import_role: {name: evidence, tasks_from: undo}
       vars: {evidence_undo: [{role: restore, tasks_from: remove, always: true, vars: {restore_nodes: "{{ __restore_region_names }}"}}]}
 
-    # Beside the nodes, which go on serving; removed at the end.
-    - name: Build the data of the moment aside
+    # The nodes keep serving.
+    - name: Stage the restored data
       ansible.builtin.include_role: {name: restore, tasks_from: make}
       when: not ansible_check_mode
 
-    - name: Take the keys out of it
+    - name: Extract the keys
       ansible.builtin.include_role: {name: restore_region, tasks_from: extract}
       when: not ansible_check_mode
 
-    - name: Show them beside what the service answers now
+    - name: Compare them with the current values
       ansible.builtin.include_role: {name: drill, tasks_from: beside}
       when: not ansible_check_mode
 
@@ -98,11 +103,11 @@
   tags: always
   vars: *restore
   tasks:
-    - name: Show the plan and have the key typed
+    - name: Show the plan and ask for confirmation
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
       vars:
         evidence_name: "{{ key | default(prefix | default(''), true) }}"
-        evidence_plan: ["write back what differs of the keys above, as they were at {{ restore_to }}, by ordinary writes on the face {{ drill_face }}"]
+        evidence_plan: ["Write back the {{ drill_face | upper }} keys that differ, with their values as of {{ restore_to }}"]
       when: write_wanted | bool
 
 - name: "5 Switch: write the keys back"
@@ -112,7 +117,7 @@
   tags: always
   vars: *restore
   tasks:
-    - name: Write back what differs
+    - name: Write back the values that differ
       ansible.builtin.include_role: {name: drill, tasks_from: replay}
       when: write_wanted | bool
 
@@ -135,7 +140,7 @@
   tags: always
   vars: *restore
   tasks:
-    - name: Remove the data of the moment
+    - name: Remove the staged data
       ansible.builtin.import_role: {name: restore_region, tasks_from: remove}
 
 - name: "8 Close: release the lock"

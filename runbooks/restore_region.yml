@@ -1,29 +1,35 @@
-# The region that serves goes back to one moment: everything that was written since is undone, on all nodes, on both faces.
+# Point-in-time restore of the active region: every write since the target time is undone, on all nodes and in both modes.
 #
-# When to use: what is stored is wrong since a known moment (a bad deployment, a wrong bulk delete), and going back costs less than keeping it.
-# When not to use: one node is lost (its region heals it), or a few keys are wrong (restore_key.yml brings them back and undoes nothing else).
-# Users see: refused reads and writes while the nodes' data is exchanged and loaded. Then the state of the moment.
-# Duration: a minute, and that in which each node's data is written and loaded twice; the service is away for the second loading.
-# Inverse: restore_region.yml (with -e undo=<run>: the data of before comes back, and what was written since the restore goes)
-# Command: ansible-playbook runbooks/restore_region.yml -i inventories/<env> -e to=2026-05-01T10:14:59Z -e 'reason="the deployment of 10:15 emptied carts"'
+# When to use: the data has been wrong since a known time (a bad deployment, a mistaken bulk delete), and losing the later writes is the
+#   lesser harm.
+# When not to use: one node is lost (restore_node.yml), or only a few keys are wrong (restore_key.yml).
+# Impact: reads and writes fail while the nodes' data is swapped and loaded. Clients then see the state at the target time.
+# Duration: a minute, plus the time to write each node's data and load it twice. The service is down for the second load.
+# Rollback: restore_region.yml (with undo=<run>: the previous data returns, and writes since the restore are lost)
+# Command: holdfast-deploy run restore_region -i INVENTORY -e to=2026-05-01T10:14:59Z -e 'reason="the 10:15 deployment emptied carts"'
+# Options:
+#   abandon=<run>               cancel an interrupted run that has not swapped any data yet
+#   without=<node or host>,...  leave out nodes that are lost; they must be emptied before they return
+#   accept_unseen=<region>      proceed although the standby is unreachable, if you know that nobody will promote it
+#   restore_from=repository     use the repository even if the hosts have local backups
+#   confirm=<region>            skip the prompt
 #
-# The data of before stays on the hosts as <node>.before-<run>; playbooks/leftovers.yml lists it. After an interruption the same command goes on; a run that
-# exchanged no data yet is given up with -e abandon=<run>. More: without=<node or host>,... for nodes that are gone, or emptied before they return;
-# accept_unseen=<region> if nobody promotes the other one, which does not answer; restore_from=repository; confirm=<region> where nobody is at a terminal.
+# The previous data stays on the hosts as <node>.before-<run>; playbooks/leftovers.yml lists it. Repeat the command to resume an interrupted
+# run.
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Assert that the run has what it needs, before any host is touched
+    - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
       vars:
         evidence_arguments:
           - right: "{{ [to | default(''), undo | default(''), abandon | default('')] | select | length == 1 }}"
             say: >-
-              Give one of these: -e to=<moment as 2026-05-01T10:14:59Z>; -e undo=<run> to take a restore back; -e abandon=<run> to give one up that put
-              nothing back yet.
+              Give exactly one of -e to=<time, such as 2026-05-01T10:14:59Z>, -e undo=<run> to roll back a restore, or -e abandon=<run> to cancel one that has
+              not swapped any data yet.
           - right: "{{ to | default('', true) == '' or not to | timestamp_error }}"
             say: "-e to={{ to | default('') | timestamp_error }}"
 
@@ -40,13 +46,13 @@
   become: true
   tags: always
   tasks:
-    - name: Check the client's token and CA certificate
+    - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
 
-    - name: Read which region is restored, and which one follows it
+    - name: Detect the active region
       ansible.builtin.import_role: {name: restore_region, tasks_from: side}
 
-    - name: Record it as groups
+    - name: Group the hosts by region state
       ansible.builtin.group_by: {key: "side_{{ __restore_region_side }}"}
 
 - name: "2 Preflight: stage and preview the restore"
@@ -67,27 +73,27 @@
     forward: "{{ __restore_region_plan.to != '' and __restore_region_left | length > 0 }}"
     backward: "{{ __restore_region_plan.undo != '' and __restore_region_left | length > 0 }}"
   tasks:
-    - name: Assert that it can be done, and under which epochs
+    - name: Plan the restore and choose the epochs
       ansible.builtin.import_role: {name: restore_region, tasks_from: plan}
 
-    - name: Find the backups for the moment
+    - name: Find the backups for the target time
       ansible.builtin.include_role: {name: restore, tasks_from: find}
       when: forward | bool
 
-    - name: Find the data of before
+    - name: Find the saved data
       ansible.builtin.include_role: {name: restore, tasks_from: undo_find}
       when: backward | bool
 
-    - name: Record how it is removed, if it is not used
+    - name: Register cleanup of the staged data
       ansible.builtin.include_role: {name: evidence, tasks_from: undo}
       vars: {evidence_undo: [{role: restore, tasks_from: remove, vars: {restore_nodes: "{{ restore_nodes }}"}}]}
       when: forward | bool
 
-    - name: Build the data of the moment aside, while the nodes go on serving
+    - name: Stage the restored data while the nodes keep serving
       ansible.builtin.include_role: {name: restore, tasks_from: make}
       when: forward | bool and not ansible_check_mode
 
-    - name: Compare it with what is there now
+    - name: Compare it with the current data
       ansible.builtin.include_role: {name: restore_region, tasks_from: preview}
       when: forward | bool and not ansible_check_mode and not __restore_region_plan.begun
 
@@ -98,7 +104,7 @@
   tags: always
   vars: *restore
   tasks:
-    - name: Show the plan and have the region typed
+    - name: Show the plan and ask for confirmation
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
       vars:
         evidence_name: "{{ region }}"
@@ -111,41 +117,41 @@
   tags: always
   vars: *restore
   tasks:
-    - name: Renew the lock, and record what is done
+    - name: Renew the lock and record the plan
       ansible.builtin.import_role: {name: evidence, tasks_from: record}
       vars: {evidence_facts: {plan: "{{ __restore_region_plan }}", preview: "{{ __restore_region_previews | default([]) }}"}}
 
-    - name: Write that the restore has begun
+    - name: Mark the restore as started
       ansible.builtin.import_role: {name: restore_region, tasks_from: begin}
 
-    - name: Start the nodes that an interrupted run has stopped
+    - name: Start nodes that an interrupted run left stopped
       ansible.builtin.include_role: {name: restore, tasks_from: start}
       vars: {restore_nodes: "{{ __restore_region_names | difference(__restore_region_half) }}"}
       when: __restore_region_plan.begun
 
-    - name: Stop accepting writes, and reads; every node says why, so nothing else need be stopped
+    - name: Fence the region
       ansible.builtin.include_role: {name: region, tasks_from: fence}
       when: __restore_region_fences
 
-    - name: Assert that every node refuses, or have the region serve as before
+    - name: Check that every node is fenced, or lift the fence
       ansible.builtin.include_role: {name: restore_region, tasks_from: fenced}
       when: __restore_region_fences
 
-    - name: Renew the lock before data is exchanged
+    - name: Renew the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: renew}
 
-    - name: Put the data of the moment in its place
+    - name: Swap in the restored data
       ansible.builtin.include_role: {name: restore, tasks_from: swap}
       when: forward | bool
 
-    - name: Put the data of before back
+    - name: Swap in the saved data
       ansible.builtin.include_role: {name: restore, tasks_from: undo}
       when: backward | bool
 
-    - name: Let the region serve again
+    - name: Reactivate the region
       ansible.builtin.import_role: {name: restore_region, tasks_from: adopt}
 
-    - name: Write that the restore has ended and can be taken back, whatever is wrong with the standby region
+    - name: Mark the restore as finished, regardless of the standby
       ansible.builtin.import_role: {name: restore_region, tasks_from: end}
 
 - name: "6 Verify: check clients and the standby"
@@ -155,10 +161,10 @@
   tags: always
   vars: *restore
   tasks:
-    - name: Read and write as a client, through the public names
+    - name: Test reads and writes through DNS
       ansible.builtin.include_role: {name: drill, tasks_from: client}
 
-    - name: Verify that the standby region holds what was restored
+    - name: Check that the standby has the restored data
       ansible.builtin.import_role: {name: restore_region, tasks_from: verify}
 
 - name: "8 Close: release the lock"

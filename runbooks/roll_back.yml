@@ -1,32 +1,34 @@
-# The service goes back to a version that ran before, with the settings that it had. Hosts still have its image: nothing is built.
+# Roll back to an earlier version of the service and its settings. The hosts still have the image, so nothing is built.
 #
-# When to use: clients are worse off since a new version or new settings came. runbooks/deploy.yml goes back by itself while it runs.
-# When not to use: something broke without a change (`sudo holdfast health` says what), or data is wrong (restore_region.yml).
-# Users see: nothing.
+# When to use: a new version or new settings made things worse for clients. During a rollout, deploy.yml rolls back by itself.
+# When not to use: something broke without a change (`sudo holdfast health`), or data is wrong (restore_region.yml).
+# Impact: none. Each zone briefly runs with one instance fewer per mode.
 # Duration: 2 minutes for three zones.
-# Inverse: deploy.yml (with to=<the version that was left>)
-# Command: ansible-playbook runbooks/roll_back.yml -i inventories/<env> -e to=previous -e 'reason="writes fail since the new release"'
+# Rollback: deploy.yml (with to=<the version you left>)
+# Command: holdfast-deploy run roll_back -i INVENTORY -e to=previous -e 'reason="writes fail since the new release"'
+# Options:
+#   --check                  show what would change
+#   to=previous|<version>    the previous version, or one listed in the inventory's versions.lock.yml
+#   rollout_hosts_at_once=1  roll back one zone at a time
 #
-# to=previous is what ran before; to=<version> one of those in versions.lock.yml beside the inventory. With --check it shows what would change.
-# Each zone serves meanwhile with one instance less of each face. rollout_hosts_at_once=1 takes one zone at a time.
-# Nodes and secrets stay as they are. If settings go back, correct the inventory afterwards: until then playbooks refuse to bring the others again.
+# Redis nodes and secrets are unchanged. If settings were rolled back, update the inventory to match: until then, playbooks refuse to run
+# with the rolled-back settings.
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Assert that the run has what it needs, before any host is touched
+    - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
       vars:
         evidence_arguments:
           - right: "{{ to | default('') | trim | lower is match('^previous$|^([0-9][^-]*-)?[0-9a-f]{8}(-[0-9a-f]{6})?$') }}"
-            say: >-
-              to is '{{ to | default('') }}'. Give -e to=previous, or -e to=<one of versions.lock.yml beside the inventory>, such as 3f2a91c2-5b1e0c.
+            say: "to is '{{ to | default('') }}'. Give -e to=previous or -e to=<version in the inventory's versions.lock.yml>, such as 3f2a91c2-5b1e0c."
           - right: "{{ __evidence_run.given | default([]) | select('match', '(app|edge)_') | length == 0 }}"
             say: >-
-              {{ __evidence_run.given | default([]) | select('match', '(app|edge)_') | join(', ') }} is given with -e, and the version has its own:
-              leave it out.
+              {{ __evidence_run.given | default([]) | select('match', '(app|edge)_') | join(', ') }} cannot be set with -e, because the version has its own
+              settings. Omit it.
 
 - name: "1 Open: take the lock"
   hosts: zones
@@ -42,16 +44,16 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Check the client's token and CA certificate
+    - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
 
-    - name: Read which version runs
+    - name: Read the running version
       ansible.builtin.import_role: {name: versions, tasks_from: look}
 
-    - name: Choose the version that is meant
+    - name: Select the target version
       ansible.builtin.import_role: {name: versions, tasks_from: choose}
 
-    - name: Record its images and settings for the roles
+    - name: Apply its images and settings to the roles
       ansible.builtin.set_fact: {"{{ item.key }}": "{{ item.value }}"}
       loop: "{{ __versions_found | versions_values(inventory_hostname) | dict2items }}"
 
@@ -64,13 +66,13 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    # Whoever has typed to= has said it.
+    # No prompt: to= is the confirmation.
     - name: Show the plan
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
       vars:
         evidence_name: "{{ to | string }}"
         evidence_confirmed: "{{ to | string }}"
-        evidence_plan: ["every zone runs {{ __versions_to.version }}, first one of each region, then two at a time"]
+        evidence_plan: ["Roll back to {{ __versions_to.version }}: one zone per region first, then two at a time"]
 
 - name: "4 Prepare: pull images"
   hosts: zones
@@ -78,7 +80,7 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Have the images on every host
+    - name: Pull the images
       ansible.builtin.include_role: {name: versions, tasks_from: fetch}
       when: __versions_any and not ansible_check_mode
 
@@ -88,22 +90,22 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Renew the lock, and record what changes
+    - name: Renew the lock and record the versions
       ansible.builtin.import_role: {name: evidence, tasks_from: record}
       vars: {evidence_facts: {from_version: "{{ __versions_from }}", to_version: "{{ __versions_to }}"}}
 
-    # First, so that no playbook brings the version again that is left, wherever this run ends.
-    - name: Record which version is left, and why
+    # First, so that no playbook redeploys the bad version even if this run is interrupted.
+    - name: Mark the current version as rolled back
       ansible.builtin.include_role: {name: versions, tasks_from: leave}
       vars: {versions_running: "{{ __versions_from }}", versions_why: "{{ reason }}"}
       when: __versions_any and __versions_from != __versions_to and not ansible_check_mode
 
-    - name: Record which images hosts run
+    - name: Record the deployed images
       ansible.builtin.include_role: {name: images, tasks_from: record}
       vars: {images_recorded: "{{ __versions_to }}"}
       when: __versions_any and not ansible_check_mode
 
-# One zone shows that the version still runs, then two go at a time. Both regions side by side, so the one that serves never waits for the other.
+# One zone as a canary, then two at a time. The regions proceed in parallel, so the active one never waits for the standby.
 - name: "5 Switch: roll back the zones"
   hosts: "{{ turns | flatten or 'zones' }}"
   become: true
@@ -120,7 +122,7 @@
       {%- endfor -%}
       {{ turns.values() | list }}
   tasks:
-    - name: Replace the instances
+    - name: Replace the app instances
       ansible.builtin.include_role: {name: app}
       when: "'app' in __versions_behind and not ansible_check_mode"
 
@@ -128,7 +130,7 @@
       ansible.builtin.include_role: {name: edge}
       when: "'edge' in __versions_behind and not ansible_check_mode"
 
-    - name: Wait until all are ready
+    - name: Wait for all instances to be ready
       ansible.builtin.include_role: {name: app, tasks_from: ready}
       when: __versions_behind | length > 0 and not ansible_check_mode
 
@@ -137,13 +139,13 @@
   become: true
   any_errors_fatal: true
   tags: always
-  vars: {next_step: "see what `sudo holdfast health` says: every zone has gone back, and to=previous would now mean the version before this one"}
+  vars: {next_step: "run `sudo holdfast health`; every zone is already rolled back, so repeating to=previous would go back one more version"}
   tasks:
-    - name: Read and write as a client, through the public names
+    - name: Test reads and writes through DNS
       ansible.builtin.include_role: {name: drill, tasks_from: client}
       when: __versions_any
 
-    - name: Record that this version runs
+    - name: Record the running version
       ansible.builtin.include_role: {name: versions, tasks_from: record}
       vars: {versions_running: "{{ __versions_to }}"}
       when: __versions_any and not ansible_check_mode

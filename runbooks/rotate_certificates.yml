@@ -1,27 +1,29 @@
-# Leaf certificates, or the CA with them, are replaced by new ones, and no request fails meanwhile.
+# Rotate the leaf certificates, or the CA and all certificates, without failing a request.
 #
-# When to use: renew=ca when a host was stolen or any key may have leaked, and well before the CA expires. renew=leaves for routine key rotation: it revokes
-# nothing, so the old certificates stay valid until they expire. site.yml renews certificates that expire soon.
-# When not to use: a host is down: all must answer. Not for a certificate that was given to the edge (roles/edge/README.md).
-# Users see: nothing, if they trust the new CA before stage=use. Connections under way end on what they began with.
-# Duration: about half a minute for each host and stage.
-# Inverse: runbooks/rotate_certificates.yml
-# Command: ansible-playbook runbooks/rotate_certificates.yml -i inventories/<env> -e renew=ca -e stage=accept -e 'reason="a host was stolen"'
-#
-# The CA takes three runs, renew=ca with stage=accept (both are trusted; hand pki_ca_file out to clients then), stage=use (the new one signs) and stage=drop
-# (the new one alone). An interrupted run is started again with the same command. confirm=leaves|<stage> where nobody sits at a terminal.
+# When to use: renew=ca if a host was stolen or any key may have leaked, and well before the CA expires. renew=leaves for routine key
+#   rotation; it revokes nothing, so the old certificates stay valid until they expire. site.yml renews certificates that expire soon.
+# When not to use: any host is down, or for a certificate that you supplied to the edge (roles/edge/README.md).
+# Impact: none, if clients trust the new CA before stage=use. Open connections keep their old certificates.
+# Duration: about half a minute per host and stage.
+# Rollback: rotate_certificates.yml (rotate again)
+# Command: holdfast-deploy run rotate_certificates -i INVENTORY -e renew=ca -e stage=accept -e 'reason="a host was stolen"'
+# Options:
+#   stage=accept            CA run 1 of 3: trust both CAs. Then distribute pki_ca_file to clients
+#   stage=use               CA run 2 of 3: sign with the new CA
+#   stage=drop              CA run 3 of 3: trust only the new CA
+#   confirm=leaves|<stage>  skip the prompt
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Assert that the run has what it needs, before any host is touched
+    - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
       vars:
         evidence_arguments:
           - right: "{{ renew | default('') in ['leaves', 'ca'] }}"
-            say: "renew is '{{ renew | default('') }}'. Say -e renew=leaves; or -e renew=ca with -e stage=accept, then use, then drop."
+            say: "renew is '{{ renew | default('') }}'. Use -e renew=leaves, or -e renew=ca with -e stage=accept, then use, then drop."
           - right: "{{ renew | default('') != 'ca' or stage | default('') in ['accept', 'use', 'drop'] }}"
             say: "stage is '{{ stage | default('') }}'. A new CA takes three runs: -e stage=accept, then use, then drop."
 
@@ -40,19 +42,19 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Check the client's token and CA certificate
+    - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
 
-    - name: Assert that this stage of the CA comes next
+    - name: Check that this is the next CA stage
       ansible.builtin.include_role: {name: pki, tasks_from: ca_stage_preflight}
       when: renew == 'ca'
 
-    - name: Record what this run does, and from which other zone's host each host is looked at
+    - name: Choose the step and a peer to check each host from
       ansible.builtin.set_fact:
         step: "{{ stage if renew == 'ca' else 'leaves' }}"
         pki_seen_from: "{{ groups.zones | difference([inventory_hostname]) | first }}"
 
-    - name: Look whether anybody still shows a certificate of the CA that goes
+    - name: Check that no service still presents a certificate from the old CA
       ansible.builtin.include_role: {name: pki, tasks_from: served}
       when: step == 'drop'
 
@@ -61,15 +63,15 @@
   become: true
   tags: always
   tasks:
-    - name: Show the plan and have the step typed
+    - name: Show the plan and ask for confirmation
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
       vars:
         evidence_name: "{{ step }}"
         evidence_plan:
-          - "{{ {'leaves': 'new keys and certificates for every service, signed by the CA that is there',
-            'accept': 'a new CA, trusted beside the old one by every service',
-            'use': 'new keys and certificates for every service, signed by the new CA; clients that do not trust it yet will refuse them',
-            'drop': 'the old CA is trusted no more, and its key removed'}[step] }}"
+          - "{{ {'leaves': 'Issue new keys and certificates for every service, signed by the current CA',
+            'accept': 'Create a new CA, which every service trusts alongside the old one',
+            'use': 'Issue new keys and certificates for every service, signed by the new CA; clients that do not trust it yet will reject them',
+            'drop': 'Stop trusting the old CA and delete its key'}[step] }}"
 
 - name: "4 Prepare: trust the new CA"
   hosts: zones:operations
@@ -78,15 +80,15 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Make a new CA, trusted beside the old one
+    - name: Create the new CA
       ansible.builtin.include_role: {name: pki, tasks_from: ca_stage}
       when: step == 'accept' and not ansible_check_mode and inventory_hostname == ansible_play_hosts_all | first
 
-    - name: Give the services both CAs
+    - name: Distribute both CA certificates
       ansible.builtin.include_role: {name: pki, tasks_from: trust}
       when: step == 'accept' and not ansible_check_mode
 
-    - name: Have the services use them
+    - name: Reload the services
       ansible.builtin.include_role: {name: pki, tasks_from: reload}
       when: step == 'accept' and not ansible_check_mode
 
@@ -97,15 +99,15 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Sign with the new CA from now on
+    - name: Make the new CA the signer
       ansible.builtin.include_role: {name: pki, tasks_from: ca_stage}
       when: step == 'use' and not ansible_check_mode and inventory_hostname == ansible_play_hosts_all | first
 
-    - name: Give the services new keys and certificates
+    - name: Issue new keys and certificates
       ansible.builtin.include_role: {name: pki, tasks_from: renew}
       when: step in ['leaves', 'use'] and not ansible_check_mode
 
-    - name: Have the services use them
+    - name: Reload the services
       ansible.builtin.include_role: {name: pki, tasks_from: reload}
       when: step in ['leaves', 'use'] and not ansible_check_mode
 
@@ -114,11 +116,11 @@
   become: true
   tags: always
   tasks:
-    - name: Look from another host at what the services show
+    - name: Check the served certificates from another host
       ansible.builtin.include_role: {name: pki, tasks_from: served}
       when: step in ['leaves', 'use'] and not ansible_check_mode
 
-    - name: Read and write as a client, through the public names
+    - name: Test reads and writes through DNS
       ansible.builtin.include_role: {name: drill, tasks_from: client}
 
 - name: "7 Release: drop the old CA"
@@ -128,15 +130,15 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Trust the new CA alone
+    - name: Remove the old CA from the trust bundle
       ansible.builtin.include_role: {name: pki, tasks_from: ca_stage}
       when: step == 'drop' and not ansible_check_mode and inventory_hostname == ansible_play_hosts_all | first
 
-    - name: Give the services the new CA alone
+    - name: Distribute the new CA certificate
       ansible.builtin.include_role: {name: pki, tasks_from: trust}
       when: step == 'drop' and not ansible_check_mode
 
-    - name: Have the services use them
+    - name: Reload the services
       ansible.builtin.include_role: {name: pki, tasks_from: reload}
       when: step == 'drop' and not ansible_check_mode
 

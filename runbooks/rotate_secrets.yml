@@ -1,34 +1,34 @@
-# The Redis passwords, SECRET_KEY, the clients' tokens and the registry's password get new values, and nothing is refused meanwhile.
+# Rotate the Redis passwords, SECRET_KEY, client tokens and registry password without rejecting a request.
 #
-# When to use: regularly; when somebody who knew them leaves; when one may have leaked.
-# When not to use: a host is down: all must answer, or it would keep the old values. For one that leaked and must stop working at once, run both stages
-# one after the other; clients with an old token are then refused until they have the new one.
-# Users see: nothing.
-# Duration: up to a minute for each host and stage; stage=use is two of them in one run.
-# Inverse: runbooks/rotate_secrets.yml
-# Command: ansible-playbook runbooks/rotate_secrets.yml -i inventories/<env> -e stage=use -e 'reason="Anna leaves the team"'
-#
-# Two runs: stage=use, after which old and new are accepted and the new used; then, when every client has its new token and an hour has passed (sessions
-# that the old key signed have ended by then), stage=drop, after which the old are refused. stage=accept stops half-way. An interrupted run is started again
-# with the same command.
-# More arguments: only=redis,secret_key,tokens,registry (some of them) for fewer; confirm=<stage> where nobody sits at a terminal.
+# When to use: regularly, when someone who knew them leaves, or when one may have leaked.
+# When not to use: any host is down, because it would keep the old values.
+# Impact: none. To revoke a leaked secret at once, run both stages back to back; clients are then rejected until they have their new token.
+# Duration: up to a minute per host and stage; stage=use runs two stages.
+# Rollback: rotate_secrets.yml (rotate again)
+# Command: holdfast-deploy run rotate_secrets -i INVENTORY -e stage=use -e 'reason="Anna leaves the team"'
+# Options:
+#   stage=use        run 1 of 2: accept old and new values, and use the new ones (stage=accept stops before using them)
+#   stage=drop       run 2 of 2: reject the old values. First wait until every client has its new token, and an hour for
+#                    sessions signed with the old key to expire
+#   only=<kind>,...  rotate only some of redis, secret_key, tokens and registry
+#   confirm=<stage>  skip the prompt
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
   vars: {kinds: [redis, secret_key, tokens, registry]}
   tasks:
-    - name: Assert that the run has what it needs, before any host is touched
+    - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
       vars:
         evidence_arguments:
           - right: "{{ stage | default('') in ['accept', 'use', 'drop'] }}"
             say: >-
-              stage is '{{ stage | default('') }}'. Name one: -e stage=use (old and new are accepted, the new are used); when every client has its new token,
-              -e stage=drop (the old are refused).
+              stage is '{{ stage | default('') }}'. Start with -e stage=use (accept old and new values, use the new). Once every client has its new token, run
+              -e stage=drop (reject the old values).
           - right: "{{ (only | default('', true)).split(',') | map('trim') | select | difference(kinds) | length == 0 }}"
-            say: "only is '{{ only | default('') }}'. It takes redis, secret_key, tokens and registry, with commas between; leave it out for all."
+            say: "only is '{{ only | default('') }}'. Give a comma-separated list of redis, secret_key, tokens and registry, or omit it to rotate all."
 
 - name: "1 Open: take the lock"
   hosts: zones:operations
@@ -45,10 +45,10 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Assert that this stage comes next
+    - name: Check that this is the next stage
       ansible.builtin.import_role: {name: rotation, tasks_from: preflight}
 
-    - name: Check the client's token and CA certificate
+    - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
       # Rotating the tokens is how a lost one is replaced.
       vars: {drill_credentials: "{{ ['ca'] if 'tokens' in __rotation_kinds and 'use' in __rotation_plan else ['token', 'ca'] }}"}
@@ -58,11 +58,11 @@
   become: true
   tags: always
   tasks:
-    - name: Show the plan and have the stage typed
+    - name: Show the plan and ask for confirmation
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
       vars:
         evidence_name: "{{ stage }}"
-        evidence_plan: ["rotate {{ __rotation_kinds | join(', ') }}: {{ __rotation_plan | join(', then ') }}"]
+        evidence_plan: ["Rotate {{ __rotation_kinds | join(', ') }}: {{ __rotation_plan | join(', then ') }}"]
 
 - name: "4 Prepare: accept the new secrets"
   hosts: zones:operations
@@ -76,12 +76,12 @@
       ansible.builtin.include_role: {name: rotation, tasks_from: advance}
       when: rotation_step in __rotation_steps
 
-    - name: Record the values for the roles
+    - name: Apply the values to the roles
       ansible.builtin.set_fact: {"{{ item.key }}": "{{ item.value }}"}
       loop: "{{ __rotation_store.given | dict2items }}"
       no_log: true
 
-    - name: Roll them out to the host
+    - name: Deploy them to the host
       ansible.builtin.include_role: {name: rotation, tasks_from: roll_out}
       when: rotation_step in __rotation_steps
 
@@ -99,7 +99,7 @@
   become: true
   tags: always
   tasks:
-    - name: Read and write as a client, through the public names
+    - name: Test reads and writes through DNS
       ansible.builtin.include_role: {name: drill, tasks_from: client}
 
     - name: Record that every host has reached the stage
@@ -121,11 +121,11 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Look whether the old values are refused, and the new ones taken
+    - name: Check that old values are rejected and new ones accepted
       ansible.builtin.include_role: {name: rotation, tasks_from: refused}
       when: "'drop' in __rotation_steps"
 
-    - name: Forget the old values
+    - name: Delete the old values
       ansible.builtin.include_role: {name: rotation, tasks_from: over}
       when: "'drop' in __rotation_steps"
 
@@ -134,12 +134,12 @@
   become: true
   tags: always
   tasks:
-    - name: Show what comes next
+    - name: Show the next step
       ansible.builtin.debug:
-        msg: "{{ {'accept': 'Both are accepted. Next: -e stage=use.',
-          'use': 'The new are used. Hand out the tokens in ' ~ rotation_handout_directory ~
-            '; when every client has its own, in an hour or later: -e stage=drop.',
-          'drop': 'The old are refused. Commit the vault, and remove the tokens from this machine.'}[stage] }}"
+        msg: "{{ {'accept': 'Old and new values are accepted. Next: -e stage=use.',
+          'use': 'The new values are in use. Distribute the tokens in ' ~ rotation_handout_directory ~
+            '; once every client has its own and an hour has passed, run -e stage=drop.',
+          'drop': 'The old values are rejected. Commit the vault and delete the tokens from this machine.'}[stage] }}"
       run_once: true
 
     - name: Close the run

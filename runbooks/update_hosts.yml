@@ -1,27 +1,29 @@
-# Debian's updates are installed on every host, and those that need it are restarted: one host after the other, while the others serve.
+# Install Debian updates and reboot the hosts that need it, one host at a time while the others serve.
 #
-# When to use: once a month, or when a security update of the kernel, of Docker or of a library is out. Security updates install themselves every day; what runs
-# uses them only from its next start on.
-# When not to use: a zone is down (mend it first); for Redis and HAProxy, which are in images (docs/deploy.md, "Images").
-# Users see: nothing. While a host is out, losing one more of three stops the CP face. The monitors tell of its containers.
-# Duration: about two minutes for each host, and what its machine takes to start.
-# Inverse: runbooks/update_hosts.yml (a host that was left out of service by a run that stopped comes back with the next one)
-# Command: ansible-playbook runbooks/update_hosts.yml -i inventories/<env> -e 'reason="kernel of May"'
+# When to use: monthly, or after a security update to the kernel, Docker or a library. Security updates are installed daily, but running
+#   processes use them only after a restart.
+# When not to use: a zone is down (fix it first), or to update Redis and HAProxy, which run from images (playbooks/images.yml).
+# Impact: none, but while one of three hosts is out, losing another costs CP its quorum. Alerts fire for its containers.
+# Duration: about two minutes per host, plus its boot time.
+# Rollback: update_hosts.yml (the next run returns a host that a failed run left out of service)
+# Command: holdfast-deploy run update_hosts -i INVENTORY -e 'reason="May kernel update"'
+# Options:
+#   reboot=true|false  reboot every host, or none (default: those that need it)
+#   confirm=update     skip the prompt
 #
-# reboot=true restarts every host, reboot=false none. A host that does not come back ends the run before the next one is touched. The same command goes on
-# there. confirm=update where nobody sits at a terminal.
+# If a host does not come back, the run stops before touching the next. Repeat the command to resume.
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Assert that the run has what it needs, before any host is touched
+    - name: Validate the arguments
       ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
       run_once: true
       vars:
         evidence_arguments:
           - right: "{{ reboot | default('') | string | lower in ['', 'true', 'false'] }}"
-            say: "reboot is '{{ reboot | default('') }}'. Give -e reboot=true, -e reboot=false, or leave it out to restart what needs it. Nothing was changed."
+            say: "reboot is '{{ reboot | default('') }}'. Use -e reboot=true or -e reboot=false, or omit it to reboot only where needed. Nothing was changed."
 
 - name: "1 Open: take the lock"
   hosts: &all zones:operations
@@ -37,17 +39,17 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Check the client's token and CA certificate
+    - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
 
-    - name: Read which part each node plays, and which region serves
+    - name: Detect the node roles and the active region
       ansible.builtin.include_role: {name: redis_node, tasks_from: observe}
       when: inventory_hostname in groups.zones
 
-    - name: Read what is to be done on each host
+    - name: List each host's pending updates
       ansible.builtin.import_role: {name: upkeep, tasks_from: updates}
 
-    - name: Record which hosts that are
+    - name: Select the hosts to update
       ansible.builtin.import_role: {name: upkeep, tasks_from: chosen}
 
 - name: "3 Confirm: review the plan"
@@ -56,7 +58,7 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Show the plan and have it confirmed
+    - name: Show the plan and ask for confirmation
       ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
       vars:
         evidence_name: update
@@ -69,7 +71,7 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Note where work is to be done, for a run that goes on
+    - name: Mark the hosts, so that an interrupted run can resume
       ansible.builtin.include_role: {name: upkeep, tasks_from: begin}
       when: inventory_hostname in __upkeep_chosen.hosts
 
@@ -81,7 +83,7 @@
   tags: always
   vars: {redis_node_only: "{{ upkeep_nodes | default([]) }}"}
   tasks:
-    - name: Update the host, and have it back before the next one
+    - name: Update the host and return it to service
       when: inventory_hostname in __upkeep_chosen.hosts and not ansible_check_mode
       block:
         - name: Renew the lock on all hosts
@@ -89,29 +91,29 @@
           loop: "{{ __upkeep_chosen.there }}"
           loop_control: {loop_var: lock_host}
 
-        - name: Take it out of service, without a failed request
+        - name: Drain the host
           ansible.builtin.include_role: {name: upkeep, tasks_from: drain}
           when: inventory_hostname in groups.zones
 
-        - name: Install the updates, and restart it where it has to
+        - name: Install the updates and reboot if needed
           ansible.builtin.include_role: {name: upkeep, tasks_from: update}
 
-        - name: Take it in again
+        - name: Return the host to service
           when: inventory_hostname in groups.zones
           block:
             - name: Start its nodes
               ansible.builtin.include_role: {name: redis_node}
 
-            - name: Start its service
+            - name: Start its app instances
               ansible.builtin.include_role: {name: app}
 
             - name: Start its edge
               ansible.builtin.include_role: {name: edge}
 
-            - name: Assert that it does its part
+            - name: Check that the host is healthy
               ansible.builtin.include_role: {name: upkeep, tasks_from: back}
 
-        - name: Note that it is done
+        - name: Mark the host as updated
           ansible.builtin.include_role: {name: upkeep, tasks_from: done}
 
 - name: "6 Verify: test as a client"
@@ -120,7 +122,7 @@
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Read and write as a client, through the public names
+    - name: Test reads and writes through DNS
       ansible.builtin.include_role: {name: drill, tasks_from: client}
 
 - name: "8 Close: release the lock"

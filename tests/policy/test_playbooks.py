@@ -8,7 +8,7 @@ from conftest import ROOT, Break, rule_tests
 from role_sources import load, role_tasks, roles, tasks
 
 PHASES = ["Open", "Preflight", "Confirm", "Prepare", "Switch", "Verify", "Release", "Close"]
-HEADER = ["When to use", "When not to use", "Users see", "Duration", "Inverse", "Command"]
+HEADER = ["When to use", "When not to use", "Impact", "Duration", "Rollback", "Command"]
 
 
 def playbooks(root: Path) -> list[Path]:
@@ -120,10 +120,10 @@ def runbooks_have_their_header(root: Path) -> list[str]:
         text = path.read_text()
         header = "".join(line for line in text.splitlines(keepends=True) if line.startswith("#"))
         wrong += [f"{path.name}: the header has no '{part}:'" for part in HEADER if not re.search(rf"^# {part}: \S", header, re.M)]
-        inverse = re.search(r"^# Inverse: (\S+\.yml)", header, re.M)
+        inverse = re.search(r"^# Rollback: (\S+\.yml)", header, re.M)
         if not inverse or not ((root / "runbooks" / inverse[1]).is_file() or (root / inverse[1]).is_file()):
             wrong.append(f"{path.name}: the inverse is no file in runbooks/ and none from the top (such as playbooks/site.yml)")
-        if f"ansible-playbook runbooks/{path.name}" not in header:
+        if f"holdfast-deploy run {path.stem} -i " not in header:
             wrong.append(f"{path.name}: the header has no command that runs this file")
     return wrong
 
@@ -163,10 +163,10 @@ GOOD = {
     "runbooks/close.yml": """# Close a zone.
 # When to use: a zone misbehaves.
 # When not to use: a second zone is away.
-# Users see: nothing.
+# Impact: nothing.
 # Duration: 1 minute.
-# Inverse: open.yml
-# Command: ansible-playbook runbooks/close.yml -i inventories/lab
+# Rollback: open.yml
+# Command: holdfast-deploy run close -i inventories/lab
 - name: 1 Open
   hosts: all
   any_errors_fatal: true
@@ -204,7 +204,7 @@ GOOD = {
 """,
 }
 GOOD["runbooks/open.yml"] = (
-    GOOD["runbooks/close.yml"].replace("runbooks/close.yml", "runbooks/open.yml").replace("open.yml\n#", "close.yml\n#")
+    GOOD["runbooks/close.yml"].replace("run close", "run open").replace("open.yml\n#", "close.yml\n#")
 )
 BREAKS: list[Break] = [
     (site_only_imports, "playbooks/site.yml", "zones.yml", "nothing.yml"),
@@ -223,10 +223,10 @@ BREAKS: list[Break] = [
     (runbooks_leave_evidence, "runbooks/close.yml", "tasks_from: close", "tasks_from: record"),
     (runbooks_leave_evidence, "runbooks/close.yml", "tasks_from: confirm", "tasks_from: record"),
     (runbooks_leave_evidence, "runbooks/close.yml", "  tags: always\n", ""),
-    (runbooks_have_their_header, "runbooks/close.yml", "# Users see: nothing.\n", ""),
-    (runbooks_have_their_header, "runbooks/close.yml", "Inverse: open.yml", "Inverse: none"),
+    (runbooks_have_their_header, "runbooks/close.yml", "# Impact: nothing.\n", ""),
+    (runbooks_have_their_header, "runbooks/close.yml", "Rollback: open.yml", "Rollback: none"),
     (runbooks_have_their_header, "runbooks/open.yml", "", ""),
-    (runbooks_have_their_header, "runbooks/close.yml", "ansible-playbook runbooks/close.yml", "see above"),
+    (runbooks_have_their_header, "runbooks/close.yml", "holdfast-deploy run close", "see above"),
     (runbooks_read_what_is_set, "runbooks/close.yml", "__lamp_plan", "__lamp_words"),
 ]
 
