@@ -9,7 +9,7 @@ from clients import ROOT, play
 EVIDENCE = ROOT / ".lab" / "evidence"
 STALLED = "not measured: the probe itself stalled"
 #: Excused only where the client stalled.
-KNOWN = ("the runbook failed in the task: Verify that what the client saw", STALLED)
+KNOWN = ("the runbook failed in the task: Check RTO and RPO", STALLED)
 REGION = ["docker", "exec", "app_cp_1", "holdfast", "region"]
 
 

@@ -264,7 +264,7 @@ def test_which_nodes_are_in_step(lab, monkeypatch, role, node, holds):
     assert drills._hold(hosts.read_inventory(), "east", role, 5) is holds
 
 
-VERIFY = regions.KNOWN[0] + " is within the targets"
+VERIFY = regions.KNOWN[0] + " against the targets"
 STALL = regions.STALLED + " for 3 s"
 
 

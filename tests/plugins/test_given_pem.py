@@ -161,7 +161,7 @@ HANDED_ON = [
     ("baseline", "configure", "Write the extra CA certificates", "baseline_extra_ca_certificates"),
     ("images", "build", "Write the extra CA certificates for the build", "images_extra_ca_certificates"),
     ("docker_engine", "configure", "Write the registry's CA certificate", "docker_engine_registry_ca_file"),
-    ("dns_failover", "authority", "Write the authority of the edges' certificates", "dns_failover_ca_file"),
+    ("dns_failover", "authority", "Install the edges' CA certificate", "dns_failover_ca_file"),
     ("pki", "trust", "Write the CA's certificate for each service", "pki_ca_file"),
 ]
 

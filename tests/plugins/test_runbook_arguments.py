@@ -217,4 +217,4 @@ def test_holdfast_deploy_keeps_a_key_literal_beside_the_users_own_callbacks(tmp_
     ]
     own = {"ANSIBLE_CALLBACKS_ENABLED": "default", "ANSIBLE_CALLBACK_PLUGINS": str(tmp_path), "ANSIBLE_STRATEGY": "linear"}
     done = subprocess.run(command, env=os.environ | own, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
-    assert done.returncode == 2 and "-e face=cp" in done.stdout and not (tmp_path / "ran").exists(), done.stdout + done.stderr
+    assert done.returncode == 2 and "-e mode=cp" in done.stdout and not (tmp_path / "ran").exists(), done.stdout + done.stderr

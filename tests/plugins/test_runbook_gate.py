@@ -16,7 +16,7 @@ NEEDED = {
     "dr_follow": {"to": "north"},
     "open_region": {"to": "north"},
     "replace_host": {"host": "b9"},
-    "restore_key": {"face": "pc", "key": "", "to": "yesterday"},
+    "restore_key": {"mode": "pc", "key": "", "to": "yesterday"},
     "restore_node": {"host": "a9", "node": "", "to": ""},
     "restore_region": {"to": "yesterday"},
     "roll_back": {"to": "yesterday"},
@@ -101,7 +101,7 @@ def test_healing_asks_only_if_something_can_be_healed(stage):
     assert refused.code == 2 and "is not 'east'" in refused.said, refused.said
     assert "region/heal" not in [entry for _, entry, _ in refused.called], refused.said
     for run in wrong:
-        assert run.code == 2 and not run.called and "-e face=cp -e key=<key>" in run.said, run.said
+        assert run.code == 2 and not run.called and "-e mode=cp -e key=<key>" in run.said, run.said
 
 
 def test_a_host_that_lives_is_taken_out_and_the_run_ends_well_before_anything_is_made_anew(stage):
@@ -109,7 +109,7 @@ def test_a_host_that_lives_is_taken_out_and_the_run_ends_well_before_anything_is
     called = {entry for _, entry, _ in done.called}
     assert done.code == 0 and done.records[0]["verdict"] == "passed", done.said
     assert "upkeep/drain" in called and not called & {"playbooks/hosts", "playbooks/zones", "upkeep/back"}, called
-    assert "put the empty one in its place" in done.said, done.said
+    assert "known_hosts" in done.said, done.said
 
 
 SMALL = """

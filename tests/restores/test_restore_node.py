@@ -43,7 +43,7 @@ def test_a_lost_node_is_restored_and_what_a_run_kept_is_put_back(restores, faces
 
     code, said = restores.runbook(faces, undo=run)
     assert code == 0, said
-    assert f"its data becomes what run {run} kept" in said
+    assert f"saved by run {run}" in said
     assert restores.state() == "member" and restores.kept() != [kept] and len(restores.kept()) == 1
 
 
@@ -56,8 +56,8 @@ def test_a_node_is_left_alone_when_another_one_fails_while_its_files_are_made(re
     (restores.place / "ends").write_text(str(other.process.pid))
     try:
         code, said = restores.runbook(faces, to="newest")
-        assert code != 0 and "Without db_g1 no majority of the region's nodes can vote" in said, said
-        assert said.index("Build the data directories of the moment") < said.index("Without db_g1"), said
+        assert code != 0 and "Without db_g1 the region has no quorum" in said, said
+        assert said.index("Build the data directories") < said.index("Without db_g1"), said
         assert (restores.node.client().info("server")["run_id"], restores.kept()) == before
     finally:
         (restores.place / "ends").unlink()

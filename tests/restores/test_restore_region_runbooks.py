@@ -90,9 +90,9 @@ def test_a_region_goes_back_and_forth(east: RestoredRegion) -> None:
     (east.place / "stuck").unlink()
     first_run = east.runs()[-1]
     code, said = east.play("restore_key", face="cp", key="k", to=to)
-    assert f"Run {first_run} has begun to restore this region" in said, said
+    assert f"-e abandon={first_run}" in said, said
     code, said = east.play("restore_region", abandon=first_run, confirm="east")
-    assert f"Run {first_run} has exchanged data of host-db_g1 already, so it cannot be given up" in said, said
+    assert f"Run {first_run} has already swapped the data on host-db_g1" in said, said
     code, said = east.play("restore_region", to=to, confirm="east")
     assert code == 0, said
     holds(east, "first")
@@ -109,7 +109,7 @@ def test_a_region_goes_back_and_forth(east: RestoredRegion) -> None:
 
     kept = east.kept()
     code, said = east.play("restore_region", undo=first_run, confirm="east")
-    assert f"has taken {first_run} back already" in said, said
+    assert f"already rolled back {first_run}" in said, said
     assert (code != 0, east.region.states(), east.kept()) == (True, ["member"] * 3, kept)
     assert east.cp.read("k").json["value"] == "fourth"
 
@@ -121,7 +121,7 @@ def test_a_run_that_put_nothing_back_is_given_up(east: RestoredRegion) -> None:
     kept = east.kept()
     for trouble, nodes, words in (
         ("mute", "db_g2 db_g3", "nobody answers"),
-        ("missed", "db_g1 db_g2 db_g3", "The fence did not reach db_g1, db_g2, db_g3, so no data was exchanged."),
+        ("missed", "db_g1 db_g2 db_g3", "The fence did not reach db_g1, db_g2, db_g3, so no data was swapped."),
         ("busy", "db_g3", "the daemon is busy"),
     ):
         for name in ("missed", "mute") if trouble == "mute" else (trouble,):
@@ -132,7 +132,7 @@ def test_a_run_that_put_nothing_back_is_given_up(east: RestoredRegion) -> None:
         (east.place / trouble).unlink(missing_ok=True)
         run = east.runs()[-1]
         code, said = east.play("restore_region", to="2026-01-01T00:00:00Z", confirm="east")
-        assert f"-e abandon={run} gives it up" in said, said
+        assert f"-e abandon={run} cancels" in said, said
         code, said = east.play("restore_region", abandon=run, confirm="east")
         assert code == 0, said
         holds(east, "new")
@@ -147,7 +147,7 @@ def test_where_the_fence_missed_a_node_no_data_is_exchanged(east: RestoredRegion
     kept = east.kept()
     (east.place / "missed").write_text("db_g2")
     code, said = east.play("restore_region", to=to, confirm="east")
-    assert "The fence did not reach db_g2, so no data was exchanged. The region serves as before, with all its nodes." in said, said
+    assert "The fence did not reach db_g2, so no data was swapped. The region is serving as before" in said, said
     assert (code != 0, east.kept()) == (True, kept)
     votes_whole(east)
     holds(east, "newer")
@@ -168,10 +168,10 @@ def test_an_adoption_that_left_a_node_out_is_gone_on_with(east: RestoredRegion) 
     (east.place / "cut").unlink()
     run = east.runs()[-1]
     code, said = east.play("restore_region", to="2026-01-01T00:00:00Z", confirm="east")
-    assert f"run {run} has begun to restore this region and did not end" in said, said
+    assert f"Run {run} started to restore" in said, said
     code, said = east.play("restore_region", to=to, confirm="east")
     assert code == 0, said
-    assert "nothing is exchanged any more, and the run is ended" in said, said
+    assert "swap no more data" in said, said
     holds(east, "before")
     wait_for("settled", lambda: east.region.states() == ["member"] * 3)
 
@@ -244,7 +244,7 @@ def test_a_run_that_was_carried_out_exchanges_nothing_any_more(east: RestoredReg
     assert east.cp.write("k", "since").status == 200
     code, said = east.play("restore_region", to=to, confirm="east")
     assert code == 0, said
-    assert "nothing is exchanged any more, and the run is ended" in said, said
+    assert "swap no more data" in said, said
     assert (east.region.states(), east.kept()) == (["member"] * 3, [])
     assert east.cp.read("k").json["value"] == "since"
     assert json.loads(path.read_text())["ended"]

@@ -71,7 +71,7 @@ def test_a_node_is_emptied_and_filled_by_the_others_and_put_back_again(restores)
     assert code == 0, said  # it votes by now, rightly: it is not stopped, and not judged
     assert restores.state() == "member" and client.info("server")["run_id"] == started
     code, said = restores.play("undo_find", restore_undo="first", restore_undo_again=False)
-    assert code != 0 and "db_g1.before-first is not on here, or holds no data" in said and "without" in said, said
+    assert code != 0 and "db_g1.before-first is missing" in said and "without" in said, said
     app.stop()
 
 
@@ -85,7 +85,7 @@ def test_an_exchange_that_was_interrupted_is_gone_on_with(restores):
     assert restores.kept() == ["db_g1.before-first"] and restores.state() == "recovering"
     (restores.data / "db_g1.before-third").mkdir()
     code, said = restores.play("find", "make", "swap", restore_run="third")
-    assert code != 0 and "is there already: nothing is ever overwritten" in said
+    assert code != 0 and "already exists" in said
 
 
 def test_what_cannot_be_made_leaves_nothing_behind_and_the_node_at_work(restores):
@@ -94,9 +94,7 @@ def test_what_cannot_be_made_leaves_nothing_behind_and_the_node_at_work(restores
     [piece] = [path for path in (restores.store / "db_g1/files").rglob("*.incr.aof.*") if path.stat().st_size > 0]
     piece.write_bytes(b"x" * piece.stat().st_size)
     code, said = restores.play("find", "make", "swap")
-    assert (
-        code != 0 and "its checksum differs" in said and "This run stopped and exchanged nothing, and what was half made is removed" in said
-    ), said
+    assert code != 0 and "its checksum differs" in said and "swapped no data" in said, said
     assert [path.name for path in (restores.data / ".restore").iterdir()] == []
     assert restores.state() == "member" and restores.kept() == []
 
@@ -185,13 +183,13 @@ def test_what_cannot_be_restored_is_refused_before_anything_changes(restores):
     before = restores.tree()
     refused = restores.play("find")[1]
     assert (
-        "there is no backup of db_g1 here, and no access to the repository. Nothing was changed. Cure: run playbooks/backup.yml" in refused
+        "there is no backup of db_g1 here, and no access to the repository. Nothing was changed. Fix: run playbooks/backup.yml" in refused
     )
     assert restores.tree() == before
     restores.backups.collect()
     before = restores.tree()
     for said, variables in {
-        "is before the first in the backups. Nothing was changed. Cure: choose a moment in": {"restore_to": "2020-01-01T00:00:00Z"},
+        "is before the first in the backups. Nothing was changed. Fix: choose a moment in": {"restore_to": "2020-01-01T00:00:00Z"},
         "2090-01-01T00:00:00Z is in the future": {"restore_to": "2090-01-01T00:00:00Z"},
         "to is 'yesterday'. Nothing was changed.": {"restore_to": "yesterday"},
         "node is db_g9; here has db_g1. Nothing was changed": {"restore_nodes": ["db_g9"]},
@@ -199,21 +197,21 @@ def test_what_cannot_be_restored_is_refused_before_anything_changes(restores):
             "restore_nodes": ["db_g9"],
             "restore_host_nodes": [{**restores.address("db_g2"), "name": "db_g9"}],
         },
-        "restore_image names no digest": {"restore_image": ""},
+        "restore_image has no digest": {"restore_image": ""},
         "undo is ''. Nothing was changed": {"verbs": ["undo_find"]},
-        "db_g1.before-never is not on here, or holds no data. Nothing was changed": {"verbs": ["undo_find"], "restore_undo": "never"},
+        "db_g1.before-never is missing": {"verbs": ["undo_find"], "restore_undo": "never"},
     }.items():
         code, told = restores.play(*variables.pop("verbs", ["find"]), **variables)
         assert code != 0 and said in told, told
     (restores.data / ".restore").mkdir()
     (restores.place / "huge").touch()
     code, told = restores.play("find")
-    assert code != 0 and "beside the data that is kept. Nothing was changed. Make room" in told, told
+    assert code != 0 and "holdfast-deploy leftovers" in told, told
     (restores.place / "huge").unlink()
     with (restores.data / ".restore/.db_g1.restore.lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         code, told = restores.play("find")
-        assert code != 0 and "another restore of db_g1 is running. Nothing was changed. Cure: wait" in told, told
+        assert code != 0 and "another restore of db_g1 is running. Nothing was changed. Fix: wait" in told, told
     assert restores.state() == "member"
     assert restores.play("find")[0] == 0
 
@@ -233,7 +231,7 @@ def test_a_backup_of_an_older_region_epoch_is_refused(restores):
     for node in restores.cluster.nodes.values():
         node.client().hset("holdfast:guard", "region_epoch", 3)
     code, said = restores.play("find", "others")
-    assert code != 0 and "is of region epoch 1; epoch 3 serves now" in said and "-e to=nothing" in said, said
+    assert code != 0 and "region epoch 1, but epoch 3" in said and "-e to=nothing" in said, said
     assert restores.play("find", "others", restore_to="nothing")[0] == 0
 
 
@@ -259,7 +257,7 @@ def test_the_host_has_lost_its_backups_too(restores, kept):
     restores.lose()
     left = restores.tree()
     for said, variables in {
-        "the repository's password on this host is wrong. Nothing was changed. Cure: set backup_repository_password": {"password": "wrong"},
+        "the repository's password on this host is wrong. Nothing was changed. Fix: set backup_repository_password": {"password": "wrong"},
         "is after the newest backup": {"restore_to": "2090-01-01T00:00:00Z"},
         "is before the first in the backups": {"restore_to": "2020-01-01T00:00:00Z"},
         "there is no backup of db_g2 in this host's repository": {"tag": "db_g2"},
@@ -287,7 +285,7 @@ def test_a_follower_is_refused(restores, tmp_path):
     module.run = lambda _command: subprocess.CompletedProcess([], 0)
     module.check_node(wanted)
     (tmp_path / "records/db_g1/role").write_text("replica\n")
-    with pytest.raises(module.Refused, match=r"follows its namesake .* runbooks/dr_follow\.yml"):
+    with pytest.raises(module.Refused, match=r"runbooks/dr_follow\.yml"):
         module.check_node(wanted)
 
 
@@ -296,7 +294,7 @@ def test_without_a_majority_of_the_others_nothing_is_changed(restores):
     restores.cluster.nodes["db_g2"].kill()
     before = restores.tree()
     code, said = restores.play("find", "others")
-    assert code != 0 and "Without db_g1 no majority of the region's nodes can vote" in said and "Bring db_g2, db_g3 up" in said, said
+    assert code != 0 and "Without db_g1 the region has no quorum" in said and "Start db_g2, db_g3" in said, said
     assert restores.tree() == before and restores.state() == "member"
     restores.cluster.nodes["db_g2"].start()
     assert restores.play("find", "others")[0] == 0
@@ -307,7 +305,7 @@ def test_a_repair_that_stops_is_said_and_can_be_started_again(restores):
     assert restores.play("find", "make", "swap")[0] == 0
     restores.cluster.nodes["db_g2"].kill()
     code, said = restores.play("find", "repair")
-    assert code != 0 and "db_g1 runs and does not vote: no majority of nodes" in said, said
+    assert code != 0 and "db_g1 is running but does not vote: no majority of nodes" in said, said
     restores.cluster.nodes["db_g2"].start()
     code, said = restores.play("find", "repair", "verify")
     assert code == 0 and restores.state() == "member", said
@@ -325,11 +323,11 @@ def test_a_node_that_votes_and_lacks_a_key_is_noticed(restores):
     assert code != 0 and "db_g1: 0 keys; db_g2: 1 db_g3: 1" in said, said
     assert restores.play("find", "make", "swap")[0] == 0
     code, said = restores.play("find", "verify", __restore_count_tries=1)
-    assert code != 0 and "Read what the region's nodes say of themselves" in said, said
+    assert code != 0 and "Wait for the nodes to become members" in said, said
 
 
 def test_a_service_that_was_stopped_meanwhile_is_noticed(restores):
     restores.backups.collect()
     (restores.place / "started_again").touch()
     code, said = restores.play("find", "verify")
-    assert code != 0 and "do not run any more, or were started anew: /app_cp_1" in said, said
+    assert code != 0 and "during the restore: /app_cp_1" in said, said

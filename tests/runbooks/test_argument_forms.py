@@ -1,11 +1,13 @@
 """Runbook arguments as people type and paste them. app/tests/unit/test_moments.py has the forms of timestamps."""
 
 import json
+import re
 import runpy
+import shlex
 from datetime import UTC, datetime
 
 import pytest
-from runbook_stage import ROOT, Stage
+from runbook_stage import GIVEN, ROOT, Stage
 
 FILTERS = runpy.run_path(str(ROOT / "roles/evidence/filter_plugins/argument_forms.py"))["FilterModule"]().filters()
 NODES = [{"name": "db_g1", "host": "d1.example.net"}, {"name": "db_g2", "host": "e1"}, {"name": "db_g3", "host": "e1"}]
@@ -59,3 +61,11 @@ def test_hosts_get_the_one_form_that_every_release_reads(tmp_path, runbook, role
     stage._role(role, entry, {"ansible.builtin.assert": {"that": f"{variable} == '2026-05-01T10:14:59Z'"}})
     done = stage.run(runbook, "--check", "-e", json.dumps({"to": "2026-05-01 11:14:59.250+0100"}))
     assert done.code == 0 and f"{role}/{entry}" in [called for _, called, _ in done.called], done.said
+
+
+@pytest.mark.parametrize("runbook", [pytest.param(name, marks=[] if name == "restore_key" else pytest.mark.long) for name in sorted(GIVEN)])
+def test_the_command_in_the_header_runs(tmp_path, runbook):
+    [arguments] = re.findall(rf"# Command: holdfast-deploy run {runbook} -i INVENTORY (.*)", (ROOT / f"runbooks/{runbook}.yml").read_text())
+    own = tuple(name for name in ("reason", *GIVEN[runbook]) if name != "accept_unfenced")  # the stage's hosts do not accept SSH
+    done = Stage(tmp_path).run(runbook, "--check", *shlex.split(arguments), without=own)
+    assert done.code == 0 and done.called, done.said

@@ -125,8 +125,8 @@ def test_a_part_goes_out_once_and_comes_back_once_and_one_that_is_needed_stays(z
 @pytest.mark.parametrize(
     ("given", "said"),
     [
-        ({"out": "a9"}, "'a9' is no part. Give -e out=<host> or <host>/<container>, such as a1"),
-        ({"out": ""}, "'' is no part"),
+        ({"out": "a9"}, "'a9' is not a part. Give -e out=<host> or <host>/<container>, such as a1"),
+        ({"out": ""}, "'' is not a part"),
         ({"back": "a1/db_g1/x"}, "Give -e back="),
         ({"out": "a1", "back": "b1"}, "not both"),
     ],

@@ -42,7 +42,7 @@ def test_after_a_power_cut_of_everything(regions, stage, ssh):
         node.start()
     given = {"to": "west", "confirm": "west", "ansible_port": f"{{{{ 1 if inventory_hostname == 'b1' else {ssh} }}}}"}
     refused = stage.run("open_region", without=("accept_unfenced",), **given)
-    assert refused.code == 2 and "db_g1, db_g2, db_g3 of east cannot be asked from west" in refused.said, refused.said
+    assert refused.code == 2 and "db_g1, db_g2, db_g3 in east cannot be reached from west" in refused.said, refused.said
     assert "-e accept_unfenced=east" in refused.said and "Nothing was changed." in refused.said, refused.said
     assert {west.guard(node)["region_epoch"] for node in NAMES} == {"1"}
 
@@ -52,7 +52,7 @@ def test_after_a_power_cut_of_everything(regions, stage, ssh):
     assert app.write("k", "v").code == "fenced"
     done = stage.run("open_region", accept_unfenced="east", **given)
     assert done.code == 0 and "nobody is left who knows whether west still serves" in done.said, done.said
-    assert "west serves from now on, under region epoch 11" in done.said and "runbooks/dr_follow.yml -e to=east" in done.said, done.said
+    assert "Activate west at region epoch 11" in done.said and "run dr_follow -i INVENTORY -e to=east" in done.said, done.said
     wait_for("it serves", lambda: app.write("k", "v").status == 200)
     assert done.records[0]["facts"]["opening"]["why"] == "unconfirmed", json.dumps(done.records[0])
 

@@ -31,7 +31,7 @@ GIVEN: dict[str, dict[str, Any]] = {
     "open_region": {"to": "east", "confirm": "east", "accept_unfenced": "west"},
     "replace_host": {"host": "b1", "confirm": "b1"},
     "restore_drill": {},
-    "restore_key": {"face": "cp", "key": "k", "to": "2026-05-01T10:14:59Z", "write": "yes", "confirm": "k"},
+    "restore_key": {"mode": "cp", "key": "k", "to": "2026-05-01T10:14:59Z", "write": "yes", "confirm": "k"},
     "restore_node": {"host": "a1", "node": "db_g1", "to": "newest", "confirm": "db_g1"},
     "restore_region": {"to": "2026-05-01T10:14:59Z", "confirm": "east"},
     "roll_back": {"to": "previous"},

@@ -47,6 +47,8 @@ def problem(command: str) -> str:
         named = not any(word.startswith("-") or "<" in command for word in words)
         return refused(*words) and refused(*words, *(["--help"] if named else []))
     paths = re.findall(r"(?:runbooks|playbooks)/[\w.]+", command)
+    for run, name in re.findall(r"holdfast-deploy (run )?([a-z_]+) -i ", command):
+        paths.append(f"{'runbooks' if run else 'playbooks'}/{name}.yml")
     missing = [path for path in paths if not (ROOT / path).is_file()]
     known = "".join(told(ROOT / path) for path in paths if path not in missing) + VARIABLES
     unknown = [name for name in re.findall(r" -e '?(\w+)=", command) if paths and not re.search(rf"\b{name}\b", known)]

@@ -119,10 +119,10 @@ def test_east_comes_back_without_losing_a_write(lab, failed_over):
     [
         pytest.param(
             {"to": "north"},
-            "to is 'north'. Name the region that takes over: -e to=east or -e to=west. Nothing was changed.",
+            "-e to=east or -e to=west",
             marks=pytest.mark.long,
         ),
-        pytest.param({"to": "east"}, "serves already", marks=pytest.mark.long),
+        pytest.param({"to": "east"}, "already active", marks=pytest.mark.long),
         pytest.param({"to": "west", "reason": "x"}, "Say in some words why", marks=pytest.mark.long),
         ({"to": "west", "confirm": "east"}, "so nothing was changed"),
     ],

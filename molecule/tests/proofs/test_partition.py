@@ -10,7 +10,7 @@ from regions import health, judge, region_status, runbook, west
 STATE = "/etc/holdfast/dns_failover/state.json"
 EAST = {"lab-a1": "db_g1", "lab-b1": "db_g2", "lab-c1": "db_g3"}
 NAME_SERVERS = ("lab-ops1", "lab-dr1")
-REFUSED = "somebody moved the names since"
+REFUSED = "someone has changed DNS since"
 
 
 @pytest.fixture(scope="module")
@@ -64,7 +64,7 @@ def test_a_name_server_that_would_refuse_stops_the_failback_in_preflight(lab, re
 
 def test_the_cure_that_was_named_brings_east_back(lab, refused):
     said = " ".join(refused[0].stdout.split())
-    [number] = set(re.findall(r"start the same runbook again with -e dns_failover_epoch=(\d+):", said))
+    [number] = set(re.findall(r"-e dns_failover_epoch=(\d+)", said))
     assert number == "1001" and "run playbooks/names.yml" in said, said[-3000:]
     # The state was written by hand and not served; from here on the server answers it, as after a real move.
     done = play("playbooks/names.yml", "--limit", "lab-ops1")

@@ -38,7 +38,7 @@ def key(lab) -> str:
 
 def test_a_host_is_exchanged_and_no_request_fails(lab, tmp_path, key):
     with measured(lab, tmp_path):
-        assert "put the empty one in its place" in replace(lab)
+        assert "is drained" in replace(lab)
         assert lab.host(HOST).check_output("docker ps --quiet --filter name=^app_ --filter name=^db_ --filter name=^edge$") == ""
         empty(HOST)
         replace(lab)

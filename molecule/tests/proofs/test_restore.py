@@ -189,7 +189,7 @@ def test_a_node_comes_back_from_the_repository_and_nobody_is_woken(lab, host):
 
 
 def test_a_run_that_was_killed_is_started_again(lab, host):
-    killed("restore_node", at="Switch to the new data", to="newest", **NODE)
+    killed("restore_node", at="Swap the data directories", to="newest", **NODE)
     done, record = runbook("restore_node", to="newest", **NODE)
     assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-5000:]
     assert state(lab) == "member"
@@ -211,8 +211,8 @@ def test_check_mode_changes_nothing(host):
         ({"to": "yesterday"}, "to is 'yesterday'"),
         ({"to": "newest", "node": "db_g2"}, "node is db_g2; lab-a1 has db_g1"),
         ({"to": "newest", "host": "lab-z9"}, "host is 'lab-z9'"),
-        ({"to": "nothing", "host": "lab-dr1"}, "db_g1 follows its namesake in the other region"),
-        ({"undo": "never"}, "db_g1.before-never is not on lab-a1"),
+        ({"to": "nothing", "host": "lab-dr1"}, "runbooks/dr_follow.yml"),
+        ({"undo": "never"}, "db_g1.before-never is missing"),
         ({"to": "newest", "confirm": "db_g3"}, "'db_g3' is not 'db_g1'"),
     ],
 )
@@ -255,7 +255,7 @@ def test_without_a_majority_of_the_others_it_is_refused(lab, host):
         done, _ = runbook("restore_node", to="newest", **NODE)
     finally:
         other.check_output("docker start db_g2")
-    assert done.returncode != 0 and "Without db_g1 no majority of the region's nodes can vote" in " ".join(done.stdout.split())
+    assert done.returncode != 0 and "Without db_g1 the region has no quorum" in " ".join(done.stdout.split())
     assert place(host) == before
     until("db_g2 votes again", 60, lambda: region_status(lab, "lab-c1")["nodes"]["db_g2"].get("state") == "member")
 

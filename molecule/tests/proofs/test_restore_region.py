@@ -80,9 +80,9 @@ def everything(lab) -> dict[str, str]:
 @pytest.mark.parametrize(
     ("arguments", "said"),
     [
-        ({"to": "yesterday"}, "Write one moment for all nodes"),
-        ({"to": "newest"}, "Write one moment for all nodes"),
-        ({}, "give -e to="),
+        ({"to": "yesterday"}, "-e to='yesterday'"),
+        ({"to": "newest"}, "-e to='newest'"),
+        ({}, "-e abandon=<run>"),
         ({"undo": "never"}, "no such restore is recorded"),
         ({"to": "2020-01-01T00:00:00Z"}, "is before the first in the backups"),
         ({"to": "2090-01-01T00:00:00Z"}, "is in the future"),
@@ -136,7 +136,7 @@ def test_keys_are_shown_and_written_back_by_ordinary_writes(lab, moments):
 def test_a_region_goes_back_to_one_moment_also_when_the_run_is_killed_and_forth_again(lab, moments):
     key, to = moments
     newest = write(lab, key, "second")
-    killed("restore_region", at="Switch to the new data", to=to, confirm="east")
+    killed("restore_region", at="Swap the data directories", to=to, confirm="east")
     done, record = runbook("restore_region", to=to, confirm="east")
     assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-5000:]
     wait_until_ready(lab)

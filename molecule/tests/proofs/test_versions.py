@@ -104,7 +104,7 @@ def test_a_version_that_answers_wrongly_goes_back_and_says_why(lab, versions):
     versions.build(WRONG)
     done, record = runbook("deploy")
     assert done.returncode != 0 and record["verdict"] == "failed"
-    assert "Clients are worse off through zone a" in " ".join(done.stdout.split()), done.stdout[-5000:]
+    assert "regression in zone a" in " ".join(done.stdout.split()), done.stdout[-5000:]
     assert versions.run() == before
 
 

@@ -263,7 +263,7 @@ def test_two_regions_under_one_epoch_are_refused(addresses, tmp_path):
     known = [{"server": addresses[name], "region": region, "epoch": 1000} for name, region in zip(SERVERS, ("east", "west"), strict=True)]
     refused = play(tmp_path, "main", "lab-dr1", dns_failover_known=known)
     assert refused.returncode == 2
-    assert "contradict each other under epoch 1000" in refused.stdout
+    assert "at epoch 1000" in refused.stdout
     assert "1000" not in "".join(ask(addresses["lab-dr1"], f"epoch.{DOMAIN}", "TXT")[1])
 
 
@@ -279,7 +279,7 @@ def test_a_server_that_is_down_is_not_moved_and_is_seen_to_be_down(lab, addresse
     finally:
         host.check_output("systemctl start gdnsd")
     assert failed.returncode == 2
-    assert "gdnsd does not run" in failed.stdout
+    assert "systemctl status gdnsd" in failed.stdout
     assert seen.returncode == 0, seen.stdout
     fact = seen.stdout.replace("\\", "")
     assert '"answers": false' in fact
@@ -291,6 +291,6 @@ def test_what_gdnsd_refuses_leaves_the_old_answer(lab, addresses, tmp_path):
     before = ask(addresses["lab-dr1"], f"epoch.{DOMAIN}", "TXT")[1]
     failed = play(tmp_path, "point", "lab-dr1", dns_failover_region="west", dns_failover_epoch=1000, dns_failover_contact="a..b")
     assert failed.returncode == 2
-    assert "gdnsd does not take the new files" in failed.stdout
+    assert "gdnsd rejects" in failed.stdout
     assert ask(addresses["lab-dr1"], f"epoch.{DOMAIN}", "TXT")[1] == before
     assert "1000" not in lab.host("lab-dr1").check_output("cat /etc/holdfast/dns_failover/state.json /etc/gdnsd/zones/*")

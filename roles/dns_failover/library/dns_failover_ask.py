@@ -97,7 +97,7 @@ def ask(server: str, port: int, name: str, kind: str, seconds: float) -> list[st
             problem = error.strerror or str(error)
             time.sleep(0.2)
         except (IndexError, struct.error, ValueError):
-            problem = "its answer cannot be read"
+            problem = "malformed response"
     raise NoAnswer(problem)
 
 

@@ -54,7 +54,7 @@ taken_epoch: {type: int, returned: "when the epoch was refused", description: Th
 GDNSD = Path("/etc/gdnsd")
 HELD = Path("/etc/holdfast/dns_failover")
 RUNNING, AT_ITS_GATE = ("active", "reloading"), "activating"
-SPLIT = f"where the other one is held write it into {HELD}/state.json, then run playbooks/names.yml with --limit for it."
+SPLIT = f"write it to {HELD}/state.json on the server that has the wrong one, then run playbooks/names.yml with --limit for that server."
 
 
 def read_held(path: Path) -> Held | None:
@@ -65,8 +65,8 @@ def read_held(path: Path) -> Held | None:
         return None
     except (ValueError, TypeError, KeyError):
         raise Refused(
-            f'{path} is damaged. Write {{"region": "<name>", "epoch": <number>}} into it, with what the other name server '
-            "answers for epoch.<domain> (TXT)."
+            f'{path} is damaged. Replace it with {{"region": "<name>", "epoch": <number>}}, using the TXT record of epoch.<domain> '
+            "from the other name server."
         ) from None
 
 
@@ -153,7 +153,7 @@ def check(domain: str, config: str, zone: str) -> None:
         (candidate / "zones" / domain).write_text(zone)
         run("gdnsd", "-c", str(candidate), "-S", "checkconf")
     except Refused as problem:
-        raise Refused(f"gdnsd does not take the new files, so nothing was changed. Correct dns_failover_* as it says. {problem}") from None
+        raise Refused(f"gdnsd rejects the new files, so nothing was changed. Correct the dns_failover_* variables. {problem}") from None
     finally:
         shutil.rmtree(candidate, ignore_errors=True)
 
@@ -176,9 +176,7 @@ def serve(given: dict[str, Any], check_mode: bool, unit: Callable[[], str] = uni
     result = {"changed": bool(landing.changed or stale), "region": region, "epoch": epoch, "diff": diff}
     now = unit()
     if given["moves"] and now not in (*RUNNING, AT_ITS_GATE):
-        raise Refused(
-            "gdnsd does not run on this server, so nobody would see a change. Run `systemctl status gdnsd`; playbooks/names.yml starts it."
-        )
+        raise Refused("gdnsd is not running on this server. Check `systemctl status gdnsd`; playbooks/names.yml starts it.")
     if not result["changed"]:
         return result
     check(given["domain"], given["config"], zone)
@@ -194,7 +192,7 @@ def serve(given: dict[str, Any], check_mode: bool, unit: Callable[[], str] = uni
         with contextlib.suppress(Refused, subprocess.TimeoutExpired):
             take_over(now, action, moves=False)
         raise Refused(
-            f"{problem}. The files from before are back and the old answer stands. Run `journalctl -u gdnsd`, try again."
+            f"{problem}. The change was rolled back and the old records are still served. Check `journalctl -u gdnsd`, then try again."
         ) from None
     landing.tidy()
     return result
@@ -223,7 +221,7 @@ def main() -> None:
         module.fail_json(msg=str(problem))
     except OSError as problem:
         what = f"{problem.filename or f'A file in {GDNSD} or {HELD}'} cannot be written ({problem.strerror}), so nothing was changed."
-        module.fail_json(msg=f"{what} Make room (`df -h /etc`), try again.")
+        module.fail_json(msg=f"{what} Free some disk space (`df -h /etc`), then try again.")
     module.exit_json(**result)
 
 

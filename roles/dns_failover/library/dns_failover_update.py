@@ -75,7 +75,7 @@ SECONDS, TRIES = 5.0, 4
 FACES, TYPES = ("cp", "ap"), ("A", "AAAA")
 #: What a face may not have beside its addresses, and they themselves; with a record of each kind that no face has.
 NEVER = {"CNAME": "nobody.invalid.", "A": "0.0.0.0", "AAAA": "::"}
-SPLIT = "put that one into the TXT record of epoch on the primary by hand, then run playbooks/names.yml."
+SPLIT = "write it to the TXT record of epoch on the primary by hand, then run playbooks/names.yml."
 Records = dict[str, dict[str, tuple[int, list[str]]]]
 
 
@@ -101,11 +101,11 @@ class Primary:
         try:
             answer = dns.query.tcp(message, self._server, timeout=SECONDS, port=self._port)
         except (OSError, EOFError, dns.exception.Timeout) as problem:
-            raise Lost(f"{self._where} gives no answer on TCP port {self._port}: {str(problem) or type(problem).__name__}.") from None
+            raise Lost(f"{self._where} does not answer on TCP port {self._port}: {str(problem) or type(problem).__name__}.") from None
         except dns.tsig.PeerBadKey:
             raise Refused(
                 f"{self._where} does not know the key {self._key.name} with {self._key.algorithm} (dns_failover_update_key_name and "
-                "dns_failover_update_key_algorithm): write them as its configuration does."
+                "dns_failover_update_key_algorithm). Make them match its configuration."
             ) from None
         except (dns.tsig.PeerBadSignature, dns.tsig.BadSignature):
             raise Refused(
@@ -113,13 +113,13 @@ class Primary:
             ) from None
         except (dns.tsig.PeerBadTime, dns.tsig.BadTime):
             raise Refused(
-                f"The clocks of {self._where} and of this host are more than {message.tsig[0].fudge} s apart, so no signature counts. "
-                "Look at `chronyc tracking` on this host, and at that server's clock."
+                f"The clocks of {self._where} and this host are more than {message.tsig[0].fudge} s apart, so TSIG signatures are invalid. "
+                "Check `chronyc tracking` on this host, and that server's clock."
             ) from None
         except dns.exception.DNSException as problem:
-            raise Refused(f"What {self._where} answered cannot be read: {problem}. Is it a name server?") from None
+            raise Refused(f"{self._where} sent a malformed response: {problem}. Check that it is a name server.") from None
         if not answer.had_tsig and answer.rcode() == dns.rcode.NOERROR:
-            raise Refused(f"{self._where} answers without a signature, so that anybody may have. Is it a server that knows TSIG?")
+            raise Refused(f"{self._where} answered without a signature, so the response cannot be trusted. Check that it supports TSIG.")
         return answer
 
     def _ask(self, label: str, kind: str) -> tuple[int, list[Any]]:
@@ -129,9 +129,9 @@ class Primary:
         answer = self._exchange(question)
         code = answer.rcode()
         if code not in (dns.rcode.NOERROR, dns.rcode.NXDOMAIN) or not answer.flags & dns.flags.AA:
-            said = dns.rcode.to_text(code) if code != dns.rcode.NOERROR else "an answer that is not its own"
+            said = dns.rcode.to_text(code) if code != dns.rcode.NOERROR else "not authoritative"
             raise Refused(
-                f"{self._where} has no zone for {question.question[0].name}: it says {said}. Create the zone there, or correct the address."
+                f"{self._where} has no zone for {question.question[0].name} ({said}). Create the zone there, or correct the address."
             )
         found = answer.get_rrset(answer.answer, self._name(label), question.question[0].rdclass, question.question[0].rdtype)
         return (found.ttl, list(found)) if found else (0, [])
@@ -144,8 +144,8 @@ class Primary:
         region, _, epoch = texts[0].partition(" ")
         if len(texts) != 1 or not region or not epoch.isdecimal() or len(records[0].strings) != 1:
             raise Refused(
-                f'epoch.{self._domain} (TXT) on {self._where} is {texts}, and not one text like "east 4". Somebody wrote it by hand: '
-                "write there the region that serves and its epoch (holdfast region status), or remove it and run playbooks/names.yml."
+                f'epoch.{self._domain} (TXT) on {self._where} is "{" / ".join(texts)}", not a single string like "east 4". Set it to the '
+                "active region and its epoch (holdfast region status), or delete it and run playbooks/names.yml."
             )
         return region, int(epoch)
 
@@ -193,10 +193,10 @@ class Primary:
             "(BIND: update-policy or allow-update)",
             dns.rcode.NOTAUTH: f"it is not the primary of {self._zone}: correct dns_failover_update_server or dns_failover_update_zone",
             dns.rcode.NOTZONE: f"the names are not in the zone {self._zone}: correct dns_failover_update_zone",
-            dns.rcode.SERVFAIL: "look into its log; BIND must be able to write the zone's journal",
+            dns.rcode.SERVFAIL: "check its log; BIND must be able to write the zone's journal",
         }
-        cure = cures.get(code, "look into its log")
-        raise Refused(f"{self._where} did not take the update, and nothing was changed: {dns.rcode.to_text(code)}. The cure: {cure}.")
+        fix = cures.get(code, "check its log")
+        raise Refused(f"{self._where} rejected the update with {dns.rcode.to_text(code)}, and nothing was changed. Fix: {fix}.")
 
 
 def apply(primary: Primary, given: dict[str, Any], check_mode: bool) -> dict[str, Any]:
@@ -211,7 +211,7 @@ def apply(primary: Primary, given: dict[str, Any], check_mode: bool) -> dict[str
             addresses = given["addresses"].get(new[0], [])
             if not addresses:
                 raise Refused(
-                    f"dns_failover_regions has no edge for region {new[0]}, which the names are to lead to. Add it, or move the names."
+                    f"dns_failover_regions has no edge for region {new[0]}, which DNS should point at. Add one, or switch regions."
                 )
             after = primary.wanted(addresses)
             changes = (held, before) != (new, after)
@@ -222,10 +222,10 @@ def apply(primary: Primary, given: dict[str, Any], check_mode: bool) -> dict[str
         except Lost as problem:
             lost, unsure = str(problem), unsure or sends
     if unsure:
-        raise Refused(f"{lost} It is not known whether it took the update. Mend the way to it; the same run again finds out and goes on.")
+        raise Refused(f"{lost} It is not known whether the update was applied. Fix the connection, then run the same command to resume.")
     if lost:
-        raise Refused(f"{lost} Nothing was changed. Start it, or open the way from this host to it (TCP and UDP); then run this again.")
-    raise Refused("Others move the names again and again at this moment, and nothing was changed. Agree who goes on, then run this again.")
+        raise Refused(f"{lost} Nothing was changed. Start it or allow TCP and UDP to it from this host, then run again.")
+    raise Refused("Someone else keeps changing the DNS records, so nothing was changed. Agree who continues, then run again.")
 
 
 def difference(held: Held | None, before: Records, new: Held, after: Records) -> dict[str, str]:
@@ -294,8 +294,8 @@ def main() -> None:
         late = behind(p["others"], p["port"], p["domain"], (result["region"], result["epoch"]), p["wait_seconds"])
     if late:
         module.warn(
-            f"{', '.join(late)} still answers what the names were before, {p['wait_seconds']:g} s after the primary took the change: look "
-            "at its zone transfers (notify on the primary, its log). Clients that ask it are sent to the region that was left."
+            f"{', '.join(late)} still serves the old records {p['wait_seconds']:g} s after the primary accepted the change, and sends "
+            "clients to the old region. Check its log for zone transfers, and NOTIFY on the primary."
         )
     module.exit_json(**result, behind=late)
 

@@ -1,65 +1,65 @@
 argument_specs:
   main: &main
-    short_description: One of the two authoritative name servers for the public names - the active region's edges that are alive
+    short_description: Serve DNS records that point at the healthy edges of the active region
     options: &options
       dns_failover_provider:
         type: str
         default: gdnsd
-        description: Who serves the names. gdnsd, on these hosts; or rfc2136, a primary elsewhere that these hosts send updates to. The README says what the
-          latter does not do, and how another one plugs in.
+        description: gdnsd runs name servers on these hosts; rfc2136 sends dynamic updates to an external primary.
       dns_failover_domain:
         type: str
         required: true
-        description: The zone; clients use cp.<domain> and ap.<domain>. Lower case, without a dot at the end.
+        description: The zone, in lower case and without a trailing dot. Clients use cp.<domain> and ap.<domain>.
       dns_failover_regions:
         type: dict
         required: true
-        description: "For each region the list of its zones' edges: zone, address (IPv4), and where wanted address6 and host (name in the
-          edge's certificate; without it the certificate must hold the address)."
+        description: >-
+          The edges of each region. Each has zone and address (IPv4), and optionally address6 and host (the name in its certificate; without host, the
+          certificate must contain the address).
       dns_failover_initial_region:
         type: str
         required: true
-        description: The region a new name server begins with. Later only the entry point `point` changes it.
+        description: The region that a new name server starts with. After that only the entry point `point` changes it.
       dns_failover_initial_epoch:
         type: int
         default: 1
-        description: The epoch of that beginning.
+        description: The epoch that a new name server starts with.
       dns_failover_name_servers:
         type: list
         elements: dict
         required: true
         description: All name servers of the zone; two, in different regions.
         options:
-          name: {type: str, required: true, description: "Its name in NS records; inside the zone it gets an address record as well."}
+          name: {type: str, required: true, description: "Its name in NS records. A name inside the zone also gets an A record."}
           address: {type: str, required: true, description: Its IPv4 address.}
       dns_failover_bind_address:
         type: str
         required: true
-        description: The one address of this host on which port 53 (UDP and TCP) is served.
+        description: The address on which this host serves port 53 (UDP and TCP).
       dns_failover_ca_file:
         type: str
         required: true
-        description: PEM file on the control machine with the authority of the edges' certificates.
+        description: PEM file on the control machine with the CA of the edges' certificates.
       dns_failover_cp_port:
         type: int
         default: 5001
-        description: TCP port of the edges' CP face.
+        description: The edges' TCP port for CP mode.
       dns_failover_ap_port:
         type: int
         default: 5002
-        description: TCP port of the edges' AP face.
+        description: The edges' TCP port for AP mode.
       dns_failover_ttl_seconds:
         type: int
         default: 3
-        description: How long resolvers may keep an answer, 1 to 5.
+        description: TTL of the records, 1 to 5.
       dns_failover_check_interval_seconds:
         type: int
         default: 1
-        description: Between two health checks of one face of one edge. Two checks in a row decide.
+        description: Interval between health checks of each edge and mode. Two consecutive results change its state.
       dns_failover_check_timeout_seconds:
         type: int
         default: 2
-        description: How long an edge may take to answer a check.
+        description: Timeout of a health check.
       dns_failover_contact:
         type: str
         default: hostmaster
@@ -68,25 +68,26 @@ argument_specs:
         type: list
         elements: str
         default: "{{ dns_failover_name_servers | map(attribute='address') | list }}"
-        description: Addresses that the entry point `verify` asks, from the host it runs on.
+        description: Addresses that the entry point `verify` queries, from the host it runs on.
       dns_failover_known:
         type: list
         elements: dict
         default: []
-        description: What name servers answer now (server, region, epoch), as `observe` finds it; playbooks/names.yml hands it over. A server that
-          is behind the highest epoch, or new, takes that one over.
+        description: >-
+          The name servers' current answers (server, region, epoch), which playbooks/names.yml collects with `observe`. A new or outdated server adopts the
+          highest epoch.
       dns_failover_update_server:
         type: str
         default: ""
-        description: Address of the primary name server that takes the updates (IPv4). Only of the provider rfc2136, as what follows.
+        description: IPv4 address of the primary name server. This and the following options apply only to rfc2136.
       dns_failover_update_zone:
         type: str
         default: "{{ dns_failover_domain }}"
-        description: The zone there that the domain is, or is in.
+        description: The zone on the primary that contains the domain.
       dns_failover_update_key_name:
         type: str
         default: ""
-        description: Name of the TSIG key with which updates are signed, as the primary has it.
+        description: Name of the TSIG key that signs updates, as configured on the primary.
       dns_failover_update_key_algorithm:
         type: str
         default: hmac-sha256
@@ -95,40 +96,40 @@ argument_specs:
       dns_failover_update_key_secret:
         type: str
         default: ""
-        description: Secret of that key, in base64; from the vault.
+        description: Base64 secret of that key, from the vault.
       dns_failover_left_out:
         type: list
         elements: str
         default: []
-        description: Zones whose edges are not answered, because they are known to be down; this provider has no health checks. A name counts in both regions.
+        description: Zones to omit from DNS because they are down, since rfc2136 has no health checks. A name applies to both regions.
   preflight: *main
   point:
-    short_description: Moves the public names to another region, on this server
+    short_description: Point the DNS records at another region, on this server
     options: &move
       <<: *options
       dns_failover_region:
         type: str
         required: true
-        description: The region to move to.
+        description: The region to point at.
       dns_failover_epoch:
         type: int
         required: true
-        description: The region epoch of that move; above the one held, or this server refuses.
+        description: The region epoch of the change. It must be above the server's current epoch.
   check_point:
-    short_description: Refuses what point would refuse, and changes nothing
+    short_description: Dry-run point
     options: *move
   verify:
-    short_description: Fails unless all asked name servers answer and agree. Records region and epoch as the fact __dns_failover_agreed
+    short_description: Check that all name servers answer and agree, and set __dns_failover_agreed
     options: *options
   observe:
-    short_description: Records what this server answers as the fact __dns_failover_observed. A server that is down is a result
+    short_description: Set __dns_failover_observed to this server's answer, even if it is down
     options: *options
   reach:
     short_description: Continue the play on the name servers that accept SSH
     options: *options
   observe_there:
-    short_description: As observe, but asked on the server itself, for control machines that do not reach its port 53
+    short_description: Like observe, but query on the server itself, for control machines that cannot reach its port 53
     options: *options
   authority:
-    short_description: Writes the CA of the edges' certificates for the watch
+    short_description: Install the edges' CA certificate for the health checker
     options: *options

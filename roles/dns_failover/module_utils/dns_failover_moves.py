@@ -39,8 +39,8 @@ def _keep(held: Held | None, begin: Held, known: Held | None, holder: str, cure:
         return known
     if held[1] == known[1] and held[0] != known[0]:
         raise Refused(
-            f"{holder.capitalize()} holds region {held[0]} and another name server region {known[0]}, both under epoch {held[1]}. "
-            f"Find out which region serves; {cure}"
+            f"{holder.capitalize()} holds region {held[0]} and another name server region {known[0]}, both at epoch {held[1]}. "
+            f"Find out which region is active; {cure}"
         )
     return held
 
@@ -54,12 +54,12 @@ def _move(held: Held | None, wanted: Held, holder: str) -> Held:
         return wanted
     if epoch < held[1]:
         raise Taken(
-            f"Epoch {epoch} is below {held[1]}, which {holder} holds for region {held[0]}: somebody moved the names since. "
-            f"Look what happened; to move them again use dns_failover_epoch {held[1] + 1} or higher.",
+            f"Epoch {epoch} is below {held[1]}, which {holder} holds for region {held[0]}: someone has changed DNS since. "
+            f"Find out why; to change it again, use dns_failover_epoch {held[1] + 1} or higher.",
             held[1],
         )
     raise Taken(
-        f"Epoch {epoch} is taken: {holder} holds it for region {held[0]}. Somebody else moved the names at the same time. "
-        f"Agree which region is meant, then use dns_failover_epoch {held[1] + 1} or higher.",
+        f"Epoch {epoch} is taken: {holder} holds it for region {held[0]}. Someone else changed DNS at the same time. "
+        f"Agree on the region, then use dns_failover_epoch {held[1] + 1} or higher.",
         held[1],
     )

@@ -1,11 +1,11 @@
 # What this server answers, asked on the server itself.
-- name: Read what this server answers
+- name: Query this name server
   dns_failover_ask:
     domain: "{{ dns_failover_domain }}"
     servers: ["{{ __dns_failover_own_server }}"]
   register: __dns_failover_asked
 
-- name: Assert that it answers the names with edges of the region it holds
+- name: Check that it returns the edges of its active region
   ansible.builtin.assert:
     that:
       - __dns_failover_answer.answers
@@ -14,8 +14,9 @@
       - __dns_failover_answer.ap | length > 0
       - (__dns_failover_answer.cp + __dns_failover_answer.ap) | difference(__dns_failover_expected) | length == 0
     fail_msg: >-
-      {{ inventory_hostname }} does not answer for {{ dns_failover_domain }} as it should: {{ __dns_failover_answer }}.
-      {{ __dns_failover_look.wrong }}; is another region in dns_failover_regions than this server holds?
+      {{ inventory_hostname }} answers incorrectly for {{ dns_failover_domain }}: {{ __dns_failover_answer.problem or 'region ' ~ __dns_failover_answer.region ~
+      ', addresses ' ~ ((__dns_failover_answer.cp + __dns_failover_answer.ap) | unique | join(', ') or 'none') }}. {{ __dns_failover_look.wrong }}, and check
+      that dns_failover_regions lists the region that this server holds.
     quiet: true
   vars:
     __dns_failover_answer: "{{ __dns_failover_asked.answers | first }}"

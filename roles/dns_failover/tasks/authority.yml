@@ -1,5 +1,5 @@
 # The watch, which looks at the edges, starts itself anew when this file changes.
-- name: Write the authority of the edges' certificates
+- name: Install the edges' CA certificate
   ansible.builtin.copy:
     content: "{{ lookup('given_pem', dns_failover_ca_file) }}"
     dest: /etc/holdfast/dns_failover/ca.pem

@@ -1,5 +1,5 @@
 # A dry run of point, for a runbook's Preflight: refuses whatever point would refuse, and changes nothing.
-- name: Verify that this server would move the names
+- name: Dry-run the DNS change
   ansible.builtin.import_tasks: point.yml
   check_mode: true
   vars: {__dns_failover_dry_run: true}

@@ -8,11 +8,11 @@
   loop: [/etc/holdfast, /etc/holdfast/dns_failover, /usr/local/lib/holdfast]
   register: __dns_failover_directories
 
-- name: Write the authority of the edges' certificates
+- name: Install the edges' CA certificate
   ansible.builtin.import_tasks: authority.yml
 
 # The watch starts itself anew when one of these three files changes.
-- name: Write the watch that looks at the edges
+- name: Install the health checker
   ansible.builtin.copy:
     src: dns-failover-watch
     dest: /usr/local/lib/holdfast/dns-failover-watch
@@ -20,7 +20,7 @@
     group: root
     mode: "0755"
 
-- name: Write which edges the watch looks at
+- name: Configure the health checker
   ansible.builtin.template:
     src: watch.json.j2
     dest: /etc/holdfast/dns_failover/watch.json
@@ -28,7 +28,7 @@
     group: root
     mode: "0644"
 
-- name: Write the watch's unit
+- name: Install the health checker's unit
   ansible.builtin.copy:
     src: holdfast-dns-watch.service
     dest: /etc/systemd/system/holdfast-dns-watch.service
@@ -37,7 +37,7 @@
     mode: "0644"
   register: __dns_failover_watch_unit
 
-- name: Create the directory of the unit's settings
+- name: Create the gdnsd drop-in directory
   ansible.builtin.file:
     path: /etc/systemd/system/gdnsd.service.d
     state: directory
@@ -45,7 +45,7 @@
     group: root
     mode: "0755"
 
-- name: Write the gate that gdnsd starts through
+- name: Install the gdnsd start gate
   ansible.builtin.copy:
     src: dns-failover-gate
     dest: /usr/local/lib/holdfast/dns-failover-gate
@@ -53,7 +53,7 @@
     group: root
     mode: "0755"
 
-- name: Write the unit's settings
+- name: Install the gdnsd drop-in
   ansible.builtin.template:
     src: gdnsd.conf.j2
     dest: /etc/systemd/system/gdnsd.service.d/holdfast.conf
@@ -62,7 +62,7 @@
     mode: "0644"
 
 # The region is the one this server holds, or the one of a name server that is ahead; the initial one counts only where nobody holds one yet.
-- name: Write configuration and zone after gdnsd has checked them
+- name: Validate and install the configuration and zone
   dns_failover_serve:
     domain: "{{ dns_failover_domain }}"
     config: "{{ lookup('ansible.builtin.template', 'config.j2') }}"

@@ -1,7 +1,7 @@
 - name: Install gdnsd
   ansible.builtin.import_tasks: gdnsd_install.yml
 
-- name: Write what gdnsd needs
+- name: Configure gdnsd
   ansible.builtin.import_tasks: gdnsd_configure.yml
 
 - name: Start gdnsd

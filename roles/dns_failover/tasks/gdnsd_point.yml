@@ -1,4 +1,4 @@
-- name: Switch the names to the region
+- name: Point the DNS records at the region
   dns_failover_serve:
     domain: "{{ dns_failover_domain }}"
     config: "{{ lookup('ansible.builtin.template', 'config.j2') }}"

@@ -1,9 +1,9 @@
-- name: Assert what the role needs
+- name: Run preflight checks
   ansible.builtin.include_tasks: preflight.yml
   when: not preflight_passed | default(false) | bool
 
-- name: Assert that what the name servers answer does not contradict itself
+- name: Check that the name servers agree
   ansible.builtin.include_tasks: known.yml
 
-- name: Have the provider serve the names
+- name: Configure the DNS provider
   ansible.builtin.include_tasks: "{{ dns_failover_provider }}_main.yml"

@@ -1,6 +1,6 @@
 # Asked from the control machine, so that a host that is gone is a result as well:
 # __dns_failover_observed = {server, answers (bool), region, epoch (-1: unknown), cp, ap, problem}.
-- name: Read what this server answers, from the control machine
+- name: Query this name server from the control machine
   dns_failover_ask:
     domain: "{{ dns_failover_domain }}"
     servers: ["{{ __dns_failover_own_server }}"]
@@ -8,6 +8,6 @@
   delegate_to: localhost
   become: false
 
-- name: Record what it answers
+- name: Record its answer
   ansible.builtin.set_fact:
     __dns_failover_observed: "{{ __dns_failover_asked.answers | first }}"

@@ -1,10 +1,10 @@
 # As observe, on the server itself: for control machines that do not reach its port 53, such as those behind a jump host.
-- name: Read what this server answers, on the server itself
+- name: Query this name server locally
   dns_failover_ask:
     domain: "{{ dns_failover_domain }}"
     servers: ["{{ __dns_failover_own_server }}"]
   register: __dns_failover_asked
 
-- name: Record what it answers
+- name: Record its answer
   ansible.builtin.set_fact:
     __dns_failover_observed: "{{ __dns_failover_asked.answers | first }}"

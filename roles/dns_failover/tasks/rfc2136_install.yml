@@ -1,4 +1,4 @@
-- name: Install what makes signed updates
+- name: Install dnspython
   ansible.builtin.apt:
     name: python3-dnspython
     state: present

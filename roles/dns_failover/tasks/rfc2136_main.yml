@@ -1,8 +1,8 @@
-- name: Install what the updates need
+- name: Install the dependencies
   ansible.builtin.import_tasks: rfc2136_install.yml
 
 # The region is the one that the primary holds; the initial one counts only where it holds none yet. A key that it does not take shows here.
-- name: Have the primary answer for the region it holds
+- name: Update the DNS records on the primary
   dns_failover_update:
     server: "{{ dns_failover_update_server }}"
     zone: "{{ dns_failover_update_zone }}"
@@ -20,6 +20,6 @@
     known_epoch: "{{ __dns_failover_highest.epoch }}"
   when: not (ansible_check_mode and __dns_failover_packages is changed)
 
-- name: Verify that the primary answers
+- name: Verify the primary's answers
   ansible.builtin.include_tasks: answers.yml
   when: not ansible_check_mode

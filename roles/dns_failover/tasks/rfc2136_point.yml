@@ -1,4 +1,4 @@
-- name: Switch the names to the region
+- name: Point the DNS records at the region
   dns_failover_update:
     server: "{{ dns_failover_update_server }}"
     zone: "{{ dns_failover_update_zone }}"

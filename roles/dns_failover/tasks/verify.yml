@@ -1,11 +1,11 @@
 # From the host it runs on, over the network. Records what they agree on as __dns_failover_agreed: {region, epoch}.
-- name: Read what the name servers answer
+- name: Query the name servers
   dns_failover_ask:
     domain: "{{ dns_failover_domain }}"
     servers: "{{ dns_failover_asked_servers }}"
   register: __dns_failover_asked
 
-- name: Assert that every name server answers
+- name: Check that every name server answers
   ansible.builtin.assert:
     that:
       - __dns_failover_asked.answers | length > 0
@@ -13,12 +13,11 @@
       - __dns_failover_asked.answers | selectattr('cp', 'equalto', []) | length == 0
       - __dns_failover_asked.answers | selectattr('ap', 'equalto', []) | length == 0
     fail_msg: >-
-      Not every name server answers for {{ dns_failover_domain }}:
-      {{ __dns_failover_asked.answers | rejectattr('answers') | map(attribute='server') | join(', ') | default('one has no address to give', true) }}.
-      {{ __dns_failover_look.missing }}, or leave it out of dns_failover_asked_servers.
+      Not every name server answers for {{ dns_failover_domain }}: {{ __dns_failover_asked.answers | rejectattr('answers') | map(attribute='server') | join(',
+      ') | default('one returns no address', true) }}. {{ __dns_failover_look.missing }}, or remove it from dns_failover_asked_servers.
     quiet: true
 
-- name: Assert that they agree
+- name: Check that they agree
   ansible.builtin.assert:
     that: __dns_failover_seen | length == 1
     fail_msg: >-
@@ -29,7 +28,7 @@
     __dns_failover_seen: >-
       {{ __dns_failover_asked.answers | map(attribute='region') | zip(__dns_failover_asked.answers | map(attribute='epoch')) | unique | list }}
 
-- name: Record what they agree on
+- name: Record the region and epoch
   ansible.builtin.set_fact:
     __dns_failover_agreed:
       region: "{{ __dns_failover_asked.answers[0].region }}"

@@ -5,13 +5,13 @@ __dns_failover_own_server: "{{ dns_failover_update_server if dns_failover_provid
 __dns_failover_look: "{{ __dns_failover_looks[dns_failover_provider] }}"
 __dns_failover_looks:
   gdnsd:
-    missing: Look there at `systemctl status gdnsd` and the firewall's opening for port 53
+    missing: Check `systemctl status gdnsd` and the firewall rule for port 53 there
     wrong: Run `systemctl status gdnsd` and `journalctl -u gdnsd` on it
-    differs: playbooks/names.yml moves the one with the lower epoch to what the higher one says.
+    differs: Run playbooks/names.yml to bring every server to the highest epoch.
   rfc2136:
-    missing: Look at that server's log and at the way to its port 53
+    missing: Check that server's log and the network path to its port 53
     wrong: Run playbooks/names.yml
-    differs: The one with the lower epoch has not fetched the zone from the primary yet; look at its zone transfers (notify on the primary, its log).
+    differs: The server with the lower epoch has not transferred the zone yet; check its log, and NOTIFY on the primary.
 __dns_failover_label: "[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?"
 __dns_failover_key_label: "[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?"
 __dns_failover_octet: "(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])"

@@ -1,34 +1,34 @@
 argument_specs:
   main: &main
-    short_description: The measuring client of a drill, and its fault
+    short_description: Run a drill's probe and inject its fault
     options:
       drill_directory:
         type: path
         required: true
-        description: Where the probe's file goes, on the control machine.
+        description: Directory for the probe's output, on the control machine.
       drill_fault:
         type: str
         default: none
         choices: [power, partition, none]
-        description: What happens to the region that serves.
+        description: The fault to inject into the active region.
       drill_power_off_command:
         type: str
         default: ""
-        description: Command of the control machine that takes the power from the hosts it is given as arguments; empty where that cannot be done.
+        description: Command on the control machine that powers off the hosts named in its arguments; empty if there is none.
       drill_hosts:
         type: list
         elements: str
         default: []
-        description: Hosts to which it happens.
+        description: Hosts that the fault affects.
       drill_urls:
         type: dict
         required: true
-        description: The public address of each face, cp and ap, as clients use it.
+        description: The public URL of each mode, cp and ap.
       drill_resolvers:
         type: list
         elements: str
         default: []
-        description: Name servers that the client asks; empty for the machine's own.
+        description: DNS servers for the probe; empty for the system resolver.
       drill_ca_file: &ca_file
         type: path
         required: true
@@ -36,40 +36,40 @@ argument_specs:
       drill_authorization_file: &authorization_file
         type: path
         required: true
-        description: File with a token of the role write whose rate is not limited.
+        description: File with a write token that has no rate limit.
       drill_writes_per_second:
         type: int
         default: 50
-        description: Writes of the client, on each face.
+        description: The probe's write rate per mode.
       drill_reads_per_second:
         type: int
         default: 10
-        description: Reads of the client, on each face.
+        description: The probe's read rate per mode.
       drill_seconds:
         type: int
         default: 600
-        description: After so long the client ends by itself, whatever happens.
+        description: Maximum run time of the probe.
       drill_replay_file:
         type: path
         default: ""
-        description: What `holdfast region compare` found, for the entry point replay.
+        description: For replay, the output of `holdfast region compare`.
       drill_replay_urls:
         type: dict
         default: "{{ drill_urls }}"
-        description: An address of each face, cp and ap, of the region that serves, wherever the public names lead.
+        description: The URL of each mode in the active region, independent of DNS.
       drill_extracts_directory:
         type: path
         default: ""
-        description: Directory on the control machine with extracts of backups, for the entry point beside.
+        description: For beside, the directory on the control machine that holds the backup extracts.
       drill_face:
         type: str
         default: cp
         choices: [cp, ap]
-        description: The face that they are of.
+        description: The mode of the extracted keys.
       drill_region:
         type: str
         default: ""
-        description: The region that serves, and that they are of.
+        description: The active region, which the extracts come from.
       drill_epoch:
         type: int
         default: 0
@@ -78,23 +78,23 @@ argument_specs:
         type: list
         elements: dict
         default: []
-        description: The edges that the entry point judge asks.
+        description: The edges that judge probes.
         options:
           zone: {type: str, required: true, description: Name of the zone.}
-          cp: {type: str, required: true, description: The CP face at its edge.}
-          ap: {type: str, required: true, description: The AP face at its edge.}
+          cp: {type: str, required: true, description: CP URL of its edge.}
+          ap: {type: str, required: true, description: AP URL of its edge.}
       drill_changed:
         type: list
         elements: str
         default: []
-        description: Zones of these that it judges; empty for the first look, which later ones are held against.
+        description: The zones that judge evaluates; empty to measure the baseline.
       drill_judge_seconds:
         type: int
         default: 10
-        description: How long it reads and writes, 15 requests a second on each face of each zone.
+        description: How long judge probes, at 15 requests per second per mode and zone.
   preflight: *main
   credentials:
-    short_description: The control machine has the client's token and the CA certificate, or the run stops
+    short_description: Check that the control machine has the client token and the CA certificate
     options:
       drill_ca_file: *ca_file
       drill_authorization_file: *authorization_file
@@ -103,7 +103,7 @@ argument_specs:
         elements: str
         default: [token, ca]
         choices: [token, ca]
-        description: Which files must exist before the run. One that issues a new token needs only the CA certificate.
+        description: Which files must exist before the run. A run that issues a new token needs only the CA certificate.
       drill_credentials_required:
         type: bool
         default: true

@@ -1,5 +1,5 @@
-# What `holdfast backup extract` took out of backups, beside what the public names answer now; writes drill_replay_file, for replay.
-- name: Read what the extracts are
+# Shows keys extracted from backups next to their current values, and writes drill_replay_file for `replay`.
+- name: Find the extracts
   ansible.builtin.find:
     paths: "{{ drill_extracts_directory }}"
     patterns: "*-*.jsonl"
@@ -8,7 +8,7 @@
   run_once: true
   register: __drill_extracts
 
-- name: Read what the service answers now
+- name: Read the current values
   ansible.builtin.command:
     argv: "{{ __drill_python + ['backup', 'beside'] + __drill_extracts.files | map(attribute='path') | sort
       + ['--out=' ~ drill_replay_file, '--epoch=' ~ drill_epoch | int, '--region=' ~ drill_region, '--url=' ~ drill_urls[drill_face]]
@@ -19,7 +19,7 @@
   register: __drill_beside
   changed_when: false
 
-- name: Write what was found
+- name: Show the old and current values
   ansible.builtin.debug:
     msg: "{{ __drill_beside.stdout_lines | map('from_json') | list | evidence_printable }}"
   run_once: true

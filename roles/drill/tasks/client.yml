@@ -1,5 +1,5 @@
-# Looks from the client's side, as often as needed: writes and reads through the public names for two seconds, of which no write may fail.
-- name: Verify as a client, through the public names
+# Two seconds of reads and writes through DNS, retried until every write succeeds.
+- name: Test reads and writes through DNS
   ansible.builtin.shell:
     cmd: |
       set -euo pipefail

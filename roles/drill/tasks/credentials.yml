@@ -1,5 +1,5 @@
-# For a runbook's Preflight: the control machine has what the client needs. Gives the fact __drill_missing, the files that it lacks.
-- name: Record which of the client's credentials are missing, empty or unreadable
+# For Preflight. Sets __drill_missing to the credential files that the control machine lacks.
+- name: Find missing, empty or unreadable credentials
   ansible.builtin.set_fact:
     __drill_missing: >-
       {{ ([drill_authorization_file] if 'token' in drill_credentials and not __drill_has_token else [])
@@ -9,16 +9,16 @@
     __drill_has_ca: "{{ drill_ca_file is file and lookup('ansible.builtin.file', drill_ca_file, errors='ignore') is truthy }}"
   run_once: true
 
-- name: Assert that the client has its token and the CA certificate
+- name: Check the client token and CA certificate
   ansible.builtin.assert:
     that: __drill_missing | length == 0 or not drill_credentials_required | bool
     fail_msg: >-
-      This runbook reads and writes as a client, and cannot: {{ __drill_missing | join(' and ') }} is missing, empty or unreadable on the control machine.
-      Nothing was changed. {{ __drill_recovery }}
+      This runbook tests the service as a client, but {{ __drill_missing | join(' and ') }} is missing, empty or unreadable on the control machine. Nothing was
+      changed. {{ __drill_recovery }}
     quiet: true
   run_once: true
 
-- name: Write a warning that the result cannot be verified
+- name: Warn that the result cannot be verified
   ansible.builtin.debug:
     msg: >-
       WARNING: {{ __drill_missing | join(' and ') }} is missing, empty or unreadable on the control machine. The run continues, but cannot verify the

@@ -1,9 +1,9 @@
-- name: Stop the client and compute what it saw, on the control machine
+- name: Stop the probe and evaluate the drill
   delegate_to: localhost
   become: false
   run_once: true
   block:
-    - name: Stop the measuring client
+    - name: Stop the probe
       ansible.builtin.shell:
         cmd: |
           pid=$(cat {{ (drill_directory ~ '/probe.pid') | quote }})
@@ -14,7 +14,7 @@
         executable: /bin/bash
       changed_when: true
 
-    - name: Read every acknowledged write back
+    - name: Read back every acknowledged write
       ansible.builtin.command:
         # The client has stopped, so nothing is measured any more: as fast as the service answers. After a promotion the zones copy their
         # whole AP data from each other, and while they do each says that it is stale.
@@ -26,7 +26,7 @@
       delay: 2
 
     # 3: a target was missed; 4: it was not measured. The page beside the record says why in full.
-    - name: Verify that what the client saw is within the targets
+    - name: Check RTO and RPO against the targets
       ansible.builtin.command:
         argv: "{{ __drill_python + ['evidence', 'report', '--running', drill_directory] }}"
       register: __drill_report

@@ -1,7 +1,6 @@
-# Reads and writes through the edges of drill_zones for some seconds, and fails if clients are worse off through those in drill_changed than through the others,
-# or than in the first look, which is made with drill_changed empty. Gives the fact __drill_judged: the figures. What may be a moment of the machine is looked
-# at twice.
-- name: Read and write through the edge of each zone
+# Probes the edges of drill_zones and fails if those in drill_changed do worse than the others or than the baseline (a run with drill_changed empty). Sets
+# __drill_judged. A result that transient host load could explain is measured twice.
+- name: Probe the edge of each zone
   ansible.builtin.shell:
     cmd: |
       rm -f {{ __drill_judged_file | quote }}
@@ -31,12 +30,12 @@
   run_once: true
   when: not ansible_check_mode
 
-- name: Record the figures
+- name: Parse the results
   ansible.builtin.set_fact:
     __drill_judged: "{{ __drill_judging.stdout | default('{}', true) | from_json }}"
   run_once: true
 
-- name: Write them where the record of the run is
+- name: Save the results in the evidence directory
   ansible.builtin.copy:
     content: "{{ __drill_judged | to_nice_json }}\n"
     dest: "{{ drill_directory }}/judged.json"
@@ -46,9 +45,9 @@
   run_once: true
   when: not ansible_check_mode
 
-- name: Assert that clients are not worse off
+- name: Check for a regression
   ansible.builtin.assert:
     that: __drill_judged.worse | default([]) | length == 0
-    fail_msg: "Clients are worse off through {{ drill_changed | map('regex_replace', '^', 'zone ') | join(' and ') }}. {{ __drill_judged.worse | join('. ') }}."
+    fail_msg: "Clients see a regression in {{ drill_changed | map('regex_replace', '^', 'zone ') | join(' and ') }}. {{ __drill_judged.worse | join('. ') }}."
     quiet: true
   run_once: true

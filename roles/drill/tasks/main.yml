@@ -1,5 +1,5 @@
-- name: Assert what the role needs
+- name: Run preflight checks
   ansible.builtin.import_tasks: preflight.yml
 
-- name: Start the client
+- name: Start the probe
   ansible.builtin.import_tasks: start.yml

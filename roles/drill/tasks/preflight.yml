@@ -1,10 +1,10 @@
-- name: Assert that the fault can be made
+- name: Check that the fault can be injected
   ansible.builtin.assert:
     that: drill_fault in ['partition', 'none'] or (drill_fault == 'power' and drill_power_off_command != '' and drill_hosts | length > 0)
     fail_msg: >-
-      fault is {{ drill_fault }}: choose power, partition or none. For power the inventory must say in drill_power_off_command how the control machine
-      takes the power from hosts (it gets their names as arguments).
+      fault is {{ drill_fault }}; use power, partition or none. For power, set drill_power_off_command in the inventory to a command that powers off the hosts
+      named in its arguments.
     quiet: true
 
-- name: Assert that the client has a token and the CA
+- name: Check the client credentials
   ansible.builtin.import_tasks: credentials.yml

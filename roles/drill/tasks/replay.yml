@@ -1,5 +1,5 @@
-# Writes back, as an ordinary client, what only a returned region held and nothing has touched since.
-- name: Write back what was lost
+# Writes exported keys back as an ordinary client, unless they have changed since.
+- name: Replay the exported writes
   ansible.builtin.command:
     argv: "{{ __drill_python + ['region', 'replay', drill_replay_file] + __drill_replay_urls + __drill_client_arguments }}"
   delegate_to: localhost
@@ -11,7 +11,7 @@
   changed_when: true
   when: drill_replay_file is file and not ansible_check_mode
 
-- name: Write what was written back
+- name: Show the result of the replay
   ansible.builtin.debug:
     msg: "{{ __drill_replayed.stdout | default('nothing to write back') }}"
   run_once: true

@@ -1,12 +1,12 @@
-- name: Assert what the drill needs
+- name: Run preflight checks
   ansible.builtin.import_tasks: preflight.yml
 
-- name: Start the measuring client, then the fault, on the control machine
+- name: Start the probe, then inject the fault
   delegate_to: localhost
   become: false
   run_once: true
   block:
-    - name: Start the measuring client
+    - name: Start the probe
       ansible.builtin.shell:
         cmd: >-
           nohup setsid {{ (__drill_run + __drill_options) | map('quote') | join(' ') }} > {{ (drill_directory ~ '/probe.log') | quote }} 2>&1 < /dev/null &
@@ -21,25 +21,25 @@
           - --out={{ __drill_file }}
       changed_when: true
 
-    - name: Wait for both faces to acknowledge its writes
+    - name: Wait for an acknowledged write in each mode
       ansible.builtin.wait_for:
         path: "{{ __drill_file }}"
         search_regex: '"op": ?"write", ?"mode": ?"{{ item }}".*"outcome": ?"ok"'
         timeout: 20
         msg: >-
-          No write of the drill's client was acknowledged on the {{ item }} face within 20 s. {{ drill_directory }}/probe.log and probe.jsonl say why.
-          Where nothing serves, because an earlier drill stopped before it promoted a region: start the runbook again without -e drill=true.
+          No {{ item | upper }} write of the probe was acknowledged within 20 s; see probe.log and probe.jsonl in {{ drill_directory }}. If no region is serving
+          because an earlier drill stopped before the promotion, run the runbook again without -e drill=true.
       loop: [cp, ap]
 
-    - name: Wait for some seconds of normal work to compare with
+    - name: Measure a baseline
       ansible.builtin.wait_for:
         timeout: 5
 
-    - name: Record the moment of the fault
+    - name: Record the time of the fault
       ansible.builtin.set_stats:
         data: {holdfast_evidence: {fault: {kind: "{{ drill_fault }}", at: "{{ now(utc=true).isoformat(timespec='milliseconds') }}Z"}}}
 
-    - name: Stop the hosts' power
+    - name: Power off the hosts
       ansible.builtin.command:
         argv: "{{ drill_power_off_command | split + drill_hosts }}"
       changed_when: true

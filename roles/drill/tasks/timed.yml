@@ -1,5 +1,5 @@
 # Gives the fact __drill_times: what the client of `times` saw, as `holdfast probe report` says it; empty where there was none or it could not begin.
-- name: Wait for the client to end
+- name: Wait for the probe to finish
   ansible.builtin.shell:
     cmd: |
       for _ in $(seq 200); do kill -0 "$(cat {{ __drill_times_file | quote }}.pid)" 2>/dev/null || break; sleep 0.1; done
@@ -16,12 +16,12 @@
   failed_when: __drill_timed.rc not in [0, 2]
   when: not ansible_check_mode
 
-- name: Write why there was no client
+- name: Show why the probe failed
   ansible.builtin.debug:
-    msg: "No client could read and write: {{ __drill_timed.stderr_lines | last | default('its log is empty') }}"
+    msg: "The probe could not read and write: {{ __drill_timed.stderr_lines | last | default('its log is empty') }}"
   run_once: true
   when: __drill_timed.rc | default(0) == 2
 
-- name: Record what it saw
+- name: Parse the probe's results
   ansible.builtin.set_fact:
     __drill_times: "{{ __drill_timed.stdout | default('{}', true) | from_json }}"

@@ -1,5 +1,5 @@
 # A client reads and writes through the public names for some seconds, beside the tasks that follow. `timed` reads what it saw.
-- name: Start a client for some seconds
+- name: Start a five-second probe
   ansible.builtin.shell:
     cmd: |
       rm -f {{ __drill_times_file | quote }}

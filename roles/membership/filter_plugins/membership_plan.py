@@ -33,28 +33,28 @@ def _with_leaving(region: dict[str, Any], places: dict[str, str], leaving: list[
 
 def _refusal(regions: Table, known: Places, wanted: set[str], changing: set[str], begun: bool) -> str:
     if len(wanted) < 3 or len(wanted) % 2 == 0:
-        return f"The inventory has {len(wanted)} nodes. Name 3, 5 or 7: fewer survive no loss, an even number no more than one less"
+        return f"The inventory has {len(wanted)} nodes. Use 3, 5 or 7: fewer tolerate no failure, and an even number adds no tolerance"
     for name, region in regions.items():
         if changing - wanted - set(known.get(name, {})):
-            return f"{name} was never deployed. Change the zones first, and add that region afterwards by playbooks/site.yml"
+            return f"{name} was never deployed. Change the zones first, then add that region with playbooks/site.yml"
         for node in region["nodes"]:
             if not begun and (was := known.get(name, {}).get(node["name"], _place(node))) != _place(node):
                 return (
-                    f"{node['name']} of {name} is at {was}, and the inventory has it at {_place(node)}. Nodes that stay keep their "
-                    "places. In an inventory of one file, give each host the number of its node: node_number: 3 for db_g3"
+                    f"{node['name']} of {name} is at {was}, but the inventory has it at {_place(node)}. Remaining nodes must keep their "
+                    "address. In a single-file inventory, give each host the number of its node: node_number: 3 for db_g3"
                 )
     if not changing:
-        return f"The inventory has the nodes that run: {', '.join(sorted(wanted))}. Add zones to it, or take some out, and run this again"
-    return "" if wanted - changing else "No node would stay. Change some of them first, and the others in a second run"
+        return f"The inventory already matches the running nodes: {', '.join(sorted(wanted))}. Add or remove zones, then run again"
+    return "" if wanted - changing else "No node would stay. Replace some of them first, and the rest in a second run"
 
 
 def _lines(wanted: set[str], changing: set[str], hosts: list[str], without: list[str]) -> list[str]:
     said = [
-        ("join, one after the other, each with all data before it votes", changing & wanted),
-        ("leave, one after the other; their data is set aside on their hosts", changing - wanted),
-        ("stop serving first; clients that know them by address must have been told", hosts),
-        ("GIVEN UP, with the AP writes that only they have", without),
-        (f"are the nodes then, and CP survives the loss of {len(wanted) // 2}", wanted),
+        ("join one at a time, each voting only after a full sync", changing & wanted),
+        ("leave one at a time; their data is saved on their hosts", changing - wanted),
+        ("drained first; clients that use these addresses must already have moved", hosts),
+        ("GIVEN UP, along with any AP writes that only they have", without),
+        (f"the resulting nodes; CP survives the loss of {len(wanted) // 2}", wanted),
     ]
     return [f"{', '.join(sorted(who))}: {what}" for what, who in said if who]
 
@@ -67,7 +67,7 @@ def membership_plan(hosts: Table, regions: Table, gone: list[str]) -> dict[str, 
     told = [one for host in hosts.values() for one in host["serving"]]
     serving = max(told, key=lambda one: one["epoch"])["region"] if told else ""
     if serving not in regions:
-        return {"refusal": "No region of the inventory serves. Before the first deploy playbooks/site.yml takes any zones"}
+        return {"refusal": "No region of the inventory is active. For a first deployment use playbooks/site.yml, which accepts any zones"}
     known, wanted = _known(hosts), {node["name"] for node in regions[serving]["nodes"]}
     noted = {name for host in hosts.values() for name in host["note"].get("changing", [])}
     changing = noted.union(*(wanted ^ set(host["nodes"]) for host in hosts.values() if host["nodes"]))
@@ -77,7 +77,7 @@ def membership_plan(hosts: Table, regions: Table, gone: list[str]) -> dict[str, 
     during = {name: _with_leaving(region, known.get(name, {}), leaving) for name, region in regions.items()}
     outside = {n["host"]: one["nodes"][0]["host"] for one in during.values() for n in one["nodes"] if n["host"] not in hosts}
     if unknown := sorted(set(gone) - set(outside)):
-        return {"refusal": f"gone names {unknown[0]}. Give addresses of hosts that leave: {', '.join(outside) or 'there is none'}"}
+        return {"refusal": f"gone names {unknown[0]}, which is not a departing host. Departing hosts: {', '.join(outside) or 'none'}"}
     without = [node["name"] for node in during[serving]["nodes"] if node["host"] in gone]
     # They have handed everything over, and a run that was interrupted may have removed them since.
     left = [name for name in leaving if any(name in host["note"].get("left", []) for host in hosts.values())]

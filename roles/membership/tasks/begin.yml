@@ -1,5 +1,5 @@
 # By it a later run finds the nodes that leave, and playbooks know that they must wait.
-- name: Write which nodes are changing, and where all are
+- name: Write the change marker
   ansible.builtin.copy:
     content: "{{ __membership_plan.note | combine(__membership_since | default({})) | to_nice_json }}\n"
     dest: "{{ __membership_note_file }}"

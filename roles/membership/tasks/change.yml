@@ -1,5 +1,5 @@
 # On a host of the region that serves, when every instance knows the changing nodes. It goes on by itself if this run is interrupted; the next one waits for it.
-- name: Start the change of the nodes
+- name: Start the membership change
   ansible.builtin.shell:
     cmd: >-
       rm -f {{ __membership_log }}; nohup setsid sh -c 'flock /run/holdfast-members.lock holdfast members "$@"; echo "MEMBERS_ENDED $?"' sh
@@ -7,11 +7,11 @@
       > {{ __membership_log }} 2>&1 < /dev/null &
   changed_when: true
 
-- name: Wait for the change and say how far it is
+- name: Wait for the membership change
   ansible.builtin.include_tasks: progress.yml
 
-- name: Assert that the region has the nodes of the inventory
+- name: Check that the membership change succeeded
   ansible.builtin.assert:
     that: __membership_progress.stdout_lines | last == 'MEMBERS_ENDED 0'
-    fail_msg: "The change has stopped: {{ __membership_progress.stdout_lines | first }}. {{ __membership_log }} on {{ inventory_hostname }} has all steps."
+    fail_msg: "The membership change stopped: {{ __membership_progress.stdout_lines | first }}. See {{ __membership_log }} on {{ inventory_hostname }}."
     quiet: true

@@ -1,4 +1,4 @@
-- name: Remove the note of the change
+- name: Remove the change marker
   ansible.builtin.file:
     path: "{{ __membership_note_file }}"
     state: absent

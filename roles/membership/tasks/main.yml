@@ -1,13 +1,13 @@
 # What the inventory's edit comes to: the fact __membership_plan, and the group `leaving` of hosts that the inventory has no more. Changes nothing, refuses
 # with a cure. Needs the facts __upkeep_look (role upkeep, look) and, of zones, __redis_node_serving (role redis_node, observe).
-- name: Read the note of a change that was begun
+- name: Read the marker of an unfinished change
   ansible.builtin.command: cat {{ __membership_note_file | quote }}
   register: __membership_note
   changed_when: false
   failed_when: __membership_note.rc not in [0, 1]  # 1: there is none
   check_mode: false
 
-- name: Record what this host knows
+- name: Record this host's view
   ansible.builtin.set_fact:
     __membership_told:
       region: "{{ __upkeep_look.region }}"
@@ -15,12 +15,12 @@
       serving: "{{ __redis_node_serving | default([]) }}"
       note: "{{ (__membership_note.stdout or '{}') | from_json }}"
 
-- name: Record which nodes join and leave
+- name: Determine which nodes join and leave
   ansible.builtin.set_fact:
     __membership_plan: "{{ __membership_all_told | membership_plan(membership_regions, membership_gone) }}"
   run_once: true
 
-- name: Assert that the region can be changed so
+- name: Check that the change is possible
   ansible.builtin.assert:
     that: __membership_plan.refusal == ''
     fail_msg: "{{ __membership_plan.refusal }}. Nothing was changed."
@@ -28,7 +28,7 @@
   run_once: true
 
 # Each is reached at its address, as a host of its region is that stays.
-- name: Have the hosts that leave in this run
+- name: Add the departing hosts to the run
   ansible.builtin.add_host:
     name: "{{ item.key }}"
     groups: leaving

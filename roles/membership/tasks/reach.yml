@@ -1,14 +1,15 @@
 # On a host that leaves. Changes nothing.
-- name: Find out which nodes the host has
+- name: List the host's nodes
   ansible.builtin.find:
     paths: /etc/holdfast/redis
     file_type: directory
   register: __membership_here
 
-- name: Assert that all of them leave
+- name: Check that all of them are leaving
   ansible.builtin.assert:
     that: __membership_staying | length == 0
-    fail_msg: "{{ inventory_hostname }} has {{ __membership_staying | join(', ') }}, which stays. Put that host back into the inventory. Nothing was changed."
+    fail_msg: >-
+      {{ inventory_hostname }} runs {{ __membership_staying | join(', ') }}, which is not leaving. Add that host back to the inventory. Nothing was changed.
     quiet: true
   vars:
     __membership_staying: "{{ __membership_here.files | map(attribute='path') | map('basename') | intersect(__membership_plan.wanted) }}"

@@ -97,12 +97,16 @@ def _active(region: str, nodes: Nodes, other: str, peers: Nodes) -> list[str]:
         return []
     if _serves(peers, other) and theirs >= ours:
         return [
-            f"both regions claim to be active: {region} at epoch {ours}, {other} at {theirs}. Find out which one clients use, "
-            "fence the other one (`holdfast region fence`), then run this again"
+            f"Split brain: both regions claim to be active, {region} at epoch {ours} and {other} at {theirs}. Find out which one clients "
+            "use, fence the other with `holdfast region fence`, then run again"
         ]
     if _is_unsettled(_of(nodes, region), ours):
         return []
-    return [f"{region} serves already, at epoch {ours}: there is nothing to take over"]
+    return [f"{region} is already active at epoch {ours}, so there is nothing to fail over"]
+
+
+def _follow(region: str) -> str:
+    return f"""`holdfast-deploy run dr_follow -i INVENTORY -e to={region} -e 'reason="resync the standby"'`"""
 
 
 def _not_following(region: str, nodes: Nodes, begun: int) -> list[str]:
@@ -110,8 +114,8 @@ def _not_following(region: str, nodes: Nodes, begun: int) -> list[str]:
     if not own:
         return []
     return [
-        f"{', '.join(own)} of {region} holds what {region} had when it served, and no copy of what serves now. "
-        f"Let it follow first: runbooks/dr_follow.yml -e to={region}"
+        f"{', '.join(own)} in {region} still holds data from when {region} was active and is not a replica of the active region. "
+        f"Resync it first: {_follow(region)}"
     ]
 
 
@@ -125,7 +129,7 @@ def _check_promotion(status: dict[str, Any], epoch: int, without: frozenset[str]
     promote_plan(detached, peers, without, status["region"], epoch, grace)
     replicas = {name: node for name, node in status["nodes"].items() if node.get("role") == "replica" and name not in without}
     if empty := [name for name, node in replicas.items() if _lag(node, status["peers"].get(name, {})) is None]:
-        raise UnfitNodes(empty, f"{', '.join(empty)}: has never received a heartbeat from its primary, so it holds no replica", "")
+        raise UnfitNodes(empty, f"{', '.join(empty)}: has never received a heartbeat from its primary, so it has no replicated data", "")
 
 
 def _rehearse(status: dict[str, Any], epoch: int, without: frozenset[str]) -> tuple[list[str], frozenset[str] | None]:
@@ -162,7 +166,7 @@ def _over_rpo(region: str, other: str, nodes: Nodes, lag: float | None, stalest:
     return (
         f"{region} may lack up to {lag:.0f} s of acknowledged CP writes, and the RPO is {rpo_seconds:.0f} s. "
         f"Replication has been down for {cut:.0f} s of these, which count only if {other} went on serving. "
-        + (f"The copies show a fence: if {other} was not let serve again since, nothing is lacking. " if fenced else "")
+        + (f"The replicas show a fence: unless {other} was unfenced since, no write is missing. " if fenced else "")
         + accept
     )
 
@@ -178,7 +182,7 @@ def _loss(lag: float | None, lags: dict[str, float], without: frozenset[str]) ->
 
 def _behind(name: str, node: dict[str, Any], peer: dict[str, Any]) -> str:
     if not node.get("reachable"):
-        return f"{name}: does not answer"
+        return f"{name}: unreachable"
     lag, theirs, ours = _lag(node, peer), peer.get("offset"), node.get("primary_offset")
     seconds = "" if lag is None else f", {lag:.1f} s behind"
     size = "bytes behind unknown" if theirs is None or ours is None else f"{max(0, theirs - ours)} bytes behind"
@@ -208,7 +212,7 @@ def region_plan(
     epoch = begun or _next(status, other)
     refusals = _active(region, nodes, other, peers) or _not_following(region, nodes, begun)
     if seen == 0 and not refusals:
-        refusals.append("no node's guard could be read, so the region epoch is not known. Look at `holdfast region status`")
+        refusals.append("The region epoch is unknown, because no node's guard could be read. Check `holdfast region status`")
     causes, given_up = (refusals, None) if refusals else _rehearse(status, epoch, left_out)
     if causes and not refusals:
         advice = "" if planned or given_up is None else f", or add -e without={','.join(sorted(given_up))} to promote the other nodes only"
@@ -223,7 +227,9 @@ def region_plan(
     if given_up is not None and not accepted and not _of(nodes, region):
         refusals.append(_over_rpo(region, other, replicas, lag, max(lags.values(), default=0), rpo_seconds))
     cut_off = [name for name, node in nodes.items() if planned and node.get("role") == "replica" and node.get("link") != "up"]
-    refusals += [f"{name} of {region} does not follow {other}: nothing may be lost, so wait until it has caught up" for name in cut_off]
+    refusals += [
+        f"{name} in {region} is not replicating from {other}. Wait until it has caught up, or writes would be lost" for name in cut_off
+    ]
     return {
         "epoch": epoch,
         "lag_seconds": lag,
@@ -237,18 +243,18 @@ def region_serves(status: dict[str, Any], other: str) -> list[str]:
     """Why the region that gave ``status`` is not the one and only that serves; empty if it is, or if it was fenced for this move."""
     region, nodes, peers = status["region"], status["nodes"], status["peers"]
     if _serves(peers, other) and _epoch(peers, other) > _epoch(nodes, region):
-        return [f"{other} serves already. If {region} shall follow it: runbooks/dr_follow.yml -e to={region}"]
+        return [f"{other} is already active. To make {region} its standby, run: {_follow(region)}"]
     epoch = int(status["epoch"])
     fenced = any(_fenced_at(node, region, epoch) for node in nodes.values())
     if _begun(epoch, fenced, _of(nodes, region), _of(peers, other), _copies(peers, region)) and _epoch(nodes, region) == epoch:
         return []  # this very move was begun, and is gone on with
     if not _serves(nodes, region):
-        return [f"{region} does not serve: no majority of its nodes are primaries that vote. If {other} serves, you mean -e to={region}"]
+        return [f"{region} is not active: it has no quorum of voting primaries. If {other} is active, use -e to={region}"]
     if _serves(peers, other) and _epoch(peers, other) >= _epoch(nodes, region):
         return _active(region, nodes, other, peers)
     return [
-        f"{name} of {region} is not a running primary, so {other} cannot replicate it. Start it; if it was given up in a failover, "
-        f"refill it with runbooks/restore_node.yml -e host=<its host> -e node={name} -e to=nothing first"
+        f"{name} in {region} is not a running primary, so {other} cannot replicate it. Start it. If a failover left it out, refill it "
+        f"""first: `holdfast-deploy run restore_node -i INVENTORY -e host=HOST -e node={name} -e to=nothing -e 'reason="refill {name}"'`"""
         for name, node in nodes.items()
         if node.get("role") != "primary"
     ]

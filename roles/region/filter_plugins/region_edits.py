@@ -17,11 +17,11 @@ def _known(hosts: Hosts, given: list[str]) -> tuple[list[str], str]:
     guards = [guard for host in hosts.values() for guard in host["said"]["guards"].values() if guard.get("nodes")]
     if guards:
         latest = max(guards, key=lambda guard: (guard["region_epoch"], guard["membership_epoch"]))
-        return latest["nodes"], "by their own records"
+        return latest["nodes"], "according to their guards"
     lists = Counter(tuple(host["said"]["nodes"]) for host in hosts.values() if host["said"]["nodes"])
     # Of two that are as frequent, the inventory's: the other one is that of hosts that missed a run.
     commonest = max(lists, key=lambda one: (lists[one], list(one) == given), default=())
-    return list(commonest), "by what the service was started with"
+    return list(commonest), "according to the service's settings"
 
 
 def _other_nodes(region: str, hosts: Hosts) -> list[str]:
@@ -33,8 +33,8 @@ def _other_nodes(region: str, hosts: Hosts) -> list[str]:
     said = [f"adds {', '.join(more)}"] if more else []
     said += [f"leaves out {', '.join(less)}"] if less else []
     return [
-        f"{region}: the inventory {' and '.join(said)}; {who} the nodes are {', '.join(held)}. No edit alone can change that: "
-        f"a majority of others may miss writes that a majority of these acknowledged. Put the nodes of {region} back in regions, "
+        f"{region}: the inventory {' and '.join(said)}; {who} the nodes are {', '.join(held)}. An edit alone cannot change membership: "
+        f"a quorum of the new nodes could miss acknowledged writes. Revert the nodes of {region} in regions, "
         "or run runbooks/change_zones.yml, which changes them one at a time"
     ]
 
@@ -44,13 +44,13 @@ def _moved(name: str, host: dict[str, Any]) -> list[str]:
     was, region = host["said"]["region"], host["region"]
     if was and was != region:
         return [
-            f"{name} belongs to region {was}, as its service was started, and the inventory has it in {region}. Put it back; "
-            "a host that shall serve another region is installed anew first"
+            f"{name} was deployed in region {was}, but the inventory has it in {region}. Revert that edit; "
+            "to move a host to another region, reinstall it first"
         ]
     homes = {node["name"]: node["host"] for node in host["nodes"]}
     return [
-        f"{node} runs on {name}, and the inventory has it on {homes[node]}, where it would start without its data. "
-        f"Put it back; if it shall start there and be healed by the others, stop it on {name} first: docker stop {node}"
+        f"{node} runs on {name}, but the inventory has it on {homes[node]}, where it would start without its data. "
+        f"Revert that edit; or, to start it there and repair it from its peers, first stop it on {name}: docker stop {node}"
         for node in host["said"]["guards"]
         if homes.get(node, name) != name
     ]
@@ -68,8 +68,8 @@ def _left_alone(region: str, hosts: Hosts) -> list[str]:
     if guards and (not idle or len(guards) - len(idle) > len(names) // 2):
         return []
     return [
-        f"The inventory has no other region beside {region} any more, and {', '.join(idle) or 'no node'} of {region} does not vote: "
-        f"the other one may be the one that serves. Put it back, and take it out when the nodes of {region} vote (holdfast region status)"
+        f"The inventory now has only the region {region}, but {', '.join(idle) or 'no node'} in {region} does not vote, so the removed "
+        f"region may be the active one. Add it back, and remove it once the nodes of {region} vote (holdfast region status)"
     ]
 
 
@@ -80,12 +80,12 @@ def region_edits(hosts: Hosts, changes_nodes: bool = False) -> list[str]:
     ``changes_nodes``: the run is that of the runbook for it.
     """
     if not changes_nodes and any(host["said"].get("changing") for host in hosts.values()):
-        return ["A change of zones was begun. End it first by runbooks/change_zones.yml, which also goes back. Nothing was changed."]
+        return ["A zone change is in progress. Finish or roll it back with runbooks/change_zones.yml first"]
     refusals = [line for name, host in hosts.items() for line in _moved(name, host)]
     for region in sorted({host["region"] for host in hosts.values()}):
         here = {name: host for name, host in hosts.items() if host["region"] == region and host["said"]["region"] in ("", region)}
         refusals += ([] if changes_nodes else _other_nodes(region, here)) + _left_alone(region, here)
-    return [f"{line}. Nothing was changed." for line in refusals]
+    return refusals
 
 
 class FilterModule:

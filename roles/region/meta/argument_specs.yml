@@ -1,29 +1,29 @@
 argument_specs:
   main: &main
-    short_description: Which region serves - seen, fenced and promoted through the guards of its nodes
+    short_description: Detect, fence and promote regions through the guards of their nodes
     options:
       region_epoch:
         type: int
         default: 0
-        description: The region epoch that fence, unfence and promote write; above every one seen, or that of a fence.
+        description: The region epoch that fence, unfence and promote write. It is above every epoch seen, or that of the fence to lift.
       region_reason:
         type: str
         default: ""
-        description: Why, for the audit log.
+        description: The reason for the audit log.
       region_changes_nodes:
         type: bool
         default: false
-        description: Of recorded. Whether this run may have other nodes than the region. runbooks/change_zones.yml sets it, and no inventory should.
+        description: Whether recorded lets the inventory differ from the deployed nodes. Set by runbooks/change_zones.yml; never set it in an inventory.
       region_without:
         type: list
         elements: str
         default: "{{ without | default([]) | node_names(region_nodes | default([])) }}"
-        description: Nodes that are gone for good and that a promotion does not wait for. What only they had is lost. -e without=<nodes or hosts>
+        description: Permanently lost nodes to leave out of a promotion (-e without=). Writes that only they had are lost.
       region_nodes:
         type: list
         elements: dict
         required: true
-        description: "The region's nodes: name, and host by its inventory name."
+        description: The region's nodes, each with name and host (its inventory name).
       region_other:
         type: str
         required: true
@@ -31,27 +31,27 @@ argument_specs:
       region_rpo_seconds:
         type: int
         default: 300
-        description: A takeover that may lose more seconds of acknowledged CP writes than this is refused.
+        description: A failover that could lose more than this many seconds of acknowledged CP writes is refused.
       region_accept_data_loss_seconds:
         type: float
         default: "{{ accept_data_loss | default(0) | duration_seconds }}"
-        description: Unless the operator accepts so many; -e accept_data_loss=...
+        description: A larger loss that the operator accepts (-e accept_data_loss=).
       region_planned:
         type: bool
         default: false
-        description: Whether the takeover is planned, so that nothing may be lost.
+        description: Whether this is a switchover, which must lose no write.
       region_replay:
         type: str
         default: "{{ replay | default('') }}"
-        description: What becomes of writes that only the returned region holds; safe writes back what nothing has touched since, none leaves it. -e replay=...
+        description: What to do with unreplicated writes (-e replay=). safe writes back those whose keys have not changed since; none writes nothing back.
       region_export_file:
         type: path
         required: true
-        description: File on the control machine for such writes. It holds users' data.
+        description: File on the control machine for unreplicated writes. It contains user data.
       region_accept_unreached:
         type: bool
         default: false
-        description: Whether it is known, by somebody who has seen it, that hosts that do not answer serve nobody.
+        description: Whether the operator has confirmed that unreachable hosts serve no clients.
   preflight: *main
   observe: *main
   plan: *main
@@ -70,42 +70,42 @@ argument_specs:
   take_over: *main
   promote: *main
   recorded:
-    short_description: The inventory means the regions that the nodes have recorded, or the run stops
+    short_description: Check that the inventory matches the deployed regions
     options:
       region_nodes:
         type: list
         elements: dict
         required: true
-        description: "The region's nodes: name, and host by its inventory name."
+        description: The region's nodes, each with name and host (its inventory name).
       region_other_nodes:
         type: list
         elements: dict
         default: "{{ redis_node_other_region | default([]) }}"
         description: The other region's nodes; empty when there is one region.
   login:
-    short_description: A host answers to SSH with the key that is known of it, or the run stops
+    short_description: Check that a host accepts SSH with its known host key
     options:
       region_login_host:
         type: str
         default: "{{ host | default('') }}"
-        description: Name of the host in the inventory; the operator's -e host=...
+        description: Inventory name of the host (-e host=).
   reach:
-    short_description: The play goes on with the hosts that answer
+    short_description: Continue the play on the hosts that accept SSH
     options:
       region_accept_unreached:
         type: bool
         default: false
-        description: Whether it is known, by somebody who has seen it, that hosts that do not answer serve nobody.
+        description: Whether the operator has confirmed that unreachable hosts serve no clients.
   differences: &differences
-    short_description: In what the nodes of this region differ, and why
+    short_description: Find and explain differences between this region's nodes
     options:
       region_face:
         type: str
         default: "{{ face | default('') }}"
-        description: The face of region_key, cp or ap. -e face=...
+        description: The mode of region_key, cp or ap (-e mode=).
       region_key:
         type: str
         default: "{{ key | default('') }}"
-        description: The only key to compare; empty for all. -e key=...
+        description: The only key to compare (-e key=); empty for all keys.
   heal: *differences
   healed: *differences

@@ -1,5 +1,5 @@
-# Asked from the control machine, by the way that Ansible takes: directly, or through a jump host.
-- name: Read which hosts answer
+# Probes SSH from the control machine by Ansible's own route, including jump hosts. Result: __region_answers.answering.
+- name: Check which hosts accept SSH
   region_reach:
     hosts: "{{ dict(__region_asked | zip(__region_ways)) }}"
     seconds: "{{ __region_patience_seconds }}"

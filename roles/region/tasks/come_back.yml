@@ -1,14 +1,14 @@
-# A region that was closed, lost or cut off can be reached again and runs, closed to clients; what only it holds is exported.
-- name: Write the serving region's epoch into the guards, before anybody reaches them
+# Starts a fenced, lost or isolated region, keeps it fenced, and exports its unreplicated writes.
+- name: Fence the nodes before they become reachable
   ansible.builtin.import_tasks: fence.yml
   vars: {__region_fence_seconds: 120}  # the other region serves, and a host that has just started is busy
 
-- name: Start the region, which stays closed
+- name: Start the region
   ansible.builtin.import_tasks: start.yml
 
-- name: Write down what only this region holds
+- name: Export unreplicated writes
   ansible.builtin.import_tasks: export.yml
 
-- name: Write back what nothing has touched since, if the operator said so
+- name: Replay writes whose keys have not changed since
   ansible.builtin.include_role: {name: drill, tasks_from: replay}
   when: region_replay == 'safe'

@@ -1,5 +1,5 @@
-# What the nodes of this region hold differently, and why, as `holdfast compare` puts it. Changes nothing. Gives the fact __region_differences.
-- name: Read in what the nodes of this region differ
+# Sets __region_differences from `holdfast compare`. Changes nothing.
+- name: Compare the nodes
   ansible.builtin.command:
     argv: "{{ __region_compare }}"
     expand_argument_vars: false
@@ -10,11 +10,11 @@
   check_mode: false
   run_once: true
 
-- name: Record in what they differ
+- name: Parse the differences
   ansible.builtin.set_fact:
     __region_differences: "{{ __region_compared_nodes.stdout | from_json }}"
 
-- name: Write in what they differ
+- name: Show the differences
   ansible.builtin.debug:
     msg: "{{ __region_differences.text.splitlines() }}"
   run_once: true

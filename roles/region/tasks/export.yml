@@ -1,9 +1,8 @@
-# What only this region holds, from before it was fenced, goes into a file on the control machine before it is overwritten.
-# Goes on when there is nothing, or when the operator has decided what becomes of it (region_replay).
-- name: Read what the nodes of both regions say
+# Saves this region's unreplicated writes on the control machine before they are overwritten. If there are any, region_replay must be set.
+- name: Read the status of both regions
   ansible.builtin.import_tasks: observe.yml
 
-- name: Read what only this region's nodes hold
+- name: Find unreplicated writes
   ansible.builtin.command: docker exec app_cp_1 holdfast region compare --out -
   register: __region_compared
   changed_when: false
@@ -14,7 +13,7 @@
     __region_seen.nodes.values() | selectattr('role', 'defined') | selectattr('role', 'eq', 'primary')
     | rejectattr('region', 'eq', region_other) | length > 0
 
-- name: Write what was found beside the run's record
+- name: Save them in the evidence directory
   ansible.builtin.copy:
     content: "{{ __region_compared.stdout }}\n"
     dest: "{{ region_export_file }}"
@@ -26,16 +25,18 @@
   no_log: true
   when: __region_compared.stdout | default('') != '' and not ansible_check_mode
 
-- name: Assert that somebody has decided what becomes of it
+- name: Require a decision on unreplicated writes
   ansible.builtin.assert:
     that: __region_lost | int == 0 or region_replay in ['safe', 'none']
     fail_msg: >-
-      {{ region }} holds {{ __region_lost }} writes that never reached {{ region_other }}: {{ __region_found }}. They are in {{ region_export_file }};
-      nothing was overwritten. Look at them, then run this again with -e replay=safe (writes back what nothing has touched since) or -e replay=none.
+      {{ region }} has {{ __region_lost }} writes that never reached {{ region_other }} ({{ __region_kinds }}). They are saved in {{
+      region_export_file }}, and nothing was overwritten. Review them, then run again with -e replay=safe (write back those whose keys have not changed since)
+      or -e replay=none.
     quiet: true
   vars:
-    # What drills wrote is nobody's.
+    # Writes by drills do not count.
     __region_found: "{{ (__region_compared.stdout_lines | default(['{}']) | last | from_json).found | default({}) }}"
-    __region_lost: >-
-      {{ __region_found.values() | map('dict2items') | flatten | selectattr('key', 'in', ['safe', 'conflict', 'undone'])
-         | map(attribute='value') | sum }}
+    __region_counts: "{{ __region_found.values() | map('dict2items') | flatten | selectattr('key', 'in', ['safe', 'conflict', 'undone']) | list }}"
+    __region_lost: "{{ __region_counts | map(attribute='value') | sum }}"
+    __region_kinds: >-
+      {% for kind, counts in __region_counts | groupby('key') %}{{ counts | sum('value') }} {{ kind }}{{ '' if loop.last else ', ' }}{% endfor %}

@@ -1,5 +1,5 @@
 # Whether SSH lets somebody into region_login_host, from the control machine: its key is compared as ever, and nothing is accepted. Needs no host that answers.
-- name: Read how the host greets
+- name: Read the host's SSH handshake
   ansible.builtin.command:
     cmd: >-
       ssh -oBatchMode=yes -oConnectTimeout=10 -oControlMaster=no -oControlPath=none -oPreferredAuthentications=none
@@ -12,7 +12,7 @@
   delegate_to: localhost
   become: false
 
-- name: Assert that it answers, with the key that is known
+- name: Check SSH connectivity and the host key
   ansible.builtin.assert:
     that: not __region_login_fault
     fail_msg: "{{ __region_login_fault | trim }} Nothing was changed."

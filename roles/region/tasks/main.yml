@@ -1,5 +1,5 @@
-- name: Assert what the role needs
+- name: Run preflight checks
   ansible.builtin.import_tasks: preflight.yml
 
-- name: Read what the regions say
+- name: Read the status of both regions
   ansible.builtin.import_tasks: observe.yml

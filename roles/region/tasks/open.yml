@@ -1,5 +1,5 @@
 # This region serves from now on, where none did. One host does it for the region; when it serves already, nothing is changed.
-- name: Write into the region's guards that it serves, under an epoch above all others
+- name: Activate the region at the new epoch
   ansible.builtin.command:
     argv: "{{ __region_open + ['--epoch', region_epoch | int | string, '--reason=' ~ region_reason, '--confirm', region] }}"
     expand_argument_vars: false
@@ -9,7 +9,7 @@
   # 3: it serves, but for a node that must be healed; the output names it.
   failed_when: __region_opened.rc not in [0, 3]
 
-- name: Write which node must be healed
+- name: Show which node needs repair
   ansible.builtin.debug:
     msg: "{{ __region_opened.stderr_lines | last }}"
   run_once: true

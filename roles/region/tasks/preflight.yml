@@ -1,5 +1,5 @@
-- name: Assert that the epoch is one
+- name: Check the epoch
   ansible.builtin.assert:
     that: region_epoch | int >= 0
-    fail_msg: "region_epoch is {{ region_epoch }}. Give the epoch that the runbook determined: above every epoch seen."
+    fail_msg: "region_epoch is {{ region_epoch }}. Use the epoch that the runbook chose, which is above every epoch seen."
     quiet: true

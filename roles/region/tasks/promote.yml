@@ -1,5 +1,5 @@
-# This region serves from now on, under the epoch. Its nodes are primaries already (redis_node: promote). One host does it for the region.
-- name: Write the region's new guards
+# Activates this region at region_epoch. Its nodes must already be primaries (role redis_node, promote). One host acts for the region.
+- name: Activate the region at the new epoch
   ansible.builtin.command:
     argv: "{{ ['docker', 'exec', 'app_cp_1'] + __region_promote }}"
     expand_argument_vars: false

@@ -1,11 +1,11 @@
-# Before a take-over closes this zone: if it is open now, the run keeps how it is opened again, should it end before anything is promoted.
-- name: Read whether the zone's edge runs
+# Before a failover fences this zone: registers how to reopen it if the run stops before the promotion.
+- name: Check whether the edge is running
   ansible.builtin.command: docker ps --quiet --filter name=^edge$ --filter status=running
   register: __region_open
   changed_when: false
   check_mode: false
 
-- name: Record how the zone is opened again
+- name: Register the rollback of the fence
   ansible.builtin.set_stats:
     data:
       holdfast_evidence:

@@ -1,14 +1,14 @@
-# A take-over closed this zone and then ended before anything was promoted: the region serves as before. Needs the epoch of that take-over's fence.
-- name: Start the service
+# Rollback of a failover that fenced this zone but promoted nothing. Needs the epoch of that fence.
+- name: Start the app instances
   ansible.builtin.import_role: {name: app, tasks_from: start}
 
-- name: Have the region's nodes take back the fence
+- name: Roll back the fence
   run_once: true
   block:
-    - name: Write the fence where it was missed, so that it can be taken back everywhere
+    - name: Complete the fence so that it can be lifted everywhere
       ansible.builtin.import_tasks: fence.yml
 
-    - name: Write into the region's guards that it serves again
+    - name: Lift the fence
       ansible.builtin.import_tasks: unfence.yml
 
 - name: Start the edge

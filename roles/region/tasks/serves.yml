@@ -1,8 +1,8 @@
-# The region serves, and the other one does not: what a planned change of region begins with.
-- name: Read what the nodes of both regions say
+# The precondition of a switchover.
+- name: Read the status of both regions
   ansible.builtin.import_tasks: observe.yml
 
-- name: Assert that this region serves, and the other one does not
+- name: Check that only this region is active
   ansible.builtin.assert:
     that: __region_wrong | length == 0
     fail_msg: "{{ __region_wrong | join('. ') }}"

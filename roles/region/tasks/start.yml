@@ -1,8 +1,8 @@
-# The region can be reached and runs. Whether it serves is written in its guards.
-- name: Remove what cuts the region off the network
+# Starts the region. Its guards decide whether it serves.
+- name: Remove any network isolation
   ansible.builtin.import_role: {name: firewall, tasks_from: rejoin}
 
-- name: Start the service
+- name: Start the app instances
   ansible.builtin.import_role: {name: app, tasks_from: start}
 
 - name: Start the edge

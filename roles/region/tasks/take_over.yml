@@ -1,10 +1,10 @@
-# This region serves from now on instead of the other one, which runs and is closed; and that one's nodes follow it, without a copy if it can be.
-# Needs redis_node_planned. Until those nodes follow they may write nothing: each key that expired there would cost a copy of everything.
-- name: Switch the nodes to primaries
+# Promotes this region while the other is up and fenced, then demotes the old primaries, by partial resync where possible. Needs redis_node_planned. The old
+# primaries must write nothing until then: a single expired key would force a full resync.
+- name: Promote the replicas to primaries
   ansible.builtin.import_role: {name: redis_node, tasks_from: promote, rolespec_validate: false}
 
-- name: Write the region's new guards
+- name: Activate the region
   ansible.builtin.import_tasks: promote.yml
 
-- name: Switch the nodes that served to followers
+- name: Demote the old primaries to replicas
   ansible.builtin.import_role: {name: redis_node, tasks_from: swap, rolespec_validate: false}

@@ -1,5 +1,5 @@
 # The inverse of fence, as long as the other region was not promoted under that epoch.
-- name: Write into the region's guards that it serves again
+- name: Lift the fence
   ansible.builtin.command:
     argv: "{{ (__region_run if __region_fenced_by_exec.rc | default(0) == 1 else ['docker', 'exec', 'app_cp_1', 'holdfast']) + __region_unfence }}"
     chdir: /opt/holdfast

@@ -40,19 +40,19 @@ __region_all_said: >-
 # Of hand_over: whether its command ended before it wrote anything (usage, a refusal, no such container), and what it said.
 __region_unwritten: >-
   {{ __region_handed_over.rc | default(-1) in [2, 6, 126, 127] or 'Error response from daemon' in __region_handed_over.stderr | default('') }}
-__region_why: "{{ __region_handed_over.stderr_lines | default([], true) | last | default('The fence did not end in time.') }}"
+__region_why: "{{ __region_handed_over.stderr_lines | default([], true) | last | default('Fencing timed out.') }}"
 # Of login: why nobody gets in, with the cure; empty where only a key to log in with is missing, as none was offered.
 __region_login_address: "{{ [region_login_host] | map('extract', hostvars, 'ansible_host') | first }}"
 __region_login_old: "{{ __region_greeting.stderr | regex_search('Offending \\S+ key in (.+):([0-9]+)', '\\1', '\\2') or [] }}"
 __region_login_fault: >-
   {%- if 'IDENTIFICATION HAS CHANGED' in __region_greeting.stderr and __region_login_old -%}
-  {{ region_login_host }} shows another SSH key than line {{ __region_login_old[1] }} of {{ __region_login_old[0] }} has, which is that of the machine before.
-  See at its console that the new key is its own. Then remove the old one, and put the new one there:
+  {{ region_login_host }} presents an SSH host key that differs from line {{ __region_login_old[1] }} of {{ __region_login_old[0] }}, the old machine's key.
+  Verify the new key at the host's console. Then remove the old key and add the new one:
   ssh-keygen -f {{ __region_login_old[0] }} -R {{ __region_login_address }}.
   {% elif 'Host key verification failed' in __region_greeting.stderr -%}
-  The SSH key of {{ region_login_host }} ({{ __region_login_address }}) is not known. Put it into your known_hosts, from a source that you trust: its console,
-  or your provider's API.
+  The SSH host key of {{ region_login_host }} ({{ __region_login_address }}) is not known. Add it to known_hosts from a trusted source, such as the host's
+  console or your provider's API.
   {% elif 'Permission denied' not in __region_greeting.stderr and __region_greeting.rc != 0 -%}
-  {{ region_login_host }} does not answer to SSH at {{ __region_login_address }}: {{ __region_greeting.stderr_lines | last | default('no word') }}.
-  Have it run, with the address and the user that the inventory gives it.
+  {{ region_login_host }} does not accept SSH at {{ __region_login_address }}: {{ __region_greeting.stderr_lines | last | default('no output') }}.
+  Start the host, and check its address and user in the inventory.
   {% endif -%}

@@ -62,7 +62,7 @@ NOTHING = {"source": "nothing", "snapshot": "", "store": "", "moment": "", "byte
 
 class Refused(Exception):
     def __init__(self, cause: str, cure: str) -> None:
-        super().__init__(f"{cause}. Nothing was changed. Cure: {cure}.")
+        super().__init__(f"{cause}. Nothing was changed. Fix: {cure}.")
         self.cure = cure
 
 
@@ -85,7 +85,7 @@ def last_words(done: subprocess.CompletedProcess[str]) -> tuple[str, str]:
             if "why" in told:
                 return told["why"], told.get("cure", "see its log")
     lines = [line for line in f"{done.stdout}\n{done.stderr}".splitlines() if line.strip()]
-    return " / ".join(lines[-3:]) or f"it ended with {done.returncode} and said nothing", "look at this message"
+    return " / ".join(lines[-3:]) or f"it exited with {done.returncode} and no output", "resolve that error and run again"
 
 
 def is_running(container: str) -> bool:
@@ -96,18 +96,18 @@ def check_node(wanted: dict[str, Any]) -> None:
     """The node has run here, plays the part of a primary, and nobody else restores it."""
     node = wanted["node"]
     if run(["docker", "inspect", "--format", "{{.State.Status}}", node]).returncode != 0:
-        cure = f'run playbooks/zones.yml with --limit HOST and -e \'{{"redis_node_replace_lost": ["{node}"]}}\', and then this again'
+        cure = f'run playbooks/zones.yml with --limit HOST and -e \'{{"redis_node_replace_lost": ["{node}"]}}\', then run again'
         raise Refused(f"{node} has no container on this host", cure)
     part = Path(wanted["records"]) / node / "role"
     if part.exists() and part.read_text().strip() == "replica":
-        raise Refused(f"{node} follows its namesake in the other region", "runbooks/dr_follow.yml fills it anew from there")
+        raise Refused(f"{node} is a replica of the other region", "resync it with runbooks/dr_follow.yml")
     lock = Path(wanted["place"]) / f".{node}.restore.lock"
     if lock.exists():
         with lock.open() as held:
             try:
                 fcntl.flock(held, fcntl.LOCK_SH | fcntl.LOCK_NB)
             except OSError:
-                raise Refused(f"another restore of {node} is running", "wait until it is through") from None
+                raise Refused(f"another restore of {node} is running", "wait for it to finish") from None
 
 
 def seconds(stamp: str) -> float:
@@ -193,12 +193,12 @@ class Find:
     def restic(self, *arguments: str) -> str:
         done = run([*self.wanted["restic"], *arguments])
         if done.returncode == WRONG_PASSWORD or "wrong password" in done.stderr:
-            cure = "set backup_repository_password to the one it was made with (a copy is kept elsewhere) and run playbooks/backup.yml"
+            cure = "set backup_repository_password to the repository's original password (kept off-site) and run playbooks/backup.yml"
             raise Refused("the repository's password on this host is wrong", cure)
         if done.returncode == NO_REPOSITORY:
             raise Refused("this host has no repository yet", "run playbooks/backup.yml; there is nothing to restore from")
         if done.returncode != 0:
-            raise Refused(f"the repository cannot be read: {last_words(done)[0]}", "look at the server that backup_repository names")
+            raise Refused(f"the repository cannot be read: {last_words(done)[0]}", "check the server named in backup_repository")
         return done.stdout
 
     def from_repository(self) -> dict[str, Any]:
@@ -206,15 +206,17 @@ class Find:
         if not all(os.path.exists(word) for word in self.wanted["restic"] if word.startswith("/")):
             raise Refused(
                 f"there is no backup of {self.node} here, and no access to the repository",
-                "run playbooks/backup.yml; or let the other nodes fill it (to=nothing)",
+                "run playbooks/backup.yml; or refill the node from its peers with -e to=nothing",
             )
         snapshots = json.loads(self.restic("snapshots", "--json", "--tag", self.node) or "[]")
         if not snapshots:
-            raise Refused(f"there is no backup of {self.node} in this host's repository", "let the other nodes fill it (to=nothing)")
+            raise Refused(
+                f"there is no backup of {self.node} in this host's repository", "refill the node from its peers with -e to=nothing"
+            )
         newest = max((snapshot["time"] for snapshot in snapshots), key=seconds)
         if not (candidates := choose(snapshots, self.to)):
             raise self.refusal(seconds(newest) - 1)(
-                f"{self.to} is after the newest backup ({shown(newest)})", "choose an earlier moment, or newest"
+                f"{self.to} is after the newest backup ({shown(newest)})", "choose an earlier time, or newest"
             )
         refusal: Refused | None = None
         for snapshot in candidates:

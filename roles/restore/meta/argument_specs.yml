@@ -1,37 +1,37 @@
 argument_specs:
   main: &main
-    short_description: Nodes of a host are brought to what they were at a moment, or emptied; what they had is kept
+    short_description: Restore a host's nodes to a point in time, or empty them, saving their current data
     options:
       restore_nodes:
         type: list
         elements: str
         default: []
-        description: Names of the nodes of this host that are restored.
+        description: Names of the nodes on this host to restore.
       restore_to: &to
         type: str
         default: newest
-        description: The moment, as 2026-05-01T10:14:59Z; `newest` for the newest backup; `nothing` for an empty node, which the others fill.
+        description: A point in time such as 2026-05-01T10:14:59Z, `newest` for the newest backup, or `nothing` for an empty node that its peers refill.
       restore_from:
         type: str
         default: host
         choices: [host, repository]
-        description: Which backups - the host's own, or those in its repository. Where the host has none, the latter are taken anyway.
+        description: Whether to use the host's local backups or its repository. A host without local backups uses the repository.
       restore_undo:
         type: str
         default: ""
-        description: For undo_find and undo, the run whose kept data comes back; the end of the kept directory's name.
+        description: For undo_find and undo, the run whose saved data is brought back (the suffix of the saved directory's name).
       restore_undo_again:
         type: bool
         default: true
-        description: Whether undo_find takes a node that has that data already, as after an interruption. It is neither stopped nor judged then.
+        description: Whether undo_find accepts a node that already has that data, as after an interruption. Such a node is neither stopped nor checked.
       restore_run:
         type: str
         default: "{{ (lookup('ansible.builtin.env', 'HOLDFAST_RUN') | default('{}', true) | from_json).name | default('by_hand') }}"
-        description: Name of this run. What a node had is kept under <node>.before-<restore_run>.
+        description: Name of this run. A node's previous data is saved as <node>.before-<restore_run>.
       restore_command:
         type: str
         default: docker exec app_cp_1 holdfast
-        description: What runs `holdfast` on the host; the command `holdfast` itself also works where no instance of the service runs yet.
+        description: The command that runs `holdfast` on the host. Plain `holdfast` also works when no app instance is running.
       restore_host_nodes:
         type: list
         elements: dict
@@ -46,12 +46,12 @@ argument_specs:
         type: list
         elements: dict
         required: true
-        description: The region's other nodes. Same form.
+        description: The region's other nodes, in the same form.
         options: *node
       restore_image:
         type: str
         required: true
-        description: The service's image by digest, as playbooks/images.yml recorded it; it has `holdfast backup`.
+        description: The service's image by digest, as recorded by playbooks/images.yml. It provides `holdfast backup`.
       restore_data_directory:
         type: path
         default: /srv/holdfast/redis
@@ -63,11 +63,11 @@ argument_specs:
       restore_memory_limit_bytes:
         type: int
         default: 536870912
-        description: Memory limit of the container that makes the restored files.
+        description: Memory limit of the container that builds the restored files.
       restore_start_timeout_seconds:
         type: int
         default: 3600
-        description: How long Redis may take to load what was restored.
+        description: How long Redis may take to load the restored data.
   preflight: *main
   find: *main
   make: *main
@@ -80,7 +80,7 @@ argument_specs:
   repair: *main
   verify: *main
   refresh:
-    short_description: Takes a fresh backup of each node whose newest one in the repository is too old for restore_to
+    short_description: Take a fresh backup of each node whose newest snapshot is too old for restore_to
     options:
       restore_to: *to
       restore_backups:

@@ -1,7 +1,7 @@
 # Puts the directory __restore_new[node] in the place of each node's data and starts the node. Two renames: whatever interrupts them, both directories
 # are there afterwards, each under one of its two names. Where the new one is gone already, an earlier run has put it in its place: that node is neither
 # stopped nor judged, as it may have been healed since; it is only started, if that run was interrupted before it did.
-- name: Read which nodes are not exchanged yet
+- name: Find the nodes that are not swapped yet
   ansible.builtin.stat:
     path: "{{ __restore_new[item] }}"
   loop: "{{ restore_nodes }}"
@@ -16,7 +16,7 @@
   loop: "{{ __restore_exchanged }}"
   changed_when: true
 
-- name: Switch to the new data, and keep what was there
+- name: Swap the data directories, saving the old one
   ansible.builtin.shell:
     cmd: |
       set -eu
@@ -25,7 +25,7 @@
       test -e "$new" || exit 0
       # Docker makes an empty one where none is (a run was interrupted between the renames): nothing to keep.
       if test -e "$data" && ! rmdir "$data" 2> /dev/null; then
-        if test -e "$before"; then echo "$before is there already: nothing is ever overwritten" >&2; exit 1; fi
+        if test -e "$before"; then echo "$before already exists and will not be overwritten" >&2; exit 1; fi
         mv --no-target-directory "$data" "$before"
       fi
       mv --no-target-directory "$new" "$data"
@@ -37,7 +37,7 @@
   ansible.builtin.include_tasks: start.yml
 
 # A node without a guard (nothing was restored) does not vote either.
-- name: Read whether the nodes would vote
+- name: Read the nodes' guard state
   ansible.builtin.command: docker exec {{ item }} redis-cli --raw hget holdfast:guard state
   loop: "{{ __restore_exchanged }}"
   register: __restore_states
@@ -51,14 +51,13 @@
     label: "{{ item.item }}"
   changed_when: true
 
-- name: Assert that no node votes before it was healed
+- name: Check that no node votes before it is repaired
   ansible.builtin.assert:
     that: __restore_voting | length == 0
     fail_msg: >-
-      {{ __restore_voting | map(attribute='item') | join(', ') }} came up as {{ __restore_voting | map(attribute='stdout') | join(', ') }} and not as
-      recovering, so it was stopped: it forgot writes and must not vote. What it had is kept in {{ restore_data_directory }}, under
-      <node>.before-{{ restore_run }}. For one node: run this again with -e to=nothing. For a region: run this again as before, and without that node:
-      -e '{"without": ["<node>"]}'.
+      {{ __restore_voting | map(attribute='item') | join(', ') }} started as {{ __restore_voting | map(attribute='stdout') | join(', ') }} instead of recovering
+      and was stopped: it has lost writes and must not vote. Its previous data is saved in {{ restore_data_directory }} as <node>.before-{{ restore_run }}. For
+      a node restore, run again with -e to=nothing. For a region restore, repeat the command with -e without=<node>.
     quiet: true
   vars:
     __restore_voting: "{{ __restore_states.results | rejectattr('skipped', 'defined') | rejectattr('stdout', 'in', ['recovering', '']) }}"

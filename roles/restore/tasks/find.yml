@@ -1,9 +1,9 @@
 # What a restore would use, and whether there is room for it. Changes no node. Gives the fact __restore_found: a list with, for each node, its node,
 # source (host, repository, nothing), store, snapshot, moment, bytes, region_epoch (0: not known), needed_bytes, free_bytes and fresh_backup.
-- name: Assert what a restore needs
+- name: Run preflight checks
   ansible.builtin.import_tasks: preflight.yml
 
-- name: Find a backup for that time, or take a fresh one
+- name: Find a backup for the target time, or take a fresh one
   restore_find:
     node: "{{ item }}"
     to: "{{ restore_to }}"
@@ -17,11 +17,11 @@
   loop: "{{ restore_nodes }}"
   register: __restore_looked
 
-- name: Record what was found
+- name: Record the backups
   ansible.builtin.set_fact:
     __restore_found: "{{ __restore_looked.results | map(attribute='found') | list }}"
 
-- name: Write which nodes need a fresh backup
+- name: Show which nodes need a fresh backup
   ansible.builtin.debug:
     msg: >-
       {{ restore_to }} is after the newest backup of {{ __restore_refreshed | join(', ') }}, so
@@ -30,17 +30,17 @@
     __restore_refreshed: "{{ __restore_found | selectattr('fresh_backup') | map(attribute='node') | list }}"
   when: __restore_refreshed | length > 0
 
-- name: Assert that there is room beside the data, which is kept
+- name: Check disk space
   ansible.builtin.assert:
     that: __restore_needed | int <= __restore_found[0].free_bytes
     fail_msg: >-
-      {{ inventory_hostname }} has {{ __restore_found[0].free_bytes }} bytes free for {{ restore_data_directory }}, and the restore needs {{ __restore_needed }}
-      beside the data that is kept. Nothing was changed. Make room: playbooks/leftovers.yml lists what no node uses.
+      {{ inventory_hostname }} has {{ __restore_found[0].free_bytes }} bytes free in {{ restore_data_directory }}, but the restore needs {{ __restore_needed }}
+      in addition to the current data. Nothing was changed. Free some space; `holdfast-deploy leftovers -i INVENTORY` lists unused data.
     quiet: true
   vars:
     __restore_needed: "{{ __restore_found | map(attribute='needed_bytes') | sum }}"
 
-- name: Read which containers run beside the nodes, and since when
+- name: Record the start times of the running containers
   ansible.builtin.shell:
     cmd: docker inspect --format {{ __restore_started | quote }} $(docker ps --quiet)
   register: __restore_services

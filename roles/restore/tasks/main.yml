@@ -1,2 +1,2 @@
-- name: Find what there is to restore
+- name: Find the backups
   ansible.builtin.import_tasks: find.yml

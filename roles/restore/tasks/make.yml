@@ -1,7 +1,7 @@
 # The restored directories, whole and with the right owner, beside the data. Nothing is stopped yet. Needs the fact of find.yml.
-- name: Build the restored directories, or leave nothing behind
+- name: Stage the restored data directories
   block:
-    - name: Create the directory in which they are made
+    - name: Create the staging directory
       ansible.builtin.file:
         path: "{{ __restore_place }}"
         state: directory
@@ -9,7 +9,7 @@
         group: root
         mode: "0700"
 
-    - name: Remove what an interrupted restore has left
+    - name: Remove leftovers of an interrupted restore
       ansible.builtin.file:
         path: "{{ __restore_place }}/{{ item.0.node }}{{ item.1 }}"
         state: absent
@@ -17,7 +17,7 @@
       loop_control:
         label: "{{ item.0.node }}{{ item.1 }}"
 
-    - name: Take the backups from the repository
+    - name: Download the backups from the repository
       ansible.builtin.command:
         argv: "{{ __restore_restic + ['restore', item.snapshot, '--include', item.store, '--target', __restore_place ~ '/' ~ item.node ~ '.store'] }}"
       loop: "{{ __restore_found | selectattr('source', 'eq', 'repository') }}"
@@ -25,7 +25,7 @@
         label: "{{ item.node }}"
       changed_when: true
 
-    - name: Have them belong to the nodes' user
+    - name: Set their owner
       ansible.builtin.command:
         argv: [chown, -R, "10002:10002", "{{ __restore_place }}/{{ item.node }}.store"]
       loop: "{{ __restore_found | selectattr('source', 'eq', 'repository') }}"
@@ -33,7 +33,7 @@
         label: "{{ item.node }}"
       changed_when: true
 
-    - name: Build the data directories of the moment
+    - name: Build the data directories for the target time
       ansible.builtin.command:
         argv: "{{ ['docker', 'run', '--rm'] + __restore_container + ['--volume=' ~ __restore_store ~ ':' ~ __restore_store, restore_image, 'backup', 'restore',
           '--store', __restore_store, '--to', restore_to, '--into', __restore_place ~ '/' ~ item.node] }}"
@@ -44,7 +44,7 @@
         label: "{{ item.node }} at {{ item.moment }}"
       changed_when: true
 
-    - name: Create empty data directories where that is wanted, and give the others their mode
+    - name: Create empty data directories and set permissions
       ansible.builtin.file:
         path: "{{ __restore_place }}/{{ item.node }}"
         state: directory
@@ -57,7 +57,7 @@
       when: not ansible_check_mode
 
     # Without it a node refuses to start on an empty directory.
-    - name: Create the mark that no data is there yet, and that this is meant so
+    - name: Mark the empty directories as new
       ansible.builtin.copy:
         content: ""
         dest: "{{ __restore_place }}/{{ item.node }}/.node-new"
@@ -69,7 +69,7 @@
         label: "{{ item.node }}"
       when: not ansible_check_mode
 
-    - name: Write whose data it is
+    - name: Write the node ID
       ansible.builtin.copy:
         content: "{{ item.node }}\n"
         dest: "{{ __restore_place }}/{{ item.node }}/.node-id"
@@ -81,7 +81,7 @@
         label: "{{ item.node }}"
       when: not ansible_check_mode
 
-    - name: Remove the copies of the repository
+    - name: Remove the downloaded backups
       ansible.builtin.file:
         path: "{{ __restore_place }}/{{ item.node }}.store"
         state: absent
@@ -89,7 +89,7 @@
       loop_control:
         label: "{{ item.node }}"
   rescue:
-    - name: Remove what was half made
+    - name: Remove the partly staged data
       ansible.builtin.file:
         path: "{{ __restore_place }}/{{ item.0 }}{{ item.1 }}"
         state: absent
@@ -97,11 +97,11 @@
       loop_control:
         label: "{{ item.0 }}{{ item.1 }}"
 
-    - name: Stop here, as this run stopped and exchanged nothing
+    - name: Fail without touching the nodes
       ansible.builtin.fail:
         msg: >-
           {{ ansible_failed_task.name }}: {{ ansible_failed_result.msg | default('') }}
           {{ (ansible_failed_result.results | default([ansible_failed_result])) | map(attribute='stdout', default='') | join(' ') }}
           {{ (ansible_failed_result.results | default([ansible_failed_result])) | map(attribute='stderr', default='') | join(' ') }}
-          This run stopped and exchanged nothing, and what was half made is removed. Mend that and run this again; after an interruption the nodes are as
-          the run before has left them.
+          This run stopped no node and swapped no data, and the staged files were removed. Fix the cause and run again. If an earlier run was interrupted,
+          the nodes are as it left them.

@@ -1,5 +1,5 @@
 # For a restore from the repository on another host: each of restore_backups that is too old for restore_to is taken again, on its node's host.
-- name: Write which nodes need a fresh backup
+- name: Show which nodes need a fresh backup
   ansible.builtin.debug:
     msg: >-
       The newest backup of {{ item.node }} may not reach {{ restore_to }}. {{ 'A real run takes' if ansible_check_mode else 'Taking' }} a fresh one,

@@ -1,5 +1,5 @@
 # What make.yml has built beside the nodes' data, and nobody will exchange.
-- name: Remove what was made for the restore
+- name: Remove the staged data
   ansible.builtin.file:
     path: "{{ __restore_place }}/{{ item.0 }}{{ item.1 }}"
     state: absent

@@ -6,26 +6,26 @@
       > {{ __restore_log }} 2>&1 < /dev/null &
   changed_when: true
 
-- name: Wait for the repair and say how far it is
+- name: Wait for the repair
   ansible.builtin.include_tasks: repair_progress.yml
   when: not ansible_check_mode
 
-- name: Read what the repair said
+- name: Read the repair log
   ansible.builtin.command: tail -n 40 {{ __restore_log }}
   register: __restore_repaired
   changed_when: false
   when: not ansible_check_mode
 
-- name: Assert that the nodes were healed
+- name: Check that the repair succeeded
   ansible.builtin.assert:
     that: "'REPAIR_ENDED 0' in __restore_repaired.stdout_lines"
     fail_msg: >-
-      {{ restore_nodes | join(', ') }} runs and does not vote: {{ __restore_why.why | default(__restore_repaired.stdout_lines[-2:] | join(' / ')) }}.
-      The region serves without it. {{ __restore_cures[__restore_code] | default('Mend that and run the same command again.') }}
+      {{ restore_nodes | join(', ') }} is running but does not vote: {{ __restore_why.why | default(__restore_repaired.stdout_lines[-2:] | join(' / ')) }}. The
+      region is serving without it. {{ __restore_cures[__restore_code] | default('Fix the cause and run the same command again.') }}
     quiet: true
   vars:
     __restore_why: >-
       {{ __restore_repaired.stdout_lines | select('search', 'REPAIR_STOPPED') | list | last | default('{}') | from_json }}
     __restore_code: "{{ __restore_repaired.stdout_lines | last | default('') | split | last | default('') }}"
-    __restore_cures: {"7": "Its data is of another time of the region: run this again with -e to=nothing."}
+    __restore_cures: {"7": "Its data is from another region epoch: run again with -e to=nothing."}
   when: not ansible_check_mode

@@ -5,7 +5,7 @@
   changed_when: true
 
 # 3: it ended and is started again and again.
-- name: Wait for the nodes to have loaded their data
+- name: Wait for the nodes to load their data
   ansible.builtin.shell:
     cmd: |
       docker exec {{ item | quote }} redis-cli -e ping && exit 0

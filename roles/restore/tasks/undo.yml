@@ -1,6 +1,6 @@
 # Puts the data back that run restore_undo has kept; what is there now is kept as <node>.before-<this run>. The nodes forgot what was written since, so
 # they come up as recovering as well. Needs undo_find.yml.
-- name: Write into the kept data that its node does not vote
+- name: Mark the saved data as recovering
   ansible.builtin.command:
     argv: "{{ ['docker', 'run', '--rm'] + __restore_container + [restore_image, 'backup', 'mark', '--directory',
       restore_data_directory ~ '/' ~ item.item ~ '.before-' ~ restore_undo] }}"
@@ -9,7 +9,7 @@
     label: "{{ item.item }}"
   changed_when: true
 
-- name: Write whose data it is
+- name: Write the node ID
   ansible.builtin.copy:
     content: "{{ item.item }}\n"
     dest: "{{ restore_data_directory }}/{{ item.item }}.before-{{ restore_undo }}/.node-id"
@@ -20,7 +20,7 @@
   loop_control:
     label: "{{ item.item }}"
 
-- name: Write of which run it is, for a run after an interrupted one
+- name: Record the run being undone, so that an interrupted undo can resume
   ansible.builtin.copy:
     content: "{{ restore_undo }}"
     dest: "{{ restore_data_directory }}/{{ item.item }}.before-{{ restore_undo }}/.put-back"
@@ -31,7 +31,7 @@
   loop_control:
     label: "{{ item.item }}"
 
-- name: Switch the data
+- name: Swap the data
   ansible.builtin.include_tasks: exchange.yml
   vars:
     __restore_new: >-

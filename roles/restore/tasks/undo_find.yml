@@ -1,20 +1,20 @@
 # The inverse's preflight: the data kept by run restore_undo is there, or was put back already where that may be. Changes nothing.
-- name: Assert what a restore needs
+- name: Run preflight checks
   ansible.builtin.import_tasks: preflight.yml
 
-- name: Assert that a run is named
+- name: Check the run name
   ansible.builtin.assert:
     that: restore_undo is match('^[A-Za-z0-9_-]+$')
-    fail_msg: "undo is '{{ restore_undo }}'. Nothing was changed. Give the run's name, as its evidence and playbooks/leftovers.yml show it."
+    fail_msg: "undo is '{{ restore_undo }}'. Nothing was changed. Give the run's name, as shown by its evidence directory and by playbooks/leftovers.yml."
     quiet: true
 
-- name: Read what is kept of that run
+- name: Find the data that the run saved
   ansible.builtin.stat:
     path: "{{ restore_data_directory }}/{{ item }}.before-{{ restore_undo }}/appendonlydir/appendonly.aof.manifest"
   loop: "{{ restore_nodes }}"
   register: __restore_kept
 
-- name: Read whether an interrupted run has put it back already
+- name: Check whether an interrupted undo has already swapped it in
   ansible.builtin.command: cat {{ restore_data_directory }}/{{ item }}/.put-back
   loop: "{{ restore_nodes }}"
   register: __restore_back
@@ -22,18 +22,18 @@
   failed_when: __restore_back.rc not in [0, 1]
   check_mode: false
 
-- name: Assert that it is there
+- name: Check that the saved data exists
   ansible.builtin.assert:
     that: item.0.stat.exists or (restore_undo_again | bool and item.1.stdout == restore_undo)
     fail_msg: >-
-      {{ restore_data_directory }}/{{ item.0.item }}.before-{{ restore_undo }} is not on {{ inventory_hostname }}, or holds no data. Nothing was changed.
-      playbooks/leftovers.yml lists what is kept, and of which run. For a region, a node that run did without is given here too: -e '{"without": ["<node>"]}'.
+      {{ restore_data_directory }}/{{ item.0.item }}.before-{{ restore_undo }} is missing or empty on {{ inventory_hostname }}. Nothing was changed.
+      playbooks/leftovers.yml lists the saved data of each run. If a region restore left a node out, repeat its -e without=<node>.
     quiet: true
   loop: "{{ __restore_kept.results | zip(__restore_back.results) }}"
   loop_control:
     label: "{{ item.0.item }}"
 
-- name: Read which containers run beside the nodes, and since when
+- name: Record the start times of the running containers
   ansible.builtin.shell:
     cmd: docker inspect --format {{ __restore_started | quote }} $(docker ps --quiet)
   register: __restore_services

@@ -1,5 +1,5 @@
 # The nodes vote again, hold what the others hold, and nothing beside them was stopped. Needs find.yml or undo_find.yml of the same play.
-- name: Read what the region's nodes say of themselves
+- name: Wait for the nodes to become members
   ansible.builtin.command: docker exec app_cp_1 holdfast region status
   register: __restore_region
   changed_when: false
@@ -7,10 +7,12 @@
   retries: 10
   delay: 1
 
-- name: Verify that the nodes vote under the epoch of the others
+- name: Check that the membership epochs match
   ansible.builtin.assert:
     that: __restore_epochs | unique | length == 1
-    fail_msg: "The membership epochs of the nodes that answer differ: {{ __restore_epochs }}. Look with `holdfast region status`, and heal the lower one."
+    fail_msg: >-
+      The reachable nodes have different membership epochs: {{ __restore_epochs | join(', ') }}. Find the lowest with `holdfast region status` and repair that
+      node.
     quiet: true
   vars:
     __restore_epochs: >-
@@ -18,7 +20,7 @@
          | map(attribute='membership_epoch') | list }}
 
 # The other nodes first: what comes meanwhile comes to all. Deleted keys may be collected in between, so it is looked at more than once.
-- name: Verify that the nodes hold as many keys as the others
+- name: Check that the nodes have as many keys as their peers
   ansible.builtin.shell:
     cmd: |
       set -euo pipefail
@@ -39,16 +41,16 @@
   retries: "{{ __restore_count_tries }}"
   delay: 2
 
-- name: Read which containers run now
+- name: List the running containers
   ansible.builtin.shell:
     cmd: docker inspect --format {{ __restore_started | quote }} $(docker ps --quiet)
   register: __restore_services_now
   changed_when: false
 
-- name: Verify that no service beside the nodes was stopped
+- name: Check that no other container was stopped
   ansible.builtin.assert:
     that: __restore_gone | length == 0
-    fail_msg: "These containers of {{ inventory_hostname }} do not run any more, or were started anew: {{ __restore_gone | join(', ') }}. Look at their logs."
+    fail_msg: "These containers on {{ inventory_hostname }} stopped or restarted during the restore: {{ __restore_gone | join(', ') }}. Check their logs."
     quiet: true
   vars:
     __restore_beside: "/(backup_)?({{ restore_nodes | join('|') }}) "

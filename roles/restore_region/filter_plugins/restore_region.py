@@ -85,29 +85,29 @@ def restore_region_plan(
         refusals.append(f"abandon is '{abandon}'; {_may_abandon(begun, adopted)}")
     if begun and not abandon and not same:
         refusals.append(
-            f"run {begun['run']} has begun to restore this region and did not end. Run this again with {_arguments(begun)} to end it; "
-            f"it can be taken back then with -e undo={begun['run']}; if no node was put back yet, -e abandon={begun['run']} gives it up"
+            f"Run {begun['run']} started to restore this region and did not finish. Resume it with {_arguments(begun)}; afterwards "
+            f"-e undo={begun['run']} rolls it back. If it has swapped no data yet, -e abandon={begun['run']} cancels it"
         )
     if undo and not begun:
         refusals += _refused_undo(records, undo)
     away = [name for name, node in status["nodes"].items() if not node.get("reachable") and name not in without and not begun]
     if away:
         refusals.append(
-            f'{", ".join(away)} does not answer. Start it; if it is gone for good: -e \'{{"without": ["{away[0]}"]}}\', '
-            "and it must be emptied before it returns"
+            f"{', '.join(away)} is unreachable. Start it, or, if it is permanently lost, add -e without={','.join([*without, *away])}; "
+            "it must then be emptied before it returns"
         )
     low = [name for name, node in status["nodes"].items() if node.get("reachable") and name not in without and _is_low(node, status)]
     if low and not begun:
         refusals.append(
-            f"{', '.join(low)} holds data of an older region epoch, which a restore could bring back. Heal it (it must be emptied: "
-            f'runbooks/restore_node.yml with -e to=nothing), or do without it: -e \'{{"without": ["{low[0]}"]}}\''
+            f"{', '.join(low)} holds data from an older region epoch, which a restore could bring back. Empty and repair it "
+            f"(runbooks/restore_node.yml with -e to=nothing), or add -e without={','.join([*without, *low])}"
         )
     if not abandon and not adopted:
         refusals += _refused_unseen(status, accept_unseen)
     if len(without) * 2 >= len(status["nodes"]):
-        refusals.append(f"without {', '.join(without)} no majority of the region's nodes is left")
+        refusals.append(f"Without {', '.join(without)} the region has no quorum")
     if int(status["epoch"]) == 0 and not begun:
-        refusals.append("no node's guard could be read, so the region epoch is not known. Look at `holdfast region status`")
+        refusals.append("The region epoch is unknown, because no node's guard could be read. Check `holdfast region status`")
     fence, adopt = _epochs(begun, status, voting and not abandon, adopted)
     fences = [int(record["fence"]) for record in records if undo and record["run"] == undo]
     follow = [name for name, peer in status["peers"].items() if peer.get("role") == "replica" and name not in without]
@@ -133,7 +133,7 @@ def _refused_unseen(status: dict[str, Any], accept_unseen: str) -> list[str]:
     """`holdfast region adopt` asks the same, when the data was exchanged: better to know it before."""
     region, peers = status["region"], list(status["peers"].values())
     if accept_unseen not in ("", region):
-        return [f"accept_unseen is '{accept_unseen}', and the region that is restored is {region}"]
+        return [f"accept_unseen is '{accept_unseen}', but the region being restored is {region}"]
     seen = [
         peer
         for peer in peers
@@ -143,8 +143,8 @@ def _refused_unseen(status: dict[str, Any], accept_unseen: str) -> list[str]:
     if accept_unseen or not peers or len(seen) > len(peers) // 2:
         return []
     return [
-        f"{len(seen)} of {len(peers)} nodes of the other region show that they stand by, so it might be promoted while {region} is fenced. "
-        f"Bring them up; or, if you know that nobody promotes it: -e accept_unseen={region}"
+        f"Only {len(seen)} of {len(peers)} nodes of the other region are confirmed as standby, so it might be promoted while {region} is "
+        f"fenced. Start them, or, if you know that nobody will promote it, add -e accept_unseen={region}"
     ]
 
 
@@ -169,25 +169,21 @@ def _epochs(begun: dict[str, Any], status: dict[str, Any], voting: bool, adopted
 
 def _refused_arguments(to: str, undo: str, abandon: str) -> list[str]:
     if sum(map(bool, (to, undo, abandon))) != 1:
-        return [
-            "give -e to=<moment as 2026-05-01T10:14:59Z>, or -e undo=<run> to take a restore back, and not both; or -e abandon=<run> to "
-            "give one up that put nothing back yet"
-        ]
+        return ["Give exactly one of -e to=<time>, -e undo=<run> to roll back a restore, or -e abandon=<run> to cancel an unfinished one"]
     if to and not MOMENT.fullmatch(to):
-        return [f"to is '{to}'. Write one moment for all nodes, as 2026-05-01T10:14:59Z (UTC)"]
+        return [f"to is '{to}'. Give one UTC time for all nodes, such as 2026-05-01T10:14:59Z"]
     return []
 
 
 def _may_abandon(begun: dict[str, Any], adopted: bool) -> str:
     if adopted:
-        return f"run {begun['run']} was carried out: end it with {_arguments(begun)}, then -e undo={begun['run']} takes it back"
-    return f"the run that has begun and did not end: {begun.get('run', 'none')}"
+        return f"run {begun['run']} has already swapped the data: finish it with {_arguments(begun)}, then use -e undo={begun['run']}"
+    return f"the unfinished run is: {begun.get('run', 'none')}"
 
 
 def _arguments(record: dict[str, Any]) -> str:
     argument = f"-e undo={record['undo']}" if record["undo"] else f"-e to={record['to']}"
-    given = ", ".join(f'"{name}"' for name in record.get("without", []))
-    return f"{argument} -e '{{\"without\": [{given}]}}'" if given else argument
+    return f"{argument} -e without={','.join(record['without'])}" if record.get("without") else argument
 
 
 def _refused_undo(records: list[dict[str, Any]], undo: str) -> list[str]:
@@ -195,24 +191,24 @@ def _refused_undo(records: list[dict[str, Any]], undo: str) -> list[str]:
     given_up = {record["run"] for record in ended if record.get("abandoned")}
     known = sorted({record["run"] for record in ended} - given_up)
     if undo not in {record["run"] for record in records} - given_up:
-        return [f"undo is '{undo}', and no such restore is recorded. Recorded: {', '.join(known) or 'none'}"]
+        return [f"undo is '{undo}', but no such restore is recorded. Recorded: {', '.join(known) or 'none'}"]
     back = next((record["run"] for record in ended if record["undo"] == undo), "")
     if back:
-        return [f"run {back} has taken {undo} back already. What was there before {back} comes back with -e undo={back}"]
+        return [f"Run {back} has already rolled back {undo}. To return to the state before {back}, use -e undo={back}"]
     return []
 
 
 def _lines(region: str, wanted: dict[str, Any], run: str, adopt: int, adopted: bool, abandon: str) -> list[str]:
     to, undo = wanted["to"], wanted["undo"]
     if abandon:
-        return [f"run {abandon} is given up: no data is exchanged, and {region} serves again as it was before that run fenced it"]
+        return [f"Abandon run {abandon}: swap no data, and lift its fence so that {region} serves as before"]
     if adopted:
-        return [f"all nodes of {region} were put back by run {run}: nothing is exchanged any more, and the run is ended"]
-    what = f"the state of {to}" if to else f"what they had before run {undo}"
+        return [f"Run {run} has already restored every node of {region}: swap no more data, and finish that run"]
+    what = f"their state at {to}" if to else f"their state before run {undo}"
     return [
-        f"{region} refuses; all its nodes get {what}; then it serves again, under region epoch {adopt}",
-        f"LOST for clients: everything that was written since {to or f'run {undo}'}",
-        f"kept: what the nodes have now, as <node>.before-{run}; undo={run} puts it back",
+        f"Fence {region}, restore all its nodes to {what}, then reactivate it at region epoch {adopt}",
+        f"LOST for clients: every write since {to or f'run {undo}'}",
+        f"Save the current data as <node>.before-{run}; -e undo={run} brings it back",
     ]
 
 

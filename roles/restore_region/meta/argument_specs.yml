@@ -1,28 +1,28 @@
 argument_specs:
   main: &main
-    short_description: A whole region is put back to one moment, or single keys are read from it - what is found, previewed, recorded
+    short_description: Plan, preview and record a point-in-time restore of a region, or read single keys from backups
     options:
       restore_region_to:
         type: str
         default: "{{ to | default('') | utc_timestamp }}"
-        description: The moment, as 2026-05-01T10:14:59Z; -e to=...
+        description: The target time, such as 2026-05-01T10:14:59Z (-e to=).
       restore_region_undo:
         type: str
         default: "{{ undo | default('') | run_name }}"
-        description: Instead of it the run that is taken back; -e undo=...
+        description: Alternatively, the run to roll back (-e undo=).
       restore_region_abandon:
         type: str
         default: "{{ abandon | default('') | run_name }}"
-        description: Instead of both the run that was begun and is given up, as it put nothing back; -e abandon=...
+        description: Alternatively, the interrupted run to cancel, if it has swapped no data (-e abandon=).
       restore_region_accept_unseen:
         type: str
         default: "{{ accept_unseen | default('') }}"
-        description: The region that is restored, typed by somebody who knows that nobody promotes the other one, which cannot be seen; -e accept_unseen=...
+        description: The name of the region being restored, to confirm that nobody will promote the unreachable standby (-e accept_unseen=).
       restore_region_without:
         type: list
         elements: str
         default: "{{ without | default([]) | node_names(restore_region_nodes) }}"
-        description: Nodes that are gone for good. They must be emptied before they return. -e without=...
+        description: Permanently lost nodes to leave out (-e without=). They must be emptied before they return.
       restore_region_run:
         type: str
         default: "{{ (lookup('ansible.builtin.env', 'HOLDFAST_RUN') | default('{}', true) | from_json).name | default('by_hand') }}"
@@ -30,7 +30,7 @@ argument_specs:
       restore_region_reason:
         type: str
         default: "{{ reason | default('') }}"
-        description: Why, for the audit log.
+        description: The reason for the audit log.
       restore_region_data_directory:
         type: path
         default: /srv/holdfast/redis
@@ -38,109 +38,109 @@ argument_specs:
       restore_region_load_timeout_seconds:
         type: int
         default: 3600
-        description: How long Redis may take to load the data of the moment.
+        description: How long Redis may take to load the restored data.
       restore_region_follow_timeout_seconds:
         type: int
         default: 600
-        description: How long the standby region may take to be filled anew.
+        description: How long the standby region may take to resync.
       restore_region_face:
         type: str
         default: "{{ face | default('') }}"
-        description: For extract, the face whose keys are wanted - cp or ap; -e face=...
+        description: For extract, the mode of the keys, cp or ap (-e mode=).
       restore_region_key:
         type: str
         default: "{{ key | default('') }}"
-        description: For extract, the key; -e key=...
+        description: For extract, the key (-e key=).
       restore_region_prefix:
         type: str
         default: "{{ prefix | default('') }}"
-        description: Or the beginning of the keys; -e prefix=...
+        description: For extract, a key prefix instead (-e prefix=).
       restore_region_max_keys:
         type: int
         default: "{{ max_keys | default(100) }}"
-        description: More keys than this are refused; -e max_keys=...
+        description: The most keys that extract accepts (-e max_keys=).
       restore_region_host_nodes:
         type: list
         elements: dict
         required: true
-        description: The nodes of this host. Name of the node, and inventory name of its host.
+        description: This host's nodes, each with name and host (its inventory name).
       restore_region_nodes:
         type: list
         elements: dict
         required: true
-        description: The nodes of the region. Name of the node, and inventory name of its host.
+        description: The region's nodes, in the same form.
   preflight: *main
   side: *main
   plan: *main
   keys: *main
   begin:
-    short_description: It is recorded that the restore has begun
+    short_description: Mark the restore as started
     options:
       restore_region_plan:
         type: dict
         required: true
-        description: What plan.yml has found (the fact __restore_region_plan).
+        description: The fact __restore_region_plan, set by plan.
   end:
-    short_description: It is recorded that the restore has ended
+    short_description: Mark the restore as finished
     options:
       restore_region_plan:
         type: dict
         required: true
-        description: What plan.yml has found (the fact __restore_region_plan).
+        description: The fact __restore_region_plan, set by plan.
   fenced:
-    short_description: Every node that is exchanged refuses, or the region serves as before
+    short_description: Check that every node is fenced, or lift the fence and fail
     options:
       restore_region_plan:
         type: dict
         required: true
-        description: What plan.yml has found (the fact __restore_region_plan).
+        description: The fact __restore_region_plan, set by plan.
   adopt:
-    short_description: The region serves again under a new epoch, or as before a run that is given up
+    short_description: Activate the region at a new epoch, or lift the fence of an abandoned run
     options:
       restore_region_plan:
         type: dict
         required: true
-        description: What plan.yml has found (the fact __restore_region_plan).
+        description: The fact __restore_region_plan, set by plan.
   verify:
-    short_description: The standby region holds what was restored
+    short_description: Wait until the standby has the restored data
     options:
       restore_region_plan:
         type: dict
         required: true
-        description: What plan.yml has found (the fact __restore_region_plan).
+        description: The fact __restore_region_plan, set by plan.
   preview:
-    short_description: What the restore would change, node by node
+    short_description: Show what the restore would change on each node
     options:
       restore_region_private_nodes:
         type: list
         elements: str
         required: true
-        description: Nodes of this host whose directory role restore has made.
+        description: This host's nodes whose data role restore has staged.
   leave:
-    short_description: What was made is removed, and the run fails; for a rescue
+    short_description: Remove the staged data and fail, for a rescue block
     options:
       restore_region_private_nodes:
         type: list
         elements: str
         required: true
-        description: Nodes of this host whose directory role restore has made.
+        description: This host's nodes whose data role restore has staged.
   remove:
-    short_description: What was made for a look is removed
+    short_description: Remove the staged data
     options:
       restore_region_private_nodes:
         type: list
         elements: str
         required: true
-        description: Nodes of this host whose directory role restore has made.
+        description: This host's nodes whose data role restore has staged.
   extract:
-    short_description: Keys as they were, in files on the control machine
+    short_description: Save keys from the staged data on the control machine
     options:
       restore_region_private_nodes:
         type: list
         elements: str
         required: true
-        description: Nodes of this host whose directory role restore has made.
+        description: This host's nodes whose data role restore has staged.
       restore_region_extracts:
         type: path
         required: true
-        description: Directory on the control machine for them. They hold users' data.
+        description: Directory for the extracts on the control machine. They contain user data.

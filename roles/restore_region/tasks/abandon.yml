@@ -1,9 +1,9 @@
 # A run that has put nothing back is given up: the region serves as before. May be run again. Needs the epoch of role region's fence.
-- name: Read whether the region is fenced
+- name: Read the fence state
   ansible.builtin.import_tasks: ask.yml
 
 # The other hosts may know what this one does not see: each of them asks all nodes.
-- name: Record what every host has seen
+- name: Combine the views of all hosts
   ansible.builtin.set_fact:
     __restore_region_still: "{{ __restore_region_seen | restore_region_fenced(restore_region_plan.fence) }}"
     __restore_region_lifted: "{{ __restore_region_seen | restore_region_lifted(restore_region_plan.fence) }}"
@@ -11,11 +11,11 @@
     __restore_region_seen: "{{ ansible_play_hosts | map('extract', hostvars, '__restore_region_status') | map(attribute='stdout') | map('from_json') | list }}"
 
 # It may have reached one node only: then there is no majority that it could be taken back on, and the others would stay below.
-- name: Write the fence where it was missed, so that it can be taken back everywhere
+- name: Complete the fence so that it can be lifted everywhere
   ansible.builtin.include_role: {name: region, tasks_from: fence}
   when: not ansible_check_mode and __restore_region_still | length > 0 and __restore_region_lifted | length == 0
 
-- name: Have the region serve as before
+- name: Lift the fence
   ansible.builtin.command:
     argv: "{{ ['docker', 'exec', 'app_cp_1', 'holdfast', 'region', 'unfence', '--epoch=' ~ restore_region_plan.fence] + __restore_region_typed }}"
   register: __restore_region_reopened

@@ -1,9 +1,9 @@
 # This region serves again: under the new epoch, as all nodes were put back and run; or as before, if the run is given up. One host does it for the region.
 # May be run again. Needs role evidence's open, in the same run.
-- name: Renew the lock, as loading the data may have taken longer than it lasts
+- name: Renew the lock after loading the data
   ansible.builtin.import_role: {name: evidence, tasks_from: renew}
 
-- name: Wait for the service, which may have ended while all nodes were stopped
+- name: Wait for the service, which may have exited while the nodes were down
   ansible.builtin.command: docker exec app_cp_1 holdfast region status
   register: __restore_region_runs
   changed_when: false
@@ -12,11 +12,11 @@
   delay: 1
   when: not ansible_check_mode
 
-- name: Have the region serve as before the run that is given up
+- name: Lift the fence of the abandoned run
   ansible.builtin.include_tasks: abandon.yml
   when: restore_region_plan.abandon != ''
 
-- name: Write the region's new guards
+- name: Activate the region at the new epoch
   ansible.builtin.command:
     argv: "{{ ['docker', 'exec', 'app_cp_1', 'holdfast', 'region', 'adopt', '--epoch=' ~ restore_region_plan.adopt, '--reason=' ~ restore_region_reason]
       + __restore_region_put_back + __restore_region_typed + restore_region_without | map('regex_replace', '^', '--without=') }}"

@@ -1,11 +1,11 @@
 # From here on whoever runs the runbook again goes on with this run. The record stays: the inverse needs it.
-- name: Create the directory of the records
+- name: Create the directory for restore records
   ansible.builtin.file:
     path: "{{ __restore_region_records }}"
     state: directory
     mode: "0755"
 
-- name: Write that the restore has begun
+- name: Mark the restore as started
   ansible.builtin.copy:
     content: "{{ __restore_region_record | combine({'ended': false}) | to_json }}\n"
     dest: "{{ __restore_region_records }}/{{ restore_region_plan.run }}.json"

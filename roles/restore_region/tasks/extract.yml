@@ -1,7 +1,7 @@
 # Keys as they were, out of what role restore has made, into files on the control machine: <restore_region_extracts>/<host>-<node>.jsonl. They hold users' data.
-- name: Take keys out of what was made
+- name: Extract keys from the staged data
   block:
-    - name: Start a private Redis on what was made
+    - name: Start a temporary Redis on the staged data
       ansible.builtin.import_tasks: private.yml
 
     - name: Read the keys
@@ -17,7 +17,7 @@
       failed_when: false  # the next task says which node, and why
       no_log: true
 
-    - name: Assert that the keys could be read
+    - name: Check that the keys were read
       ansible.builtin.assert:
         that: item.rc == 0
         fail_msg: "{{ item.item }}: {{ (item.stdout_lines | default(['{}'], true) | last | from_json).why | default(item.stderr) }}. No key was changed."
@@ -26,7 +26,7 @@
       loop_control:
         label: "{{ item.item }}"
 
-    - name: Write them beside the run's record
+    - name: Save them in the evidence directory
       ansible.builtin.copy:
         content: "{{ item.stdout }}\n"
         dest: "{{ restore_region_extracts }}/{{ inventory_hostname }}-{{ item.item }}.jsonl"
@@ -39,8 +39,8 @@
       diff: false
       no_log: true
   rescue:
-    - name: Remove what was made, and stop here
+    - name: Clean up and fail
       ansible.builtin.include_tasks: leave.yml
   always:
-    - name: Stop it
+    - name: Stop the temporary Redis
       ansible.builtin.import_tasks: private_stop.yml

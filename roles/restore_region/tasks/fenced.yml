@@ -1,9 +1,9 @@
 # Every node that is to be exchanged refuses, or the region goes on as it was: one that the fence did not reach would acknowledge writes until it is
 # stopped, and what is kept of it would be of no use to the inverse. Needs role region's fence.
-- name: Read which nodes refuse
+- name: Read the fence state
   ansible.builtin.import_tasks: ask.yml
 
-- name: Record which nodes the fence did not reach
+- name: Find the nodes that the fence missed
   ansible.builtin.set_fact:
     __restore_region_unfenced: >-
       {{ __restore_region_wanted | difference(__restore_region_seen | restore_region_fenced(restore_region_plan.fence)) | sort }}
@@ -13,11 +13,11 @@
   when: not ansible_check_mode
 
 # Else a node that the fence has missed stays below the others when they serve again, and must be emptied.
-- name: Write the fence where it was missed, so that it can be taken back everywhere
+- name: Complete the fence so that it can be lifted everywhere
   ansible.builtin.include_role: {name: region, tasks_from: fence}
   when: not ansible_check_mode and __restore_region_unfenced | length > 0
 
-- name: Have the region serve as before, where the fence did not reach every node
+- name: Lift the fence if it missed a node
   ansible.builtin.command:
     argv: "{{ ['docker', 'exec', 'app_cp_1', 'holdfast', 'region', 'unfence', '--epoch=' ~ restore_region_plan.fence] + __restore_region_typed }}"
   register: __restore_region_reopened
@@ -27,13 +27,12 @@
   failed_when: __restore_region_reopened.rc not in [0, 3, 6]
   when: not ansible_check_mode and __restore_region_unfenced | length > 0
 
-- name: Assert that every node refuses
+- name: Check that every node is fenced
   ansible.builtin.assert:
     that: ansible_check_mode or __restore_region_unfenced | length == 0
     fail_msg: >-
-      The fence did not reach {{ __restore_region_unfenced | default([]) | join(', ') }}, so no data was exchanged.
-      {{ {3: 'The region serves, but for a node that must be healed:', 6: 'The fence was not lifted:'}[__restore_region_reopened.rc | default(0)]
-         | default('The region serves as before, with all its nodes.') }}
-      {{ __restore_region_reopened.stderr if __restore_region_reopened.rc | default(0) != 0 else '' }} Have that node answer, and run this again; or give
-      the run up with -e abandon={{ restore_region_plan.run }}, and begin another one without that node: -e '{"without": ["<node>"]}'.
+      The fence did not reach {{ __restore_region_unfenced | default([]) | join(', ') }}, so no data was swapped. {{ {3: 'The region is serving, but one node
+      needs repair:', 6: 'The fence was not lifted:'}[__restore_region_reopened.rc | default(0)] | default('The region is serving as before, with all its
+      nodes.') }} {{ __restore_region_reopened.stderr if __restore_region_reopened.rc | default(0) != 0 else '' }} Bring that node back and run again; or cancel
+      the run with -e abandon={{ restore_region_plan.run }} and start a new one with -e without=<node>.
     quiet: true

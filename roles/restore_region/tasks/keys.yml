@@ -1,34 +1,35 @@
 # What is wanted of which keys, and when it was; and no restore of the region is under way. Changes nothing. Needs side.yml.
-- name: Assert that the face is one
+- name: Check the mode
   ansible.builtin.assert:
     that: restore_region_face in ['cp', 'ap']
-    fail_msg: "face is '{{ restore_region_face }}'. Give -e face=cp or -e face=ap: each face has keys of its own."
+    fail_msg: "mode is '{{ restore_region_face }}'. Use -e mode=cp or -e mode=ap; each mode has its own keyspace."
     quiet: true
 
-- name: Assert that a key or the beginning of keys is given
+- name: Check that either a key or a prefix is given
   ansible.builtin.assert:
     that: (restore_region_key == '') != (restore_region_prefix == '')
-    fail_msg: "key is '{{ restore_region_key }}' and prefix is '{{ restore_region_prefix }}'. Give one of them: -e key=<key> or -e prefix=<beginning of keys>."
+    fail_msg: "key is '{{ restore_region_key }}' and prefix is '{{ restore_region_prefix }}'. Give either -e key=<key> or -e prefix=<prefix>."
     quiet: true
 
-- name: Assert that one moment is given
+- name: Check the target time
   ansible.builtin.assert:
     that: restore_region_to is match('^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}Z$')
-    fail_msg: "to is '{{ restore_region_to }}'. Write one moment, as 2026-05-01T10:14:59Z (UTC)."
+    fail_msg: "to is '{{ restore_region_to }}'. Give a UTC time such as 2026-05-01T10:14:59Z."
     quiet: true
 
-- name: Assert that the region is not being restored
+- name: Check that no region restore is in progress
   ansible.builtin.assert:
     that: __restore_region_unfinished | length == 0
     fail_msg: >-
-      Run {{ __restore_region_unfinished.run | default('') }} has begun to restore this region and did not end. End it first: runbooks/restore_region.yml
-      with the arguments that it was given, or with -e abandon={{ __restore_region_unfinished.run | default('') }} if it put nothing back yet.
+      Run {{ __restore_region_unfinished.run | default('') }} started to restore this region and did not finish. Resume it by running
+      runbooks/restore_region.yml with the same arguments, or cancel it with -e abandon={{ __restore_region_unfinished.run | default('') }} if it has not
+      swapped any data.
     quiet: true
 
-- name: Assert that the host of every node is here
+- name: Check that every node's host is available
   ansible.builtin.assert:
     that: __restore_region_absent | length == 0
     fail_msg: >-
-      {{ __restore_region_absent | join(', ') }} cannot be reached or its service does not run, and what only its node had would be missing. Mend it, or do
-      without its node: -e '{"without": ["<node>"]}'.
+      {{ __restore_region_absent | join(', ') }} cannot be reached or its service is down, so writes that only its node had would be missing. Fix the host, or
+      leave its node out with -e without=<node>.
     quiet: true

@@ -1,13 +1,13 @@
 # For a rescue: what was made for this run is removed, as it is a copy of all data; and the run fails with the words of the task that failed.
-- name: Stop the private Redis that reads it
+- name: Stop the temporary Redis
   ansible.builtin.import_tasks: private_stop.yml
 
-- name: Remove what was made
+- name: Remove the staged data
   ansible.builtin.import_tasks: remove.yml
 
-- name: Stop here
+- name: Fail with the original error
   ansible.builtin.fail:
     msg: >-
       {{ ansible_failed_task.name }}: {{ ansible_failed_result.msg | default('') }}
       {{ (ansible_failed_result.results | default([ansible_failed_result])) | map(attribute='stderr', default='') | join(' ') }}
-      What was made of the backups is removed again, and no node was touched.
+      The staged data was removed, and no node was touched.

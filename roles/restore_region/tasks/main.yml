@@ -1,5 +1,5 @@
-- name: Assert what the role needs
+- name: Run preflight checks
   ansible.builtin.import_tasks: preflight.yml
 
-- name: Read which side this host is on
+- name: Detect the active region
   ansible.builtin.import_tasks: side.yml

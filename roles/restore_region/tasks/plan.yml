@@ -1,6 +1,6 @@
 # What this run does, begun before or not: the fact __restore_region_plan, the same on all hosts. Refuses with a cure.
 # Changes nothing. Needs side.yml.
-- name: Record what is to be done
+- name: Plan the restore
   ansible.builtin.set_fact:
     __restore_region_plan: >-
       {{ ansible_play_hosts | map('extract', hostvars, '__restore_region_found') | map(attribute='records') | flatten
@@ -8,34 +8,34 @@
                                restore_region_without, restore_region_abandon, restore_region_accept_unseen) }}
   run_once: true
 
-- name: Assert that it can be done
+- name: Check that the restore is possible
   ansible.builtin.assert:
     that: __restore_region_plan.refusals | length == 0
-    fail_msg: "{{ __restore_region_plan.refusals | join('; ') }}. Nothing was changed."
+    fail_msg: "{{ __restore_region_plan.refusals | join('. ') }}. Nothing was changed."
     quiet: true
 
-- name: Assert that the host of every node is here
+- name: Check that every node's host is available
   ansible.builtin.assert:
     that: __restore_region_absent | length == 0 or __restore_region_plan.serves
     fail_msg: >-
-      {{ __restore_region_absent | join(', ') }} cannot be reached or its service does not run, so its node would keep what is to be undone. Nothing was
-      changed. Mend it, or give its node up: -e '{"without": ["<node>"]}'; then it must be emptied before it returns.
+      {{ __restore_region_absent | join(', ') }} cannot be reached or its service is down, so its node would keep the writes that the restore undoes. Nothing
+      was changed. Fix the host, or leave its node out with -e without=<node>; the node must then be emptied before it returns.
     quiet: true
 
-- name: Read which nodes an interrupted run has put back already
+- name: Find the nodes that an interrupted run has already swapped
   ansible.builtin.stat:
     path: "{{ restore_region_data_directory }}/{{ item }}.before-{{ __restore_region_plan.run }}"
   loop: "{{ __restore_region_names }}"
   register: __restore_region_kept
 
-- name: Read which nodes have data
+- name: Find the nodes that have data
   ansible.builtin.stat:
     path: "{{ restore_region_data_directory }}/{{ item }}/appendonlydir"
   loop: "{{ __restore_region_names }}"
   register: __restore_region_data
 
 # Half: caught between the two renames. What it had has its name already; the new data is still to come.
-- name: Record which nodes are left
+- name: Record the remaining nodes
   ansible.builtin.set_fact:
     __restore_region_put: "{{ __restore_region_moved | length }}"
     __restore_region_half: "{{ __restore_region_moved | difference(__restore_region_full) }}"
@@ -47,25 +47,25 @@
     __restore_region_full: "{{ __restore_region_data.results | selectattr('stat.exists') | map(attribute='item') | list }}"
     __restore_region_there: "{{ __restore_region_moved | intersect(__restore_region_full) }}"
 
-- name: Assert that no node was put back beside nodes that vote
+- name: Check that swapped nodes are not mixed with voting ones
   ansible.builtin.assert:
     that: not __restore_region_plan.voting or __restore_region_plan.abandon != '' or __restore_region_put | int == 0
     fail_msg: >-
-      Run {{ __restore_region_plan.run }} has put data of {{ inventory_hostname }} back, and other nodes of the region vote: somebody has unfenced it. Nothing
-      was changed. Give the run up with -e abandon={{ __restore_region_plan.run }}; then have the nodes here that do not vote filled by the others:
-      runbooks/restore_node.yml with -e to=nothing.
+      Run {{ __restore_region_plan.run }} has swapped the data on {{ inventory_hostname }}, but other nodes are voting: someone has unfenced the region. Nothing
+      was changed. Cancel the run with -e abandon={{ __restore_region_plan.run }}, then refill this host's non-voting nodes using runbooks/restore_node.yml with
+      -e to=nothing.
     quiet: true
 
-- name: Assert that a run that is given up has put nothing back
+- name: Check that an abandoned run has swapped no data
   ansible.builtin.assert:
     that: __restore_region_plan.abandon == '' or __restore_region_plan.voting or __restore_region_put | int == 0
     fail_msg: >-
-      Run {{ __restore_region_plan.run }} has exchanged data of {{ inventory_hostname }} already, so it cannot be given up. Nothing was changed. Run this again
-      with the arguments that it was given; then -e undo={{ __restore_region_plan.run }} takes it back.
+      Run {{ __restore_region_plan.run }} has already swapped the data on {{ inventory_hostname }}, so it cannot be abandoned. Nothing was changed. Finish it
+      with its original arguments, then roll it back with -e undo={{ __restore_region_plan.run }}.
     quiet: true
 
 # The fence is there once the first data was exchanged, on whatever host.
-- name: Record whether the region is fenced
+- name: Decide whether to fence the region
   ansible.builtin.set_fact:
     __restore_region_fences: "{{ __restore_region_plan.abandon == '' and not __restore_region_plan.adopted and __restore_region_all_put | int == 0 }}"
   vars:

@@ -1,5 +1,5 @@
 # It ends by itself before it is removed: what it may have written (keys that expired) is whole then.
-- name: Stop the private Redis
+- name: Stop the temporary Redis
   ansible.builtin.command: docker stop --time 60 restored_{{ item }}
   loop: "{{ restore_region_private_nodes }}"
   register: __restore_region_stopped
@@ -7,7 +7,7 @@
   # 1: there is none.
   failed_when: __restore_region_stopped.rc | default(0) not in [0, 1]
 
-- name: Remove it
+- name: Remove its container
   ansible.builtin.command: docker rm --force restored_{{ item }}
   loop: "{{ restore_region_private_nodes }}"
   register: __restore_region_removed

@@ -1,4 +1,4 @@
-- name: Remove what was made for a look
+- name: Remove the staged data
   ansible.builtin.file:
     path: "{{ __restore_region_place }}/{{ item }}"
     state: absent

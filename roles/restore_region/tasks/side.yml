@@ -1,9 +1,9 @@
 # Whether this host's region serves, or is being restored by a run that did not end: the fact __restore_region_side, "restored" or "standing_by".
 # Also __restore_region_epoch, under which it serves. Changes nothing, and refuses unless that is so of one region.
-- name: Assert what the role needs
+- name: Run preflight checks
   ansible.builtin.import_tasks: preflight.yml
 
-- name: Read what earlier runs have recorded
+- name: Read the records of earlier restores
   ansible.builtin.command: find {{ __restore_region_records }} -maxdepth 1 -name *.json -exec cat {} +
   register: __restore_region_read
   changed_when: false
@@ -11,17 +11,17 @@
   failed_when: __restore_region_read.rc not in [0, 1]
   check_mode: false
 
-- name: Read what the nodes of both regions say
+- name: Read the status of both regions
   ansible.builtin.import_tasks: ask.yml
 
-- name: Record what this host knows, and of which region
+- name: Record this host's region and restore records
   ansible.builtin.set_fact:
     __restore_region_found:
       region: "{{ (__restore_region_status.stdout | from_json).region }}"
       records: "{{ __restore_region_read.stdout_lines | map('from_json') | list }}"
 
 # What one host of the region knows, all know: any of them may have been away when a run ended.
-- name: Record which run of the region did not end
+- name: Find an unfinished restore
   ansible.builtin.set_fact:
     __restore_region_unfinished: "{{ __restore_region_records_here | flatten | restore_region_unfinished(__restore_region_status.stdout | from_json) }}"
   vars:
@@ -29,19 +29,19 @@
       {{ ansible_play_hosts | map('extract', hostvars, '__restore_region_found') | selectattr('region', 'eq', __restore_region_found.region)
          | map(attribute='records') }}
 
-- name: Record which side this host is on
+- name: Record whether this host's region is active
   ansible.builtin.set_fact:
     __restore_region_side: "{{ 'restored' if __restore_region_mine else 'standing_by' }}"
     __restore_region_epoch: "{{ (__restore_region_status.stdout | from_json).serving_epoch }}"
   vars:
     __restore_region_mine: "{{ (__restore_region_status.stdout | from_json | restore_region_serves) or __restore_region_unfinished | length > 0 }}"
 
-- name: Assert that one region is meant
+- name: Check that exactly one region is active
   ansible.builtin.assert:
     that: __restore_region_meant | length == 1
     fail_msg: >-
-      {{ __restore_region_meant | join(' and ') or 'No region' }} serves as far as the hosts here can see. Only the one region that serves is restored;
-      nothing was changed. Look with `holdfast region status`: a region that is lost is replaced by runbooks/dr_failover.yml.
+      {{ __restore_region_meant | join(' and ') ~ ' both appear' if __restore_region_meant else 'No region appears' }} to be active, but this runbook needs
+      exactly one active region. Nothing was changed. Check `holdfast region status`; if the active region is lost, use runbooks/dr_failover.yml.
     quiet: true
   vars:
     __restore_region_sides: "{{ ansible_play_hosts | map('extract', hostvars) | selectattr('__restore_region_side', 'defined') }}"

@@ -1,6 +1,6 @@
 # The other region's nodes that followed when the run began have left the old history: each is in step with a node of the new one. Redis fills them anew by
 # itself. Nodes that did not follow then cannot be waited for: they are named.
-- name: Wait for the standby region to hold what was restored
+- name: Wait for the standby to resync
   ansible.builtin.command: docker exec app_cp_1 holdfast region status
   register: __restore_region_followers
   run_once: true
@@ -12,10 +12,10 @@
   delay: 1
   when: not ansible_check_mode and restore_region_plan.followers | length > 0
 
-- name: Write which nodes of the other region did not follow
+- name: Show the standby nodes that were not replicating
   ansible.builtin.debug:
     msg: >-
-      Of the other region {{ restore_region_plan.others | join(', ') }} did not follow when this run began, or follows a node that was given up: what it holds
-      is from before. Before it counts as a standby again: runbooks/dr_follow.yml.
+      In the other region, {{ restore_region_plan.others | join(', ') }} was not replicating when this run began, or replicates a node that was left out, so it
+      still has the old data. Run runbooks/dr_follow.yml before relying on the standby.
   run_once: true
   when: restore_region_plan.others | length > 0

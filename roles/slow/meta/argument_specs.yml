@@ -1,23 +1,23 @@
 argument_specs:
   main: &main
-    short_description: It is known which part makes clients wait, and whether it may be taken out of service
+    short_description: Find the slow part of the service, and check whether it can be taken out
     options:
       slow_out:
         type: str
         default: "{{ out | default('') }}"
-        description: The part to take out, as host, host/replica or host/node; the operator's -e out=. Empty for none.
+        description: The part to take out of service (-e out=), as host, host/instance or host/node; empty for none.
       slow_back:
         type: str
         default: "{{ back | default('') }}"
-        description: The part to take in again, in the same form; the operator's -e back=. Empty for none.
+        description: The part to bring back (-e back=), in the same form; empty for none.
       slow_client:
         type: dict
         default: {}
-        description: What `holdfast probe report --json` says of a client that was there meanwhile; empty for none.
+        description: Output of `holdfast probe report --json` for a probe that ran at the same time; empty for none.
       slow_wait_seconds:
         type: int
         default: 60
-        description: How long a part that was started may take until it is ready and its node votes.
+        description: How long a started part may take to become ready and its node to vote.
   preflight: *main
   look: *main
   tell: *main

@@ -1,5 +1,5 @@
 # All hosts measure at the same time, for some seconds. One that says nothing is named in the table.
-- name: Read what the host measures
+- name: Read the host's latency measurements
   ansible.builtin.command: holdfast slow --json
   register: __slow_look
   changed_when: false

@@ -1,8 +1,8 @@
-- name: Assert what the role needs
+- name: Run preflight checks
   ansible.builtin.import_tasks: preflight.yml
 
-- name: Read what each host measures
+- name: Measure latency on each host
   ansible.builtin.import_tasks: look.yml
 
-- name: Write it side by side, and what is slow
+- name: Report the slow part
   ansible.builtin.import_tasks: tell.yml

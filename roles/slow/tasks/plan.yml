@@ -1,5 +1,5 @@
 # Gives the fact __slow_plan: host, and the nodes and replicas there that are stopped or started. Refuses where nothing would do their work. Changes nothing.
-- name: Read whether the part may go, or come back
+- name: Read whether the part can be stopped or started
   ansible.builtin.command:
     argv: "{{ __slow_program + (['--out', slow_out] if slow_out else ['--back', slow_back]) }}"
     stdin: "{{ __slow_told | to_json }}"
@@ -11,13 +11,13 @@
   become: false
   run_once: true
 
-- name: Assert that it may
+- name: Check that the part can be stopped or started
   ansible.builtin.assert:
     that: __slow_planned.rc == 0
     fail_msg: "{{ __slow_planned.stderr | trim }} Nothing was changed."
     quiet: true
   run_once: true
 
-- name: Record which containers it is
+- name: Record its containers
   ansible.builtin.set_fact:
     __slow_plan: "{{ __slow_planned.stdout | from_json }}"

@@ -1,5 +1,5 @@
-- name: Assert that one part at most is named
+- name: Check that at most one part is named
   ansible.builtin.assert:
     that: slow_out == '' or slow_back == ''
-    fail_msg: "out is '{{ slow_out }}' and back '{{ slow_back }}'. Give one of them: one part goes out, or comes back, at a time."
+    fail_msg: "out is '{{ slow_out }}' and back is '{{ slow_back }}'. Give only one of them: a run handles one part."
     quiet: true

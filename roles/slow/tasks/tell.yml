@@ -1,5 +1,5 @@
 # What look.yml of the same play has read, of all its hosts, as one table.
-- name: Read it all as one
+- name: Combine the measurements
   ansible.builtin.command:
     argv: "{{ __slow_program }}"
     stdin: "{{ __slow_told | to_json }}"
@@ -10,7 +10,7 @@
   become: false
   run_once: true
 
-- name: Write what each part takes, and which is slow
+- name: Show the latency of each part
   ansible.builtin.debug:
     msg: "{{ __slow_report.stdout_lines }}"
   run_once: true

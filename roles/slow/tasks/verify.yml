@@ -1,5 +1,5 @@
 # On the part's host, after plan.yml and the change.
-- name: Read whether the part is out, or back at its work, until it is
+- name: Read the part's state until it has changed
   ansible.builtin.command: holdfast slow --json --seconds 0.1
   register: __slow_now
   changed_when: false
@@ -8,10 +8,10 @@
   delay: 1
   failed_when: false  # the next task says what is wrong
 
-- name: Assert that it is
+- name: Check the part's state
   ansible.builtin.assert:
     that: __slow_now.rc == 0 and __slow_wrong | length == 0
     fail_msg: >-
-      {{ __slow_wrong | join(', ') or 'holdfast slow fails: ' ~ __slow_now.stderr }}. {{ slow_out or slow_back }} should be
-      {{ 'stopped' if slow_out else 'ready, and its node vote' }}. `sudo holdfast health` on {{ inventory_hostname }} says why and what comes next.
+      {{ __slow_wrong | join(', ') or 'holdfast slow failed: ' ~ __slow_now.stderr }}. {{ slow_out or slow_back }} should be {{ 'stopped' if slow_out else
+      'ready, with its node voting' }}. Run `sudo holdfast health` on {{ inventory_hostname }} for the cause and the next step.
     quiet: true

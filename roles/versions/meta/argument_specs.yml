@@ -1,45 +1,45 @@
 argument_specs:
   main: &main
-    short_description: It is known which version runs where, which ran before, and from which a run went back
+    short_description: Track which version runs where, which ran before, and which were rolled back
     options:
       versions_file:
         type: path
         required: true
-        description: File on the control machine in which they are recorded.
+        description: The version history, on the control machine.
       versions_known:
         type: list
         elements: dict
         default: []
-        description: What it holds now, the newest first.
+        description: Its current entries, newest first.
       versions_locked:
         type: dict
         default: {}
-        description: The images of the inventory with the hashes of their sources (images_locked).
+        description: The inventory's images with the hashes of their sources (images_locked).
       versions_images:
         type: dict
         default: {}
-        description: The image that each of a zone's roles is given, by the role's name.
+        description: The image of each of a zone's roles, by role name.
       versions_serving:
         type: list
         elements: str
         default: []
-        description: Hosts of the region that serves, in the order in which they are changed.
+        description: Hosts of the active region, in rollout order.
       versions_to:
         type: str
         default: "{{ to | default('', true) | trim | lower }}"
-        description: The version that is meant, or previous; empty for what the inventory comes to. The operator's -e to=.
+        description: The target version or `previous` (-e to=); empty for the version that the inventory describes.
       versions_running:
         type: dict
         default: {}
-        description: Of record and leave. The version that is written down.
+        description: For record and leave, the version to record.
       versions_why:
         type: str
         default: ""
-        description: Of leave. Why a run went back from it; empty for what clients' figures say.
+        description: For leave, the reason for the rollback; empty to use the probe's findings.
       versions_judged_file:
         type: path
         default: ""
-        description: Of leave. Those figures, as role drill has written them.
+        description: For leave, the file in which role drill saved those findings.
   preflight: *main
   look: *main
   choose: *main

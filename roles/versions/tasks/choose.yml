@@ -1,5 +1,5 @@
 # After look.yml. Gives the facts __versions_from, what ran before this run, and __versions_found, the one that versions_to names. Changes nothing.
-- name: Record what runs, and which version is meant
+- name: Determine the current and target versions
   ansible.builtin.set_fact:
     __versions_from: "{{ __versions_chosen.from }}"
     __versions_found: "{{ __versions_chosen.to }}"
@@ -7,11 +7,11 @@
     __versions_chosen: "{{ __versions_hosts | versions_chosen(versions_known, versions_locked, versions_to) }}"
   run_once: true
 
-- name: Assert that such a version is known
+- name: Check that the target version is known
   ansible.builtin.assert:
     that: versions_to == '' or __versions_found | length > 0
     fail_msg: >-
-      {{ 'Nothing is recorded that ran before ' ~ __versions_from.version if versions_to == 'previous' else "No version is called '" ~ versions_to ~ "'" }}.
-      {{ versions_file }} knows {{ versions_known | map(attribute='version') | join(', ') or 'none' }}. Give one of them as -e to=<version>.
+      {{ 'No version is recorded before ' ~ __versions_from.version if versions_to == 'previous' else "No version is called '" ~ versions_to ~ "'" }}. {{
+      versions_file }} lists {{ versions_known | map(attribute='version') | join(', ') or 'none' }}. Give one of them as -e to=<version>.
     quiet: true
   run_once: true

@@ -1,6 +1,6 @@
 # Before anything that runs is touched, the host has the images of what is to run. `docker image prune` takes images without a tag, so these get one, and those
 # that run as well: a run goes back to them.
-- name: Read which images are there
+- name: Read which images are present
   ansible.builtin.command: docker image inspect --format {% raw %}{{.Id}}{% endraw %} {{ item | quote }}
   loop: "{{ __versions_to.images.values() }}"
   register: __versions_images
@@ -8,7 +8,7 @@
   failed_when: false  # 1: it is missing
 
 # One host after the other: writing an image holds up a node's disk, which must not happen to a majority at once.
-- name: Pull them
+- name: Pull the missing images
   ansible.builtin.shell: docker pull --quiet {{ item | quote }} && sync --file-system /var/lib
   throttle: 1
   loop: "{{ __versions_images.results | rejectattr('rc', 'eq', 0) | map(attribute='item') }}"
@@ -16,18 +16,18 @@
   changed_when: __versions_pulled.rc == 0
   failed_when: false  # the next task says which could not be had, and why
 
-- name: Assert that the host has them
+- name: Check that the host has the images
   ansible.builtin.assert:
     that: __versions_missing | length == 0
     fail_msg: >-
-      {{ inventory_hostname }} does not have {{ __versions_missing | map(attribute='item') | join(' and ') }}, and cannot pull it:
-      {{ __versions_missing | map(attribute='stderr') | first | default('') | truncate(300) }}. If the registry is down, start it.
-      If the image is gone there too, this version cannot run any more: choose another one of {{ versions_file }}, or have playbooks/images.yml build one.
+      {{ inventory_hostname }} does not have {{ __versions_missing | map(attribute='item') | join(' and ') }} and cannot pull it: {{ __versions_missing |
+      map(attribute='stderr') | first | default('') | truncate(300) }}. If the registry is down, start it. If the registry has lost the image too, choose
+      another version from {{ versions_file }}, or build one with playbooks/images.yml.
     quiet: true
   vars:
     __versions_missing: "{{ __versions_pulled.results | rejectattr('rc', 'eq', 0) | list }}"
 
-- name: Give them a name, as well as those that run
+- name: Tag the current and target images
   ansible.builtin.command: docker image tag {{ item.value | quote }} holdfast/{{ item.key }}:{{ (item.value | split(':') | last)[:12] }}
   loop: "{{ (__versions_to.images | dict2items + __versions_from.images | dict2items) | unique }}"
   loop_control:

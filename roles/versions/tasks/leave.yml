@@ -1,5 +1,5 @@
 # A run went back from versions_running: written down, so that no playbook brings it again by itself.
-- name: Write that a run went back from it
+- name: Mark the version as rolled back
   ansible.builtin.copy:
     content: "{{ __versions_header ~ {'versions': {'vars': {'known': __versions_now}}} | to_nice_yaml(indent=2, sort_keys=false) }}"
     dest: "{{ versions_file }}"

@@ -1,8 +1,8 @@
 # Gives the fact __versions_here: what runs on this host, and what the inventory comes to. Changes nothing.
-- name: Read which version the host was given
+- name: Read the host's configured version
   ansible.builtin.include_role: {name: app, tasks_from: version}
 
-- name: Read which images run
+- name: List the running images
   ansible.builtin.command:
     argv:
       - docker
@@ -16,6 +16,6 @@
   changed_when: false
   check_mode: false
 
-- name: Record what runs
+- name: Record the running version
   ansible.builtin.set_fact:
     __versions_here: "{{ __versions_seen.stdout_lines | versions_here(__app_version.given) }}"

@@ -1,8 +1,8 @@
-- name: Read which version runs
+- name: Read the running version
   ansible.builtin.import_tasks: look.yml
 
-- name: Choose the version that is meant
+- name: Select the target version
   ansible.builtin.import_tasks: choose.yml
 
-- name: Compute what would change
+- name: Plan the rollout
   ansible.builtin.import_tasks: plan.yml

@@ -1,13 +1,13 @@
 # After a playbook has brought every host to one version: it is written down, as runbooks do.
-- name: Read which version runs
+- name: Read the running version
   ansible.builtin.import_tasks: look.yml
 
-- name: Record which one it is
+- name: Identify the version
   ansible.builtin.set_fact:
     __versions_noted: "{{ __versions_hosts | versions_running(versions_known, versions_locked) }}"
   run_once: true
 
-- name: Write it down, if all hosts have it
+- name: Record it if every host runs it
   ansible.builtin.include_tasks: record.yml
   vars:
     __versions_images: "{{ __versions_hosts.values() | map(attribute='images') | unique }}"

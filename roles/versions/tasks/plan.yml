@@ -1,14 +1,14 @@
 # After choose.yml, when the host has the variables of what it is to run. Gives the facts __versions_to, and __versions_behind: which images this host has
 # still to get. Changes nothing.
-- name: Read which version the host is to have
+- name: Resolve the host's target version
   ansible.builtin.include_role: {name: app, tasks_from: version}
 
-- name: Record what the host has still to get
+- name: Determine which images the host needs
   ansible.builtin.set_fact:
     __versions_wanted: "{{ __app_version.wanted }}"
     __versions_behind: "{{ __versions_here | versions_behind(__app_version.wanted.version, versions_images) }}"
 
-- name: Record what is to run everywhere
+- name: Determine the target version and the first host
   ansible.builtin.set_fact:
     __versions_to: "{{ __versions_found or (__versions_all_wanted | versions_made(versions_images, versions_locked)) }}"
     __versions_any: "{{ __versions_changed | length > 0 }}"
@@ -18,7 +18,7 @@
       {{ ansible_play_hosts | map('extract', hostvars) | rejectattr('__versions_behind', 'eq', []) | map(attribute='inventory_hostname') | list }}
   run_once: true
 
-- name: Write the plan
+- name: Show the plan
   ansible.builtin.debug:
     msg: "{{ __versions_lines }}"
   run_once: true

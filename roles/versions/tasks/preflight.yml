@@ -1,2 +1,2 @@
-- name: Assert that the inventory has no settings from which a run went back
+- name: Refuse settings that were rolled back
   ansible.builtin.import_tasks: agreed.yml

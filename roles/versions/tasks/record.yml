@@ -1,5 +1,5 @@
 # Every host runs versions_running: written down, so that there is a way back to it. Changes nothing on hosts.
-- name: Write which versions ran
+- name: Update the version history
   ansible.builtin.copy:
     content: "{{ __versions_header ~ {'versions': {'vars': {'known': __versions_now}}} | to_nice_yaml(indent=2, sort_keys=false) }}"
     dest: "{{ versions_file }}"

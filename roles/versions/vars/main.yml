@@ -15,16 +15,16 @@ __versions_lines: >-
   {%- set _ = lines.append(name ~ ': ' ~ __versions_from.settings.all[name] | default('not set') ~ ' becomes ' ~ value) -%}
   {%- endfor -%}
   {%- for one in versions_known if one.left is defined and one.version == __versions_to.version -%}
-  {%- set _ = lines.append('A run went back from this version at ' ~ one.left.at ~ ': ' ~ one.left.why) -%}
+  {%- set _ = lines.append('This version was rolled back at ' ~ one.left.at ~ ': ' ~ one.left.why) -%}
   {%- endfor -%}
   {%- endif -%}
   {{ lines }}
 
 # As an inventory without hosts, so that a release which does not know the file passes over it.
 __versions_header: |
-  # Which versions ran, the newest first, and from which a run went back. runbooks/deploy.yml, roll_back.yml and playbooks/zones.yml write it: commit it.
+  # Version history with rollbacks, newest first. Written by runbooks/deploy.yml, roll_back.yml and playbooks/zones.yml. Commit it.
 
 # Why a run went back: what its operator said, or what its clients saw.
 __versions_reason: >-
   {{ versions_why or (lookup('ansible.builtin.file', versions_judged_file, errors='ignore') | default('{}', true) | from_json).worse | default([]) | join('. ')
-     or 'a host did not get it running' }}
+     or 'it failed to start on a host' }}

@@ -99,7 +99,7 @@ def test_what_gdnsd_does_not_accept_does_not_land(server):
 
 def test_what_gdnsd_does_not_take_over_is_put_back(server):
     (failing := Path(f"{server.called}.fails")).touch()
-    with pytest.raises(MODULE.Refused, match=r"files from before are back"):
+    with pytest.raises(MODULE.Refused, match=r"rolled back"):
         server.serve("west", 2, moves=True)
     assert (server.state(), server.left_over()) == (EAST, [])
     assert server.calls() == ["reload-zones", "reload-zones"], "the old zone is loaded again"
@@ -124,7 +124,7 @@ def test_a_full_disk_leaves_everything(server, monkeypatch):
 
 def test_a_server_that_is_down_is_not_moved_but_made_ready(server):
     server.unit = "inactive"
-    with pytest.raises(MODULE.Refused, match=r"does not run"):
+    with pytest.raises(MODULE.Refused, match=r"systemctl status gdnsd"):
         server.serve("west", 2, moves=True)
     assert server.state() == EAST
     assert server.serve(config="more edges\n")["changed"]
@@ -185,7 +185,7 @@ def test_a_server_that_waits_at_its_gate_is_moved_and_starts(server):
     assert server.serve("west", 2, moves=True)["changed"]
     assert (server.state(), server.calls()) == (WEST, ["gdnsd"])
     Path(f"{server.called}.fails").touch()
-    with pytest.raises(MODULE.Refused, match=r"files from before are back"):
+    with pytest.raises(MODULE.Refused, match=r"rolled back"):
         server.serve("east", 3, moves=True)
     assert (server.state(), server.left_over()) == (WEST, [])
 
@@ -204,7 +204,7 @@ def test_a_new_server_begins_with_what_another_one_knows(server, known, expected
 
 
 def test_two_regions_under_one_epoch_are_left_to_an_operator(server):
-    with pytest.raises(MODULE.Refused, match=r"Find out which region serves"):
+    with pytest.raises(MODULE.Refused, match=r"Find out which region is active"):
         server.serve(known=("west", 1))
     assert (server.state(), server.calls(), server.left_over()) == (EAST, [], [])
     # The cure of that message: written by hand on the one that is wrong, then run for it alone.

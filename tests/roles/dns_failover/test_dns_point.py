@@ -86,11 +86,11 @@ def servers(tmp_path):
 def test_an_epoch_that_somebody_passed_names_the_argument_that_goes_on(servers):
     servers.hold("one", "east", 1000)
     code, said = servers.move()
-    assert code != 0 and "Epoch 2 is below 1000, which this server holds for region east: somebody moved the names since." in said, said
+    assert code != 0 and "Epoch 2 is below 1000" in said, said
     assert "one region east, epoch 1000" in said and servers.held("one") == ("east", 1000), said
     servers.hold("two", "east", 1000)  # what playbooks/names.yml does
     assert servers.move()[0] != 0, "and then the same runbook again is refused as before"
-    [argument] = set(re.findall(r"start the same runbook again with -e (\S+=\d+):", said))
+    [argument] = set(re.findall(r"the same runbook with -e (\w+=\d+)", said))
     assert servers.move("-e", argument)[0] == 0
     assert servers.held("one") == servers.held("two") == ("west", 1001)
 
@@ -107,8 +107,8 @@ def test_a_server_that_cannot_take_the_files_is_mended_and_the_same_runbook_goes
     """Over both ways to run a module, each of which finds in its own way what modules share."""
     (servers.place / "one/stuck").touch()
     code, said = servers.move(strategy=strategy)
-    assert code != 0 and "The files from before are back" in said, said
-    assert "Mend this server, run playbooks/names.yml" in said and "dns_failover_epoch=" not in said, said
+    assert code != 0 and "rolled back" in said, said
+    assert "run playbooks/names.yml" in said and "dns_failover_epoch=" not in said, said
     (servers.place / "one/stuck").unlink()
     assert servers.move(strategy=strategy)[0] == 0
     assert servers.held("one") == servers.held("two") == ("west", 2)

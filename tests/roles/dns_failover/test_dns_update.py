@@ -143,7 +143,7 @@ def test_a_clock_that_is_off_is_named(named, monkeypatch):
 
 
 def test_a_server_without_the_zone_is_named(named):
-    assert "has no zone for epoch.kv.elsewhere.: it says REFUSED" in refused(named, zone="elsewhere", domain="kv.elsewhere")
+    assert "has no zone for epoch.kv.elsewhere. (REFUSED)" in refused(named, zone="elsewhere", domain="kv.elsewhere")
     assert "or dns_failover_update_zone" in refused(named, "west", 2, zone="kv.example")
 
 
@@ -152,12 +152,12 @@ def test_what_somebody_wrote_by_hand_is_not_guessed_at(named):
     update.use_tsig(dns.tsig.Key("mover", MOVER, "hmac-sha256"))
     update.add("epoch.kv", 3, "TXT", '"west 9"')
     dns.query.tcp(update, "127.0.0.1", port=named.port)
-    assert "and not one text like" in refused(named, "west", 10)
+    assert "not a single string" in refused(named, "west", 10)
 
 
 def test_a_server_that_is_down_leaves_the_old_answer_and_the_same_run_goes_on(named):
     named.stop()
-    with pytest.raises(MODULE.Refused, match=r"gives no answer on TCP port \d+.*Nothing was changed. Start it, or open the way"):
+    with pytest.raises(MODULE.Refused, match=r"TCP port \d+.*Nothing was changed"):
         named.apply("west", 2)
     named.start()
     assert named.shows() == EAST
@@ -187,7 +187,7 @@ def test_when_every_answer_gets_lost_nobody_claims_to_know(named, monkeypatch):
         return real(message, *arguments, **options)
 
     monkeypatch.setattr(dns.query, "tcp", tcp)
-    assert "It is not known whether it took the update" in refused(named, "west", 2)
+    assert "not known whether" in refused(named, "west", 2)
 
 
 def test_a_forged_answer_does_not_count(named, monkeypatch):
@@ -200,7 +200,7 @@ def test_a_forged_answer_does_not_count(named, monkeypatch):
         return answer
 
     monkeypatch.setattr(dns.query, "tcp", tcp)
-    assert "answers without a signature" in refused(named, "west", 2)
+    assert "without a signature" in refused(named, "west", 2)
 
 
 def test_a_server_that_has_not_fetched_the_zone_is_named(named):

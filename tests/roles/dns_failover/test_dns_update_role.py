@@ -73,7 +73,7 @@ def test_the_role_serves_moves_refuses_and_keeps_the_secret_to_itself(blank):
         assert play.run(verb)[0] == 0
     for verb in ("check_point", "point"):
         code, said = play.run(verb, **west | {"dns_failover_region": "east"})
-        assert code != 0 and "-e dns_failover_epoch=3: it goes on where it was" in said and blank.shows() == WEST, said
+        assert code != 0 and "-e dns_failover_epoch=3." in said and blank.shows() == WEST, said
     code, said = play.run("point", "-vvv", **west | {"dns_failover_epoch": 3}, dns_failover_update_key_secret=OTHER)
     assert code != 0 and "is not the secret that" in said and OTHER not in said and blank.shows() == WEST, said
 

@@ -79,11 +79,11 @@ def test_zones_in_the_middle_leave_where_the_others_keep_their_numbers():
     ("running", "wanted", "gone", "said"),
     [
         (regions("abc"), regions("abcd"), [], "has 4 nodes"),
-        (regions("abc"), regions("abc"), [], "has the nodes that run"),
-        ({}, regions("abc"), [], "Before the first deploy"),
+        (regions("abc"), regions("abc"), [], "already matches"),
+        ({}, regions("abc"), [], "playbooks/site.yml"),
         (regions("abcde", ""), regions("abc"), [], "west was never deployed"),
         (regions("abc", ""), regions("abc", "", a=4, b=5, c=6), [], "No node would stay"),
-        (regions("abcde"), regions("abc"), [at("a")], "Give addresses of hosts that leave"),
+        (regions("abcde"), regions("abc"), [at("a")], "not a departing host"),
     ],
 )
 def test_what_cannot_be_done_is_refused(running, wanted, gone, said):

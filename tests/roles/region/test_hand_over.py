@@ -69,13 +69,13 @@ def test_nothing_is_fenced_while_a_copy_is_not_seen(tmp_path, monkeypatch, peer)
     """The hosts of the other region may see this one all the same."""
     code, asked, said = hand_over(tmp_path, monkeypatch, peers=(COPY, peer))
     assert code != 0 and asked == [], said
-    assert "east does not see db_g2 of west" in said and "Nothing was moved." in said
+    assert "east does not see db_g2 in west" in said and "Nothing was switched." in said
 
 
 def test_a_region_whose_copies_are_late_serves_again(tmp_path, monkeypatch):
     code, asked, said = hand_over(tmp_path, monkeypatch, fence=LATE, unfence=OPEN)
     assert code != 0 and asked == ["fence", "fence", "unfence"], said
-    assert "not shown within 10 s by the other region's db_g2 Nothing was moved, and east serves again." in said
+    assert "not shown within 10 s by the other region's db_g2 Nothing was switched, and east is serving again." in said
 
 
 def test_a_node_that_does_not_vote_afterwards_is_named(tmp_path, monkeypatch):
@@ -87,8 +87,8 @@ def test_a_node_that_does_not_vote_afterwards_is_named(tmp_path, monkeypatch):
 def test_a_region_that_cannot_be_opened_again_is_said_to_refuse(tmp_path, monkeypatch):
     code, asked, said = hand_over(tmp_path, monkeypatch, fence=LATE, unfence=SHUT)
     assert code != 0 and asked == ["fence", "fence", "unfence"], said
-    assert "east STILL REFUSES ALL CLIENTS, at region epoch 7" in said and "only no node of the other region shows" in said
-    assert "holdfast region unfence --epoch 7 --confirm east" in said and "and east serves again" not in said
+    assert "east STILL REFUSES ALL CLIENTS" in said and "only no node of the other region shows" in said
+    assert "holdfast region unfence --epoch 7 --confirm east" in said and "east is serving" not in said
 
 
 @pytest.mark.parametrize(
@@ -97,7 +97,7 @@ def test_a_region_that_cannot_be_opened_again_is_said_to_refuse(tmp_path, monkey
 def test_a_fence_that_was_never_begun_closes_nothing(tmp_path, monkeypatch, answer):
     code, asked, said = hand_over(tmp_path, monkeypatch, fence=answer)
     assert code != 0 and asked == ["fence"], said
-    assert f"{answer[2]} Nothing was moved, and east serves." in said
+    assert f"{answer[2]} Nothing was switched, and east is serving." in said
 
 
 def test_a_service_that_stopped_meanwhile_does_not_keep_the_region_closed(tmp_path, monkeypatch):
@@ -109,7 +109,7 @@ def test_a_service_that_stopped_meanwhile_does_not_keep_the_region_closed(tmp_pa
     monkeypatch.setattr("test_hand_over.DOCKER", killed)
     code, asked, said = hand_over(tmp_path, monkeypatch, **answers)
     assert code != 0 and asked == ["fence", "fence", "fence by run", "unfence by run"], said
-    assert "The fence did not end in time. Nothing was moved, and east serves again." in said
+    assert "Fencing timed out. Nothing was switched, and east is serving again." in said
 
 
 @pytest.mark.parametrize(("entry", "waits"), [("fence", False), ("come_back", True)])
@@ -119,4 +119,4 @@ def test_a_busy_host_is_waited_for_only_while_no_client_waits(tmp_path, monkeypa
     (tmp_path / "timeout").chmod(0o755)
     code, _asked, said = hand_over(tmp_path, monkeypatch, entry=entry, fence=FENCED)
     assert (code == 0) == waits, said
-    assert ("The fence did not end within 20 s on one" in said) != waits, said
+    assert ("within 20 s on one" in said) != waits, said

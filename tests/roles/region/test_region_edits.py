@@ -90,7 +90,7 @@ def deployed(tmp_path):
 def test_two_zones_more_are_refused_before_anything_is_touched(deployed):
     hosts = deployed(THREE)
     went_on, said = hosts.site(FIVE)
-    assert not went_on and "the inventory adds db_g4, db_g5; by their own records the nodes are db_g1, db_g2, db_g3" in said, said
+    assert not went_on and "the inventory adds db_g4, db_g5; according to their guards the nodes are db_g1, db_g2, db_g3" in said, said
     assert hosts.site(THREE[::-1][1:] + THREE[2:])[0] is False, "the first two have changed places"
     assert hosts.site(THREE)[0]
 
@@ -109,7 +109,7 @@ def test_an_upgrade_of_nodes_without_a_record_and_an_edit_in_one_run(deployed):
     for place in (hosts.place / "a/db_g1", hosts.place / "b/db_g2", hosts.place / "c/db_g3"):
         subprocess.run(["redis-cli", "-p", place.read_text(), "hdel", "holdfast:guard", "nodes"], check=True, capture_output=True)
     went_on, said = hosts.site(FIVE)
-    assert not went_on and "adds db_g4, db_g5; by what the service was started with the nodes are db_g1, db_g2, db_g3" in said, said
+    assert not went_on and "adds db_g4, db_g5; according to the service's settings the nodes are db_g1, db_g2, db_g3" in said, said
     assert hosts.site(THREE)[0]
 
 
@@ -128,7 +128,7 @@ def test_a_runbook_refuses_an_edit_that_was_never_deployed_before_it_closes_anyt
     }
     (hosts.place / "status").write_text(json.dumps({"region": "east", "epoch": 1, "nodes": dict.fromkeys(FIVE, follower), "peers": {}}))
     went_on, said = hosts.site(THREE, tasks="plan")
-    assert not went_on and "has db_g1, db_g2, db_g3 in east, which runs with db_g1, db_g2, db_g3, db_g4, db_g5" in said, said
+    assert not went_on and "db_g1, db_g2, db_g3 in east, but db_g1, db_g2, db_g3, db_g4, db_g5" in said, said
     assert hosts.site(FIVE, tasks="plan")[0]
 
 
@@ -178,7 +178,7 @@ def test_an_edit_names_the_runbook_and_no_playbook_runs_in_the_middle_of_it():
     [said] = edits(says(*THREE), names=FIVE)
     assert "runbooks/change_zones.yml" in said
     [said] = edits(says(*FIVE), says(*FIVE, changing=True), names=FIVE)
-    assert "A change of zones was begun" in said
+    assert "zone change is in progress" in said
 
 
 def test_the_latest_record_counts():
@@ -189,9 +189,9 @@ def test_the_latest_record_counts():
 
 def test_a_host_of_another_region_and_a_node_that_runs_elsewhere():
     [said] = edits(says(*THREE, region="west"))
-    assert "a belongs to region west" in said and "the inventory has it in east" in said
+    assert "a was deployed in region west" in said and "the inventory has it in east" in said
     [said] = edits(says(*THREE, guards={"db_g2": guard()}))
-    assert "db_g2 runs on a, and the inventory has it on b" in said and "docker stop db_g2" in said
+    assert "db_g2 runs on a, but the inventory has it on b" in said and "docker stop db_g2" in said
 
 
 def test_the_other_region_is_left_out_only_while_this_one_serves():
@@ -205,5 +205,5 @@ def test_the_other_region_is_left_out_only_while_this_one_serves():
         *(says(*THREE, guards={"db_g1": guard(**more)}) for more in ({"region": "west"}, {"state": "fenced"}, {"confirmed": False})),
     ):
         [said] = edits(one, others=[])
-        assert "no other region beside east any more" in said
+        assert "only the region east" in said
         assert edits(one) == []

@@ -158,8 +158,8 @@ def test_what_no_argument_resolves_is_refused_without_suggesting_one(nodes, opti
     ("nodes", "peers", "said"),
     [
         ([primary("west", 3)] * 3, [primary("east", 3)] * 3, "both regions claim"),
-        ([primary("west", 4)] * 3, [GONE] * 3, "serves already"),
-        ([primary("west", 4)] * 3, [primary("east", 3)] * 3, "serves already"),
+        ([primary("west", 4)] * 3, [GONE] * 3, "already active"),
+        ([primary("west", 4)] * 3, [primary("east", 3)] * 3, "already active"),
     ],
 )
 def test_what_is_refused(nodes, peers, said):
@@ -173,7 +173,7 @@ def test_a_node_that_was_given_up_is_not_waited_for():
 
 def test_a_planned_change_needs_every_link():
     assert plan(status([replica(), replica(link="down"), replica()]))["refusals"] == []
-    assert "db_g2 of west does not follow east" in plan(status([replica(), replica(link="down"), replica()]), planned=True)["refusals"][0]
+    assert "db_g2 in west is not replicating" in plan(status([replica(), replica(link="down"), replica()]), planned=True)["refusals"][0]
 
 
 @pytest.mark.parametrize(
@@ -191,8 +191,8 @@ def test_an_interrupted_run_goes_on_under_its_own_epoch(nodes, peers):
 def test_who_serves_before_a_planned_change():
     serving = status([primary("west", 4)] * 3, [primary("east", 4, "fenced")] * 3)
     assert region.region_serves(serving, "east") == []
-    assert "east serves already" in region.region_serves(status(), "east")[0]
-    assert "does not serve" in region.region_serves(status(peers=[GONE] * 3), "east")[0]
+    assert "east is already active" in region.region_serves(status(), "east")[0]
+    assert "no quorum" in region.region_serves(status(peers=[GONE] * 3), "east")[0]
     assert "both regions claim" in region.region_serves(status([primary("west")] * 3), "east")[0]
 
 
@@ -229,7 +229,7 @@ def test_a_promotion_that_is_not_settled_is_repeated_under_its_epoch(third):
     ],
 )
 def test_a_promotion_that_is_being_settled_and_a_restore_are_nothing_to_take_over(nodes):
-    assert "serves already" in plan(status(nodes, [GONE] * 3, epoch=4))["refusals"][0]
+    assert "already active" in plan(status(nodes, [GONE] * 3, epoch=4))["refusals"][0]
 
 
 def test_a_fence_that_was_taken_back_but_for_one_node_is_over():
@@ -248,7 +248,7 @@ def test_a_node_that_was_being_healed_as_its_region_was_lost_is_no_promotion_tha
 
 def test_a_returned_region_that_was_fenced_too_high_is_no_change_that_was_begun():
     made = plan(status([primary("west", 5, "fenced")] * 3, [primary("east", 3)] * 3, epoch=5))
-    assert "dr_follow.yml -e to=west" in made["refusals"][0]
+    assert "run dr_follow -i INVENTORY -e to=west" in made["refusals"][0]
 
 
 SHOWS = replica(400.0, state="fenced", region_epoch=4, link="down")
@@ -271,7 +271,7 @@ def test_a_copy_that_shows_the_fence_lacks_nothing_however_long_ago_it_was_while
 def test_a_fence_that_only_copies_show_may_have_been_taken_back(peers, epoch):
     made = plan(status([SHOWS] * 3, peers, epoch=4))
     assert (made["epoch"], made["lag_seconds"]) == (epoch, 400.0)
-    assert "The copies show a fence: if east was not let serve again since, nothing is lacking." in made["refusals"][0]
+    assert "unless east was unfenced" in made["refusals"][0]
 
 
 def test_a_region_that_cannot_be_asked_may_have_gone_on_under_higher_epochs():
@@ -284,7 +284,7 @@ def test_a_region_that_cannot_be_asked_may_have_gone_on_under_higher_epochs():
 
 def test_a_returned_region_is_no_copy():
     made = plan(status([primary("west", 2, "fenced")] * 3, [primary("east", 3)] * 3))
-    assert "dr_follow.yml -e to=west" in made["refusals"][0]
+    assert "run dr_follow -i INVENTORY -e to=west" in made["refusals"][0]
 
 
 def test_a_copy_that_was_cut_loose_is_as_old_as_its_heartbeat():
@@ -294,7 +294,7 @@ def test_a_copy_that_was_cut_loose_is_as_old_as_its_heartbeat():
 
 def test_without_a_readable_guard_the_epoch_is_unknown():
     blank = replica(region=None, region_epoch=None, state=None)
-    assert "not known" in plan(status([blank] * 3, [GONE] * 3, epoch=0))["refusals"][0]
+    assert "epoch is unknown" in plan(status([blank] * 3, [GONE] * 3, epoch=0))["refusals"][0]
 
 
 def test_a_region_is_not_followed_while_one_of_its_primaries_is_down():

@@ -69,7 +69,7 @@ def test_once_a_node_votes_under_the_new_epoch_nothing_is_put_back(without: str)
     begun = OPEN | {"adopt": 7, "without": list(without)}
     made = plan([begun], status(7, "member", "member", "member", history=7), without=without)
     assert (made["refusals"], made["adopted"], made["serves"], made["adopt"]) == ([], True, True, 7)
-    assert "nothing is exchanged" in made["lines"][0]
+    assert "swap no more data" in made["lines"][0]
     half = plan([begun], status(7, "promoted", "recovering", "recovering", history=7), without=without)
     assert (half["adopted"], half["serves"], half["voting"]) == (True, False, False)
     for third in ("recovering", "promoted"):
@@ -86,8 +86,8 @@ def test_nodes_that_only_vote_at_the_epoch_were_not_put_back(history: dict[str, 
     made = plan([OPEN], now)
     assert (made["refusals"], made["run"], made["adopted"], made["serves"], made["voting"]) == ([], "r2", False, False, True)
     assert (made["fence"], made["adopt"]) == (8, 9)
-    assert "all its nodes get the state of" in made["lines"][0]
-    assert "run r2 has begun" in plan([OPEN], now, to="2026-05-01T10:15:00Z")["refusals"][0]
+    assert "restore all its nodes" in made["lines"][0]
+    assert "Run r2 started" in plan([OPEN], now, to="2026-05-01T10:15:00Z")["refusals"][0]
     assert plan([OPEN], now, to="", abandon="r2")["refusals"] == []
 
 
@@ -109,17 +109,17 @@ def test_nodes_may_be_given_up_on_the_way_and_not_be_taken_back() -> None:
     assert plan([begun], FENCED, without="c")["refusals"] == []
     assert plan([OPEN], FENCED, without="c")["refusals"] == []
     [why] = plan([begun], FENCED)["refusals"]
-    assert f'-e to={TO} -e \'{{"without": ["c"]}}\'' in why, why
+    assert f"-e to={TO} -e without=c" in why, why
 
 
 def test_a_run_can_be_given_up_until_it_was_carried_out() -> None:
     made = plan([OPEN], FENCED, to="", abandon="r2")
     assert (made["refusals"], made["run"], made["abandon"], made["fence"], made["followers"]) == ([], "r2", "r2", 6, [])
-    assert "serves again as it was" in made["lines"][0]
+    assert "lift its fence" in made["lines"][0]
     half = plan([OPEN], status(6, "member", "fenced", "fenced"), to="", abandon="r2")
     assert (half["voting"], half["fence"]) == (True, 6), "nodes that are left under that fence"
-    assert "-e undo=r2 takes it back" in plan([OPEN], status(7, *["member"] * 3, history=7), to="", abandon="r2")["refusals"][0]
-    assert "did not end: none" in plan([ENDED], to="", abandon="r1")["refusals"][0]
+    assert "-e undo=r2" in plan([OPEN], status(7, *["member"] * 3, history=7), to="", abandon="r2")["refusals"][0]
+    assert "run is: none" in plan([ENDED], to="", abandon="r1")["refusals"][0]
     given_up = {"run": "r2", "to": "", "undo": "", "fence": 6, "ended": True, "abandoned": True}
     assert "no such restore is recorded" in plan([OPEN, given_up], to="", undo="r2")["refusals"][0]
 
@@ -132,19 +132,19 @@ def test_the_inverse_names_the_epoch_at_which_the_data_of_before_was_fenced() ->
 @pytest.mark.parametrize(
     ("given", "why"),
     [
-        ({"records": [], "to": ""}, "give -e to="),
-        ({"records": [ENDED], "undo": "r1"}, "and not both"),
-        ({"records": [], "to": "newest"}, "Write one moment for all nodes"),
-        ({"records": [], "to": "2026-05-01T10:14:59"}, "Write one moment for all nodes"),
-        ({"records": [OPEN], "to": "2026-05-01T10:15:00Z"}, f"run r2 has begun.*with -e to={TO}"),
-        ({"records": [OPEN, ENDED], "to": "", "undo": "r1"}, "run r2 has begun"),
+        ({"records": [], "to": ""}, "-e to=<time>"),
+        ({"records": [ENDED], "undo": "r1"}, "exactly one"),
+        ({"records": [], "to": "newest"}, "one UTC time"),
+        ({"records": [], "to": "2026-05-01T10:14:59"}, "one UTC time"),
+        ({"records": [OPEN], "to": "2026-05-01T10:15:00Z"}, f"Run r2 started.*with -e to={TO}"),
+        ({"records": [OPEN, ENDED], "to": "", "undo": "r1"}, "Run r2 started"),
         ({"records": [ENDED], "to": "", "undo": "r9"}, "no such restore is recorded. Recorded: r1"),
-        ({"records": [ENDED, BACK], "to": "", "undo": "r1"}, "run r3 has taken r1 back already.*-e undo=r3"),
-        ({"records": [], "status": STATUS | {"nodes": NODES | {"c": node(epoch=4)}}}, r'c holds data of an older.*"without": \["c"\]'),
-        ({"records": [], "status": AWAY}, r'c does not answer.*"without": \["c"\]'),
+        ({"records": [ENDED, BACK], "to": "", "undo": "r1"}, "already rolled back r1.*-e undo=r3"),
+        ({"records": [], "status": STATUS | {"nodes": NODES | {"c": node(epoch=4)}}}, "older region epoch.*-e without=c"),
+        ({"records": [], "status": AWAY}, "c is unreachable.*-e without=c"),
         ({"records": [], "status": STATUS | {"peers": {name: {"reachable": False} for name in "abc"}}}, "0 of 3 nodes.*accept_unseen=east"),
-        ({"records": [], "without": "bc"}, "no majority"),
-        ({"records": [], "status": STATUS | {"epoch": 0}}, "epoch is not known"),
+        ({"records": [], "without": "bc"}, "no quorum"),
+        ({"records": [], "status": STATUS | {"epoch": 0}}, "epoch is unknown"),
     ],
 )
 def test_what_is_refused_names_cause_and_cure(given: dict[str, Any], why: str) -> None:
