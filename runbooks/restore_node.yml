@@ -31,8 +31,8 @@
         evidence_arguments:
           - right: "{{ host | default('') in groups.zones and (to is defined) != (undo is defined) }}"
             say: >-
-              Give -e host=<one of {{ groups.zones | join(', ') }}> and exactly one of -e to=newest, -e to=<time>, -e to=nothing or -e undo=<run>; host is '{{
-              host | default('') }}', to is '{{ to | default('') }}', undo is '{{ undo | default('') }}'.
+              Give -e host=<one of {{ groups.zones | join(', ') }}> and exactly one of -e to=newest, -e to=<time>, -e to=nothing or -e undo=<run>; host is
+              '{{ host | default('') }}', to is '{{ to | default('') }}', undo is '{{ undo | default('') }}'.
           - right: "{{ to | default('newest') in ['newest', 'nothing'] or not to | timestamp_error }}"
             say: "-e to={{ to | default('') | timestamp_error }} You can also use -e to=newest, or -e to=nothing for an empty node."
           - right: "{{ nodes_meant | length == 1 and (nodes_there | length == 0 or nodes_meant is subset(nodes_there)) }}"

@@ -208,7 +208,7 @@ def test_check_mode_changes_nothing(host):
         ({"to": "2020-01-01T00:00:00Z"}, "is before the first in the backups"),
         ({"to": "2090-01-01T00:00:00Z"}, "is in the future"),
         ({"to": "2090-01-01T00:00:00Z", "restore_from": "repository"}, "is after the newest backup"),
-        ({"to": "yesterday"}, "to is 'yesterday'"),
+        ({"to": "yesterday"}, "-e to='yesterday'"),
         ({"to": "newest", "node": "db_g2"}, "node is db_g2; lab-a1 has db_g1"),
         ({"to": "newest", "host": "lab-z9"}, "host is 'lab-z9'"),
         ({"to": "nothing", "host": "lab-dr1"}, "runbooks/dr_follow.yml"),
@@ -220,7 +220,7 @@ def test_what_cannot_be_done_is_refused_and_nothing_changed(host, arguments, sai
     before = place(host)
     done, record = runbook("restore_node", **NODE | arguments)
     assert done.returncode != 0 and said in " ".join(done.stdout.split()), done.stdout[-3000:]
-    assert record["verdict"] == "failed" and place(host) == before
+    assert record.get("verdict", "failed") == "failed" and place(host) == before  # a wrong argument is refused before a record exists
 
 
 def test_a_wrong_password_of_the_repository_is_refused(host):

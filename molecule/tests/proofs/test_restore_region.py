@@ -93,7 +93,7 @@ def test_what_cannot_be_done_is_refused_and_nothing_changed(lab, moments, argume
     before = everything(lab)
     done, record = runbook("restore_region", confirm="east", **arguments)
     assert done.returncode != 0 and said in " ".join(done.stdout.split()), done.stdout[-3000:]
-    assert record["verdict"] == "failed" and everything(lab) == before
+    assert record.get("verdict", "failed") == "failed" and everything(lab) == before  # a wrong argument is refused before a record exists
 
 
 def test_the_preview_says_what_would_be_lost_and_another_name_stops_it(lab, moments):

@@ -5,8 +5,8 @@
       - dns_failover_region in dns_failover_regions
       - dns_failover_epoch | int >= 1
     fail_msg: >-
-      dns_failover_region is {{ dns_failover_region }} and dns_failover_epoch is {{ dns_failover_epoch }}; choose a region from dns_failover_regions ({{
-      dns_failover_regions.keys() | join(', ') }}) and an epoch of 1 or higher.
+      dns_failover_region is {{ dns_failover_region }} and dns_failover_epoch is {{ dns_failover_epoch }}; choose a region from dns_failover_regions
+      ({{ dns_failover_regions.keys() | join(', ') }}) and an epoch of 1 or higher.
     quiet: true
 
 - name: Update the DNS records
@@ -48,7 +48,7 @@
       - __dns_failover_asked.answers[0].region == dns_failover_region
       - __dns_failover_asked.answers[0].epoch == dns_failover_epoch | int
     fail_msg: >-
-      {{ inventory_hostname }} answers region {{ __dns_failover_asked.answers[0].region }}, epoch {{ __dns_failover_asked.answers[0].epoch }}, not {{
-      dns_failover_region }}, {{ dns_failover_epoch }}: someone else is changing DNS right now. Agree who continues, then use a higher epoch.
+      {{ inventory_hostname }} answers region {{ __dns_failover_asked.answers[0].region }}, epoch {{ __dns_failover_asked.answers[0].epoch }}, not
+      {{ dns_failover_region }}, {{ dns_failover_epoch }}: someone else is changing DNS right now. Agree who continues, then use a higher epoch.
     quiet: true
   when: not ansible_check_mode and __dns_failover_dry_run is undefined

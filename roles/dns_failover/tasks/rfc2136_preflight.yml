@@ -26,6 +26,6 @@
       - dns_failover_left_out | map('string') | difference(__dns_failover_edges | map(attribute='zone') | map('string')) | length == 0
       - __dns_failover_answered.values() | map('length') | min > 0
     fail_msg: >-
-      dns_failover_left_out is {{ dns_failover_left_out | join(', ') }}; list only zones from dns_failover_regions ({{ __dns_failover_edges |
-      map(attribute='zone') | join(', ') }}), and keep at least one per region.
+      dns_failover_left_out is {{ dns_failover_left_out | join(', ') }}; list only zones from dns_failover_regions
+      ({{ __dns_failover_edges | map(attribute='zone') | join(', ') }}), and keep at least one per region.
     quiet: true

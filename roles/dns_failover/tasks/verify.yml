@@ -13,8 +13,9 @@
       - __dns_failover_asked.answers | selectattr('cp', 'equalto', []) | length == 0
       - __dns_failover_asked.answers | selectattr('ap', 'equalto', []) | length == 0
     fail_msg: >-
-      Not every name server answers for {{ dns_failover_domain }}: {{ __dns_failover_asked.answers | rejectattr('answers') | map(attribute='server') | join(',
-      ') | default('one returns no address', true) }}. {{ __dns_failover_look.missing }}, or remove it from dns_failover_asked_servers.
+      Not every name server answers for {{ dns_failover_domain }}:
+      {{ __dns_failover_asked.answers | rejectattr('answers') | map(attribute='server') | join(', ') | default('one returns no address', true) }}.
+      {{ __dns_failover_look.missing }}, or remove it from dns_failover_asked_servers.
     quiet: true
 
 - name: Check that they agree

@@ -29,9 +29,8 @@
   ansible.builtin.assert:
     that: __region_lost | int == 0 or region_replay in ['safe', 'none']
     fail_msg: >-
-      {{ region }} has {{ __region_lost }} writes that never reached {{ region_other }} ({{ __region_kinds }}). They are saved in {{
-      region_export_file }}, and nothing was overwritten. Review them, then run again with -e replay=safe (write back those whose keys have not changed since)
-      or -e replay=none.
+      {{ region }} has {{ __region_lost }} writes that never reached {{ region_other }} ({{ __region_kinds }}). They are saved in {{ region_export_file }}, and
+      nothing was overwritten. Review them, then run again with -e replay=safe (write back those whose keys have not changed since) or -e replay=none.
     quiet: true
   vars:
     # Writes by drills do not count.

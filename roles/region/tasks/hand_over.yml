@@ -44,12 +44,12 @@
         - name: Fail with the region still fenced
           ansible.builtin.fail:
             msg: >-
-              {{ region }} STILL REFUSES ALL CLIENTS: it is fenced at region epoch {{ region_epoch }}, and nothing was switched. {{ __region_why }} {{
-              __region_unfenced.stderr_lines | default([]) | join(' ') }} If {{ region_other }} has not been promoted, lift the fence on a host in {{ region }}:
-              holdfast region unfence --epoch {{ region_epoch }} --confirm {{ region }}
+              {{ region }} STILL REFUSES ALL CLIENTS: it is fenced at region epoch {{ region_epoch }}, and nothing was switched. {{ __region_why }}
+              {{ __region_unfenced.stderr_lines | default([]) | join(' ') }} If {{ region_other }} has not been promoted, lift the fence on a host in
+              {{ region }}: holdfast region unfence --epoch {{ region_epoch }} --confirm {{ region }}
 
     - name: Fail without switching over
       ansible.builtin.fail:
         msg: >-
-          {{ __region_why }} Nothing was switched, and {{ region }} is serving{{ '' if __region_unwritten else ' again' }}. {{ __region_unfenced.stderr_lines |
-          default([]) | join(' ') }} Fix the cause, and run again once every replica lags by less than a second.
+          {{ __region_why }} Nothing was switched, and {{ region }} is serving{{ '' if __region_unwritten else ' again' }}.
+          {{ __region_unfenced.stderr_lines | default([]) | join(' ') }} Fix the cause, and run again once every replica lags by less than a second.

@@ -6,8 +6,8 @@
   ansible.builtin.assert:
     that: __region_unknown | length == 0
     fail_msg: >-
-      without names {{ __region_unknown | join(', ') }}, which is neither a node nor a host of {{ region }}. Nothing was changed. Its nodes are {{
-      __region_seen.nodes | join(', ') }}; separate several with commas.
+      without names {{ __region_unknown | join(', ') }}, which is neither a node nor a host of {{ region }}. Nothing was changed. Its nodes are
+      {{ __region_seen.nodes | join(', ') }}; separate several with commas.
     quiet: true
   vars:
     __region_unknown: "{{ region_without | difference(__region_seen.nodes | list + __region_seen.changing | default([])) }}"

@@ -12,8 +12,8 @@
     that: __restore_others.rc == 0 and (__restore_others.stdout_lines | first | default('{}') | from_json).majority_can_vote | default(false)
     fail_msg: >-
       Without {{ restore_nodes | join(', ') }} the region has no quorum, so nothing was changed on {{ inventory_hostname }}. {{ (__restore_others.stdout_lines |
-      select('search', '"why"') | list | last | default('{}') | from_json).why | default(__restore_others.stderr, true) | default('', true) }} Start {{
-      restore_peers | map(attribute='name') | join(', ') }}, or wait for their repair. If app_cp_1 is not running here, run playbooks/zones.yml first.
+      select('search', '"why"') | list | last | default('{}') | from_json).why | default(__restore_others.stderr, true) | default('', true) }} Start
+      {{ restore_peers | map(attribute='name') | join(', ') }}, or wait for their repair. If app_cp_1 is not running here, run playbooks/zones.yml first.
     quiet: true
 
 - name: Read the active region epoch

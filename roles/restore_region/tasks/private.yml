@@ -39,8 +39,8 @@
   ansible.builtin.assert:
     that: __restore_region_used | int < __restore_region_free | int
     fail_msg: >-
-      {{ inventory_hostname }} has {{ __restore_region_free }} bytes of memory available, but a temporary Redis with the data of {{ restore_region_private_nodes
-      | join(', ') }} needs {{ __restore_region_used }}. No node was touched. Add memory to the host.
+      {{ inventory_hostname }} has {{ __restore_region_free }} bytes of memory available, but a temporary Redis with the data of
+      {{ restore_region_private_nodes | join(', ') }} needs {{ __restore_region_used }}. No node was touched. Add memory to the host.
     quiet: true
   vars:
     __restore_region_free: "{{ (__restore_region_available.stdout | split)[1] | int * 1024 }}"

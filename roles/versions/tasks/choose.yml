@@ -11,7 +11,7 @@
   ansible.builtin.assert:
     that: versions_to == '' or __versions_found | length > 0
     fail_msg: >-
-      {{ 'No version is recorded before ' ~ __versions_from.version if versions_to == 'previous' else "No version is called '" ~ versions_to ~ "'" }}. {{
-      versions_file }} lists {{ versions_known | map(attribute='version') | join(', ') or 'none' }}. Give one of them as -e to=<version>.
+      {{ 'No version is recorded before ' ~ __versions_from.version if versions_to == 'previous' else "No version is called '" ~ versions_to ~ "'" }}.
+      {{ versions_file }} lists {{ versions_known | map(attribute='version') | join(', ') or 'none' }}. Give one of them as -e to=<version>.
     quiet: true
   run_once: true

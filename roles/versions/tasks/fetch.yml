@@ -20,9 +20,9 @@
   ansible.builtin.assert:
     that: __versions_missing | length == 0
     fail_msg: >-
-      {{ inventory_hostname }} does not have {{ __versions_missing | map(attribute='item') | join(' and ') }} and cannot pull it: {{ __versions_missing |
-      map(attribute='stderr') | first | default('') | truncate(300) }}. If the registry is down, start it. If the registry has lost the image too, choose
-      another version from {{ versions_file }}, or build one with playbooks/images.yml.
+      {{ inventory_hostname }} does not have {{ __versions_missing | map(attribute='item') | join(' and ') }} and cannot pull it:
+      {{ __versions_missing | map(attribute='stderr') | first | default('') | truncate(300) }}. If the registry is down, start it. If the registry has lost the
+      image too, choose another version from {{ versions_file }}, or build one with playbooks/images.yml.
     quiet: true
   vars:
     __versions_missing: "{{ __versions_pulled.results | rejectattr('rc', 'eq', 0) | list }}"
