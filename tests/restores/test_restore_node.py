@@ -85,5 +85,5 @@ def test_what_is_refused_changes_nothing(restores, faces):
         assert code != 0 and said in told, told
     assert restores.tree() == before and restores.state() == "member"
     code, told = restores.runbook(faces, "--check", to="newest")
-    assert code == 0 and "stop db_g1 of here for a moment" in told, told
+    assert code == 0 and "Stop db_g1 on here" in told, told
     assert restores.tree() == before

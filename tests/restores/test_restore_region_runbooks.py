@@ -72,7 +72,7 @@ def test_a_region_goes_back_and_forth(east: RestoredRegion) -> None:
 
     (east.place / "no_watch").touch()
     code, said = east.play("restore_region", to=to, confirm="east")
-    assert "Container backup_db_g1 does not run" in said, said
+    assert "Container backup_db_g1 is not running" in said, said
     assert (code != 0, east.made()) == (True, []), "no copy of the data is left behind"
     (east.place / "no_watch").unlink()
     code, said = east.play("restore_region", to=to, confirm="west")

@@ -81,7 +81,7 @@ def test_a_region_whose_copies_are_late_serves_again(tmp_path, monkeypatch):
 def test_a_node_that_does_not_vote_afterwards_is_named(tmp_path, monkeypatch):
     missed = [3, "{}", "holdfast region: db_g3: the fence never got there"]
     code, _asked, said = hand_over(tmp_path, monkeypatch, fence=LATE, unfence=missed)
-    assert code != 0 and "serves again. holdfast region: db_g3: the fence never got there" in said
+    assert code != 0 and "serving again. holdfast region: db_g3: the fence never got there" in said
 
 
 def test_a_region_that_cannot_be_opened_again_is_said_to_refuse(tmp_path, monkeypatch):
