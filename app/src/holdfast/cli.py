@@ -34,38 +34,38 @@ def main(argv: list[str] | None = None) -> int:
 
 
 def arguments_parser() -> argparse.ArgumentParser:
-    parser = argparse.ArgumentParser(prog="holdfast", description="Key-value service with a CP and an AP face.")
+    parser = argparse.ArgumentParser(prog="holdfast", description="Multi-zone key-value service (CP and AP modes).")
     parser.add_argument("--version", action="version", version=__version__)
     commands = parser.add_subparsers(dest="command", required=True)
-    commands.add_parser("serve", help="serve HTTP; APP_MODE=cp|ap")
-    commands.add_parser("replicate", help="move AP writes from the other zones to this zone's node")
-    bootstrap = commands.add_parser("bootstrap", help="give blank nodes their guard, once")
-    bootstrap.add_argument("--check", action="store_true", help="say what would be done, change nothing")
-    repair = commands.add_parser("repair", help="heal nodes that lost data from the others and let them vote again")
-    repair.add_argument("nodes", nargs="*", metavar="NODE", help="these nodes")
-    repair.add_argument("--all", action="store_true", help="every node that does not vote")
-    repair.add_argument("--suspect", action="store_true", help="also heal a NODE that votes: its data may be cut")
-    repair.add_argument("--confirm", metavar="REGION", help="no majority is left: the largest version of all nodes")
-    repair.add_argument("--check", action="store_true", help="say what would be done, change nothing")
-    members = commands.add_parser("members", help="let CHANGING_NODES join or leave the region, one at a time")
-    members.add_argument("nodes", nargs="+", metavar="NODE", help="all that the region is to have")
-    members.add_argument("--without", action="append", default=[], metavar="NODE", help="it leaves, and is gone")
-    members.add_argument("--check", action="store_true", help="say what would be done, change nothing")
-    parked = commands.add_parser("parked", help="entries whose version is too far in the future")
+    commands.add_parser("serve", help="run the HTTP service (APP_MODE=cp or ap)")
+    commands.add_parser("replicate", help="replicate AP writes from the other zones to this zone's node")
+    bootstrap = commands.add_parser("bootstrap", help="initialize the guards of empty nodes")
+    bootstrap.add_argument("--check", action="store_true", help="dry run: show the plan, change nothing")
+    repair = commands.add_parser("repair", help="resync nodes that lost data and let them vote again")
+    repair.add_argument("nodes", nargs="*", metavar="NODE", help="nodes to repair")
+    repair.add_argument("--all", action="store_true", help="repair every node that is not voting")
+    repair.add_argument("--suspect", action="store_true", help="repair NODE even if it is voting (incomplete data)")
+    repair.add_argument("--confirm", metavar="REGION", help="last resort without a quorum; may lose writes")
+    repair.add_argument("--check", action="store_true", help="dry run: show the plan, change nothing")
+    members = commands.add_parser("members", help="add or remove the nodes in CHANGING_NODES, one at a time")
+    members.add_argument("nodes", nargs="+", metavar="NODE", help="the full list of nodes after the change")
+    members.add_argument("--without", action="append", default=[], metavar="NODE", help="a permanently lost node")
+    members.add_argument("--check", action="store_true", help="dry run: show the plan, change nothing")
+    parked = commands.add_parser("parked", help="list or restamp future-dated AP entries")
     actions = parked.add_subparsers(dest="action", required=True)
-    actions.add_parser("list", help="show them, on every node")
-    restamp = actions.add_parser("restamp", help="write those of NODE anew, once its clock is right")
-    restamp.add_argument("node", metavar="NODE", help="the node that minted them")
-    restamp.add_argument("--confirm", metavar="NODE", help="do it; without, only say what would be done")
-    compare.add_arguments(commands.add_parser("compare", help="do the nodes of this region hold the same? And heal it"))
-    region_arguments(commands.add_parser("region", help="the other region: show, fence, promote, compare and more"))
-    health.add_arguments(commands.add_parser("health", help="what is wrong anywhere, and the command that comes next"))
-    slow.add_arguments(commands.add_parser("slow", help="which part makes clients wait, with the figures of each"))
-    commands.add_parser("hash-token", help="read a token on stdin, print what api_tokens holds for it")
-    breaker_command.add_arguments(commands.add_parser("breaker", help="force a breaker of a running instance"))
-    probe.add_arguments(commands.add_parser("probe", help="measure: the client of drills, tests and benchmarks"))
-    backup.add_arguments(commands.add_parser("backup", help="back nodes up, restore them to a moment, verify that"))
-    evidence.add_arguments(commands.add_parser("evidence", help="judge a drill by its probe; page, index, metrics"))
+    actions.add_parser("list", help="list future-dated entries on every node")
+    restamp = actions.add_parser("restamp", help="give NODE's entries current versions, after fixing its clock")
+    restamp.add_argument("node", metavar="NODE", help="the node that wrote the entries")
+    restamp.add_argument("--confirm", metavar="NODE", help="repeat NODE to apply; otherwise a dry run")
+    compare.add_arguments(commands.add_parser("compare", help="compare this region's nodes; optionally heal them"))
+    region_arguments(commands.add_parser("region", help="show region status, fence, promote and more"))
+    health.add_arguments(commands.add_parser("health", help="diagnose the deployment and suggest fixes"))
+    slow.add_arguments(commands.add_parser("slow", help="find the component that causes high latency"))
+    commands.add_parser("hash-token", help="hash a token from stdin for api_tokens")
+    breaker_command.add_arguments(commands.add_parser("breaker", help="force a circuit breaker open or closed"))
+    probe.add_arguments(commands.add_parser("probe", help="measure availability, latency, RTO and RPO as a client"))
+    backup.add_arguments(commands.add_parser("backup", help="back up a node, restore it to a point in time, verify"))
+    evidence.add_arguments(commands.add_parser("evidence", help="generate drill reports, their index and metrics"))
     return parser
 
 
@@ -83,7 +83,7 @@ def _serve(_arguments: argparse.Namespace) -> int:
 def _replicate(_arguments: argparse.Namespace) -> int:
     loaded = settings.load(os.environ)
     if loaded.mode != "ap":
-        raise SettingsError("APP_MODE is 'cp': `holdfast replicate` moves AP writes, set it to ap")
+        raise SettingsError("APP_MODE is 'cp', but `holdfast replicate` handles AP writes: set it to ap")
     refused = _check_nodes(loaded)
     if refused:
         return refused
@@ -144,7 +144,7 @@ def _repair(arguments: argparse.Namespace) -> int:
         raise SettingsError(
             f"repair: {', '.join(unknown)} not in NODES"
             if unknown
-            else "repair: give NODE names, or --all (which takes no --suspect)"
+            else "repair: give either NODE names or --all (--suspect cannot be used with --all)"
         )
     from .repair.command import RepairCommand
 
@@ -165,7 +165,7 @@ def _members(arguments: argparse.Namespace) -> int:
 
 
 def _parked(arguments: argparse.Namespace) -> int:
-    """Exit codes: repair.parked.Code."""
+    """Exit codes: Code in repair/parked.py."""
     loaded = _counted_nodes()
     if arguments.action == "restamp" and arguments.node not in loaded.nodes:
         raise SettingsError(f"parked: {arguments.node} is not in NODES: use one of {', '.join(loaded.nodes)}")
@@ -179,7 +179,7 @@ def _parked(arguments: argparse.Namespace) -> int:
 
 
 def _region(arguments: argparse.Namespace) -> int:
-    """Exit codes: Exit of region.command, region.compare_command, region.replay."""
+    """Exit codes: Exit in region/command.py, region/compare_command.py and region/replay.py."""
     if arguments.action == "replay":  # on the control machine, as a client: no settings, no nodes
         from .region.replay import execute
 
@@ -209,7 +209,7 @@ def _hash_token(_arguments: argparse.Namespace) -> int:
     token = sys.stdin.read().removeprefix("\ufeff").strip()
     if len(token) < MIN_TOKEN:
         print(
-            f"holdfast: the token on stdin has fewer than {MIN_TOKEN} characters: make one with openssl rand -hex 32",
+            f"holdfast: the token on stdin must have {MIN_TOKEN} or more characters: use openssl rand -hex 32",
             file=sys.stderr,
         )
         return 2

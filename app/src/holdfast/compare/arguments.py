@@ -5,14 +5,14 @@ from __future__ import annotations
 import argparse
 
 EPILOG = """\
-It compares the nodes of this region with each other. `holdfast region compare` compares this region with the other one.
-exit codes: 0 alike, 2 wrong usage or settings, 3 a node could not be read, 4 they differ
+Compares the nodes of this region with each other. To compare two regions, use `holdfast region compare`.
+exit codes: 0 identical, 2 usage or settings error, 3 a node could not be read, 4 differences found
 """
 
 
 def add_arguments(compare: argparse.ArgumentParser) -> None:
     compare.epilog, compare.formatter_class = EPILOG, argparse.RawDescriptionHelpFormatter
-    compare.add_argument("--json", action="store_true", help="for programs")
-    compare.add_argument("--key", metavar="KEY", help="only this one, node by node; needs --face")
-    compare.add_argument("--face", choices=("cp", "ap"), help="of --key: each face has keys of its own")
-    compare.add_argument("--heal", action="store_true", help="bring the newest to the nodes that lack it, then compare")
+    compare.add_argument("--json", action="store_true", help="print JSON")
+    compare.add_argument("--key", metavar="KEY", help="show a single key on every node (requires --mode)")
+    compare.add_argument("--mode", "--face", dest="face", choices=("cp", "ap"), help="keyspace of --key")
+    compare.add_argument("--heal", action="store_true", help="copy the newest versions to the nodes that lack them")

@@ -11,79 +11,83 @@ from .. import moments
 
 def add_arguments(parser: ArgumentParser) -> None:
     actions = parser.add_subparsers(dest="action", required=True)
-    status = actions.add_parser("status", help="what each node of both regions says of itself")
-    status.add_argument("--json", action="store_true", help="as JSON, which is what it always is")
-    fence = actions.add_parser("fence", help="this region must not serve from now on")
-    fence.add_argument("--reason", required=True, help="for the audit log and the guards")
+    status = actions.add_parser("status", help="show the state of every node in both regions")
+    status.add_argument("--json", action="store_true", help="print JSON (always on)")
+    fence = actions.add_parser("fence", help="stop this region from serving")
+    fence.add_argument("--reason", required=True, help="recorded in the audit log and the guards")
     fence.add_argument(
         "--copies",
         type=_seconds,
         default=0.0,
         metavar="SEC",
-        help="wait so long for the copies in the other region to show it",
+        help="wait up to SEC for the fence to reach the other region's replicas",
     )
-    unfence = actions.add_parser("unfence", help="a planned switch was given up before the other region was promoted")
-    opened = actions.add_parser(
-        "open", help="no region serves: how this one may; with --confirm it does, at a higher region epoch"
-    )
-    opened.add_argument("--epoch", type=_epoch, metavar="N", help="the region epoch (the next that is free)")
-    opened.add_argument("--reason", default="opened by hand", help="for the audit log and the guards")
+    unfence = actions.add_parser("unfence", help="cancel a switchover before the other region is promoted")
+    opened = actions.add_parser("open", help="make this region active when neither is (dry run without --confirm)")
+    opened.add_argument("--epoch", type=_epoch, metavar="N", help="region epoch (default: next unused)")
+    opened.add_argument("--reason", default="opened by hand", help="recorded in the audit log and the guards")
     opened.add_argument(
         "--accept-data-loss",
         type=_lost_seconds,
         default=0.0,
         metavar="SEC",
-        help="the other region served later: so much of what it acknowledged may be left behind",
+        help="accept losing up to SEC of writes if the other region was active more recently",
     )
-    promote = actions.add_parser("promote", help="this region's nodes are primaries now: let it serve")
-    promote.add_argument("--reason", default="promoted by hand", help="for the audit log and the guards")
-    adopt = actions.add_parser("adopt", help="all its nodes were put back to one moment: let this region serve again")
-    adopt.add_argument("--reason", default="adopted by hand", help="for the audit log and the guards")
+    promote = actions.add_parser("promote", help="activate this region after its replicas became primaries")
+    promote.add_argument("--reason", default="promoted by hand", help="recorded in the audit log and the guards")
+    adopt = actions.add_parser("adopt", help="activate this region after a point-in-time restore of all nodes")
+    adopt.add_argument("--reason", default="adopted by hand", help="recorded in the audit log and the guards")
     put_back = adopt.add_mutually_exclusive_group(required=True)
     put_back.add_argument(
-        "--to", type=_moment, metavar="MOMENT", help="to which `holdfast backup restore` brought all of them"
+        "--to", type=_moment, metavar="TIME", help="the point in time that all nodes were restored to"
     )
     put_back.add_argument(
-        "--fenced-at", type=_epoch, metavar="N", help="the inverse: they have the data of before again"
+        "--fenced-at", type=_epoch, metavar="N", help="undo a restore: the nodes hold their previous data, fenced at N"
     )
-    settle = actions.add_parser("settle", help="end what follows a promotion now, and not in the background")
+    settle = actions.add_parser("settle", help="sync the nodes after a promotion now, instead of in the background")
     for action in (opened, promote, adopt, settle):
-        action.add_argument("--without", metavar="NODE", action="append", default=[], help="it is gone for good")
+        action.add_argument("--without", metavar="NODE", action="append", default=[], help="a permanently lost node")
     confirm = actions.add_parser(
-        "confirm", help="nodes were started and nobody is there to say that this region still serves"
+        "confirm", help="confirm manually that this region is still active after its nodes restarted"
     )
     for action in (fence, unfence, promote, adopt, confirm):
         action.add_argument("--epoch", type=_epoch, required=True, metavar="N", help="the region epoch")
     for action in (unfence, opened, adopt, confirm):
         action.add_argument(
-            "--confirm", metavar="REGION", help="its name, typed by somebody who knows that no other serves"
+            "--confirm", metavar="REGION", help="this region's name, to confirm that no other region is active"
         )
     _add_compare(
         actions.add_parser(
             "compare",
-            help="this region is back: what did the one that serves never get?",
-            description="It compares two regions. `holdfast compare` compares the nodes of one with each other.",
+            help="after a failover, list this region's unreplicated writes",
+            description="Compares this region with the active one. `holdfast compare` compares nodes within a region.",
         )
     )
-    _add_replay(actions.add_parser("replay", help="write back, as a client, what compare found"))
+    _add_replay(actions.add_parser("replay", help="replay the writes found by `compare` through the API"))
 
 
 def _add_compare(compare: ArgumentParser) -> None:
-    compare.add_argument("--out", metavar="FILE", required=True, help="a JSON line for each; - is standard output")
-    compare.add_argument("--json", action="store_true", help="the summary as JSON, which is what it always is")
-    compare.add_argument("--without", metavar="NODE", action="append", default=[], help="an old node gone for good")
-    compare.add_argument("--without-peer", metavar="NODE", action="append", default=[], help="a serving one")
+    compare.add_argument("--out", metavar="FILE", required=True, help="JSON Lines output file; - for stdout")
+    compare.add_argument("--json", action="store_true", help="print the summary as JSON (always on)")
+    compare.add_argument("--without", metavar="NODE", action="append", default=[], help="a permanently lost node")
+    compare.add_argument(
+        "--without-peer",
+        metavar="NODE",
+        action="append",
+        default=[],
+        help="a permanently lost node in the active region",
+    )
 
 
 def _add_replay(replay: ArgumentParser) -> None:
-    replay.add_argument("file", metavar="FILE", help="what compare wrote")
-    replay.add_argument("--of", metavar="REGION", help="refuse a FILE that is not of this region: the old one")
-    replay.add_argument("--url-cp", metavar="URL", help="the CP face of the region that serves; none: no CP writes")
-    replay.add_argument("--url-ap", metavar="URL", help="the same for AP")
-    replay.add_argument("--ca-file", type=Path, help="the authority of https:// URLs")
-    replay.add_argument("--token-file", type=Path, help="holds a token of the role write, without a rate limit at best")
+    replay.add_argument("file", metavar="FILE", help="output of `region compare` or `backup beside`")
+    replay.add_argument("--of", metavar="REGION", help="require that FILE comes from this (old) region")
+    replay.add_argument("--url-cp", metavar="URL", help="CP endpoint of the active region; omit to skip CP writes")
+    replay.add_argument("--url-ap", metavar="URL", help="AP endpoint of the active region; omit to skip AP writes")
+    replay.add_argument("--ca-file", type=Path, help="CA certificate for https:// URLs")
+    replay.add_argument("--token-file", type=Path, help="file with a write token, ideally without a rate limit")
     replay.add_argument(
-        "--resolver", metavar="ADDRESS[:PORT]", action="append", default=[], help="ask this name server"
+        "--resolver", metavar="ADDRESS[:PORT]", action="append", default=[], help="DNS server to use (repeatable)"
     )
     replay.add_argument(
         "--class",
@@ -91,12 +95,12 @@ def _add_replay(replay: ArgumentParser) -> None:
         action="append",
         choices=("safe", "conflict", "undone"),
         default=[],
-        help="which (safe)",
+        help="class of writes to replay (repeatable; default: safe)",
     )
-    replay.add_argument("--key", action="append", default=[], help="only this one; may be given several times")
-    replay.add_argument("--drills", action="store_true", help="also the keys of drills")
-    replay.add_argument("--rate", type=float, default=200.0, help="keys a second (200)")
-    replay.add_argument("--timeout", type=float, default=5.0, help="seconds a request may take (5)")
+    replay.add_argument("--key", action="append", default=[], help="replay only this key (repeatable)")
+    replay.add_argument("--drills", action="store_true", help="include keys written by drills")
+    replay.add_argument("--rate", type=float, default=200.0, help="keys per second (default: 200)")
+    replay.add_argument("--timeout", type=float, default=5.0, help="request timeout in seconds (default: 5)")
 
 
 def _moment(text: str) -> str:
@@ -104,7 +108,7 @@ def _moment(text: str) -> str:
     try:
         return moments.shown(moments.parse(text))
     except ValueError as why:
-        raise ArgumentTypeError(f"{why}. Cure: {moments.CURE}") from None
+        raise ArgumentTypeError(f"{why}. Fix: {moments.CURE}") from None
 
 
 def _seconds(text: str) -> float:

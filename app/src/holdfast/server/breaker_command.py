@@ -19,25 +19,25 @@ TIMEOUT_SEC = 5
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("node", metavar="NODE")
     how = parser.add_mutually_exclusive_group(required=True)
-    how.add_argument("--open", dest="state", action="store_const", const="OPEN", help="send it nothing")
-    how.add_argument("--close", dest="state", action="store_const", const="CLOSED", help="call it although it fails")
-    how.add_argument("--auto", dest="state", action="store_const", const="AUTO", help="end what was forced")
-    parser.add_argument("--seconds", type=int, default=300, help="1 to 3600, then it ends by itself (300)")
-    parser.add_argument("--url", default="http://127.0.0.1:8000", help="the instance (http://127.0.0.1:8000)")
-    parser.add_argument("--token-file", required=True, help="holds a token of the role admin")
+    how.add_argument("--open", dest="state", action="store_const", const="OPEN", help="stop calling the node")
+    how.add_argument("--close", dest="state", action="store_const", const="CLOSED", help="call it even if it fails")
+    how.add_argument("--auto", dest="state", action="store_const", const="AUTO", help="clear the override")
+    parser.add_argument("--seconds", type=int, default=300, help="override duration, 1 to 3600 (default: 300)")
+    parser.add_argument("--url", default="http://127.0.0.1:8000", help="app instance URL (default: %(default)s)")
+    parser.add_argument("--token-file", required=True, help="file containing a token with the admin role")
 
 
 def execute(arguments: argparse.Namespace) -> int:
     """Prints the breaker as it is now. Exit codes: 0 done, 2 usage, 3 refused or no answer."""
     url = urllib.parse.urlsplit(arguments.url)
     if url.scheme not in ("http", "https") or not url.hostname:
-        raise SettingsError(f"--url is {arguments.url!r}: write http://host:port")
+        raise SettingsError(f"--url is {arguments.url!r}: expected http://host:port")
     try:
         token = read_given(Path(arguments.token_file))
     except (OSError, UnicodeDecodeError) as problem:
         raise SettingsError(f"--token-file {arguments.token_file} cannot be read ({type(problem).__name__})") from None
     if not token or not token.isascii() or not token.isprintable() or " " in token:
-        raise SettingsError(f"--token-file {arguments.token_file}: it must hold one token and nothing else")
+        raise SettingsError(f"--token-file {arguments.token_file}: the file must contain exactly one token")
     body: dict[str, object] = {"state": arguments.state}
     if arguments.state != "AUTO":
         body["seconds"] = arguments.seconds
@@ -56,5 +56,5 @@ def execute(arguments: argparse.Namespace) -> int:
     except urllib.error.HTTPError as refusal:
         print(f"holdfast breaker: refused: {refusal.read(4096).decode('utf-8', 'replace').strip()}", file=sys.stderr)
     except OSError as problem:
-        print(f"holdfast breaker: {arguments.url} does not answer ({problem})", file=sys.stderr)
+        print(f"holdfast breaker: {arguments.url} is unreachable ({problem})", file=sys.stderr)
     return 3

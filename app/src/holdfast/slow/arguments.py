@@ -6,40 +6,40 @@ import argparse
 import re
 
 EPILOG = """\
-It changes nothing and takes a few seconds. One host sees its own part and the way to each node;
-runbooks/find_slow.yml asks all hosts, compares them, and takes a part out of service.
-exit codes: 0 measured, 2 wrong usage or settings, 3 the part may not go out, or is not out
+Read-only; takes a few seconds. Measures this host's components and its network path to each node.
+runbooks/find_slow.yml measures and compares all hosts, and can take a component out of service.
+exit codes: 0 measured, 2 usage or settings error, 3 --out or --back was refused
 """
 
 
 def add_arguments(slow: argparse.ArgumentParser) -> None:
     slow.epilog, slow.formatter_class = EPILOG, argparse.RawDescriptionHelpFormatter
-    slow.add_argument("--json", action="store_true", help="for programs")
-    slow.add_argument("--seconds", type=_seconds, default=3.0, metavar="N", help="for how long it measures (3)")
+    slow.add_argument("--json", action="store_true", help="print JSON")
+    slow.add_argument("--seconds", type=_seconds, default=3.0, metavar="N", help="measurement time (default: 3)")
     slow.add_argument(
         "--replica",
         action="append",
         type=_replica,
         default=[],
         metavar="NAME=URL",
-        help="an instance of the service (those of this host's containers)",
+        help="app instance to measure (default: this host's containers)",
     )
     slow.add_argument(
-        "--edge", type=_url, metavar="URL", help="where HAProxy shows its numbers (that of the edge's container)"
+        "--edge", type=_url, metavar="URL", help="HAProxy metrics URL (default: this host's edge container)"
     )
     slow.add_argument(
         "--of-hosts",
         action="store_true",
-        help="put together what hosts said, given on standard input (runbooks/find_slow.yml)",
+        help="combine per-host results from stdin (used by runbooks/find_slow.yml)",
     )
     part = slow.add_mutually_exclusive_group()
-    part.add_argument("--out", metavar="PART", help="with --of-hosts: may it be taken out, and what is stopped then?")
-    part.add_argument("--back", metavar="PART", help="with --of-hosts: is it out, and what is started then?")
+    part.add_argument("--out", metavar="PART", help="with --of-hosts: plan taking PART out of service")
+    part.add_argument("--back", metavar="PART", help="with --of-hosts: plan returning PART to service")
 
 
 def _seconds(text: str) -> float:
     if not re.fullmatch(r"[0-9]{1,2}(\.[0-9]+)?", text) or not 0.1 <= float(text) <= 60:
-        raise argparse.ArgumentTypeError(f"{text!r} is no number of seconds from 0.1 to 60")
+        raise argparse.ArgumentTypeError(f"{text!r} is not a number of seconds from 0.1 to 60")
     return float(text)
 
 
@@ -50,5 +50,5 @@ def _replica(text: str) -> tuple[str, str]:
 
 def _url(text: str) -> str:
     if not re.fullmatch(r"http://[^/?]+(\?.*)?", text):
-        raise argparse.ArgumentTypeError(f"{text!r} is no address as http://127.0.0.1:8000")
+        raise argparse.ArgumentTypeError(f"{text!r} is not a URL such as http://127.0.0.1:8000")
     return text
