@@ -88,7 +88,7 @@ def test_reports_that_did_not_pass_and_the_index(browser: Browser, root: Path, w
     assert len(browser.names("image")) == 2, "RTO and RPO of the one runbook that was measured"
     assert browser.ask("document.querySelectorAll('table a').length") == 3
     assert browser.ask("[...document.querySelectorAll('.badge')].map(b => b.innerText)") == [
-        "! broken",
+        "! unreadable",
         "? not measured",
         "✗ failed",
         "✓ passed",

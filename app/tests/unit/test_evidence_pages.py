@@ -128,12 +128,12 @@ def test_what_a_report_shows(tmp_path: Path) -> None:
     source = (tmp_path / "d/report.html").read_text()
     page = Page(source)
     page.check()
-    command = "ansible-playbook runbooks/dr_failover.yml -i inventories/lab"
+    command = "holdfast-deploy run dr_failover -i inventories/lab"
     expected = ["✓ Passed", "Why we did it", "RTO", "6 s", "RPO", "2 s", "15 min", "5 min", "30 s", "5 Switch"]
     expected += ["fencing", "lag.db_s1", command, "fault 10:00:10", "Wait for Switch", "no_quorum 6"]
     for shown in expected:
         assert shown in page.shown, shown
-    assert page.shown.index("✓ Passed") < page.shown.index("Measured against targets") < page.shown.index("Phases")
+    assert page.shown.index("✓ Passed") < page.shown.index("Results") < page.shown.index("Phases")
     assert 'class="gap"' in source
     assert 'class="behind"' in source
     assert 'class="lost"' in source
@@ -171,14 +171,14 @@ def test_the_index_lists_all_newest_first_also_the_broken(tmp_path: Path) -> Non
     source = (tmp_path / "index.html").read_text()
     page = Page(source)
     page.check()
-    table = page.shown[page.shown.index("All runs, newest first") :]
-    order = ["20260307T100000Z-dr_failover", "20260306T100000Z-dr_failover", "not judged yet", "no drill", "3 Mar 2026",
+    table = page.shown[page.shown.index("All runs") :]
+    order = ["20260307T100000Z-dr_failover", "20260306T100000Z-dr_failover", "not evaluated", "not a drill", "3 Mar 2026",
              "✗ failed", "1 Mar 2026"]  # fmt: skip
     places = [table.index(words) for words in order]
     assert places == sorted(places)
-    assert "there is no record.json" in table
-    assert "is not whole JSON" in table
-    assert "4 drill(s), 2 passed. 1 run(s) that were no drill. 2 directories cannot be read." in page.shown
+    assert "record.json is missing" in table
+    assert "not valid JSON" in table
+    assert "Drills: 4, passed: 2. Other runs: 1. Unreadable records: 2." in page.shown
     assert source.count('class="trend"') == 4, "RTO and RPO of two runbooks"
     assert source.count('class="target"') == 4
     assert source.count("dot-failed") == 2 + 1, "one failed drill, in two pictures; and the style"
@@ -233,7 +233,7 @@ def test_a_runbook_name_cannot_forge_a_metric(tmp_path: Path, capsys: Any) -> No
 
 def test_an_empty_root_and_a_missing_one(tmp_path: Path, capsys: Any) -> None:
     assert main(["evidence", "index", str(tmp_path)]) == 0
-    assert "None yet." in (tmp_path / "index.html").read_text()
+    assert "No runs" in (tmp_path / "index.html").read_text()
     assert main(["evidence", "metrics", str(tmp_path / "no")]) == 2
     assert "cannot be listed" in capsys.readouterr().err
 

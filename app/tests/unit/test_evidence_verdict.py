@@ -54,11 +54,11 @@ def test_a_write_that_was_lost_ends_no_outage(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("targets", "reason"),
     [
-        ({"rto_seconds": 6}, "RTO 6 s, target 6 s"),
-        ({"rpo_seconds": 3.9}, "RPO 4 s, target 3.9 s"),
-        ({"lost_acked_writes": 0}, "acknowledged writes lost: 2, target 0"),
-        ({"lost_acked_after_fault": 0}, "writes acknowledged after the fault and lost: 1, target 0"),
-        ({"refused_seconds": 5}, "writes refused for 7 s, target 5 s"),
+        ({"rto_seconds": 6}, "RTO 6 s exceeds the target of 6 s"),
+        ({"rpo_seconds": 3.9}, "RPO 4 s exceeds the target of 3.9 s"),
+        ({"lost_acked_writes": 0}, "lost writes: 2 exceeds the target of 0"),
+        ({"lost_acked_after_fault": 0}, "lost after the fault: 1 exceeds the target of 0"),
+        ({"refused_seconds": 5}, "longest write outage 7 s exceeds the target of 5 s"),
     ],
 )
 def test_a_missed_target_fails(tmp_path: Path, targets: dict[str, float], reason: str) -> None:
@@ -122,7 +122,7 @@ def test_a_gap_across_the_end_fails_whatever_the_target(tmp_path: Path) -> None:
     code, of = judged(write(tmp_path / "d", record(), good(gap=(10, 99))))
     assert (code, of["verdict"], of["measured"]) == (3, "failed", True)
     assert of["rto_seconds"] == pytest.approx(20), "a lower bound: from 10 to the begin of the last write at 30"
-    assert of["reasons"] == ["CP: not every client was served again before the probe ended"]
+    assert of["reasons"] == ["CP: some clients had not recovered when the probe ended"]
     assert "at least 20 s" in (tmp_path / "d/report.html").read_text()
 
 
@@ -133,7 +133,7 @@ def test_a_second_outage_at_the_end_fails_too(tmp_path: Path) -> None:
         lines.write(number, float(number), "no_quorum" if 10 <= number < 23 or number > 30 else "ok")
     code, of = judged(write(tmp_path / "d", record(), verified(ended(lines, 41.0))))
     assert (code, of["rto_seconds"]) == (3, pytest.approx(13.01))
-    assert of["reasons"] == ["CP: not every client was served again before the probe ended"]
+    assert of["reasons"] == ["CP: some clients had not recovered when the probe ended"]
 
 
 def test_a_probe_that_ended_in_the_outage_is_not_served_again(tmp_path: Path) -> None:
@@ -141,7 +141,7 @@ def test_a_probe_that_ended_in_the_outage_is_not_served_again(tmp_path: Path) ->
     lines = verified(ended(probe(seconds=16, gap=(10, 99)), 17.0))
     code, of = judged(write(tmp_path / "d", record(), lines))
     assert (code, of["measured"]) == (3, True)
-    assert of["reasons"] == ["CP: not every client was served again before the probe ended"]
+    assert of["reasons"] == ["CP: some clients had not recovered when the probe ended"]
 
 
 def test_a_stale_read_fails_unless_its_write_was_lost(tmp_path: Path) -> None:
@@ -149,7 +149,7 @@ def test_a_stale_read_fails_unless_its_write_was_lost(tmp_path: Path) -> None:
     lines.read(8, 0, 20.0)
     verified(ended(lines))
     code, of = judged(write(tmp_path / "d", record(), lines))
-    assert (code, of["reasons"]) == (3, ["CP: 1 answers broke the face's promise"])
+    assert (code, of["reasons"]) == (3, ["CP: 1 responses violated the consistency guarantee"])
     lost = probe()
     lost.read(8, 0, 20.0)
     assert judged(write(tmp_path / "e", record(), verified(ended(lost), {"cp": [8]})))[0] == 0
@@ -162,7 +162,7 @@ def test_a_planned_switch_counts_from_the_switch(tmp_path: Path) -> None:
         assert code == 0
         assert of["rto_seconds"] == pytest.approx(3.0), "12.01 to 15.01"
         assert of["refused_seconds"] == pytest.approx(3.0)
-        assert "writes refused for" in (tmp_path / f"d{number}/report.html").read_text().lower()
+        assert "longest write outage" in (tmp_path / f"d{number}/report.html").read_text().lower()
 
 
 def test_a_switch_of_several_plays_is_one(tmp_path: Path) -> None:
@@ -170,7 +170,7 @@ def test_a_switch_of_several_plays_is_one(tmp_path: Path) -> None:
     phases.insert(0, phase(5, "Switch nothing", 3, 4, result="skipped"))
     code, of = judged(write(tmp_path / "d", record(phases=phases, fault=None), good()))
     assert code == 4
-    assert of["reasons"] == ["not measured: the probe ended 3.0 s before it could have seen the outcome"]
+    assert of["reasons"] == ["not measured: the probe ended 3.0 s too early to observe the outcome"]
     phases[2]["ended"] = at(29)
     _, of = judged(write(tmp_path / "e", record(phases=phases, fault=None), good(gap=(13, 16))))
     assert of["rto_seconds"] == pytest.approx(4.0), "from 12, by way of 12.01, to 16.01"
@@ -260,21 +260,21 @@ def short(count: int) -> Lines:
 
 
 UNMEASURED: dict[str, tuple[Callable[[], Lines | None], str]] = {
-    "no file": (lambda: None, "there is no probe.jsonl"),
+    "no file": (lambda: None, "probe.jsonl is missing"),
     "empty": (lambda: _emptied(), "empty"),
-    "no run": (lambda: without("run"), "does not begin with a run"),
+    "no run": (lambda: without("run"), "holdfast probe run"),
     "no end": (lambda: without("end"), "killed"),
     "not verified": (lambda: ended(probe()), "read back"),
     "one write not read back": (forgotten, "1 acknowledged writes were not read back"),
-    "a damaged line": (half_line, "the lines of 1 writes are missing"),
-    "a line with no fields": (odd, "damaged (line 4)"),
+    "a damaged line": (half_line, "1 writes are missing"),
+    "a line with no fields": (odd, "corrupt at line 4"),
     "stalled at once": (lambda: stalled(11, 16.1, seconds=60), "stalled for 5.1 s"),
     "stalled often": (lambda: stalled(20, 23.2), "stalled for 3.2 s"),
     "clock jumped ahead": (lambda: stalled(3, 3.06, 1.5), "stepped by 1.5 s"),
     "clock jumped back": (lambda: stalled(20, 20.06, -60.0), "stepped by 60.0 s"),
-    "left out what was due": (late, "left out 10 writes"),
-    "ended before the fault": (lambda: short(8), "not inside"),
-    "ended before the switch was done": (lambda: short(13), "could have seen the outcome"),
+    "left out what was due": (late, "skipped 10 "),
+    "ended before the fault": (lambda: short(8), "outside"),
+    "ended before the switch was done": (lambda: short(13), "too early"),
     "down before the fault": (lambda: good(gap=(1, 16)), "no write was acknowledged in the 8.0 s before the fault"),
     "no target": (lambda: _no_target(), "no target"),
 }

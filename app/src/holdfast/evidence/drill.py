@@ -98,28 +98,28 @@ def load(directory: Path) -> Drill:
             raise BrokenRecord(f"{RECORD} is larger than {MAX_BYTES >> 20} MiB")
         raw = json.loads(path.read_text(encoding="utf-8", errors="replace"))
     except FileNotFoundError:
-        raise BrokenRecord(f"there is no {RECORD}: the run did not get to write one, or is still running") from None
+        raise BrokenRecord(f"{RECORD} is missing: the run is still in progress or stopped before writing it") from None
     except OSError as problem:
         raise BrokenRecord(f"{RECORD} cannot be read ({problem.strerror})") from None
     except (ValueError, RecursionError):
-        raise BrokenRecord(f"{RECORD} is not whole JSON: it was written in part") from None
+        raise BrokenRecord(f"{RECORD} is not valid JSON: it may be truncated") from None
     return parse(raw, directory.resolve().name)
 
 
 def parse(raw: Any, name: str) -> Drill:
     """Raises BrokenRecord."""
     if not isinstance(raw, dict) or raw.get("format") != FORMAT:
-        raise BrokenRecord(f"{RECORD} is not of format {FORMAT}")
+        raise BrokenRecord(f"{RECORD} is not in format {FORMAT}")
     runbook, verdict = raw.get("runbook"), raw.get("verdict")
     if not isinstance(runbook, str) or not runbook:
-        raise BrokenRecord(f"{RECORD} names no runbook")
+        raise BrokenRecord(f"{RECORD} does not name a runbook")
     if verdict not in VERDICTS:
-        raise BrokenRecord(f"{RECORD} has no verdict: the run did not end, or is still running")
+        raise BrokenRecord(f"{RECORD} has no verdict: the run is still in progress or did not finish")
     if not isinstance(raw.get("drill"), bool):
         raise BrokenRecord(f"{RECORD} does not say whether it was a drill")
     started = _time(raw, "started")
     if started is None:
-        raise BrokenRecord(f"{RECORD} does not say when the run started")
+        raise BrokenRecord(f"{RECORD} has no start time")
     given = raw.get("fault")
     fault: dict[str, Any] = given if isinstance(given, dict) else {}
     run_verdict = raw.get("run_verdict")
@@ -159,7 +159,7 @@ def _limits(raw: dict[str, Any], key: str) -> dict[str, float]:
         if given.get(name) is not None:
             limit = number(given[name])
             if limit is None:
-                raise BrokenRecord(f"{key}.{name} in {RECORD} is not a number of 0 or more")
+                raise BrokenRecord(f"{key}.{name} in {RECORD} is not a non-negative number")
             limits[name] = limit
     return limits
 
@@ -175,7 +175,7 @@ def _time(raw: dict[str, Any], key: str) -> float | None:
 
 
 def _bad_time(key: str) -> float:
-    raise BrokenRecord(f"{key!r} in {RECORD} is not a time with a zone")
+    raise BrokenRecord(f"{key!r} in {RECORD} is not a timestamp with a time zone")
 
 
 def _phase(raw: dict[str, Any]) -> Phase:

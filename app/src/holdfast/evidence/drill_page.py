@@ -14,11 +14,11 @@ from .timeline import pictures
 from .words import count, day, duration
 
 MEANING = {
-    "rto_seconds": "The longest time the worst-served client was without a write that survived, from the fault on.",
-    "rpo_seconds": "The age, at the fault, of the oldest acknowledged write that is missing afterwards.",
-    "lost_acked_writes": "Acknowledged before the fault, missing afterwards.",
-    "lost_acked_after_fault": "Acknowledged by a side that no longer counted; not part of the RPO.",
-    "refused_seconds": "The longest time between two acknowledged writes of one client in which one was refused.",
+    "rto_seconds": "Recovery time: the longest any client went without a durable write after the fault.",
+    "rpo_seconds": "Recovery point: the age of the oldest lost write at the time of the fault.",
+    "lost_acked_writes": "Acknowledged before the fault and missing after recovery.",
+    "lost_acked_after_fault": "Acknowledged by the old side after the fault, then lost. Not counted in the RPO.",
+    "refused_seconds": "The longest gap between a client's acknowledged writes during which a write failed.",
 }
 VERDICTS = {
     "passed": ("passed", "✓ Passed"),
@@ -30,7 +30,7 @@ VERDICTS = {
 
 def drill_page(drill: Drill, measurement: Measurement | None, judgement: Judgement) -> str:
     kind = "Drill" if drill.drill else "Run"
-    head = f"{drill.runbook}: {kind.lower()} of {day(drill.started)}"
+    head = f"{drill.runbook} {kind.lower()}, {day(drill.started)}"
     body: list[Child] = [
         tag("p", tag("a", "All runs", href="../index.html"), class_="soft"),
         tag("h1", head),
@@ -62,20 +62,20 @@ def _verdict(drill: Drill, measurement: Measurement | None, judgement: Judgement
 
 def _summary(measurement: Measurement | None) -> str:
     if measurement is None:
-        return "No client measured this run; the verdict is the runbook's own."
+        return "No probe measured this run, so the verdict reflects only the runbook's result."
     if not measurement.measured:
-        return "What the probe left proves nothing: there are no numbers, and a drill without numbers does not pass."
+        return "The probe's data is missing or unreliable. A drill cannot pass without measurements."
     numbers = measurement.numbers()
-    said = f"Clients wrote again after {duration(numbers['rto_seconds'])}"
+    said = f"Writes recovered in {duration(numbers['rto_seconds'])}"
     if not all(face.recovered for face in measurement.faces):
-        said = f"Clients could not write for at least {duration(numbers['rto_seconds'])}"
+        said = f"Writes were unavailable for at least {duration(numbers['rto_seconds'])}"
     lost = int(numbers["lost_acked_writes"] or 0) + int(numbers["lost_acked_after_fault"] or 0)
     written = sum(face.acknowledged for face in measurement.faces)
-    loss = "none was lost" if not lost else f"{count(lost)} {'was' if lost == 1 else 'were'} lost"
+    loss = "none were lost" if not lost else f"{count(lost)} {'was' if lost == 1 else 'were'} lost"
     after = int(numbers["lost_acked_after_fault"] or 0)
     if after:
-        loss += f", {count(after)} of them acknowledged after the fault by a side that no longer counted"
-    return f"{said}; of {count(written)} acknowledged writes {loss}."
+        loss += f", including {count(after)} acknowledged by the old side after the fault"
+    return f"{said}. Of {count(written)} acknowledged writes, {loss}."
 
 
 def _cards(drill: Drill, measurement: Measurement) -> Html | None:
@@ -86,7 +86,7 @@ def _cards(drill: Drill, measurement: Measurement) -> Html | None:
         shown.append("refused_seconds")
     numbers = measurement.numbers()
     return join(
-        tag("h2", "Measured against targets"),
+        tag("h2", "Results"),
         tag("div", [_card(drill, measurement, key, numbers[key]) for key in shown], class_="cards"),
     )
 
@@ -104,7 +104,7 @@ def _card(drill: Drill, measurement: Measurement, key: str, value: float | None)
         tag("p", ("at least " if open_ else "") + words(value), class_="big"),
         _bar(value or 0.0, target, aim),
         _limit("Target", words(target), value, target),
-        _limit("Aim", words(aim), value, aim),
+        _limit("Goal", words(aim), value, aim),
         tag("p", MEANING[key], class_="soft"),
         class_="card",
     )
@@ -115,7 +115,7 @@ def _limit(name: str, words: str, value: float | None, limit: float | None) -> H
         return None
     good = met(value, limit)
     sign = "✓ met" if good else "✗ missed"
-    return tag("p", f"{name}: at most {words} ", tag("span", sign, class_="met" if good else "missed"))
+    return tag("p", f"{name}: ≤ {words} ", tag("span", sign, class_="met" if good else "missed"))
 
 
 def _bar(value: float, target: float | None, aim: float | None) -> Html | None:
@@ -143,7 +143,7 @@ def _timeline(drill: Drill, measurement: Measurement) -> Html | None:
     drawn = pictures(drill, measurement)
     return tag(
         "section",
-        tag("h2", "What clients saw"),
+        tag("h2", "Client timeline"),
         [tag("div", tag("h3", title) if len(drawn) > 1 else None, picture, class_="panel") for title, picture in drawn],
         _legend(measurement),
     )
@@ -159,13 +159,13 @@ def _legend(measurement: Measurement) -> Html:
     stripes = tag("path", d="M2 12L12 2M1 6L6 1M8 13L13 8", class_="refused-line")
     items = [
         swatch("accepted writes per second", box("accepted")),
-        swatch("not accepted (hatched)", box("refused-back"), stripes),
+        swatch("failed writes (hatched)", box("refused-back"), stripes),
     ]
     if measurement.measured:
         items += [
-            swatch("RTO: no write that survived", box("gap")),
-            swatch("RPO: from the oldest lost write to the fault", box("behind")),
-            swatch("below the line: lost, by time of acknowledgement", tag("rect", x="5", y="2", width="4", height="10",
+            swatch("RTO: no durable writes", box("gap")),
+            swatch("RPO: oldest lost write to fault", box("behind")),
+            swatch("lost writes (below the axis)", tag("rect", x="5", y="2", width="4", height="10",
                                                                         class_="lost")),
         ]  # fmt: skip
     return tag("ul", items, class_="legend")
@@ -175,13 +175,13 @@ def _definitions() -> Html:
     terms = [(NAMES[key], MEANING[key]) for key in MEANING]
     return tag(
         "details",
-        tag("summary", "What the numbers mean"),
+        tag("summary", "Definitions"),
         tag("dl", [join(tag("dt", name[0].upper() + name[1:]), tag("dd", meaning)) for name, meaning in terms]),
         tag(
             "p",
-            "All are computed from the probe's file alone, whose every write was read back afterwards. Times count on "
-            "the probe's own clock. A register that was overwritten proves nothing about its earlier writes, so these "
-            "neither end an outage nor count as lost.",
+            "All figures come from the probe's log and use the probe's clock. The probe reads every acknowledged "
+            "write back after the run; a write is durable if it is still there. Overwritten writes cannot be "
+            "verified, so they neither end an outage nor count as lost.",
             class_="soft",
         ),
     )

@@ -12,7 +12,6 @@ from .markup import Child, Html, join, table, tag
 from .measure import Face, Measurement
 from .words import clock, count, duration, moment, percent
 
-HEAD = ["Phase", "Began", "Took", "Ansible", "Tasks", "Result"]
 MAX_FACTS = 500
 MAX_TEXT = 4000
 
@@ -27,20 +26,20 @@ def faces(measurement: Measurement) -> Html | None:
         rows += [
             ["RTO", *(_rto(f) for f in shown)],
             ["RPO", *(duration(f.rpo_seconds) for f in shown)],
-            ["lost, acknowledged before", *(count(f.lost_before) for f in shown)],
-            ["lost, acknowledged after", *(count(f.lost_after) for f in shown)],
+            ["Lost writes", *(count(f.lost_before) for f in shown)],
+            ["Lost after the fault", *(count(f.lost_after) for f in shown)],
         ]
     rows += [
-        ["longest refusal", *(duration(f.refused_seconds) for f in shown)],
-        ["acknowledged writes", *(count(f.acknowledged) for f in shown)],
-        ["outcome unknown", *(count(f.outcome_unknown) for f in shown)],
-        ["accepted of offered", *(percent(f.availability) for f in shown)],
-        ["latency p50 / p99 / max", *(_latency(f) for f in shown)],
-        ["answers against the promise", *(_violations(f) for f in shown)],
-        ["refused with", *(_outcomes(f) for f in shown)],
+        ["Longest write outage", *(duration(f.refused_seconds) for f in shown)],
+        ["Acknowledged writes", *(count(f.acknowledged) for f in shown)],
+        ["Writes with unknown outcome", *(count(f.outcome_unknown) for f in shown)],
+        ["Write availability", *(percent(f.availability) for f in shown)],
+        ["Latency p50 / p99 / max", *(_latency(f) for f in shown)],
+        ["Consistency violations", *(_violations(f) for f in shown)],
+        ["Errors", *(_outcomes(f) for f in shown)],
     ]
     listed = table(head, rows, "facts" if len(shown) == 1 else "")
-    return join(tag("h2", "By face"), tag("div", listed, class_="panel pad"))
+    return join(tag("h2", "Results by mode"), tag("div", listed, class_="panel pad"))
 
 
 def _rto(face: Face) -> str:
@@ -62,12 +61,12 @@ def _violations(face: Face) -> str:
     if not face.violations:
         return "none"
     explained = face.violations - face.unexplained_violations
-    return f"{face.violations}" + (f", {explained} of them of lost writes" if explained else "")
+    return f"{face.violations}" + (f", {explained} caused by lost writes" if explained else "")
 
 
 def _outcomes(face: Face) -> str:
     others = {k: v for k, v in face.outcomes.items() if k not in ("ok", "unsent")}
-    return ", ".join(f"{name} {number}" for name, number in sorted(others.items(), key=lambda o: -o[1])) or "nothing"
+    return ", ".join(f"{name} {number}" for name, number in sorted(others.items(), key=lambda o: -o[1])) or "none"
 
 
 def phases(drill: Drill) -> Html | None:
@@ -86,23 +85,23 @@ def phases(drill: Drill) -> Html | None:
     ]
     took = [p.seconds for p in drill.phases if p.seconds is not None]
     own = [p.ansible_seconds for p in drill.phases if p.ansible_seconds is not None]
-    whole = f"Together {duration(sum(took))}" + (f", {duration(sum(own))} of it Ansible's own work" if own else "")
+    whole = f"Total {duration(sum(took))}" + (f", including {duration(sum(own))} of Ansible overhead" if own else "")
     slow = [(s, f"{p.number} {p.title}", task) for p in drill.phases for task, s in p.slowest]
     slow = sorted(slow, key=lambda s: -s[0])[:12]
     return join(
         tag("h2", "Phases"),
         tag(
             "div",
-            table(["Phase", "Began (UTC)", "Took", "Ansible's own", "Tasks", "Result"], rows, "phases"),
+            table(["Phase", "Start (UTC)", "Duration", "Ansible overhead", "Tasks", "Result"], rows, "phases"),
             class_="panel pad",
         ),
-        tag("p", f"{whole}. Times are UTC.", class_="soft"),
+        tag("p", f"{whole}.", class_="soft"),
         tag(
             "details",
-            tag("summary", "The slowest tasks"),
+            tag("summary", "Slowest tasks"),
             tag(
                 "div",
-                table(["Task", "Phase", "Took"], [[task, phase, duration(s)] for s, phase, task in slow]),
+                table(["Task", "Phase", "Duration"], [[task, phase, duration(s)] for s, phase, task in slow]),
                 class_="panel pad",
             ),
         )
@@ -119,32 +118,30 @@ def facts(drill: Drill) -> Html | None:
     shown: list[list[Child]] = [list(row) for row in rows[:MAX_FACTS]]
     if left > 0:
         shown.append(["…", f"{left} more in record.json"])
-    return join(
-        tag("h2", "What the runbook found"), tag("div", table(["Fact", "Value"], shown, "facts"), class_="panel pad")
-    )
+    return join(tag("h2", "Runbook findings"), tag("div", table(["Fact", "Value"], shown, "facts"), class_="panel pad"))
 
 
 def about(drill: Drill) -> Html:
     raw = drill.raw
     rows: list[list[Child]] = [
-        ["reason", drill.text("reason") or "–"],
-        ["operator", drill.text("operator") or "–"],
-        ["commit", drill.text("git_commit") or "–"],
-        ["inventory", drill.text("inventory") or "–"],
-        ["began", moment(drill.started)],
-        ["ended", moment(drill.ended)],
-        ["fault", f"{drill.fault_kind or 'none'}" + (f", {moment(drill.fault_at)}" if drill.fault_at else "")],
-        ["the runbook itself", drill.run_verdict],
+        ["Reason", drill.text("reason") or "–"],
+        ["Operator", drill.text("operator") or "–"],
+        ["Commit", drill.text("git_commit") or "–"],
+        ["Inventory", drill.text("inventory") or "–"],
+        ["Started", moment(drill.started)],
+        ["Ended", moment(drill.ended)],
+        ["Fault", f"{drill.fault_kind or 'none'}" + (f", {moment(drill.fault_at)}" if drill.fault_at else "")],
+        ["Runbook result", drill.run_verdict],
     ]
     if drill.text("failed_task"):
-        rows.append(["failed task", drill.text("failed_task")])
+        rows.append(["Failed task", drill.text("failed_task")])
     for name, value in list(flat(raw.get("arguments")))[:MAX_FACTS]:
-        rows.append([f"argument {name}", value])
-    return join(tag("h2", "The run"), tag("div", table(["", ""], rows, "facts"), class_="panel pad"))
+        rows.append([f"Argument {name}", value])
+    return join(tag("h2", "Run details"), tag("div", table(["", ""], rows, "facts"), class_="panel pad"))
 
 
 def repeat(drill: Drill) -> Html:
-    words = ["ansible-playbook", f"runbooks/{drill.runbook}.yml"]
+    words = ["holdfast-deploy", "run", drill.runbook]
     if drill.text("inventory"):
         words += ["-i", drill.text("inventory")]
     arguments = drill.raw.get("arguments")
@@ -153,10 +150,10 @@ def repeat(drill: Drill) -> Html:
     command = " ".join(shlex.quote(word) for word in words)
     commit = drill.text("git_commit")
     return join(
-        tag("h2", "How to repeat it"),
+        tag("h2", "Repeat this run"),
         tag("p", f"At commit {commit}:" if commit else "From the repository:"),
         tag("pre", command),
-        tag("p", "To compute the numbers and this page anew from the probe's file:"),
+        tag("p", "To recompute the results and regenerate this page from the probe's log:"),
         tag("pre", f"holdfast evidence report {shlex.quote(drill.name)}"),
     )
 
@@ -167,18 +164,18 @@ def instrument(measurement: Measurement) -> Html | None:
         return None
     unsent = ", ".join(f"{name} {number}" for name, number in of["unsent"].items()) or "none"
     rows: list[list[Child]] = [
-        ["ran", f"{moment(measurement.began)}, for {duration(measurement.length)}"],
-        ["its own stalls", f"{of['stalls']}, {duration(of['stalled_seconds'])} in all, "
+        ["Started", f"{moment(measurement.began)}, ran for {duration(measurement.length)}"],
+        ["Probe stalls", f"{of['stalls']}, total {duration(of['stalled_seconds'])}, "
                            f"longest {duration(of['longest_stall_seconds'])}"],
-        ["clock jumps", count(of["clock_jumps"])],
-        ["requests left out", unsent],
+        ["Clock jumps", count(of["clock_jumps"])],
+        ["Skipped requests", unsent],
     ]  # fmt: skip
     if of["cpu_share"] is not None:
         rows.append(["CPU", f"{of['cpu_share'] * 100:.1f} % of a core"])
     return join(
-        tag("h2", "The measuring client"),
+        tag("h2", "Probe (measuring client)"),
         tag("div", table(["", ""], rows, "facts"), class_="panel pad"),
-        tag("p", "Every request is in ", tag("a", PROBE, href=PROBE), ".", class_="soft"),
+        tag("p", "Every request is logged in ", tag("a", PROBE, href=PROBE), ".", class_="soft"),
     )
 
 

@@ -11,8 +11,8 @@ from .style import STYLE
 from .trend import Point, trend
 from .words import count, day, duration, moment
 
-HEAD = ["Run", "Began", "Verdict", "RTO", "RPO", "Lost", "Note"]
-TITLE = "Drills and runs"
+HEAD = ["Run", "Started", "Verdict", "RTO", "RPO", "Lost writes", "Note"]
+TITLE = "Drill and runbook history"
 SIGNS = {"passed": "✓ passed", "failed": "✗ failed", "interrupted": "◼ interrupted"}
 MAX_POINTS = 60
 
@@ -23,11 +23,11 @@ def index_page(runs: list[Run], now: float) -> str:
         tag("h1", TITLE),
         tag("p", _summary(runs, drills), class_="soft"),
         _trends(drills),
-        tag("h2", "All runs, newest first"),
+        tag("h2", "All runs (newest first)"),
         tag("div", table(HEAD, [_row(run) for run in runs], "runs"), class_="panel pad")
         if runs
-        else tag("p", "None yet."),
-        tag("footer", f"Written {moment(now)} by holdfast evidence index."),
+        else tag("p", "No runs yet."),
+        tag("footer", f"Generated {moment(now)} by holdfast evidence index."),
     ]
     return page(TITLE, STYLE, *body)
 
@@ -35,15 +35,15 @@ def index_page(runs: list[Run], now: float) -> str:
 def _summary(runs: list[Run], drills: list[Drill]) -> str:
     broken = sum(run.drill is None for run in runs)
     passed = sum(drill.shown_verdict == "passed" for drill in drills)
-    said = f"{len(drills)} drill(s), {passed} passed."
+    said = f"Drills: {len(drills)}, passed: {passed}."
     if len(runs) - broken - len(drills):
-        said += f" {len(runs) - broken - len(drills)} run(s) that were no drill."
-    return said + (f" {broken} director{'y' if broken == 1 else 'ies'} cannot be read." if broken else "")
+        said += f" Other runs: {len(runs) - broken - len(drills)}."
+    return said + (f" Unreadable records: {broken}." if broken else "")
 
 
 def _row(run: Run) -> list[Child]:
     if run.drill is None:
-        return [run.name, day(run.at) if run.at else "–", _badge("broken", "! broken"), "–", "–", "–", run.problem]
+        return [run.name, day(run.at) if run.at else "–", _badge("broken", "! unreadable"), "–", "–", "–", run.problem]
     drill = run.drill
     name: Child = drill.runbook
     if run.page:
@@ -51,7 +51,7 @@ def _row(run: Run) -> list[Child]:
     verdict = drill.shown_verdict
     badge = _badge(verdict, SIGNS[verdict])
     if drill.drill and not drill.measured:
-        badge = _badge("unmeasured", "? not measured" if drill.judged else "? not judged yet")
+        badge = _badge("unmeasured", "? not measured" if drill.judged else "? not evaluated")
     return [
         name,
         day(drill.started),
@@ -59,7 +59,7 @@ def _row(run: Run) -> list[Child]:
         duration(drill.number("rto_seconds")),
         duration(drill.number("rpo_seconds")),
         _lost(drill),
-        "drill" if drill.drill else "no drill",
+        "drill" if drill.drill else "not a drill",
     ]
 
 
@@ -84,10 +84,8 @@ def _trends(drills: list[Drill]) -> Html | None:
         drawn.append(join(tag("h3", name), tag("div", pictures, class_="trends")))
     if not drawn:
         return None
-    note = (
-        "A dot is a drill that passed, a cross one that failed. Logarithmic; the targets are those of the last drill."
-    )
-    return join(tag("h2", "How the drills went"), *drawn, tag("p", note, class_="soft"))
+    note = "Dots are passed drills, crosses failed ones. The scale is logarithmic; targets are the latest drill's."
+    return join(tag("h2", "RTO and RPO trends"), *drawn, tag("p", note, class_="soft"))
 
 
 def _trend(drills: list[Drill], key: str, name: str) -> Html:

@@ -14,9 +14,9 @@ PASSED, FAILED, NOT_MEASURED = 0, 3, 4
 NAMES = {
     "rto_seconds": "RTO",
     "rpo_seconds": "RPO",
-    "lost_acked_writes": "acknowledged writes lost",
-    "lost_acked_after_fault": "writes acknowledged after the fault and lost",
-    "refused_seconds": "writes refused for",
+    "lost_acked_writes": "lost writes",
+    "lost_acked_after_fault": "lost after the fault",
+    "refused_seconds": "longest write outage",
 }
 
 
@@ -96,16 +96,16 @@ def _missed(drill: Drill, measurement: Measurement) -> list[str]:
     for face in measurement.faces:
         name = face.mode.upper()
         if not face.recovered:
-            reasons.append(f"{name}: not every client was served again before the probe ended")
+            reasons.append(f"{name}: some clients had not recovered when the probe ended")
         if face.unexplained_violations:
-            reasons.append(f"{name}: {face.unexplained_violations} answers broke the face's promise")
+            reasons.append(f"{name}: {face.unexplained_violations} responses violated the consistency guarantee")
     for key, value in measurement.numbers().items():
         limit = drill.targets.get(key)
         if limit is not None and value is not None and not met(value, limit):
             if key.endswith("_seconds"):
-                reasons.append(f"{NAMES[key]} {duration(value)}, target {duration(limit)}")
+                reasons.append(f"{NAMES[key]} {duration(value)} exceeds the target of {duration(limit)}")
             else:
-                reasons.append(f"{NAMES[key]}: {value:g}, target {limit:g}")
+                reasons.append(f"{NAMES[key]}: {value:g} exceeds the target of {limit:g}")
     return reasons
 
 

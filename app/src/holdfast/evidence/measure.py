@@ -99,16 +99,16 @@ def measure(path: Path, drill: Drill) -> Measurement:
                 if record is not None and record["type"] == "request" and record["op"] == "write":
                     _note(record, failures)
         if number == 0:
-            return Measurement(["the probe's file is empty"], [])
+            return Measurement(["probe.jsonl is empty"], [])
         return _measure(report, failures, drill)
     except FileNotFoundError:
-        return Measurement(["there is no probe.jsonl: no client measured this run"], [])
+        return Measurement(["probe.jsonl is missing: no probe measured this run"], [])
     except OSError as problem:
         return Measurement([f"probe.jsonl cannot be read ({problem.strerror})"], [])
     except NoRun as problem:
         return Measurement([str(problem)], [])
     except (LookupError, TypeError, ValueError, AttributeError, OverflowError, MemoryError):
-        return Measurement([f"probe.jsonl is damaged (line {number}): it is not what the probe writes"], [])
+        return Measurement([f"probe.jsonl is corrupt at line {number}"], [])
 
 
 def _note(record: dict[str, Any], failures: dict[str, array[float]]) -> None:
@@ -129,9 +129,7 @@ def _measure(report: Report, failures: dict[str, array[float]], drill: Drill) ->
     ]
     problems = _problems(result, report)
     if not inside:
-        problems.append(
-            f"the {kind} is not inside the probe's run, which went from {result['start']} to {result['end']}"
-        )
+        problems.append(f"the {kind} is outside the probe's run ({result['start']} to {result['end']})")
     else:
         problems += _coverage(report, drill, mono, wall, kind)
     return Measurement(problems, faces, wall, result["seconds"], moment if inside else None, kind, result["probe"])
@@ -152,30 +150,30 @@ def _problems(result: dict[str, Any], report: Report) -> list[str]:
     if not result["modes"]:
         problems.append("the probe had no target")
     if report.ended is None:
-        problems.append("the probe was killed: its file has no end line")
+        problems.append("the probe was killed: its log has no end record")
     elif report.ended.get("requests") not in (None, report.requests):
-        problems.append(f"the probe made {report.ended['requests']} requests and {report.requests} are in its file")
+        problems.append(f"the probe made {report.ended['requests']} requests, but its log contains {report.requests}")
     if not result["verified"]:
-        problems.append("what was acknowledged was not read back: run `holdfast probe verify`, then this again")
+        problems.append("writes were not read back: run `holdfast probe verify`, then regenerate the report")
     for mode, of in result["modes"].items():
         never, holes = of["recovery"].get(NEVER_READ, 0), of["recovery"]["unrecorded"]
         if never:
             problems.append(f"{mode.upper()}: {never} acknowledged writes were not read back: run verify again")
         if holes:
-            problems.append(f"{mode.upper()}: the lines of {holes} writes are missing")
+            problems.append(f"{mode.upper()}: {holes} writes are missing from the log")
         write = of["operations"].get("write")
         if write is None or not write["offered"]:
             problems.append(f"{mode.upper()}: nothing was written")
         elif write["unsent"] > MAX_UNSENT_SHARE * (write["offered"] + write["unsent"]):
-            problems.append(f"{mode.upper()}: the probe left out {write['unsent']} writes that were due")
+            problems.append(f"{mode.upper()}: the probe skipped {write['unsent']} scheduled writes")
     if report.clock_stepped > MAX_CLOCK_STEP_SEC:
         problems.append(
-            f"the clock of the probe's machine was stepped by {report.clock_stepped:.1f} s in all: "
-            "the fault cannot be placed"
+            f"the probe host's clock was stepped by {report.clock_stepped:.1f} s in total, so the time of the fault "
+            "is uncertain"
         )
     if probe["longest_stall_seconds"] > MAX_STALL_SEC or probe["stalled_share"] > MAX_STALLED_SHARE:
         problems.append(
-            f"the probe itself stalled for {probe['stalled_seconds']} s, {probe['longest_stall_seconds']} s at once"
+            f"the probe itself stalled for {probe['stalled_seconds']} s (longest {probe['longest_stall_seconds']} s)"
         )
     return problems
 
@@ -189,7 +187,7 @@ def _coverage(report: Report, drill: Drill, moment: float, wall: float, kind: st
     _, ended = drill.switch
     needed = moment + report.patience if ended is None else max(moment, ended - wall + report.began)
     if report.written_until < needed:
-        problems.append(f"the probe ended {needed - report.written_until:.1f} s before it could have seen the outcome")
+        problems.append(f"the probe ended {needed - report.written_until:.1f} s too early to observe the outcome")
     return problems
 
 

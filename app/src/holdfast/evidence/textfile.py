@@ -6,11 +6,11 @@ from .drill import Drill
 from .history import Run
 
 _METRICS = {
-    "holdfast_drill_last_success_timestamp_seconds": "When the newest drill that passed ended.",
-    "holdfast_drill_rto_seconds": "RTO of the newest drill that passed, as its probe saw it.",
-    "holdfast_drill_rpo_seconds": "RPO of the newest drill that passed, as its probe saw it.",
-    "holdfast_drill_last_run_success": "1 if the newest drill passed, 0 if it failed, was interrupted or not measured.",
-    "holdfast_drill_last_run_timestamp_seconds": "When the newest drill ended.",
+    "holdfast_drill_last_success_timestamp_seconds": "End time of the latest passed drill.",
+    "holdfast_drill_rto_seconds": "RTO measured in the latest passed drill.",
+    "holdfast_drill_rpo_seconds": "RPO measured in the latest passed drill.",
+    "holdfast_drill_last_run_success": "1 if the latest drill passed; 0 if it failed, was interrupted or not measured.",
+    "holdfast_drill_last_run_timestamp_seconds": "End time of the latest drill.",
 }
 
 
@@ -39,7 +39,7 @@ def textfile(runs: list[Run]) -> str:
             if value is not None:
                 lines.append(f'{metric}{{runbook="{_label(name)}"}} {_value(value)}')
     broken = "holdfast_drill_broken_records"
-    lines += [f"# HELP {broken} Directories whose record cannot be read.", f"# TYPE {broken} gauge"]
+    lines += [f"# HELP {broken} Run directories with an unreadable record.", f"# TYPE {broken} gauge"]
     lines.append(f"{broken} {sum(run.drill is None for run in runs)}")
     return "\n".join(lines) + "\n"
 

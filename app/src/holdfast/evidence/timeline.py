@@ -39,23 +39,23 @@ def pictures(drill: Drill, measurement: Measurement) -> list[tuple[str, Html]]:
     """(heading, markup): the whole run and, when the outage is a small part of it, a closer look. Each is drawn twice,
     for wide and for narrow screens; the style sheet shows one."""
     whole = (0.0, max(measurement.length, 1.0))
-    ranges = [("The whole run", whole)]
+    ranges = [("Full run", whole)]
     near = _near(measurement)
     if near is not None and near[1] - near[0] < 0.5 * (whole[1] - whole[0]):
-        ranges.append(("A closer look", near))
+        ranges.append(("Detail", near))
     return [(title, _both(drill, measurement, part, f"p{i}")) for i, (title, part) in enumerate(ranges)]
 
 
 def summary(drill: Drill, measurement: Measurement) -> str:
     """The picture in words."""
-    said = [f"Accepted and refused writes per second over {duration(measurement.length)}."]
+    said = [f"Accepted and failed writes per second over {duration(measurement.length)}."]
     if measurement.moment is not None:
         said.append(f"The {measurement.moment_is} was at {clock(measurement.began + measurement.moment)} UTC.")
     for face in measurement.faces:
         if measurement.measured:
             said.append(
-                f"{face.mode.upper()}: longest time without a surviving write {duration(face.rto_seconds)}, "
-                f"{face.lost_before} acknowledged writes lost, {face.lost_after} acknowledged after the fault and lost."
+                f"{face.mode.upper()}: RTO {duration(face.rto_seconds)}, {face.lost_before} acknowledged writes lost, "
+                f"{face.lost_after} more lost after the fault."
             )
     phases = ", ".join(f"{p.number} {p.title} {duration(p.seconds)}" for p in drill.phases if p.seconds is not None)
     return " ".join(said) + (f" Phases: {phases}." if phases else "")
@@ -179,7 +179,7 @@ def _heading(face: Face, measurement: Measurement) -> str:
     if not measurement.measured:
         return face.mode.upper()
     lost = face.lost_before + face.lost_after
-    return f"{face.mode.upper()} · " + (f"{count(lost)} acknowledged lost" if lost else "nothing acknowledged was lost")
+    return f"{face.mode.upper()} · " + (f"lost writes: {count(lost)}" if lost else "no writes lost")
 
 
 def _bins(face: Face, scale: Scale) -> tuple[dict[float, tuple[int, int, int]], int]:
@@ -283,7 +283,7 @@ def _axis(measurement: Measurement, scale: Scale, top: float) -> Html:
             tag("line", x1=x, x2=x, y1=top, y2=top + 4, class_="axis"),
             tag("text", f"{sign}{duration(abs(number * step))}", x=x, y=top + 17, class_=f"tick {place}"),
         ]
-    since = measurement.moment_is if measurement.moment is not None else "begin of the probe"
+    since = measurement.moment_is if measurement.moment is not None else "start of the probe"
     return join(
         tag("line", x1=scale.left, x2=scale.right, y1=top, y2=top, class_="axis"),
         ticks,

@@ -38,17 +38,17 @@ def trend(name: str, points: list[Point], target: float | None, aim: float | Non
         return LEFT + 8 + (room / 2 if len(points) == 1 else room * number / (len(points) - 1))
 
     last = points[-1]
-    said = f"{name} of {len(points)} drill(s), the last {duration(last.value)}"
+    said = f"{name} over {len(points)} drill(s), latest {duration(last.value)}"
     said += f", target {duration(target)}" if target is not None else ""
     places = [(x(i), y(p.value), p) for i, p in enumerate(points)]
     return tag(
         "svg",
         tag("title", said),
         tag("desc", "; ".join(f"{p.label}: {duration(p.value)}" for p in points)),
-        tag("text", f"{name}, last {duration(last.value)}", x=LEFT, y=13.0, class_="face-name"),
+        tag("text", f"{name} (latest: {duration(last.value)})", x=LEFT, y=13.0, class_="face-name"),
         _axis(y, high),
-        _limit("target", target, y),
-        _limit("aim", aim, y),
+        _limit("target", "target", target, y),
+        _limit("aim", "goal", aim, y),
         tag("path", d="M" + "L".join(f"{px:.1f} {py:.1f}" for px, py, _ in places), class_="trend-line"),
         [_dot(px, py, p) for px, py, p in places],
         _dates(points, x),
@@ -78,13 +78,13 @@ def _dates(points: list[Point], x: Callable[[int], float]) -> Html:
     return join(first, tag("text", date(points[-1].at), x=WIDTH - RIGHT, y=HEIGHT - 4, class_="tick end"))
 
 
-def _limit(name: str, limit: float | None, y: Callable[[float], float]) -> Html:
+def _limit(name: str, label: str, limit: float | None, y: Callable[[float], float]) -> Html:
     if limit is None:
         return Html("")
     at = y(limit)
     return join(
         tag("line", x1=LEFT, x2=WIDTH - RIGHT, y1=at, y2=at, class_=name),
-        tag("text", f"{name} {duration(limit)}", x=WIDTH - RIGHT, y=at - 3, class_="tick end"),
+        tag("text", f"{label} {duration(limit)}", x=WIDTH - RIGHT, y=at - 3, class_="tick end"),
     )
 
 
