@@ -24,5 +24,5 @@ with tempfile.TemporaryDirectory() as place:
         parse_tokens(json.dumps(given["tokens"]))
     except SettingsError as problem:
         said = str(problem).replace("LOCAL_NODE", "LOCAL_NODES").replace("secret api_tokens", "API_TOKENS")
-        named = re.compile(r"\b[A-Z]+(_[A-Z]+)*\b(?= (is|holds|names|gives|has)\b|,)")
+        named = re.compile(r"\b[A-Z]+(_[A-Z]+)*\b(?= (is|contains|lists|gives|has)\b|,)")
         print(named.sub(lambda it: f"app_{it[0].lower().replace('_sec', '_seconds')}", said))
