@@ -24,7 +24,7 @@ def parse_address(name: str, text: str) -> Address:
     host, _, port = text.rpartition(":")
     host = host.removeprefix("[").removesuffix("]")
     if not host or not port.isdigit() or not 0 <= int(port) <= 65535:
-        raise SettingsError(f"{name} holds {text!r}: write host:port")
+        raise SettingsError(f"{name} contains {text!r}: expected host:port")
     return Address(host, int(port))
 
 
@@ -34,9 +34,9 @@ def parse_nodes(text: str, setting: str = "NODES") -> dict[str, Address]:
     for item in filter(None, (part.strip() for part in text.split(","))):
         name, equals, address = item.partition("=")
         if not equals or not _NODE.fullmatch(name):
-            raise SettingsError(f"{setting} holds {item!r}: write name=host:port,name=host:port,...")
+            raise SettingsError(f"{setting} contains {item!r}: expected name=host:port,name=host:port,...")
         if name in nodes:
-            raise SettingsError(f"{setting} names {name} twice: each node is listed once")
+            raise SettingsError(f"{setting} lists {name} twice: list each node once")
         nodes[name] = parse_address(setting, address)
     if not nodes:
         raise SettingsError(f"{setting} is empty: list every node of the region as name=host:port,...")
@@ -44,8 +44,8 @@ def parse_nodes(text: str, setting: str = "NODES") -> dict[str, Address]:
     for name, where in nodes.items():
         if where in by_address:
             raise SettingsError(
-                f"{setting} gives {by_address[where]} and {name} the same address {where}: "
-                "two names of one server would be a false majority"
+                f"{setting} gives {by_address[where]} and {name} the same address {where}: one server would count "
+                "twice toward a quorum"
             )
         by_address[where] = name
     return nodes
@@ -56,12 +56,13 @@ def parse_peers(text: str, nodes: Mapping[str, Address]) -> dict[str, Address]:
     peers = parse_nodes(text, "PEER_NODES") if text else {}
     if peers and set(peers) != set(nodes):
         raise SettingsError(
-            f"PEER_NODES names {', '.join(peers)} and NODES {', '.join(nodes)}: a node and its copy bear the same name"
+            f"PEER_NODES lists {', '.join(peers)}, but NODES lists {', '.join(nodes)}: a replica must have the same "
+            "name as its primary"
         )
     for name, where in peers.items():
         if where in nodes.values():
             raise SettingsError(
-                f"PEER_NODES gives {name} the address {where}, which is in NODES: list the other region's"
+                f"PEER_NODES gives {name} the address {where}, which is also in NODES: list the other region's nodes"
             )
     return peers
 
@@ -71,6 +72,7 @@ def parse_changing(text: str, nodes: Mapping[str, Address]) -> frozenset[str]:
     names = frozenset(filter(None, (part.strip() for part in text.split(","))))
     if not names < set(nodes):
         raise SettingsError(
-            f"CHANGING_NODES is {text!r} and NODES names {', '.join(nodes)}: name those of them that join or leave"
+            f"CHANGING_NODES is {text!r}, but NODES lists {', '.join(nodes)}: name only those of them that are "
+            "joining or leaving"
         )
     return names

@@ -34,7 +34,7 @@ class ServiceError(Exception):
 
 #: The values of an error's ``reason``.
 STORE_FULL, OVERLOADED = "store_full", "overloaded"
-STORE_FULL_MESSAGE = "the store is full: delete keys, or give the nodes more memory"
+STORE_FULL_MESSAGE = "the store is full: delete keys or give the nodes more memory"
 
 
 class NoQuorum(ServiceError):
@@ -57,11 +57,11 @@ class Fenced(ServiceError):
 
 #: What ``GuardBook.withheld`` says, for people.
 WITHHELD = {
-    "fenced": "a higher region epoch is known: this region must not serve",
-    "two_regions": "both regions served at one region epoch: neither may until somebody says whose history stays",
-    "standby": "this region is a standby: its nodes hold copies of another region's",
-    "other_nodes": "the region's nodes have others recorded than NODES names, and majorities of the two may not meet",
-    "unconfirmed": "nodes were started and nobody has confirmed yet that this region still serves",
+    "fenced": "this region is fenced: a higher region epoch exists",
+    "two_regions": "split brain: both regions served at the same epoch; an operator must choose the active one",
+    "standby": "this is the standby region: its nodes are replicas of the active region",
+    "other_nodes": "NODES differs from the membership recorded on the nodes, so quorums might not overlap",
+    "unconfirmed": "the nodes have restarted and this region is not yet confirmed as active",
 }
 
 

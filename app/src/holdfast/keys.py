@@ -30,7 +30,7 @@ def _decode(segment: str, error: type[ServiceError], what: str) -> str:
     if segment.isascii() and "%" not in segment:
         return segment
     if _BAD_ESCAPE.search(segment):
-        raise error(f"the {what} holds a broken percent-escape")
+        raise error(f"the {what} contains an invalid percent-escape")
     # A WSGI server hands the raw target over as latin-1 text; unescaped non-ASCII bytes survive that trip.
     try:
         raw = segment.encode("latin-1")
@@ -40,7 +40,7 @@ def _decode(segment: str, error: type[ServiceError], what: str) -> str:
     try:
         return raw.decode("utf-8")
     except UnicodeDecodeError:
-        raise error(f"the {what} is not UTF-8") from None
+        raise error(f"the {what} is not valid UTF-8") from None
 
 
 def decode_key(segment: str) -> str:
@@ -48,16 +48,16 @@ def decode_key(segment: str) -> str:
     key = _decode(segment, BadKey, "key")
     size = len(key.encode("utf-8"))
     if not 1 <= size <= MAX_KEY_BYTES:
-        raise BadKey(f"a key has 1 to {MAX_KEY_BYTES} bytes, this one has {size}")
+        raise BadKey(f"a key must be 1 to {MAX_KEY_BYTES} bytes long, got {size}")
     if _CONTROL.search(key):
-        raise BadKey("a key holds no control characters")
+        raise BadKey("a key must not contain control characters")
     return key
 
 
 def decode_path_value(segment: str, max_bytes: int) -> str:
     """The value of ``POST /write/<key>/<value>``. Raises BadValue, TooLarge."""
     if segment == "":
-        raise BadValue("the value in the path is empty; send an empty value as an empty body of POST /write/<key>")
+        raise BadValue("the value in the path is empty; to store an empty value, POST /write/<key> with no body")
     value = _decode(segment, BadValue, "value")
     _check_size(len(value.encode("utf-8")), max_bytes)
     return value
@@ -69,9 +69,9 @@ def decode_body_value(body: bytes, max_bytes: int) -> str:
     try:
         return body.decode("utf-8")
     except UnicodeDecodeError:
-        raise BadValue("the value is not UTF-8") from None
+        raise BadValue("the value is not valid UTF-8") from None
 
 
 def _check_size(size: int, max_bytes: int) -> None:
     if size > max_bytes:
-        raise TooLarge(f"a value has at most {max_bytes} bytes, this one has {size}")
+        raise TooLarge(f"a value must be at most {max_bytes} bytes long, got {size}")

@@ -24,7 +24,7 @@ _LAYOUTS = (
     "%b %d %I:%M:%S %p %Y",
 )
 #: What to say to somebody whose text is no moment.
-CURE = "write date, time and time zone, as 2026-05-01T10:14:59Z or 2026-05-01T12:14:59+02:00"
+CURE = "give a date, time and time zone, such as 2026-05-01T10:14:59Z or 2026-05-01T12:14:59+02:00"
 
 
 def parse(text: str) -> int:
@@ -40,7 +40,7 @@ def parse(text: str) -> int:
     if _local(words):
         raise ValueError(f"{text!r} has no time zone, so it could be UTC or local time")
     if _local(_ABBREVIATION.sub("", words)):
-        raise ValueError(f"{text!r} gives its time zone as an abbreviation, and those are not unique")
+        raise ValueError(f"{text!r} uses a time zone abbreviation, which is ambiguous")
     raise ValueError(f"{text!r} is not a date and time")
 
 

@@ -72,7 +72,7 @@ class NodeSettings:
     def refuse_unknown(self, option: str, names: Iterable[str]) -> None:
         """Raises SettingsError for the first name that NODES does not have."""
         if unknown := [name for name in names if name not in self.nodes and name not in self.changing]:
-            raise SettingsError(f"{option} {unknown[0]}: NODES names {', '.join(self.nodes)}")
+            raise SettingsError(f"{option} {unknown[0]}: unknown node; NODES lists {', '.join(self.nodes)}")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -161,9 +161,9 @@ class _Env:
         return self.choice(name, ("on", "off"), default) == "on"
 
     def name(self, name: str) -> str:
-        value = self.text(name, None, "set it to the name this deployment gives it, for example the inventory's")
+        value = self.text(name, None, "set it to the name used in this deployment's inventory")
         if not _NAME.fullmatch(value):
-            raise SettingsError(f"{name} is {value!r}: use letters, digits, '.', '_' and '-', at most 63")
+            raise SettingsError(f"{name} is {value!r}: use letters, digits, '.', '_' and '-' (at most 63)")
         return value
 
     def address(self, name: str, default: str) -> Address:
@@ -176,11 +176,11 @@ def read_secret(directory: str, name: str, min_length: int, cure: str) -> str:
     try:
         value = read_given(path)
     except FileNotFoundError:
-        raise SettingsError(f"secret {name} is missing: put it into {path}; {cure}") from None
+        raise SettingsError(f"secret {name} is missing: create {path}; {cure}") from None
     except (OSError, UnicodeDecodeError) as problem:
         raise SettingsError(
-            f"secret {name} cannot be read ({type(problem).__name__}): make {path} readable text "
-            "for the user this process runs as"
+            f"secret {name} cannot be read ({type(problem).__name__}): {path} must be a text file that this process's "
+            "user can read"
         ) from None
     if not value:
         raise SettingsError(f"secret {name} is empty: {cure}")
@@ -195,18 +195,18 @@ def read_previous_key(directory: str) -> str:
     """The key before the last rotation, whose signatures are still accepted; "" if there is no such file."""
     if not (Path(directory) / "secret_key_previous").exists():
         return ""
-    return read_secret(directory, "secret_key_previous", MIN_SECRET_KEY, "put the old secret_key here, or remove it")
+    return read_secret(directory, "secret_key_previous", MIN_SECRET_KEY, "put the old secret_key in it, or delete it")
 
 
 def parse_tokens(text: str) -> tuple[Token, ...]:
-    cure = "write a JSON list of {name, role, sha256}; `holdfast hash-token` makes the sha256"
+    cure = "write a JSON list of {name, role, sha256}; `holdfast hash-token` prints the sha256"
     try:
         items: Any = json.loads(text)
     except ValueError as problem:
         where = f" (line {problem.lineno}: {problem.msg})" if isinstance(problem, json.JSONDecodeError) else ""
-        raise SettingsError(f"secret api_tokens is not JSON{where}: {cure}") from None
+        raise SettingsError(f"secret api_tokens is not valid JSON{where}: {cure}") from None
     if not isinstance(items, list) or not items:
-        raise SettingsError(f"secret api_tokens holds no token: {cure}")
+        raise SettingsError(f"secret api_tokens contains no tokens: {cure}")
     tokens: list[Token] = []
     for number, item in enumerate(items, 1):
         where = f"secret api_tokens, entry {number}"
@@ -214,19 +214,19 @@ def parse_tokens(text: str) -> tuple[Token, ...]:
             raise SettingsError(f"{where} is not an object: {cure}")
         unknown = set(item) - {"name", "role", "sha256", "rate_limit"}
         if unknown:
-            raise SettingsError(f"{where} has the unknown field {sorted(unknown)[0]!r}: {cure}")
+            raise SettingsError(f"{where} has an unknown field {sorted(unknown)[0]!r}: {cure}")
         name, role, digest = item.get("name"), item.get("role"), item.get("sha256")
         rate = item.get("rate_limit")
         if not isinstance(name, str) or not _NAME.fullmatch(name):
-            raise SettingsError(f"{where} has no usable name: use letters, digits, '.', '_' and '-'")
+            raise SettingsError(f"{where} has no valid name: use letters, digits, '.', '_' and '-'")
         if role not in ROLES:
-            raise SettingsError(f"{where} ({name}) has the role {role!r}: use one of {', '.join(ROLES)}")
+            raise SettingsError(f"{where} ({name}) has an unknown role {role!r}: use one of {', '.join(ROLES)}")
         if not isinstance(digest, str) or not re.fullmatch(r"[0-9a-f]{64}", digest):
-            raise SettingsError(f"{where} ({name}) has no sha256 of 64 hex digits: `holdfast hash-token` makes it")
+            raise SettingsError(f"{where} ({name}) needs a sha256 of 64 hex digits: `holdfast hash-token` prints it")
         if rate is not None:
             check_rate_limits(where, rate)
         if any(t.name == name or t.sha256 == digest for t in tokens):
-            raise SettingsError(f"{where} ({name}) repeats the name or the token of another entry: make them distinct")
+            raise SettingsError(f"{where} ({name}) has the same name or token as another entry: both must be unique")
         tokens.append(Token(name, role, digest, rate))
     return tuple(tokens)
 
@@ -236,17 +236,19 @@ def check_rate_limits(where: str, text: object) -> str:
     one = r"\s*[1-9][0-9]*\s+per\s+(?:[1-9][0-9]*\s+)?(?:second|minute|hour|day)s?\s*"
     if isinstance(text, str) and (text == "unlimited" or re.fullmatch(rf"{one}(?:;{one})*", text)):
         return text
-    raise SettingsError(f"{where} has the rate limit {text!r}: write 'unlimited' or '1000 per hour;100 per minute'")
+    raise SettingsError(
+        f"{where} has an invalid rate limit {text!r}: use 'unlimited' or '1000 per hour;100 per minute'"
+    )
 
 
 def _readable_file(env: _Env, name: str) -> str:
-    path = env.text(name, None, "point it at the PEM file, or set REDIS_TLS=off on a single machine's private network")
+    path = env.text(name, None, "set it to the PEM file, or set REDIS_TLS=off on a single machine's private network")
     try:
         Path(path).read_bytes()
     except OSError as problem:
         raise SettingsError(
-            f"{name} points at {path}, which cannot be read ({type(problem).__name__}): "
-            "mount the file readable for the user this process runs as"
+            f"{name} points to {path}, which cannot be read ({type(problem).__name__}): mount the file so that this "
+            "process's user can read it"
         ) from None
     return path
 
@@ -286,7 +288,7 @@ def load(environ: Mapping[str, str]) -> Settings:
     env = _Env(environ)
     mode = env.choice("APP_MODE", ("cp", "ap"))
     of_nodes = load_nodes(environ)
-    local = env.text("LOCAL_NODE", "" if mode == "cp" else None, "in AP mode name the zone's own node")
+    local = env.text("LOCAL_NODE", "" if mode == "cp" else None, "AP mode needs the name of this zone's node")
     if local and local not in of_nodes.nodes:
         raise SettingsError(
             f"LOCAL_NODE is {local!r}, which NODES does not list: use one of {', '.join(of_nodes.nodes)}"

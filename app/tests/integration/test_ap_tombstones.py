@@ -101,7 +101,7 @@ def test_nothing_is_collected_while_a_node_is_away_and_it_goes_on_afterwards(clu
     assert [a.read("second").status for a in apps] == [404] * 3
     wait_for("the reason is gone", lambda: not blocked(replicators, "member_away"))
     waits = [e for r in replicators for e in r.entries() if e["event"] == "TOMBSTONES_WAIT" and e.get("mode") == "ap"]
-    assert any("all nodes are needed" in e["why"] for e in waits)
+    assert any("all nodes are required" in e["why"] for e in waits)
 
 
 def test_a_tombstone_that_a_node_lost_is_sent_again_and_then_goes(cluster: Cluster) -> None:

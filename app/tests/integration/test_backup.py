@@ -289,7 +289,7 @@ def test_without_timestamps_moments_are_in_doubt(backups: Backups, tmp_path: Pat
             assert backups.collect().has("BACKUP_DOUBT")
         finally:
             client.config_set("aof-timestamp-enabled", "yes")
-        assert backups.restore(to, tmp_path / "r").refused("cannot be told apart")
+        assert backups.restore(to, tmp_path / "r").refused("ambiguous")
         next_second()
         write(client, 3)
         later = next_second()

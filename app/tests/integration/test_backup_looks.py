@@ -81,8 +81,8 @@ def test_a_restore_is_previewed_key_by_key(east: Restorable) -> None:
         "back": 0,
         "newest_write_undone": None,
     }
-    assert store.run("compare", "db_g2", "--directory", made["db_g1"]).refused("is of db_g1")
-    assert store.run("compare", "db_g1", "--socket", east.root / "none").refused("no Redis answers")
+    assert store.run("compare", "db_g2", "--directory", made["db_g1"]).refused("belongs to db_g1")
+    assert store.run("compare", "db_g1", "--socket", east.root / "none").refused("no Redis")
     socket = east.root / "s"
     options = ("--port", "0", "--unixsocket", str(socket), "--appendonly", "yes", "--save", "")
     with subprocess.Popen(["redis-server", "--dir", str(made["db_g1"]), *options], stdout=subprocess.DEVNULL) as other:
@@ -107,7 +107,7 @@ def test_a_key_is_shown_as_it_was_and_written_back_as_an_ordinary_write(
     between, versions = first_and_second(east, cp, ap)
     east.collect()
     made, out = aside(east, between), tmp_path / "k.jsonl"
-    events = beside(east, app, extracts(east, made, "--face", face, "--key", "k"), out)
+    events = beside(east, app, extracts(east, made, "--mode", face, "--key", "k"), out)
     assert (events[0]["at_the_moment"]["value"], events[0]["now"]["value"]) == ("first", "second")
     assert events[-1] == {"event": "BACKUP_BESIDE", "face": face, "moment": shown(between), "keys": 1, "differ": 1}
     assert app.read("k").json["value"] == "second", "nothing was written"
@@ -121,7 +121,7 @@ def test_a_key_is_shown_as_it_was_and_written_back_as_an_ordinary_write(
     assert replay(east, app, face, out)["changed"] == 1
     assert app.read("k").json["value"] == "third", "whoever wrote since is not overwritten"
 
-    events = beside(east, app, extracts(east, made, "--face", face, "--prefix", ""), out)
+    events = beside(east, app, extracts(east, made, "--mode", face, "--prefix", ""), out)
     assert {e["key"]: e["same"] for e in events[:-1]} == {"k": False, "deleted": False, "pre": True}
     assert events[-1]["differ"] == 2
     assert replay(east, app, face, out)["replayed"] == 2
@@ -169,9 +169,9 @@ def test_what_a_majority_had_is_taken_from_whoever_has_it_and_a_deleted_key_stay
         "--token-file",
         east.root / "token",
     )
-    assert store.run("beside", one, *about).refused("no whole extract")
+    assert store.run("beside", one, *about).refused("not a complete extract")
     other = extracts(east, aside(east, between - 1, ("db_g1",)), "--face", "cp", "--prefix", "")
-    assert store.run("beside", *files, *other, *about).refused("several moments")
+    assert store.run("beside", *files, *other, *about).refused("different times")
 
 
 class Fake:

@@ -29,7 +29,7 @@ def test_bad_input_is_refused_before_anything_changes(
     assert backups.restore(time.time() + 60, into).refused("in the future")
     assert backups.restore(next_second(), into).refused("after the last")
     assert backups.restore("2026-05-01T10:14:59", into).refused("no time zone", 2)
-    assert backups.restore("newest", tmp_path / "no" / "r").refused("is no directory")
+    assert backups.restore("newest", tmp_path / "no" / "r").refused("not a directory")
     assert backups.verify("newest", tmp_path).refused("was not restored")
     (tmp_path / ".r.restore.lock").touch()
     with (tmp_path / ".r.restore.lock").open("w") as lock:
@@ -51,7 +51,7 @@ def test_bad_input_is_refused_before_anything_changes(
     assert Backups(backups.cluster, Path("/proc/self/nothing")).collect().code == 4
     missing = Backups(backups.cluster, tmp_path / "s2", "db_g2")
     missing.data = tmp_path
-    assert missing.collect().refused("is no directory")
+    assert missing.collect().refused("not a directory")
     nobody = backups.run("collect", "nobody", "--data", backups.data, "--store", backups.store)
     assert nobody.code == 2
 
@@ -60,7 +60,7 @@ def test_a_store_on_another_file_system_is_refused(backups: Backups) -> None:
     other = Path(f"/dev/shm/holdfast-backup-test-{os.getpid()}")
     assert other.parent.stat().st_dev != backups.data.stat().st_dev
     try:
-        assert Backups(backups.cluster, other).collect().refused("not on the file system")
+        assert Backups(backups.cluster, other).collect().refused("same file system")
     finally:
         shutil.rmtree(other, ignore_errors=True)
 
@@ -69,7 +69,7 @@ def test_a_node_that_is_down_is_refused_and_its_files_stay_held(backups: Backups
     backups.collect()
     backups.node.kill()
     try:
-        assert backups.collect().refused("does not answer", 3)
+        assert backups.collect().refused("unreachable", 3)
     finally:
         backups.node.start()
     assert not backups.collect().has("BACKUP_LINE_BEGAN")
@@ -91,7 +91,7 @@ def test_a_follower_is_backed_up_but_not_while_its_file_lacks_its_new_history(tm
         node.client().replicaof("127.0.0.1", source.port)
         wait_for("it follows", lambda: node.client().info("replication")["master_link_status"] == "up")
         assert node.client().dbsize() >= 500
-        assert follower.collect().refused("follows a new history")
+        assert follower.collect().refused("resynced")
         wait_for("its file is whole", lambda: follower.collect().code == 0, pause=0.2)
         assert len(follower.keys_at("newest", tmp_path / "r")) == 500
         listed = follower.run("list", "--store", follower.store)
@@ -104,5 +104,5 @@ def test_the_scratch_redis_is_the_first_to_go_without_memory_and_says_why_it_did
     with ScratchNode(tmp_path) as node:
         assert Path(f"/proc/{node._process.pid}/oom_score_adj").read_text() == "1000\n"
     (tmp_path / "appendonlydir" / "appendonly.aof.manifest").write_text("nonsense\n")
-    with pytest.raises(Refused, match="does not load"), ScratchNode(tmp_path):
+    with pytest.raises(Refused, match="cannot load"), ScratchNode(tmp_path):
         pass

@@ -71,9 +71,9 @@ def test_nodes_that_agree_are_one_line_and_a_key_that_is_written_is_no_differenc
     put(cluster, ZONES[:2], "cp:deleted", tag(), "", "d")
     put(cluster, ZONES[:1], "cp:young", tag(ms=2000))
     put(cluster, ZONES[:1], "ap:young", version("db_g1", ms=2000))
-    assert said(cluster) == (0, "4 keys are alike on the 3 nodes of lab.\n")
-    code, text = said(cluster, "--key", "young", "--face", "cp")
-    assert (code, "on its way" in text) == (0, True), text
+    assert said(cluster) == (0, "4 keys are identical on the 3 nodes of lab.\n")
+    code, text = said(cluster, "--key", "young", "--mode", "cp")
+    assert (code, "still replicating" in text) == (0, True), text
 
 
 def test_each_difference_has_its_cause_and_healing_leaves_only_what_is_named(cluster: Cluster) -> None:
@@ -130,7 +130,7 @@ def test_a_replicator_that_stands_still_is_named(cluster: Cluster) -> None:
     put(cluster, ZONES[:2], "ap:late", version("db_g1", ms=HOUR_MS // 2))
     code, text = said(cluster)
     assert code == 4
-    assert "ap lag: not brought to db_g3 for long" in text, text
+    assert "ap lag: not replicated to db_g3" in text, text
     assert "on 127.0.0.1: docker logs --tail 50 app_replicate" in text
 
 
@@ -161,20 +161,20 @@ def test_a_node_that_is_away_is_named_and_the_others_are_compared_and_healed(clu
     assert (code, told["result"], list(told["unread"]), told["healed"]) == (3, "incomplete", ["db_g3"], 1), told
     code, text = said(cluster)
     assert code == 3
-    assert "1 key is alike on the 2 nodes of lab that were read.\nNot read: db_g3: it does not answer" in text
+    assert "1 key is identical on the 2 nodes of lab that were read.\nNot read: db_g3: it is unreachable" in text
 
 
 def test_one_key_is_shown_node_by_node_and_usage_is_checked(cluster: Cluster) -> None:
     put(cluster, ZONES[:2], "cp:cart/17", at := tag())
     code, text = said(cluster, "--key", "cart/17", "--face", "cp")
     assert code == 4
-    assert "The CP key cart/17 is not alike." in text
+    assert "The CP key cart/17 is inconsistent." in text
     assert f"version {at}" in text
     assert "  db_g3  nothing\n" in text
     code, text = said(cluster, "--key", "cart/17")
-    assert (code, "--face go together" in text) == (2, True)
-    assert said(cluster, "--key", "cart/17", "--face", "cp", "--heal")[0] == 0
-    assert said(cluster, "--key", "cart/17", "--face", "cp")[1].startswith("The CP key cart/17 is alike.")
+    assert (code, "--key and --mode" in text) == (2, True)
+    assert said(cluster, "--key", "cart/17", "--mode", "cp", "--heal")[0] == 0
+    assert said(cluster, "--key", "cart/17", "--face", "cp")[1].startswith("The CP key cart/17 is consistent.")
 
 
 def served(cluster: Cluster) -> dict[str, App]:

@@ -165,7 +165,7 @@ def test_while_a_region_is_put_back_to_a_moment(east: Restorable) -> None:
     east.collect()
     beside = {"LISTEN": f"127.0.0.1:{app.port}"}
     east.fence(2)
-    assert "east was closed at region epoch 2" in findings(east, **beside)["NoRegionServes"]
+    assert "east was fenced at region epoch 2" in findings(east, **beside)["NoRegionServes"]
     for name in east.nodes:
         east.put_back(name, moment)
         assert list(findings(east, **beside)) == ["NoRegionServes"]

@@ -134,7 +134,7 @@ def test_ap_writes_that_only_a_leaving_node_has_stay_with_their_session(five: Cl
     written = serve(five, "ap", "db_g5").write("k", "the last copy")
     assert written.json["acks"] == ["db_g5"]
     five.nodes["db_g5"].kill()
-    assert "it may hold the last copy" in holdfast(five, "members", *THREE, code=3)
+    assert "unreplicated AP writes" in holdfast(five, "members", *THREE, code=3)
     assert records(five, FIVE[:4]) == {("member", ",".join(FIVE))}
     five.nodes["db_g5"].start()
     holdfast(five, "members", *THREE)
@@ -190,13 +190,13 @@ def test_a_disk_that_is_lost_in_the_middle_of_a_switch_needs_the_last_resort(gro
 def test_what_cannot_be_is_refused_and_nothing_is_changed(growing: Cluster) -> None:
     before = [node.client().hgetall("holdfast:guard") for node in growing.nodes.values()]
     assert "an even number" in holdfast(growing, "members", *FIVE[:4], code=2)
-    assert "NODES names" in holdfast(growing, "members", *FIVE[:4], "db_g9", code=2)
-    assert "for nodes that leave" in holdfast(growing, "members", *FIVE, "--without=db_g1", code=2)
+    assert "db_g9: unknown node" in holdfast(growing, "members", *FIVE[:4], "db_g9", code=2)
+    assert "--without applies only" in holdfast(growing, "members", *FIVE, "--without=db_g1", code=2)
     assert json.loads(holdfast(growing, "members", *FIVE, "--check"))["steps"] == [list(FIVE[:4]), list(FIVE)]
     assert json.loads(holdfast(growing, "bootstrap"))["changed"] is False, "other commands leave new nodes alone"
     holdfast(growing, "repair", "--all")
     growing.nodes["db_g5"].client().set("whose", "data")
-    assert "db_g5: holds data but no guard" in holdfast(growing, "members", *FIVE, code=4)
+    assert "db_g5: has data but no guard" in holdfast(growing, "members", *FIVE, code=4)
     assert [node.client().hgetall("holdfast:guard") for node in growing.nodes.values()] == before
 
 
@@ -231,6 +231,6 @@ def test_a_region_is_restored_to_a_moment_when_it_had_five_nodes(five: Restorabl
         five.put_back(name, moment)
     code, _, said = five.region("adopt", "--epoch=3", "--to", shown(moment), "--without=db_g3")
     assert code != 0
-    assert "leaves out db_g4, db_g5" in said, "two of five may miss a write"
+    assert "omits db_g4, db_g5" in said, "two of five may miss a write"
     five.adopt(3, "--to", shown(moment))
     assert serve(five, CHANGING_NODES="").read("k").json["value"] == "k"

@@ -74,8 +74,8 @@ def test_two_zones_leave_the_list_and_no_write_is_forgotten(five: Cluster) -> No
         five.nodes["db_g3"].kill()
         wait_for("an answer", lambda: edited.read("k0").status == 200)
         assert [edited.read(key).json["value"] for key in KEYS] == ["new"] * len(KEYS)
-    assert "leaves out db_g4, db_g5" in said
-    assert "put NODES (the inventory's regions) back" in said
+    assert "omits db_g4, db_g5" in said
+    assert "runbooks/change_zones.yml" in said
     assert [app.read(key).json["value"] for key in KEYS] == ["new"] * len(KEYS)
 
 
@@ -92,7 +92,7 @@ def test_two_zones_are_added_and_nothing_is_changed(cluster: Cluster) -> None:
     assert guards(cluster) == [*before, {}, {}]
     assert app.read("k0").json["value"] == "old"
     code, said = refused(cluster, (*THREE[:2], "db_g4"), "bootstrap")
-    assert (code, "adds db_g4 and leaves out db_g3" in said) == (5, True), said
+    assert (code, "adds db_g4 and omits db_g3" in said) == (5, True), said
 
 
 def test_a_process_that_could_not_ask_does_not_serve_either(five: Cluster) -> None:
@@ -106,7 +106,7 @@ def test_a_process_that_could_not_ask_does_not_serve_either(five: Cluster) -> No
     for app in edited.values():
         wait_for("it says why", lambda a=app: a.request("GET", "/health").json.get("reason") == "other_nodes")
         assert (app.read("k0").status, app.write("k0", "lost").code) == (503, "fenced")
-    assert any("leaves out db_g4, db_g5" in entry.get("why", "") for entry in edited["cp"].entries())
+    assert any("omits db_g4, db_g5" in entry.get("why", "") for entry in edited["cp"].entries())
 
 
 def test_nodes_of_an_older_release_are_given_the_record_while_they_serve(cluster: Cluster) -> None:
@@ -152,7 +152,7 @@ def test_the_order_of_the_list_and_the_addresses_do_not_matter(cluster: Cluster)
 def test_two_nodes_that_have_changed_places_are_refused(cluster: Cluster) -> None:
     one, two, three = (cluster.nodes[n].port for n in THREE)
     nodes = f"db_g1=127.0.0.1:{two},db_g2=127.0.0.1:{one},db_g3=127.0.0.1:{three}"
-    with pytest.raises(AssertionError, match=r"is db_g[12] by its own guard"):
+    with pytest.raises(AssertionError, match=r"identifies it as db_g[12]"):
         cluster.run("serve", NODES=nodes)
 
 

@@ -109,7 +109,7 @@ def test_a_list_of_nodes_that_nobody_answers_at_is_refused(shared: Cluster) -> N
     envs = [shared.env("cp") | {"NODES": given} for given in (nodes, names)]
     with ThreadPoolExecutor() as both:  # each waits for its nodes first
         said, of_names = both.map(lambda env: refused_start("serve", env), envs)
-    assert "NODES: no node answered" in said
+    assert "NODES: no node responded" in said
     for i, port in enumerate(ports, 1):
         assert f"db_g{i} at 127.0.0.1:{port}" in said
     assert "db_g3 at nowhere.invalid:6381" in of_names

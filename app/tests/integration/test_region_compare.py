@@ -177,7 +177,7 @@ def test_what_is_not_replayed(regions: Regions, tmp_path: Path) -> None:
     compare(regions.west, out)
     before = {app: held(app) for app in (cp, ap)}
     for wrong, code, what in (
-        (lambda: replay(out, "--of", "east", cp=cp), 6, "of region west"),
+        (lambda: replay(out, "--of", "east", cp=cp), 6, "from region west"),
         (lambda: replay(out, cp=cp, token="reader"), 6, "forbidden"),
         (lambda: replay(out, cp=cp, token="nobody-0000000000001"), 6, "unauthorized"),
         (lambda: replay(out), 2, "--url-cp"),
@@ -193,7 +193,7 @@ def test_what_is_not_replayed(regions: Regions, tmp_path: Path) -> None:
         cut.write_bytes(part)
         assert replay(cut, cp=cp)[0] == code
     summary = json.loads(whole.splitlines()[-1])
-    for change, words in (({"complete": False}, "not complete"), ({"epoch": 3}, "compare again")):
+    for change, words in (({"complete": False}, "incomplete"), ({"epoch": 3}, "rerun compare")):
         cut.write_bytes(whole[: whole.rindex(b'{"type"')] + json.dumps(summary | change).encode() + b"\n")
         got = replay(cut, cp=cp)
         assert got[0] == 6, got
@@ -207,7 +207,7 @@ def test_what_is_not_compared(regions: Regions, tmp_path: Path) -> None:
     out = tmp_path / "lost.jsonl"
     code, told, words = regions.west.region("compare", "--out", str(out))
     assert (code, told["result"]) == (6, "refused"), "the other region does not serve"
-    assert "while the other one serves" in words
+    assert "no node in PEER_NODES" in words
     code, told, words = regions.west.region("compare", "--out", str(out), PEER_NODES="")
     assert code == 2
     assert "PEER_NODES" in words
@@ -220,7 +220,7 @@ def test_what_is_not_compared(regions: Regions, tmp_path: Path) -> None:
     regions.east.nodes["db_g3"].kill()
     code, told, words = regions.west.region("compare", "--out", str(out))
     assert code == 6
-    assert "db_g3 of the other region" in words
+    assert "--without-peer db_g3" in words
     assert regions.west.region("compare", "--out", str(out), "--without-peer", "db_g3")[0] == 0
     code, told, words = regions.west.region("compare", "--out", str(tmp_path / "no" / "x"))
     assert code in (2, 6)

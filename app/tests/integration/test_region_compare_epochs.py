@@ -153,7 +153,7 @@ def test_of_two_regions_the_one_that_stays_keeps_what_it_acknowledged(
     assert (code, told["why"], told["epoch"]) == (0, "two_regions", 3), words
     assert 0 < told["lost_seconds"] < 60, "what the other one wrote since they parted"
     code, told, words = other.region("open", "--confirm", other.name)
-    assert (code, f"{stays} serves" in words) == (6, True), words
+    assert (code, f"{stays} has voting nodes" in words) == (6, True), words
     wait_for("it serves", apps[stays].ready)
     wait_for("settled", lambda: chosen.states() == ["member"] * 3)
     if stays == "east":

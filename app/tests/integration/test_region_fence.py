@@ -34,7 +34,7 @@ def test_control_a_fence_that_tries_once_leaves_the_region_serving(regions: Regi
         "fence", "--epoch", "2", "--reason", "race", launch=RACING, RACES="1", ATTEMPTS="1"
     )
     assert (code, told["fenced"]) == (3, []), words
-    assert "changed by somebody else" in told["nodes"]["db_g1"]
+    assert "changed its guard" in told["nodes"]["db_g1"]
     assert regions.west.states() == ["member"] * 3
 
 
@@ -45,7 +45,7 @@ def test_a_fence_waits_for_the_copies_to_show_it_and_names_those_that_do_not(reg
     regions.cables["db_g2"].cut = True
     code, told, words = regions.west.region(*fence, "5")
     assert (code, told["fenced"], told["copies_behind"]) == (3, list(NAMES), ["db_g2"]), words
-    assert "not shown within 5 s by the other region's db_g2" in words
+    assert "db_g2 within 5 s" in words
     regions.cables["db_g2"].cut = False
     code, told, words = regions.west.region(*fence, "30")
     assert (code, told["copies_behind"]) == (0, []), words
@@ -56,7 +56,7 @@ def test_there_is_nothing_to_wait_for_without_another_region(regions: Regions) -
     regions.west.peers = {}
     code, _told, words = regions.west.region("fence", "--epoch", "2", "--reason", "planned", "--copies", "1")
     assert (code, regions.west.states()) == (2, ["member"] * 3), words
-    assert "PEER_NODES names none" in words
+    assert "PEER_NODES is empty" in words
 
 
 def test_a_node_that_the_fence_did_not_reach_is_named_by_unfence(regions: Regions) -> None:
@@ -66,8 +66,8 @@ def test_a_node_that_the_fence_did_not_reach_is_named_by_unfence(regions: Region
     west.nodes["db_g3"].start()
     code, told, words = west.region("unfence", "--epoch", "2")
     assert (code, told["nodes"]) == (3, {"db_g1": "member at 2", "db_g2": "member at 2", "db_g3": "member at 1"}), words
-    assert "db_g3: the fence never got there" in words
-    assert "empty it, then holdfast bootstrap" in words
+    assert "db_g3: missed the fence" in words
+    assert "holdfast bootstrap and holdfast repair db_g3" in words
     west.nodes["db_g3"].client().flushall()
     assert west.bootstrap()[0] == 0
     done = subprocess.run(
@@ -92,7 +92,7 @@ def test_a_node_that_was_behind_before_a_fence_gets_no_vote_when_that_is_taken_b
     for _again in range(2):
         code, told, words = west.region("unfence", "--epoch", "4")
         assert (code, told["nodes"][late]) == (3, "recovering at 1"), words
-        assert f"{late}: the fence never got there, or its data was older" in words
+        assert f"{late}: missed the fence, or already had older data" in words
     repair = [loaded(), "-m", "holdfast", "repair", late]
     done = subprocess.run(repair, env=west.env("cp"), capture_output=True, text=True, timeout=60)
     assert "must_empty" in done.stdout, "it is not healed by merging"
@@ -225,7 +225,7 @@ def test_a_repair_does_not_lift_a_fence_nor_take_over_from_the_region_that_serve
     for name in NAMES:  # no fence any more: restored from a backup of before it, say
         west.nodes[name].client().hset("holdfast:guard", mapping={"state": "recovering", "region_epoch": 1})
     code, told = repair(west, "--all", "--confirm", "west")
-    assert (code, "of the other region serves at region epoch 2" in told) == (8, True), told
+    assert (code, "is active at region epoch 2" in told) == (8, True), told
     assert west.states() == ["recovering"] * 3
     assert east.read("k").status == 200
     assert regions.east.region("fence", "--epoch", "4", "--reason", "the other one shall serve")[0] == 0
@@ -253,7 +253,7 @@ def test_a_fence_raised_above_the_region_that_serves_is_not_taken_back_without_a
     assert west.region("fence", "--epoch", "3", "--reason", "x")[0] == 0
     code, _told, words = west.region("unfence", "--epoch", "3")
     assert (code, west.states()) == (6, ["fenced"] * 3), words
-    assert "served at region epoch 2, and this one before that, at 1" in words
+    assert "epoch 2, after this region (epoch 1)" in words
     assert east.write("k", "on").status == 200
     assert west.region("unfence", "--epoch", "3", "--confirm", "west")[0] == 0, "it is a person's to decide"
 
@@ -323,7 +323,7 @@ def test_blank_nodes_do_not_begin_a_region_beside_one_that_serves(regions: Regio
     for arguments in (("--check",), ()):
         code, report = east.bootstrap(*arguments)
         assert (code, report["changed"]) == (6, False)
-        assert "db_g1: member of west at region epoch 1" in report["messages"][0]
+        assert "db_g1: member in west at region epoch 1" in report["messages"][0]
         assert "REPLICAOF" in report["messages"][0]
     assert east.states() == [""] * 3
     for cable in list(regions.to_west.values())[1:]:

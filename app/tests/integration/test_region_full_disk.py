@@ -37,7 +37,7 @@ def closed(regions: Region, app: App) -> None:
 
 def test_with_room_again_the_same_command_ends_it(regions: Regions) -> None:
     app, words = promoted_onto_a_full_disk(regions)
-    assert "none is promoted and nothing serves" in words
+    assert "none is promoted" in words
     assert "a full disk" in words
     assert "run this again" in words
     assert """-e '{"without": ["<node>"]}'""" in words, "as on-call gives it to the runbook"

@@ -179,7 +179,9 @@ def test_a_partition_ends_and_the_old_region_fences_itself(regions: Regions) -> 
     print(f"fenced {time.monotonic() - began:.1f} s after contact")
     wait_for("so do its nodes", lambda: regions.west.states() == ["fenced"] * 3)
     assert regions.west.guard("db_g1")["region_epoch"] == "2"
-    assert "other region serves" in str(wait_for("audited", lambda: events(beats, "REGION_FENCED"))[0]["reason"])
+    assert "other region is or was active" in str(
+        wait_for("audited", lambda: events(beats, "REGION_FENCED"))[0]["reason"]
+    )
 
 
 def test_a_restarted_node_waits_for_the_others_only(regions: Regions) -> None:
@@ -240,7 +242,7 @@ def test_a_region_that_comes_back_above_one_that_serves_waits_for_a_person(regio
     assert regions.east.region("promote", "--epoch", "2")[0] == 0
     restart(regions, *NAMES)
     app, pulls = regions.west.run("serve", "cp"), regions.west.run("replicate", "ap")
-    cure = "two regions claim to serve: db_g3 of the other one votes at region epoch 2"
+    cure = "split brain: db_g3 in the other region is voting at region epoch 2"
     wait_for("said", lambda: any(cure in str(e["cure"]) for e in events(pulls, "REGION_UNCONFIRMED")))
     time.sleep(3)
     assert reason(app) == "unconfirmed"
@@ -288,7 +290,7 @@ def test_a_confirmation_that_comes_late_confirms_nothing(regions: Regions) -> No
 def test_a_command_that_was_suspended_lets_nobody_serve_by_what_it_saw_before(regions: Regions) -> None:
     assert regions.west.region("fence", "--epoch", "2", "--reason", "drill")[0] == 0
     code, told, words = regions.west.region("unfence", "--epoch", "2", launch=PAUSED, PAUSE_SEC="11", EVENTS="no")
-    assert (code, "too old" in str(told["nodes"])) == (3, True), words
+    assert (code, "out of date" in str(told["nodes"])) == (3, True), words
     assert regions.west.states() == ["fenced"] * 3
     assert regions.west.region("unfence", "--epoch", "2")[0] == 0, "run again"
 

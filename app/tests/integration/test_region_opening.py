@@ -67,7 +67,7 @@ def test_after_a_power_cut_of_everything_a_region_serves_and_the_other_one_lists
     code, told, words = west.region("open")
     assert (code, told["why"], told["unseen"], told["lost_seconds"]) == (0, "unconfirmed", list(NAMES), None), words
     assert [west.guard(n) for n in NAMES] == guards, "it only says how"
-    assert "whether the other region served later, and what only it has, is not known" in told["lines"][-1]
+    assert "unknown whether the other region was active" in told["lines"][-1]
     opened(west)
     wait_until_ready(*old)
     for app in old:
@@ -108,7 +108,7 @@ def test_a_move_that_was_given_up_halfway_is_taken_back_also_when_that_is_cut_of
     guards = [west.guard(n) for n in NAMES]
     for code, confirmed in ((6, ()), (0, ("--confirm", "west"))):
         found = west.region("open", *confirmed)
-        assert (found[0], "serves already" in found[2]) == (code, True)
+        assert (found[0], "already active" in found[2]) == (code, True)
     assert [west.guard(n) for n in NAMES] == guards
 
 

@@ -43,7 +43,7 @@ def test_an_acknowledged_write_that_one_copy_has_is_read(regions: Regions) -> No
     regions.east.nodes["db_g3"].signal(signal.SIGSTOP)
     refused = app.read("k")
     assert (refused.status, refused.code) == (503, "no_quorum"), "the one copy that knows cannot be heard"
-    assert "all nodes are needed" in refused.json["error"]["message"]
+    assert "all nodes are required" in refused.json["error"]["message"]
     wait_for("a write needs a majority only", lambda: app.write("fresh", "1").status == 200)
     assert app.read("fresh").json["value"] == "1", "and so does a read of what was written since"
     regions.east.nodes["db_g3"].signal(signal.SIGCONT)

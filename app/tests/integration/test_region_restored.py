@@ -174,17 +174,17 @@ def test_a_node_that_slept_through_a_restore_is_not_taken_by_the_next(east: Rest
     east.fence(4)
     assert {n: east.guard(n)["fenced_epoch"] for n in NAMES} == {"db_g1": "3", "db_g2": "3", "db_g3": "1"}
     code, _told, words = east.region("adopt", "--epoch", "5", "--fenced-at", "4")
-    assert (code, "db_g3: its data is of before the region was restored" in words) == (6, True), words
+    assert (code, "db_g3: its data predates" in words) == (6, True), words
     for node in east.nodes.values():  # as they are when all were put back to a moment of just now
         node.client().hset("holdfast:guard", mapping={"state": "recovering", "restored_to": shown(between + 9)})
     code, _told, words = east.region("adopt", "--epoch", "5", "--to", shown(between + 9))
-    assert (code, "db_g3: its data is of before the region was restored" in words) == (6, True), words
+    assert (code, "db_g3: its data predates" in words) == (6, True), words
     east.adopt(5, "--to", shown(between + 9), "--without", "db_g3")
     serve_again(cp, ap)
     is_first(cp)
     is_first(ap)
     code, _told, words = east.region("adopt", "--epoch", "5", "--to", shown(between + 9))
-    assert (code, "db_g3 (recovering at 4) is none of those that serve" in words) == (6, True), words
+    assert (code, "db_g3 (recovering at 4) is not among" in words) == (6, True), words
 
 
 def test_what_was_not_put_back_is_refused_and_nothing_is_changed(east: Restorable) -> None:
@@ -194,7 +194,7 @@ def test_what_was_not_put_back_is_refused_and_nothing_is_changed(east: Restorabl
     before = [east.guard(n) for n in NAMES]
     to = ("--to", shown(between))
     code, _told, words = east.region("adopt", "--epoch", "3", *to)
-    assert (code, "db_g1 was not restored (member at 1)" in words) == (6, True), words
+    assert (code, "db_g1 was not restored (member at epoch 1)" in words) == (6, True), words
     code, _told, words = east.region("adopt", "--epoch", "1", *to)
     assert (code, "use 2 or more" in words) == (6, True), words
     assert [east.guard(n) for n in NAMES] == before
@@ -202,13 +202,13 @@ def test_what_was_not_put_back_is_refused_and_nothing_is_changed(east: Restorabl
     for name in ("db_g1", "db_g2"):
         east.put_back(name, between)
     code, _told, words = east.region("adopt", "--epoch", "3", *to)
-    assert (code, "db_g3 was not restored (fenced at 2)" in words) == (6, True), words
+    assert (code, "db_g3 was not restored (fenced at epoch 2)" in words) == (6, True), words
     code, _told, words = east.region("adopt", "--epoch", "3", "--to", shown(between - 1), "--without", "db_g3")
     assert (code, f"was restored to {shown(between)}" in words) == (6, True), words
     code, _told, words = east.region("adopt", "--epoch", "2", *to, "--without", "db_g3")
-    assert (code, "db_g3 is at region epoch 2; use 3 or more" in words) == (6, True), words
+    assert (code, "db_g3 is at region epoch 2; use 3 or higher" in words) == (6, True), words
     east.peers = {n: port for port, n in enumerate(NAMES, 1)}  # nobody answers there
-    for more, why in (((), "-e accept_unseen=east"), (("--confirm", "west"), "the region is east")):
+    for more, why in (((), "-e accept_unseen=east"), (("--confirm", "west"), "this region is east")):
         code, _told, words = east.region("adopt", "--epoch", "3", *to, "--without", "db_g3", *more)
         assert (code, why in words) == (6, True), words
     assert east.states() == ["recovering", "recovering", "fenced"]

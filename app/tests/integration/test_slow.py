@@ -38,7 +38,7 @@ def slow(cluster: Cluster, way: Way, *arguments: str, told: str = "", **extra: s
 
 
 def test_the_slow_node_is_named_from_one_host_and_from_all(cluster: Cluster, way: Way) -> None:
-    assert "No part that is seen from here is slower" in slow(cluster, way, SECONDS)
+    assert "No component visible" in slow(cluster, way, SECONDS)
     way.delay = 0.1
     said = slow(cluster, way, SECONDS)
     assert "The node db_g2 is slow: a small read takes 2" in said
@@ -79,11 +79,11 @@ def test_a_replica_is_measured_by_what_it_answers_meanwhile(cluster: Cluster, wa
     assert 0 < figures["p50"] <= figures["p99"]
     assert figures["running"] >= 0
     said = slow(cluster, way, SECONDS, f"--replica=app_cp_1=http://127.0.0.1:{way.target}", **given)
-    assert "it shows no metrics" in said
+    assert "no metrics" in said
 
 
 def test_a_node_that_does_not_answer_is_no_slow_one(cluster: Cluster, way: Way) -> None:
     cluster.nodes["db_g3"].kill()
     said = slow(cluster, way, SECONDS)
     [row] = [line for line in said.splitlines() if line.split()[:2] == ["node", "db_g3"]]
-    assert row.endswith("not measured  it does not answer")
+    assert row.endswith("not measured  not responding")

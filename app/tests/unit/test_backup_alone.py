@@ -69,9 +69,9 @@ def test_a_follower_with_a_new_history_is_refused_until_its_file_has_it(node: Fa
     following.touch()
     node.collect()  # of a resync long ago
     node.facts["rewriting"] = True
-    with pytest.raises(Refused, match="new history") as refusal:
+    with pytest.raises(Refused, match="resynced") as refusal:
         node.collect()
-    assert "wait until the rewrite is through" in refusal.value.cure
+    assert "aof_rewrite_in_progress:0" in refusal.value.cure
     following.unlink()
     node.collect()  # any other rewrite
 
@@ -81,7 +81,7 @@ def test_another_nodes_directory_or_answers_are_refused(tmp_path: Path):
     facts.refuse_other("db_g1", tmp_path)
     (tmp_path / ".node-id").write_text("db_g1\n")
     facts.refuse_other("db_g1", tmp_path)
-    with pytest.raises(Refused, match="says that it is db_g1"):
+    with pytest.raises(Refused, match="db_g2 .* db_g1.*NODES"):
         facts.refuse_other("db_g2", tmp_path / "none")
     (tmp_path / ".node-id").write_text("db_g2\n")
     with pytest.raises(Refused, match="belongs to db_g2"):

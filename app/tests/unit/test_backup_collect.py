@@ -156,7 +156,7 @@ def test_a_mark_smaller_than_one_before_is_in_doubt(node: FakeNode):
     node.write("d")
     made = node.collect()
     assert made.doubt == (pytest.approx(START - 900), int(START) + 200)
-    with pytest.raises(Refused, match="cannot be told apart"):
+    with pytest.raises(Refused, match="ambiguous"):
         node.keys_at(int(START) + 150)
 
 

@@ -252,7 +252,7 @@ def test_a_moment_in_doubt_is_refused():
     node = lived(8)
     to = int(node.now) - 2
     node.sets[-1] = replace(node.sets[-1], doubt=(to - 1, to + 1))
-    with pytest.raises(Refused, match="cannot be told apart"):
+    with pytest.raises(Refused, match="ambiguous"):
         backup_plan.choose(node.sets, to)
     backup_plan.choose(node.sets, to - 1)
 

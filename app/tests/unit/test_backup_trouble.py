@@ -37,12 +37,12 @@ def test_damage_in_a_file_is_named_and_backups_go_on(node: FakeNode):
     made = node.collect()
     path, why, cure = made.facts["damaged"][0]
     assert path == str(node.incr)
-    assert f"no command at byte {at}" in why
+    assert f"at byte {at}" in why
     assert "BGREWRITEAOF" in cure
     assert node.keys_at(int(node.clock) - 10) == {"a"}
     with pytest.raises(Refused):
         node.keys_at(int(node.clock) - 5)  # nothing says that "b" was all until then
-    with pytest.raises(Refused, match="not whole"):
+    with pytest.raises(Refused, match="incomplete"):
         node.keys_at(None)
     # The node writes all anew: from the end of the rewrite on there are moments again.
     node.begin_rewrite()
@@ -70,7 +70,7 @@ def test_a_retired_file_that_was_not_read_to_its_end_is_kept(node: FakeNode):
     node.end_rewrite()
     made = node.collect()
     assert list(node.store.glob("held/2*/x.1.incr.aof"))
-    assert "ends within a command" in made.facts["damaged"][0][1]
+    assert "middle of a command" in made.facts["damaged"][0][1]
     with next(node.store.glob("held/2*/x.1.incr.aof")).open("ab") as file:
         file.write(command("SET", "b", "1")[-4:])
     node.clock += 1
@@ -143,7 +143,7 @@ def test_a_damaged_set_may_have_said_that_moments_are_in_doubt(node: FakeNode):
     first, second, third = backup_sets.paths(node.store)
     second.write_bytes(b"")
     assert node.sets()[-1].doubt == (pytest.approx(START), pytest.approx(START + 40))
-    with pytest.raises(Refused, match="cannot be told apart"):
+    with pytest.raises(Refused, match="ambiguous"):
         node.keys_at(int(START) + 30)
     for path in (first, third):
         path.write_bytes(b"")
@@ -221,7 +221,7 @@ def test_an_error_of_the_system_is_a_refusal_with_path_and_cure(node: FakeNode):
         code, events = run("prune", "--store", node.store, "--keep-hours", 1)
     assert code == 4
     assert "/srv/x: No space" in events[0]["why"]
-    assert "make room" in events[0]["cure"]
+    assert "disk space" in events[0]["cure"]
 
 
 def test_the_watch_outlives_an_error_of_the_system(node: FakeNode):

@@ -31,7 +31,7 @@ def test_what_was_there_before_a_restore_in_place_is_not_asked_for_after_it():
     before, after = noted(OLD, START + 3600), noted(NEW, START + 7300)
     assert backup_verify.pick([before, after], NEW, START + 7400).ended == START + 7300
     assert backup_verify.pick([before, after], OLD, START + 7400).ended == START + 3600
-    with pytest.raises(Refused, match="no census ended before"):
+    with pytest.raises(Refused, match="no census"):
         backup_verify.pick([before], NEW, START + 7290)
 
 
@@ -74,7 +74,7 @@ def test_an_ap_version_of_after_the_moment_fails(tmp_path: Path, monkeypatch: py
     at = f"00000001.{to * 1000 + 1000:012x}0000.db_g1"
     late = verdict(tmp_path, monkeypatch, "ap:a", at, to)
     assert late.wrong_count == 1
-    assert "not before the moment" in late.wrong[0][1]
+    assert "after the restore point" in late.wrong[0][1]
     early = f"00000001.{to * 1000 + 999:012x}0000.db_g1"  # written elsewhere, by a clock that is ahead
     for good in (
         verdict(tmp_path, monkeypatch, "ap:a", early, to),
@@ -122,7 +122,7 @@ def test_verify_refuses_what_was_restored_to_another_moment(tmp_path: Path, monk
     for other in (moments.shown(to + 10), "newest"):
         code, events = run(*verify, other)
         assert code == 4
-        assert "holds another restore" in events[-1]["why"]
+        assert "not restored to" in events[-1]["why"]
     # The newest of then is what it was when newer backups have come.
     shutil.rmtree(into)
     restore.restore(node.store, backup_plan.choose(node.sets(), None), into, "x" * 32)

@@ -156,7 +156,7 @@ def test_a_tombstone_that_all_hold_or_lack_goes_from_all() -> None:
 
 def test_a_node_that_cannot_vote_keeps_everything() -> None:
     fake = Fake(everywhere())
-    assert "cannot vote" in fake.run(members=2).why
+    assert "not voting: c" in fake.run(members=2).why
     assert not fake.rounds
 
 

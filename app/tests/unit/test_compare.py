@@ -117,14 +117,14 @@ def test_only_nodes_that_vote_are_read_and_the_others_have_a_cure() -> None:
     guard = status("c").guard
     assert guard is not None
     for third, cure in (
-        (Status(False, "timeout"), "it does not answer (timeout). Next: holdfast health"),
+        (Status(False, "timeout"), "(timeout). Next: holdfast health"),
         (status("c", guard=None), "Next: holdfast repair c"),
         (status("c", guard=replace(guard, state="recovering")), "Next: holdfast repair c"),
         (status("c", guard=replace(guard, membership_epoch=4)), "Next: holdfast repair c"),
         (status("c", guard=replace(guard, state="fenced")), "Next: holdfast region status"),
-        (status("c", guard=replace(guard, state="promoted")), "Run this again"),
-        (status("c", guard=replace(guard, region="west")), "of region west"),
-        (status("c", role="replica"), "Run this where the region serves"),
+        (status("c", guard=replace(guard, state="promoted")), "not settled"),
+        (status("c", guard=replace(guard, region="west")), "region west"),
+        (status("c", role="replica"), "active region"),
         (status("c", reason="loading"), "loading. Next: holdfast health"),
     ):
         nodes, unread = readable({"a": status("a"), "b": status("b"), "c": third}, "east")
@@ -141,7 +141,7 @@ def test_a_node_that_lost_much_is_repaired_and_not_healed_key_by_key() -> None:
     assert "Next: holdfast compare --heal\n" in report.text(str)
     report.add(lost)
     assert not can_heal(lost, report.much)
-    assert "Next: holdfast repair c --suspect, as it lost much\n" in report.text(str)
+    assert "Next: holdfast repair c --suspect" in report.text(str)
     assert report.text(str).count("cp k") == 20
 
 

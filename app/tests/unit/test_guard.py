@@ -196,7 +196,7 @@ def test_a_node_that_has_other_nodes_recorded_does_not_count() -> None:
     assert set(made.voters()) == set(NODES)
     made = book(*(listing(n, *NODES, "d", "e") for n in NODES))
     assert (made.config(), made.withheld(), made.usable("a")) == (None, "other_nodes", None)
-    assert "leaves out d, e" in made.differing()
+    assert "omits d, e" in made.differing()
     made.learn("a", listing("a", *NODES))
     assert made.voters() == {}
     made = book(*(replace(listing(n, "a", "b"), state=FENCED) for n in NODES))
@@ -225,5 +225,5 @@ def test_the_latest_record_is_the_one_that_is_compared() -> None:
     old, new = listing("a", *NODES), listing("b", *NODES, "d", epoch=2)
     assert recorded_by([old, None, new, guard("c", 9)]) == "a,b,c,d"
     assert differing([old, new], ("d", "c", "b", "a")) == ""
-    assert "NODES adds e and leaves out d" in differing([old, new], ("a", "b", "c", "e"))
+    assert "NODES adds e and omits d" in differing([old, new], ("a", "b", "c", "e"))
     assert differing([guard("a"), None], NODES) == ""

@@ -157,7 +157,7 @@ def test_no_region_serves() -> None:
     for there in (EAST, gone):
         [finding] = [f for f in look(started, there)[1].values() if f.code != "NodeDown"]
         assert finding.code == "NoRegionServes"
-        assert "nobody is left who knows whether west still serves" in finding.what
+        assert "confirm that west" in finding.what
         assert finding.next == LOOK.format("open_region", "west")
     closed = {n: primary(n, epoch=2, state=FENCED, fenced_from=MEMBER, fenced_epoch=1) for n in NAMES}
     for there in (EAST, WEST):  # copies, and copies that were cut loose

@@ -69,5 +69,5 @@ def test_the_quickest_reading_is_the_one_that_counts(monkeypatch: pytest.MonkeyP
 
 def test_a_node_that_is_always_late_is_not_judged(monkeypatch: pytest.MonkeyPatch) -> None:
     nodes = SlowNodes(monkeypatch, 0, iter(()), 126)
-    assert "cannot be judged" in judged(command(nodes))
+    assert "cannot be checked" in judged(command(nodes))
     assert nodes.asked == 3 * LOOKS

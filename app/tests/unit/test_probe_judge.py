@@ -46,9 +46,9 @@ def verdict(now: Zones, zones: tuple[str, ...] = ("a",), before: Zones | None = 
     [
         ({}, {}, ""),
         ({"failed": 2}, {}, ""),
-        ({"failed": 5}, {}, "5 of 200 requests failed (unavailable 5), 0 of 200 in the other zones"),
+        ({"failed": 5}, {}, "5 of 200 requests failed (unavailable 5) vs 0 of 200 in the other zones"),
         ({"failed": 5}, {"failed": 5}, ""),
-        ({"wrong": 1}, {}, "1 of 100 reads are wrong (a value that this run never wrote to the key), and none"),
+        ({"wrong": 1}, {}, "1 of 100 reads violated"),
         ({"wrong": 1}, {"wrong": 1}, ""),
     ],
 )
@@ -77,7 +77,7 @@ def test_what_takes_longer_may_be_a_moment_of_the_machine(a: dict[str, Any], b: 
 
 def test_where_all_zones_are_changed_they_are_held_against_those_before() -> None:
     slow = {"a": {"slow": 10}, "b": {"slow": 10}}
-    assert "p99 is 400 ms, and 20 ms before the change" in verdict(Zones(**slow), ("a", "b"), Zones()).worse[0]
+    assert "400 ms, versus 20 ms before" in verdict(Zones(**slow), ("a", "b"), Zones()).worse[0]
     assert not verdict(Zones(**slow), ("a", "b"), Zones(**slow)).worse
     assert not verdict(Zones(**slow), ("a",), Zones()).worse, "the machine has more to do than before"
 
@@ -91,10 +91,10 @@ def test_a_change_of_one_zone_that_harms_all_is_seen() -> None:
 def test_a_zone_that_nobody_reached_is_not_as_good() -> None:
     nobody = Zones()
     nobody.records = [line for line in nobody.records if line is None or line.get("zone") != "a"]
-    assert verdict(nobody).worse == ("no request was made through the zones that were changed",)
+    assert verdict(nobody).worse == ("no requests went through the updated zones",)
     few = Zones()
     few.records = [line for line in few.records if line is None or line.get("zone") != "a" or line["m0"] < 1020]
-    assert "too few to judge" in verdict(few).worse[0]
+    assert "too few" in verdict(few).worse[0]
 
 
 def test_a_file_without_a_run_is_refused() -> None:
@@ -116,4 +116,4 @@ def test_the_command_says_it_by_exit_code_and_figures(tmp_path: Any, capsys: pyt
     assert "changed: AP 200 requests, 50 failed, p99 20 ms, 100 ms stale; CP 200" in ask("broken")[1]
     told = json.loads(ask("slow", "--json", "--before", str(tmp_path / "good"))[1])
     assert (told["sure"], told["changed"]["cp"]["p99_ms"], told["before"]["cp"]["requests"]) == (False, 400.0, 400)
-    assert "give a run from before the change with --before" in ask("good", "--changed", "b")[1]
+    assert "with --before" in ask("good", "--changed", "b")[1]

@@ -315,9 +315,9 @@ def test_a_fault_outside_of_the_run_is_refused(fault: float) -> None:
 
 
 def test_files_that_are_not_one_run_are_refused() -> None:
-    with pytest.raises(NoRun, match="no run"):
+    with pytest.raises(NoRun, match="not a probe log"):
         Report().result()
-    with pytest.raises(NoRun, match="begin with a run"):
+    with pytest.raises(NoRun, match="not a probe log"):
         Report().add({"type": "stall"})
     double = Lines().records * 2
     report = Report()

@@ -201,7 +201,7 @@ def test_unfence_wants_a_word_where_the_other_region_served_since(peers: dict[st
     own = {n: replace(s, fenced_epoch=1) for n, s in fenced(3).items()}
     assert len(to_unfence(own, peers, "west", 3, True)) == 3
     if word:
-        with pytest.raises(RegionRefused, match=r"served at region epoch 2, and this one before that, at 1.*--confirm"):
+        with pytest.raises(RegionRefused, match=r"epoch 2, .*epoch 1.*--confirm"):
             to_unfence(own, peers, "west", 3, False)
     else:
         assert len(to_unfence(own, peers, "west", 3, False)) == 3
@@ -211,7 +211,7 @@ def test_unfence_at_an_epoch_that_the_other_region_served_at_would_last_a_second
     """Both served at 2, and closed by themselves there. Whatever is typed: at 2 this one would close again at once."""
     own = {n: replace(s, fenced_epoch=2) for n, s in fenced(2).items()}
     for confirmed in (False, True):
-        with pytest.raises(RegionRefused, match=r"served at region epoch 2.*fence --epoch 3, then unfence --epoch 3"):
+        with pytest.raises(RegionRefused, match=r"epoch 2.*fence --epoch 3, then unfence --epoch 3"):
             to_unfence(own, closed_at(2), "west", 2, confirmed)
     above = {n: replace(s, fenced_epoch=2) for n, s in fenced(3).items()}
     assert len(to_unfence(above, closed_at(2), "west", 3, False)) == 3, "the cure"
@@ -236,9 +236,9 @@ def test_a_copy_that_ends_before_the_grace_is_taken_only_when_nothing_can_have_b
 
 def test_unfence_after_a_fence_that_reached_few_names_the_cure() -> None:
     few = {**WEST, "a": fenced()["a"]}
-    with pytest.raises(RegionRefused, match=r"never got to b \(at 1\), c \(at 1\): run region fence --epoch 2 again"):
+    with pytest.raises(RegionRefused, match=r"reach b \(at 1\), c \(at 1\): run region fence --epoch 2 again"):
         to_unfence(few, EAST, "west", 2, False)
-    with pytest.raises(RegionRefused, match=r"b, c does not answer: bring it up$"):
+    with pytest.raises(RegionRefused, match=r"b, c is unreachable: start it$"):
         to_unfence(few | {"b": AWAY, "c": AWAY}, EAST, "west", 2, False)
     assert left_below({**fenced(), "a": WEST["a"], "b": AWAY}, "west", 2) == {"a": 1}
 
@@ -271,21 +271,21 @@ def test_a_promotion_goes_on_where_it_was_cut_off() -> None:
     [
         (EAST, fenced(), (), 2, "REPLICAOF NO ONE"),
         ({**LOOSE, "a": AWAY}, fenced(), (), 2, "--without a"),
-        ({**LOOSE, "a": AWAY}, fenced(), ("a", "b"), 2, "2 are needed"),
+        ({**LOOSE, "a": AWAY}, fenced(), ("a", "b"), 2, "quorum needs 2"),
         (LOOSE, fenced(), (), 1, "use 2"),
         (LOOSE, WEST, (), 1, "use 2"),
         (LOOSE, {n: primary(n, epoch=2) for n in NAMES}, (), 2, "use 3"),
         (LOOSE, fenced(4), (), 3, "use 4"),
-        (LOOSE, CLOSED, (), 2, "served at region epoch 2; use 3"),
-        (CLOSED, {}, (), 2, "copy of epoch 2; use 3"),
+        (LOOSE, CLOSED, (), 2, "was active at epoch 2; use 3"),
+        (CLOSED, {}, (), 2, "epoch 2 data; use 3"),
         ({n: primary(n, epoch=3, state=FENCED) for n in NAMES}, {}, (), 2, "use 4"),
         ({**LOOSE, "a": primary("a", trouble="loading")}, {}, (), 2, "loading"),
         ({**LOOSE, "a": primary("a", guard=None)}, {}, (), 2, "no guard"),
-        ({**LOOSE, "a": primary("b")}, {}, (), 2, "copy of b"),
-        ({**LOOSE, "a": primary("a", "north")}, {}, (), 2, "several regions"),
-        ({**LOOSE, "a": primary("a", "east", 1)}, {}, (), 2, "own"),
-        (east(2, FENCED), {}, (), 2, "over"),
-        (AGED, {}, (), 2, "deleted keys back.*--without b"),
+        ({**LOOSE, "a": primary("b")}, {}, (), 2, "replica of b"),
+        ({**LOOSE, "a": primary("a", "north")}, {}, (), 2, "north, west"),
+        ({**LOOSE, "a": primary("a", "east", 1)}, {}, (), 2, "region unfence"),
+        (east(2, FENCED), {}, (), 2, "already used"),
+        (AGED, {}, (), 2, "deleted keys.*--without b"),
         (AGED | {"b": replace(AGED["b"], copied_ms=99_000)}, {}, (), 2, "--without b"),  # of an older promotion
         (AGED | {"a": primary("a", "east", 2, RECOVERING, copied_ms=99_000)}, {}, (), 2, "--without b"),
     ],

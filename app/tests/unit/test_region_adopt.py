@@ -64,15 +64,15 @@ def test_a_restored_follower_is_taken_too() -> None:
 @pytest.mark.parametrize(
     ("status", "why"),
     [
-        (node("c", MEMBER), r"c was not restored \(member at 1\)"),
-        (node("c", RECOVERING), r"c was not restored \(recovering at 1\)"),
-        (node("c", MEMBER, restored_to=T), r"c was not restored \(member at 1\)"),
-        (node("c", FENCED, 2), r"c was not restored \(fenced at 2\)"),
+        (node("c", MEMBER), r"c was not restored \(member at epoch 1\)"),
+        (node("c", RECOVERING), r"c was not restored \(recovering at epoch 1\)"),
+        (node("c", MEMBER, restored_to=T), r"c was not restored \(member at epoch 1\)"),
+        (node("c", FENCED, 2), r"c was not restored \(fenced at epoch 2\)"),
         (restored("c", restored_to="2026-05-01T10:14:58Z"), "c was restored to 2026-05-01T10:14:58Z"),
-        (restored("b"), "c holds data of b"),
+        (restored("b"), "data of b"),
         (replace(restored("c"), guard=None), "c has no guard"),
-        (Status(False, "connect"), "c: does not answer"),
-        (replace(restored("c"), role="replica"), "c: is still a replica"),
+        (Status(False, "connect"), "c: unreachable"),
+        (replace(restored("c"), role="replica"), "c: .*REPLICAOF NO ONE"),
         (restored("c", trouble="loading"), "c: loading"),
     ],
 )
@@ -81,7 +81,7 @@ def test_a_node_that_was_not_put_back_is_refused_with_a_cure(status: Status, why
         plan(ALL | {"c": status})
     assert "--without c" in str(refused.value) or "first" in str(refused.value)
     assert set(plan(ALL | {"c": status}, "c").mark) == {"a", "b"}
-    with pytest.raises(RegionRefused, match="2 are needed"):
+    with pytest.raises(RegionRefused, match="quorum needs 2"):
         plan(ALL, "a", "b")
 
 
@@ -92,7 +92,7 @@ def test_the_epoch_is_above_every_guard_that_is_seen() -> None:
         (ALL, {"a": replace(node("a", FENCED, 5), role="replica")}, 6),
         (ALL, {"a": node("a", FENCED, 3, "west")}, 4),
     ):
-        with pytest.raises(RegionRefused, match=f"use {wanted} or more"):
+        with pytest.raises(RegionRefused, match=f"use {wanted} or higher"):
             plan(own, "c", epoch=3, peers=peers)
         assert set(plan(own, "c", epoch=wanted, peers=peers).mark) == {"a", "b"}
     copies = {n: replace(adopted(n, PROMOTED), role="replica") for n in NAMES}
@@ -100,12 +100,12 @@ def test_the_epoch_is_above_every_guard_that_is_seen() -> None:
 
 
 def test_members_at_the_epoch_that_were_never_put_back_are_no_success() -> None:
-    with pytest.raises(RegionRefused, match="use 4 or more"):
+    with pytest.raises(RegionRefused, match="use 4 or higher"):
         plan({n: node(n, MEMBER, 3) for n in NAMES})
 
 
 def test_only_the_region_that_serves_is_put_back() -> None:
-    with pytest.raises(RegionRefused, match="other region serves at region epoch 2"):
+    with pytest.raises(RegionRefused, match="active at region epoch 2"):
         plan(ALL, peers={n: node(n, MEMBER, 2, "west") for n in NAMES})
 
 
@@ -159,7 +159,7 @@ def test_it_is_seen_anew_when_an_adoption_goes_on() -> None:
 
 def test_a_node_whose_data_ends_long_before_the_others_is_refused() -> None:
     aged = {n: restored(n, heartbeat_ms=100_000) for n in "ab"} | {"c": restored("c", heartbeat_ms=30_000)}
-    with pytest.raises(RegionRefused, match="c: the copy ends 70 s before"):
+    with pytest.raises(RegionRefused, match="c: 70 s behind"):
         plan(aged)
 
 
@@ -177,7 +177,7 @@ def test_a_node_of_before_an_earlier_restore_is_not_taken() -> None:
     twice = {n: restored(n, epoch=5, history=3) for n in NAMES}
     assert set(plan(twice, epoch=7).mark) == set(NAMES)
     for stale in (restored("c"), node("c", FENCED, 6, restored_to=T, fenced_epoch=1, fenced_from=RECOVERING)):
-        with pytest.raises(RegionRefused, match=r"c: its data is of before .* \(region epoch 3\).*--without c"):
+        with pytest.raises(RegionRefused, match=r"c: .* restore \(region epoch 3\).*--without c"):
             plan(twice | {"c": stale}, epoch=7)
         assert set(plan(twice | {"c": stale}, "c", epoch=7).mark) == {"a", "b"}
     healed = restored("c", epoch=5)
@@ -188,7 +188,7 @@ def test_an_adoption_that_was_cut_off_is_repeated_under_a_higher_epoch() -> None
     """What was marked in vain says nothing of its data, and does not hide what that is."""
     marked = node("a", FENCED, 4, restored_to=T, history=3, history_before=0, fenced_epoch=3, fenced_from=RECOVERING)
     assert set(plan(ALL | {"a": marked}, epoch=5).mark) == set(NAMES)
-    with pytest.raises(RegionRefused, match=r"b, c: its data is of before .* \(region epoch 2\)"):
+    with pytest.raises(RegionRefused, match=r"b, c: .* restore \(region epoch 2\)"):
         plan(ALL | {"a": replace(marked, history_before=2)}, epoch=5)
 
 
@@ -197,10 +197,10 @@ def test_nobody_joins_those_that_serve_already() -> None:
     for state in (MEMBER, PROMOTED):
         serving = {n: adopted(n, state) for n in NAMES}
         for late, why in (
-            (restored("c"), r"c \(recovering at 1\) is none of those that serve at region epoch 3.*--without c"),
-            (node("c", FENCED, 2), r"c \(fenced at 2\) is none of those.*--without c"),
-            (Status(False, "connect"), "c: does not answer.*--without c"),
-            (Status(True), "c: has no guard"),
+            (restored("c"), r"c \(recovering at 1\) .* region epoch 3.*--without c"),
+            (node("c", FENCED, 2), r"c \(fenced at 2\) .* cannot join.*--without c"),
+            (Status(False, "connect"), "c: unreachable.*--without c"),
+            (Status(True), "c: no guard"),
         ):
             with pytest.raises(RegionRefused, match=why):
                 plan(serving | {"c": late})
@@ -213,7 +213,7 @@ def test_the_inverse_does_not_take_a_node_that_was_away_before_the_fence() -> No
     assert set(adopt_plan(kept, {}, frozenset(), "east", 11, back, GRACE).mark) == set(NAMES)
     for state in (FENCED, RECOVERING):  # `holdfast backup mark` makes the latter of it
         stale = node("c", state, 8, fenced_from=MEMBER, fenced_epoch=5)
-        with pytest.raises(RegionRefused, match=r"c: its data is of region epoch 5, .* of 7.*--without c"):
+        with pytest.raises(RegionRefused, match=r"c: .* epoch 5, .* 7;.*--without c"):
             adopt_plan(kept | {"c": stale}, {}, frozenset(), "east", 11, back, GRACE)
         assert set(adopt_plan(kept | {"c": stale}, {}, frozenset("c"), "east", 11, back, GRACE).mark) == {"a", "b"}
 
@@ -223,7 +223,7 @@ def test_a_copy_of_before_the_restore_is_not_mixed_with_others_by_a_promotion() 
     healed = copies | {"b": node("b", MEMBER, 3)}  # emptied and healed since: it does not know of the restore
     assert set(promote_plan(healed, {}, frozenset(), "west", 4, GRACE).mark) == set(NAMES)
     for stale in (node("c", MEMBER, 1), node("c", FENCED, 2), node("c", FENCED, 4, fenced_epoch=1)):
-        with pytest.raises(RegionRefused, match=r"c: its data is of before the region was restored \(region epoch 3\)"):
+        with pytest.raises(RegionRefused, match=r"c: .* restore \(region epoch 3\)"):
             promote_plan(copies | {"c": stale}, {}, frozenset(), "west", 5, GRACE)
         assert set(promote_plan(copies | {"c": stale}, {}, frozenset("c"), "west", 5, GRACE).mark) == {"a", "b"}
     before = {n: node(n, FENCED, 4, fenced_epoch=3, history=3) for n in "ab"} | {"c": node("c", MEMBER, 3, history=3)}
@@ -238,11 +238,11 @@ def test_a_promotion_in_the_middle_of_a_restore_takes_one_state_and_not_a_mixtur
 
     assert promoted(now) == promoted(ALL) == set(NAMES)
     for mixed, few in ((now | {"a": ALL["a"]}, "a"), (ALL | {"c": now["c"]}, "c")):
-        with pytest.raises(RegionRefused, match=rf"middle of a restore.*to {T}.*give up {few} with --without {few}"):
+        with pytest.raises(RegionRefused, match=rf"middle of a restore.*to {T}.*--without {few}"):
             promoted(mixed)
         assert promoted(mixed, few) == {*NAMES} - {few}
     half = now | {"a": node("a", RECOVERING, 3, "west", restored_to=T)}  # begun before
-    with pytest.raises(RegionRefused, match="give up a with"):
+    with pytest.raises(RegionRefused, match="--without a"):
         promoted(half)
     late = {n: node(n, RECOVERING, 3, "west", restored_to=T) for n in "bc"} | {"a": node("a", PROMOTED, 3, "west")}
     assert set(promote_plan(late, {}, frozenset(), "west", 3, GRACE).marked) == {"b", "c"}
@@ -271,5 +271,5 @@ def test_the_ages_of_what_is_adopted_are_those_of_its_own_data() -> None:
     old = begun | {"a": replace(begun["a"], copied_ms=1), "b": replace(begun["b"], copied_ms=100_000)}
     assert set(plan(old).marked) == set(NAMES)
     late = begun | {"a": replace(begun["a"], adopted_ms=1), "b": replace(begun["b"], adopted_ms=100_000)}
-    with pytest.raises(RegionRefused, match="a: the copy ends 100 s before the newest one"):
+    with pytest.raises(RegionRefused, match="a: 100 s behind"):
         plan(late)

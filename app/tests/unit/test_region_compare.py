@@ -212,8 +212,8 @@ def test_since_when_the_regions_have_parted(own: Any, peers: Any, parted: int, c
 @pytest.mark.parametrize(
     ("own", "peers", "words"),
     [
-        (WEST, dict.fromkeys(NAMES, AWAY), "no node of PEER_NODES votes"),
-        (WEST, {n: status(n, "east", 2, RECOVERING) for n in NAMES}, "no node of PEER_NODES votes"),
+        (WEST, dict.fromkeys(NAMES, AWAY), "no node in PEER_NODES"),
+        (WEST, {n: status(n, "east", 2, RECOVERING) for n in NAMES}, "no node in PEER_NODES"),
         ({n: status(n, "west", 2, MEMBER) for n in NAMES}, EAST, "not the old region"),
         ({n: status(n, "west", 3, FENCED) for n in NAMES}, EAST, "not the old region"),
         (WEST, {**EAST, "c": AWAY}, "--without-peer c"),
@@ -294,7 +294,7 @@ def test_the_file_is_private_whole_or_refused(tmp_path: Path) -> None:
     first, last = whole.splitlines(keepends=True)
     for broken in (first, whole[:-1], whole[:-9], b"", last, first * 2 + last, first[5:] + last, b"{}\n" + last):
         path.write_bytes(broken)
-        with pytest.raises(SettingsError, match=r"cut off|lines|damaged"):
+        with pytest.raises(SettingsError, match=r"truncated|lines|damaged"):
             read_summary(path)
     with pytest.raises(SettingsError, match="cannot be written"):
         LostFile(str(tmp_path / "nowhere" / "x"))

@@ -36,17 +36,17 @@ def west(own: dict[str, Status], peers: dict[str, Status], seen: int = 2, **more
 def test_each_way_that_leads_there() -> None:
     off = west(started(), GONE, 1)
     assert (off.why, off.epoch, off.refusal, off.unseen, off.lost_seconds) == ("unconfirmed", 11, "", NAMES, None)
-    assert "nobody is left who knows whether west still serves" in off.lines[0]
+    assert "confirm that west" in off.lines[0]
     given_up = west(closed(), COPIES)
     assert (given_up.why, given_up.epoch, given_up.refusal, given_up.lost_seconds) == ("fenced", 3, "", 0.0)
     loose = {n: primary(n) for n in NAMES}  # still guards of west
     assert west(closed(), loose).refusal == ""
     both = west(closed(served=2), closed("east", served=2, until=520, **LATER))
     assert (both.why, both.epoch, both.refusal, both.lost_seconds) == ("two_regions", 3, "", 121.0)
-    assert "what east acknowledged for up to 121 s, until 1970-01-01T00:08:40Z" in both.lines[-1]
+    assert "east acknowledged for up to 121 s until 1970-01-01T00:08:40Z" in both.lines[-1]
     there = opening("east", closed("east", served=2, until=520, **LATER), "west", closed(served=2), 2)
     assert (there.refusal, there.lost_seconds) == ("", 101.0), "west went on after the copies had ended"
-    assert "it has what west wrote until 1970-01-01T00:06:40Z" in there.lines[1]
+    assert "west's writes up to 1970-01-01T00:06:40Z" in there.lines[1]
     assert opening("west", closed(), "", {}, 2).refusal == "", "one region alone"
     doubtful = {n: primary(n, "east", 1, RECOVERING) for n in NAMES}
     assert west(closed(), doubtful).lost_seconds is None, "it may hold something of its own"
@@ -54,42 +54,42 @@ def test_each_way_that_leads_there() -> None:
 
 def test_what_the_lines_say_of_each_node() -> None:
     said = west(closed(note="east takes over", keys=7), COPIES | {"c": AWAY}).lines
-    assert "a of west: fenced at region epoch 2 (east takes over); 7 keys; last heartbeat 1970-01-01T00:08:20Z" in said
-    assert "a of east: a copy of a of west at region epoch 1; None keys; last heartbeat an unknown moment" in said
-    assert "c of east: does not answer (connect)" in said
-    assert "a of west: member at region epoch 1, not confirmed since it started" in str(west(started(), GONE).lines)
+    assert "a in west: fenced at region epoch 2 (east takes over); 7 keys; last heartbeat 1970-01-01T00:08:20Z" in said
+    assert "a in east: replica of a in west at region epoch 1; None keys; last heartbeat an unknown time" in said
+    assert "c in east: unreachable (connect)" in said
+    assert "a in west: member at region epoch 1, unconfirmed" in str(west(started(), GONE).lines)
 
 
 @pytest.mark.parametrize(
     ("own", "peers", "cure"),
     [
-        ({n: primary(n) for n in NAMES}, COPIES, "west serves already, at region epoch 1"),
+        ({n: primary(n) for n in NAMES}, COPIES, "west is already active at region epoch 1"),
         (
             closed(),
             {n: primary(n, "east", 2, MEMBER) for n in NAMES},
-            r"a, b, c of east votes.*dr_follow.yml -e to=west",
+            r"east has voting nodes .a, b, c.*dr_follow.yml -e to=west",
         ),
-        (closed(), {**started("east", 2), "c": primary("c", "east", 2)}, "c of east votes"),
+        (closed(), {**started("east", 2), "c": primary("c", "east", 2)}, "east has voting nodes .c"),
         (
             closed(),
             {**COPIES, "a": primary("a", "east", 2, RECOVERING, promoted_epoch=2)},
-            "promotion of east to region epoch 2 was begun.*dr_failover.yml -e to=east",
+            "promotion of east to region epoch 2 .*dr_failover.yml -e to=east",
         ),
-        ({n: copy(n, "east") for n in NAMES}, GONE, r"copies of east's data.*dr_failover.yml -e to=west"),
-        (started() | {"c": AWAY}, GONE, r"c of west does not answer.*without.*\"c\""),
-        (started() | {"c": primary("c", trouble="loading")}, GONE, "c of west: loading. Cure that first"),
+        ({n: copy(n, "east") for n in NAMES}, GONE, r"replicas of east.*dr_failover.yml -e to=west"),
+        (started() | {"c": AWAY}, GONE, r"c in west: unreachable.*without.*\"c\""),
+        (started() | {"c": primary("c", trouble="loading")}, GONE, "c in west: loading"),
         (
             {n: primary(n, state=RECOVERING, restored_to="a moment") for n in NAMES},
             COPIES,
-            "no node of west.*restore_region.yml again",
+            "no node.*rerun runbooks/restore_region.yml",
         ),
         (
             started(epoch=2) | {n: primary(n, confirmed=False) for n in "bc"},
             GONE,
-            "a of west holds what it had when it served last, and 2 are needed",
+            "west .*a; a quorum needs 2",
         ),
-        (closed(), closed("east", 3, 2, 900, **LATER), r"up to 501 s.*Let east serve instead.*accept_data_loss=561"),
-        (closed(), closed("east", 3, 2, 900), "lacks an unknown time.*accept_data_loss=60"),
+        (closed(), closed("east", 3, 2, 900, **LATER), r"up to 501 s.*Open east.*accept_data_loss=561"),
+        (closed(), closed("east", 3, 2, 900), "unknown period.*accept_data_loss=60"),
         (closed(served=2), closed("east", served=2, until=561, **LATER), "up to 162 s"),
     ],
 )
@@ -105,14 +105,14 @@ def test_how_much_may_be_left_behind_is_said_in_seconds() -> None:
 
 
 def test_what_an_instance_has_seen_of_a_region_that_is_out_of_sight_counts() -> None:
-    assert "served later, at region epoch 2" in west(closed(), GONE, foreign_epoch=2).refusal
+    assert "more recently, at region epoch 2" in west(closed(), GONE, foreign_epoch=2).refusal
     assert not west(closed(at=4, served=3), GONE, foreign_epoch=2).refusal, "that was before"
     assert not west(closed(), COPIES, foreign_epoch=2).refusal, "it is seen, and holds copies"
 
 
 def test_a_node_that_is_gone_for_good_is_given_up() -> None:
     assert not west(started() | {"c": AWAY}, GONE, without=["c"]).refusal
-    assert "2 are needed" in west(started() | {"b": AWAY, "c": AWAY}, GONE, without=["b", "c"]).refusal
+    assert "quorum needs 2" in west(started() | {"b": AWAY, "c": AWAY}, GONE, without=["b", "c"]).refusal
 
 
 def test_an_opening_that_was_cut_off_goes_on_at_its_epoch() -> None:

@@ -157,7 +157,7 @@ def test_an_old_region_that_is_still_written_to_is_not_believed() -> None:
     own.plain = plain  # type: ignore[method-assign]
     compared = comparison(own, there())
     assert lost(compared) == {}
-    assert "written while it was read" in compared.unread["a"]
+    assert "fence this region" in compared.unread["a"]
 
 
 class Looked:
@@ -186,4 +186,4 @@ def test_what_became_of_the_nodes_meanwhile() -> None:
     healed = replace(status("b", "west", 2, "fenced"), guard=replace(WEST["b"].guard, incarnation="new"))  # type: ignore[type-var]
     for now in (Status(False, "connect"), restarted, replace(WEST["b"], role="replica"), healed):
         assert set(looked_again({**WEST, "b": now}, EAST)) == {"b"}
-        assert set(looked_again(WEST, {**EAST, "b": now})) == {"b of the other region"}
+        assert set(looked_again(WEST, {**EAST, "b": now})) == {"b in the other region"}

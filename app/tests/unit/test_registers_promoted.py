@@ -61,7 +61,7 @@ def test_who_cannot_be_heard_makes_it_no_quorum_at_once(first: int) -> None:
     operation, _ = read(*replies)
     assert operation.decision is not None
     assert operation.decision.verdict is Verdict.NO_QUORUM
-    assert "all nodes are needed" in operation.decision.reasons[-1]
+    assert "all nodes" in operation.decision.reasons[-1]
 
 
 def test_one_that_is_silent_makes_it_no_quorum_at_the_deadline() -> None:

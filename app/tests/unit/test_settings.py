@@ -121,7 +121,7 @@ def test_secrets_are_the_same_however_they_were_saved(env: dict[str, str], save:
 
 
 def test_a_mistake_in_the_tokens_is_named_by_its_line() -> None:
-    with pytest.raises(SettingsError, match=r"not JSON \(line 2: "):
+    with pytest.raises(SettingsError, match=r"JSON \(line 2: "):
         settings.parse_tokens('[{"name": "ops",\n}]')
 
 

@@ -61,14 +61,18 @@ FAR = {"ways": {"db_g1": took(0.1), "db_g2": took(120), "db_g3": took(130)}}
 @pytest.mark.parametrize(
     ("changed", "out", "said"),
     [
-        (dict.fromkeys(NODES, SLOW_READS), "b1/db_g2", "a small read takes 210 ms, and 0.6 ms elsewhere"),
+        (dict.fromkeys(NODES, SLOW_READS), "b1/db_g2", "210 ms, versus 0.6 ms"),
         (dict.fromkeys(NODES, SLOW_READS) | {"b1": SLOW_READS | SLOW_DISK}, "b1/db_g2", "The disk of b1/db_g2 is slow"),
-        (dict.fromkeys(NODES, SLOW_READS) | {"b1": SLOW_READS | SLOW_DISK}, "b1/db_g2", "ends within minutes"),
-        (dict.fromkeys(NODES, SLOW_READS) | {"b1": SLOW_READS | BUSY}, "b1", "The processor of b1 has too much to do"),
-        ({"a1": slow_replica(300)}, "a1/app_cp_1", "it answers in 300 ms, and 6.0 ms elsewhere"),
-        ({"a1": slow_replica(12, 400, 700)}, "a1/app_cp_1", "it answers in 700 ms"),
+        (dict.fromkeys(NODES, SLOW_READS) | {"b1": SLOW_READS | SLOW_DISK}, "b1/db_g2", "being rewritten"),
+        (dict.fromkeys(NODES, SLOW_READS) | {"b1": SLOW_READS | BUSY}, "b1", "CPU of b1"),
+        ({"a1": slow_replica(300)}, "a1/app_cp_1", "300 ms, versus 6.0 ms"),
+        ({"a1": slow_replica(12, 400, 700)}, "a1/app_cp_1", "in 700 ms"),
         ({"a1": slow_replica(300), "b1": SLOW_DISK}, "b1/db_g2", "The disk"),  # others wait for it
-        ({"a1": slow_replica(900), "b1": SLOW_DISK}, "a1/app_cp_1", "The replica"),  # a slow disk does not explain that
+        (
+            {"a1": slow_replica(900), "b1": SLOW_DISK},
+            "a1/app_cp_1",
+            "app instance",
+        ),  # a slow disk does not explain that
         ({"c1": {"edge": {"queue": 90, "connect": 1, "response": 6, "total": 97}}}, "c1", "The edge of c1"),
     ],
 )
@@ -90,7 +94,7 @@ def test_a_zone_is_named_if_all_ways_to_it_are_slow() -> None:
 @pytest.mark.parametrize(
     ("changed", "client", "said"),
     [
-        ({}, answers(20), "Nothing is slow now: a client waits for 20 ms at most."),
+        ({}, answers(20), "latency is 20 ms"),
         ({"a1": slow_replica(50)}, answers(60), "Nothing is slow now"),  # eight times the others, and nobody notices
         ({"a1": BUSY}, answers(20), "Nothing is slow now"),  # busy, and nobody waits
         (
@@ -98,9 +102,9 @@ def test_a_zone_is_named_if_all_ways_to_it_are_slow() -> None:
             {},
             "from a1/db_g1, b1/db_g2, and",
         ),
-        ({}, answers(900), "all have too much to do, or the way from the client is slow"),
-        ({}, answers(20, accepted=98), "Requests of a client fail (cp write)"),
-        ({}, {}, "What a client waits for was not measured."),
+        ({}, answers(900), "overloaded"),
+        ({}, answers(20, accepted=98), "fail (cp write)"),
+        ({}, {}, "not measured"),
     ],
 )
 def test_nothing_is_named_where_all_are_alike(changed: dict[str, Any], client: dict[str, Any], said: str) -> None:
@@ -119,11 +123,11 @@ def test_the_table_says_what_could_not_be_had() -> None:
     looks = region(a1={"edge": {}, "nodes": {}, "host": {}}) | {"b1": None, "d1": west}
     said = text(parts(looks), looks)
     rows = [line.split() for line in said.splitlines()]
-    assert ["edge", "a1/edge", "not", "measured", "it", "shows", "no", "numbers"] in rows
-    assert "Not measured: b1, which did not say anything" in said
-    assert "Left out: west, which does not serve." in said
+    assert ["edge", "a1/edge", "not", "measured", "no", "metrics"] in rows
+    assert "Not measured: b1 " in said
+    assert "Skipped: west" in said
     assert "d1" not in said
-    assert "No region serves" in text([], {"d1": west})
+    assert "No region is active" in text([], {"d1": west})
 
 
 def test_of_one_host_alone_the_next_command_asks_all() -> None:
@@ -131,7 +135,7 @@ def test_of_one_host_alone_the_next_command_asks_all() -> None:
     assert "The node db_g2 is slow" in verdict.what
     assert "out=" not in verdict.next
     verdict = judge(parts({HERE: host("a1")}))
-    assert ("seen from here" in verdict.what, "find_slow.yml" in verdict.next) == (True, True)
+    assert ("from this host" in verdict.what, "find_slow.yml" in verdict.next) == (True, True)
 
 
 def stopped(name: str, *containers: str) -> dict[str, Any]:
@@ -152,16 +156,16 @@ def test_a_part_may_go_while_others_do_its_work() -> None:
 @pytest.mark.parametrize(
     ("part", "looks", "said"),
     [
-        ("a9", region(), "There is no a9"),
-        ("a1/edge", region(), "a1 has no edge. Its parts are db_g1, app_ap_1"),
-        ("a1", region() | {"a1": None}, "a1 does not say what runs there"),
-        ("a1/db_g1", region(a1=stopped("a1", "db_g1")), "a1/db_g1 is out already. -e back=a1/db_g1"),
-        ("a1/db_g1", region(b1=stopped("b1", "db_g2")), "no majority of east's 3: c1/db_g3"),
-        ("a1/db_g1", region() | {"b1": None}, "no majority of east's 3: c1/db_g3"),
-        ("a1", region(b1=stopped("b1", "db_g2")), "no majority"),
-        ("a1/app_cp_1", {"a1": replace(host("a1"), **stopped("a1", "app_cp_2"))}, "no replica of the cp face is ready"),
-        ("a1", region(b1=stopped("b1", *ZONE), c1=stopped("c1", "app_ap_1", "app_ap_2")), "no replica of the ap face"),
-        ("a1", region(a1={"serves": False}), "east does not serve"),
+        ("a9", region(), "Unknown host a9"),
+        ("a1/edge", region(), "edge. Choose one of db_g1, app_ap_1"),
+        ("a1", region() | {"a1": None}, "ssh a1 sudo holdfast slow"),
+        ("a1/db_g1", region(a1=stopped("a1", "db_g1")), "-e back=a1/db_g1"),
+        ("a1/db_g1", region(b1=stopped("b1", "db_g2")), "3 nodes (still voting: c1/db_g3)"),
+        ("a1/db_g1", region() | {"b1": None}, "3 nodes (still voting: c1/db_g3)"),
+        ("a1", region(b1=stopped("b1", "db_g2")), "no quorum"),
+        ("a1/app_cp_1", {"a1": replace(host("a1"), **stopped("a1", "app_cp_2"))}, "no cp app instance"),
+        ("a1", region(b1=stopped("b1", *ZONE), c1=stopped("c1", "app_ap_1", "app_ap_2")), "no ap app instance"),
+        ("a1", region(a1={"serves": False}), "east is not the active"),
     ],
 )
 def test_a_part_that_is_needed_or_unknown_stays(part: str, looks: dict[str, Look | None], said: str) -> None:

@@ -81,7 +81,7 @@ class ClockWatch:
     def expose(self, metrics: Metrics) -> None:
         metrics.per_node(
             "node_clock_offset_ms",
-            "The node's clock ahead of the majority of the others'; NaN if it cannot be judged.",
+            "How far the node's clock is ahead of the majority of the other nodes; NaN if unknown.",
             lambda: {n: math.nan if a is None else a for n, a in self._offsets.items()},
         )
         metrics.per_node(

@@ -187,7 +187,7 @@ def collect(
     enough = enough or len(names)
     away = ", ".join(n for n in names if n not in members)
     if len(members) < enough or len({(g.region_epoch, g.membership_epoch) for g in members.values()}) != 1:
-        return Collected(0, Reason.MEMBER_AWAY, f"all nodes are needed, and {away or 'some'} cannot vote")
+        return Collected(0, Reason.MEMBER_AWAY, f"all nodes are required; not voting: {away or 'some'}")
     told = yield [(n, Look(g, tuple(k for k, _ in rows))) for n, g in members.items()]
     looks = {n: t for n, t in zip(members, told, strict=True) if isinstance(t, Looked)}
     if len(looks) < enough:
@@ -196,7 +196,7 @@ def collect(
     done = max(look.done for look in looks.values())
     before = ", ".join(n for n, look in looks.items() if look.mark < done)
     if before:
-        return Collected(0, Reason.OLD_DATA, f"data from before a collection: holdfast repair {before} --suspect")
+        return Collected(0, Reason.OLD_DATA, f"data predates a collection: holdfast repair {before} --suspect")
     ready, waits = _ready(rows, looks, members, grace_ms)
     behind = _behind(rows, looks)
     if behind:
@@ -217,7 +217,7 @@ def collect(
     floor = max((v for _, v in ready), key=lambda v: Version.parse(v).order())
     told = yield [(n, Mark(g, mark, floor)) for n, g in members.items()]
     if not all(isinstance(t, Done) for t in told):
-        return Collected(0, Reason.OVERTAKEN, "a node changed meanwhile, or another collector was faster")
+        return Collected(0, Reason.OVERTAKEN, "a node changed during the pass, or another collector ran first")
     told = yield [(n, Drop(g, mark, ready)) for n, g in members.items()]
     counts = [t.count for t in told if isinstance(t, Done)]
     if len(counts) < len(members):
@@ -227,7 +227,7 @@ def collect(
 
 def _silent(members: dict[str, Guard], told: list[Told]) -> Collected:
     why = ", ".join(f"{n}: {t.why}" for n, t in zip(members, told, strict=True) if isinstance(t, Failed))
-    return Collected(0, Reason.MEMBER_AWAY, f"all nodes are needed; {why}")
+    return Collected(0, Reason.MEMBER_AWAY, f"all nodes are required; {why}")
 
 
 def _ready(
@@ -241,9 +241,9 @@ def _ready(
     for i, (key, raw) in enumerate(rows):
         version = Version.parse(raw)
         if any(look.more_parked or key in look.parked for look in looks.values()):
-            waits = Collected(0, Reason.PARKED, "entries of the future are parked: see holdfast parked list")
+            waits = Collected(0, Reason.PARKED, "future-dated entries are parked: see holdfast parked list")
         elif version.milliseconds > limit or version.region_epoch > epoch:
-            waits = Collected(0, Reason.CLOCK, "a node's clock says that the tombstone is younger than the grace")
+            waits = Collected(0, Reason.CLOCK, "by one node's clock, the tombstone is still within its grace period")
         elif any(look.held[i] != (raw, TOMBSTONE) for look in looks.values()):
             waits = Collected(0, Reason.NOT_EVERYWHERE, "some nodes do not have these tombstones, or have newer writes")
         else:
@@ -273,5 +273,5 @@ def lagging(heads: dict[str, Position], positions: dict[str, dict[str, Position]
             if origin != node and (
                 position is None or position.incarnation != head.incarnation or position.sequence < head.sequence
             ):
-                return f"{node} has not applied all that {origin} wrote"
+                return f"{node} has not applied all writes from {origin}"
     return ""

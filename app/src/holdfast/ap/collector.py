@@ -66,13 +66,13 @@ class ApTombstoneCollector:
         self._collected = collected
         self._waiting = metrics.gauge(
             "ap_tombstones_waiting",
-            "Old AP tombstones that the last pass could not remove; 0 if this one is not leading.",
+            "Expired AP tombstones that the last pass could not remove; 0 unless this is the active collector.",
         )
         self._blocked = dict.fromkeys(Reason, 0.0)
         metrics.per_label(
             "reason",
             "ap_tombstones_blocked",
-            "1 if that held up some tombstone in the last pass.",
+            "1 if this reason blocked a tombstone in the last pass.",
             lambda: {r.value: float(v) for r, v in self._blocked.items()},
         )
         self.thread = threading.Thread(target=self._run, name="collect-ap", daemon=True)
@@ -116,12 +116,12 @@ class ApTombstoneCollector:
         while self._held.is_set() and not self._stop.is_set() and self._lead():
             members = self._nodes.guards.voters()
             if node not in members:
-                self._show(waiting, Collected(0, Reason.MEMBER_AWAY, f"all nodes are needed, and {node} cannot vote"))
+                self._show(waiting, Collected(0, Reason.MEMBER_AWAY, f"all nodes are required; not voting: {node}"))
                 return
             args = [*members[node].expectation(), cursor, PAGE_KEYS, self._grace_ms]
             reply = self._ask(node, scripts.AP_COLLECT_SCAN, [scripts.GUARD, scripts.AP_STATE], args)
             if isinstance(reply, str):
-                self._show(waiting, Collected(0, Reason.MEMBER_AWAY, f"all nodes are needed; {node}: {reply}"))
+                self._show(waiting, Collected(0, Reason.MEMBER_AWAY, f"all nodes are required; {node}: {reply}"))
                 return
             cursor, _seen, flat = reply
             text = [field.decode() for field in flat]
@@ -178,7 +178,7 @@ def fence(
     ours, theirs = (
         Marks.parse(ask(n, scripts.AP_MARKS, [scripts.GUARD, scripts.AP_STATE], [])[1:]) for n in (local, origin)
     )
-    why = f"{origin} has data from before a collection: run holdfast repair {origin} --suspect"
+    why = f"{origin} has data that predates a tombstone collection: run holdfast repair {origin} --suspect"
     return ours.mark, why if theirs.before(ours) else ""
 
 
@@ -207,7 +207,7 @@ def _told(step: Step, result: Result) -> Told:
         return Failed(result.reason)
     value = result.value
     if value and value[0] in (b"LATE", b"MARK"):
-        return Failed("another collection was faster")
+        return Failed("another collector ran first")
     if not isinstance(step, Look):
         return Done(value[0] if isinstance(step, Drop) else 0)
     now, sequence, mark, done, peers, held, parked, more = value

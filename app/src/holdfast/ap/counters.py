@@ -19,7 +19,7 @@ class Twins:
     def __init__(self, metrics: Metrics, origins: tuple[str, ...], audit: Audit) -> None:
         self._audit = audit
         self.found = metrics.counter(
-            "ap_two_values_total", "Entries held with another content under the node's version.", {"node": origins}
+            "ap_two_values_total", "Entries with the same version but a different value on the node.", {"node": origins}
         )
 
     def note(self, node: str, flat: Sequence[bytes]) -> int:
@@ -36,7 +36,7 @@ class Twins:
                 "TWO_VALUES_ONE_VERSION",
                 node=node,
                 entries=count,
-                then="all nodes keep the same one; look for the cause on both: disk, memory, a restored file",
+                then="all nodes converge on one value; check both nodes for disk or memory faults and restored files",
             )
         for key, version in zip(flat[::2], flat[1::2], strict=True):
             self._audit.record("TWO_VALUES_ONE_VERSION", key=key.decode(), version=version.decode(), node=node)
@@ -47,10 +47,10 @@ class Counters:
     def __init__(self, metrics: Metrics, origins: tuple[str, ...], audit: Audit) -> None:
         label = {"node": origins}
         self.applied = metrics.counter("ap_replication_applied_total", "Entries applied, by origin.", label)
-        self.lost = metrics.counter("ap_replication_superseded_total", "Entries older than what was there.", label)
-        self.parked = metrics.counter("ap_replication_parked_total", "Entries parked, version too far ahead.", label)
+        self.lost = metrics.counter("ap_replication_superseded_total", "Entries superseded by a newer version.", label)
+        self.parked = metrics.counter("ap_replication_parked_total", "Entries parked as future-dated.", label)
         self.merges = metrics.counter("ap_full_merges_total", "Full merges finished, by origin.", label)
-        self.errors = metrics.counter("ap_replication_errors_total", "Rounds that failed, by origin.", label)
-        self.conflicts = metrics.counter("lww_conflicts_total", "Concurrent writes of which one was discarded.", label)
+        self.errors = metrics.counter("ap_replication_errors_total", "Failed replication rounds, by origin.", label)
+        self.conflicts = metrics.counter("lww_conflicts_total", "Write conflicts resolved by last writer wins.", label)
         self.twins = Twins(metrics, origins, audit)
         self.active = metrics.gauge("ap_replication_active", "1 if this process holds the zone's lease.")

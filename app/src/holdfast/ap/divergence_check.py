@@ -47,18 +47,18 @@ class DivergenceCheck:
         self._compared: dict[str, int] = dict.fromkeys(self._others, 0)
         self._suspects: dict[str, frozenset[int]] = {}
         label = {"node": self._others}
-        self.checks = metrics.counter("ap_divergence_checks_total", "Comparisons with the node's digest.", label)
-        self.repaired = metrics.counter("ap_divergence_repaired_total", "Entries taken over from the node.", label)
+        self.checks = metrics.counter("ap_divergence_checks_total", "Anti-entropy checks against the node.", label)
+        self.repaired = metrics.counter("ap_divergence_repaired_total", "Entries repaired from the node.", label)
         self._divergent = dict.fromkeys(self._others, 0.0)
         self._checked = dict.fromkeys(self._others, 0.0)
         metrics.per_node(
             "ap_divergent_buckets",
-            f"Buckets of {divergence.BUCKETS} in which the last check found something newer on the node.",
+            f"Digest buckets (of {divergence.BUCKETS}) in which the last check found newer data on the node.",
             lambda: dict(self._divergent),
         )
         metrics.per_node(
             "ap_divergence_last_check_timestamp_seconds",
-            "When this zone was last compared with the node; 0: not yet.",
+            "Time of the last anti-entropy check against the node; 0 if there was none.",
             lambda: dict(self._checked),
         )
 
@@ -119,7 +119,7 @@ class DivergenceCheck:
         fields, flat = self._merging.ask(other, scripts.AP_DIGEST_GET, [scripts.GUARD, scripts.DIGESTS], [])
         guard = self._merging.admit(other, fields)
         if guard.region_epoch != ours.region_epoch:
-            raise Broken("another region epoch")
+            raise Broken("the node is at a different region epoch")
         theirs = {int(c): Digest.unpack(d) for c, d in zip(flat[::2], flat[1::2], strict=True)}
         common = [c for c in self._own if theirs.get(c) is not None and c > self._compared[other]]
         if not common:
@@ -174,7 +174,7 @@ class DivergenceCheck:
             )
             keys = divergence.page_keys(keys, hashed)
             if self._merging.admit(node, fields) != guard or run_id not in (b"", server):
-                raise Broken("its guard changed, or it was restarted, during the scan")
+                raise Broken("the node restarted or its guard changed during the scan")
             run_id = server
             yield page
             if cursor == b"0":

@@ -46,7 +46,7 @@ class Merging:
         changed something. Raises Broken."""
         mine, theirs = self._marks(target), self._marks(other)
         if theirs.before(mine):
-            raise Broken(f"{other} has data from before a collection: run holdfast repair {other} --suspect")
+            raise Broken(f"{other} has data older than a tombstone collection: run holdfast repair {other} --suspect")
         taken, at, chunk = 0, 0, 8
         while at < len(keys):
             part = keys[at : at + chunk]
@@ -60,7 +60,7 @@ class Merging:
             places = [scripts.GUARD, scripts.PEERS, scripts.AP_STATE, scripts.PARKED, *(b"ap:" + r[0] for r in rows)]
             reply = self.ask(target, scripts.AP_APPLY, places, args)
             if reply[0] == b"MARK":
-                raise Broken("tombstones were collected meanwhile")
+                raise Broken("tombstones were collected during the merge")
             taken += reply[0] + self._note(other, reply[5])
             size = sum(len(f) for f in flat)
             chunk = max(1, chunk // 2) if size > VALUE_BYTES else min(200, chunk * 2)

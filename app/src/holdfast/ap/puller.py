@@ -246,7 +246,7 @@ class Puller:
         while True:
             fields, cursor, flat, server = self._ask(self.origin, script, keys, [cursor, count])
             if self._admit(self.origin, fields) != pulled.guard or run_id not in (b"", server):
-                raise Skip("the origin's guard changed, or it was restarted, during the full merge")
+                raise Skip("the origin restarted or its guard changed during the full merge")
             run_id = server
             rows = [tuple(flat[i : i + 5]) for i in range(0, len(flat), 5)]
             if rows:
@@ -277,7 +277,7 @@ class Puller:
             value: list[Any] = result.value
             return value
         if result == FULL:
-            raise Full(f"{node}: oom (its memory is full)")
+            raise Full(f"{node}: oom (out of memory)")
         raise Skip(f"{node}: {result.reason}" if hasattr(result, "reason") else f"{node}: guard changed")
 
 

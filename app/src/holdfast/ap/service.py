@@ -195,7 +195,7 @@ class ApService:
                     break
                 abandoned = max(abandoned, _outlast(result, until, latest))
         if maybe_stored:
-            raise OutcomeUnknown(f"no node confirmed in time; the value may yet appear ({'; '.join(reasons)})")
+            raise OutcomeUnknown(f"no node confirmed in time; the write may still take effect ({'; '.join(reasons)})")
         if full and not self._nodes.guards.withheld():
             raise Unavailable(f"nothing was written; {STORE_FULL_MESSAGE} ({'; '.join(reasons)})").because(STORE_FULL)
         raise self._none_left(reasons)
@@ -315,7 +315,7 @@ class ApService:
         withheld = self._nodes.guards.withheld() or ("fenced" if self._is_fenced() else None)
         if withheld:
             return Fenced(WITHHELD[withheld])
-        return Unavailable(f"no member node can be reached from here ({'; '.join(reasons)})")
+        return Unavailable(f"no member node is reachable from this instance ({'; '.join(reasons)})")
 
     def _is_fenced(self) -> bool:
         states = [self._nodes.guard_state(n) for n in self._order]
@@ -359,7 +359,7 @@ def _why(result: Result) -> str:
 def require_found(answer: ApRead) -> ApRead:
     """Raises NotFound if there is no value; with how stale that is, and whether a session was honoured."""
     if not answer.found:
-        missing = NotFound("there is no such key")
+        missing = NotFound("key not found")
         missing.details = {"staleness_ms": answer.staleness_ms, "stale": answer.stale, "source": answer.source}
         if answer.read_your_writes is not None:
             missing.details["read_your_writes"] = answer.read_your_writes

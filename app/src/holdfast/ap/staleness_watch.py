@@ -62,7 +62,7 @@ class StalenessWatch:
         """Register the series: the lag is NaN while unknown, never 0."""
         metrics.per_node(
             "data_staleness_ms",
-            "Time since this zone was last known to be caught up with the node; NaN where the region does not serve.",
+            "Time since this zone was last known to be caught up with the node; NaN if the region is not active.",
             lambda: {n: math.nan if lag is None else float(lag) for n, lag in self.lags().items()},
         )
         metrics.per_node(
@@ -72,10 +72,10 @@ class StalenessWatch:
         )
         metrics.computed(
             "ap_parked_entries",
-            "Entries whose version is too far in the future, waiting on the zone's node.",
+            "Future-dated entries parked on this zone's node.",
             lambda: float(self._parked),
         )
-        metrics.computed("ap_outbox_entries", "Length of the outbox of the zone's node.", lambda: float(self._outbox))
+        metrics.computed("ap_outbox_entries", "Entries in the outbox of this zone's node.", lambda: float(self._outbox))
 
     def _run(self) -> None:
         while True:

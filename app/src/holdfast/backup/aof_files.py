@@ -20,7 +20,7 @@ BLOCK = 1024 * 1024
 _HEADER = 128
 _STAR, _DOLLAR, _HASH = b"*$#"
 _NAME = re.compile(r"[A-Za-z0-9_.-]+")
-_CURE = "look at the node's disk and log; `redis-check-aof` on a copy says more"
+_CURE = "check the node's disk and log; run `redis-check-aof` on a copy of the file for details"
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,7 +47,7 @@ def parse_manifest(text: str) -> Listing:
         pairs = dict(zip(words[::2], words[1::2], strict=False))
         name, kind = pairs.get("file", ""), pairs.get("type")
         if len(words) % 2 or not _NAME.fullmatch(name) or name.startswith(".") or kind not in ("b", "i", "h"):
-            raise Damaged(f"the manifest has the line {line[:80]!r}", _CURE)
+            raise Damaged(f"invalid line in the manifest: {line[:80]!r}", _CURE)
         if kind == "b":
             base = name
         else:
@@ -76,7 +76,7 @@ class NoCommand(Damaged):
     """``offset``: where one should begin. What is before it can be read."""
 
     def __init__(self, offset: int) -> None:
-        super().__init__(f"the append-only file holds no command at byte {offset}", _CURE)
+        super().__init__(f"the append-only file has no valid command at byte {offset}", _CURE)
         self.offset = offset
 
 

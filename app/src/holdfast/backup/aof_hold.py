@@ -55,11 +55,11 @@ class Hold:
         self.source, self.store = data / aof_files.DIRECTORY, store
         self.held = store / "held"
         if not self.source.is_dir():
-            raise Refused(f"{self.source} is no directory", "name the node's data directory (its `dir`), AOF on")
+            raise Refused(f"{self.source} is not a directory", "give the node's data directory, with AOF enabled")
         try:
             self.held.mkdir(parents=True, exist_ok=True, mode=0o700)
         except OSError as problem:
-            raise Refused(f"{store}: {problem.strerror}", "give a store that can be written") from None
+            raise Refused(f"{store}: {problem.strerror}", "give a writable --store") from None
 
     @contextlib.contextmanager
     def locked(self) -> Iterator[None]:
@@ -89,8 +89,8 @@ class Hold:
                     names, seen = {n: self.names(n) for n in lines}, {n: self.seen(n) for n in lines}
                     return Held(line, listing, line == began, names, seen)
         raise Refused(
-            f"{self.source} changed {TRIES} times while it was looked at, or lists a file that is not there",
-            "look at the node's log; if it runs well, run this again",
+            f"{self.source} changed {TRIES} times while being read, or lists a missing file",
+            "check the node's log; if the node is healthy, run this again",
         )
 
     def _manifest(self) -> str:
@@ -99,7 +99,7 @@ class Hold:
         except OSError as problem:
             raise Refused(
                 f"{self.source / aof_files.MANIFEST}: {problem.strerror}",
-                "the node must run with appendonly yes, and this with the right to read its files",
+                "run the node with appendonly yes, and this command with permission to read its files",
             ) from None
 
     def _current(self, listing: Listing) -> str:
@@ -144,8 +144,8 @@ class Hold:
             except OSError as problem:
                 if problem.errno == errno.EXDEV:
                     raise Refused(
-                        f"{self.store} is not on the file system (or mount) of {self.source}",
-                        "put the store beside the data directory; in a container mount the directory above both",
+                        f"{self.store} is not on the same file system (or mount) as {self.source}",
+                        "put the store next to the data directory; in a container, mount their common parent",
                     ) from None
                 raise Refused(
                     f"{name} cannot be linked: {problem.strerror}", "run this as root or as the owner of the data"
@@ -247,7 +247,7 @@ class Watch:
             problem = ctypes.get_errno()
             cure = "raise fs.inotify.max_user_instances and max_user_watches"
             if problem in (errno.ENOENT, errno.ENOTDIR, errno.EACCES):
-                cure = "bring the node's data directory back, or stop this watch"
+                cure = "bring the node's data directory back, or stop this watcher"
             raise Refused(f"{self._hold.source} cannot be watched: {os.strerror(problem)}", cure)
         another, self._number = number != self._number, number
         return another

@@ -81,19 +81,19 @@ def gather(files: list[Path]) -> tuple[list[dict[str, Any]], str, str]:
         try:
             lines = [json.loads(line) for line in path.read_bytes().splitlines()]
         except OSError as problem:
-            raise Refused(f"{path}: {problem.strerror}", "give what `holdfast backup extract` wrote") from None
+            raise Refused(f"{path}: {problem.strerror}", "give the output of `holdfast backup extract`") from None
         except ValueError:
             lines = []
         rows, last = lines[:-1], lines[-1] if lines else {}
         if last.get("event") != "BACKUP_EXTRACTED" or last.get("keys") != len(rows):
-            raise Refused(f"{path} is no whole extract", "give what `holdfast backup extract` wrote, and all of it")
+            raise Refused(f"{path} is not a complete extract", "give the full output of `holdfast backup extract`")
         said.add((last["moment"], last["face"]))
         for row in rows:
             held = found.get(row["key"])
             if held is None or _order(row) > _order(held):
                 found[row["key"]] = row
     if len(said) != 1:
-        raise Refused("the extracts are of several moments or faces", "extract the same of each node")
+        raise Refused("the extracts are from different times or modes", "use the same time and mode for every node")
     ((moment, face),) = said
     return [found[key] for key in sorted(found)], moment, face
 
@@ -130,7 +130,7 @@ async def _read(client: Client, key: str, timeout: float) -> dict[str, Any]:
         try:
             answer = await client.read(key, None, timeout)
         except UnicodeEncodeError:
-            raise Refused("a key is not UTF-8", "no client can read or write it: leave it out") from None
+            raise Refused("a key is not valid UTF-8", "clients cannot read or write it: leave it out") from None
         except (NotSent, NoAnswer) as problem:
             why = str(problem)
             continue
@@ -141,5 +141,5 @@ async def _read(client: Client, key: str, timeout: float) -> dict[str, Any]:
         if why == "ok":
             return {"version": str(body["version"]), "value": str(body["value"])}
         if why in ("unauthorized", "forbidden"):
-            raise SettingsError(f"--token-file: the service answers {why}; give a token that may read")
-    raise Refused(f"the service does not tell what the keys are now ({why})", "see that it serves, and run this again")
+            raise SettingsError(f"--token-file: the service returned {why}; give a token with the read role")
+    raise Refused(f"cannot read the current values ({why})", "check that it is serving and run this again")

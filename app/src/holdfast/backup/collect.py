@@ -61,7 +61,7 @@ def alone(store: Path) -> Iterator[None]:
                 break
             except OSError:
                 if time.monotonic() >= deadline:
-                    raise Refused(f"another backup works in {store}", "wait until it is through") from None
+                    raise Refused(f"another backup is running in {store}", "wait for it to finish") from None
             time.sleep(0.1)
         yield
 
@@ -84,7 +84,7 @@ class Collect:
         with alone(self._store):
             sets = [made for _, made in backup_sets.load_named(self._store, tell, brief=True)]
             if sets and sets[-1].node != self._node:
-                raise Refused(f"{self._store} holds backups of {sets[-1].node}", "give each node a store of its own")
+                raise Refused(f"{self._store} holds backups of {sets[-1].node}", "use a separate store for each node")
             self._hold.take()
             more = census()
             started = boot()
@@ -194,20 +194,20 @@ class Collect:
             found.closed.append((line, name, size))
         else:
             found.unread.add((line, name))
-            damage = damage or f"ends within a command that begins at byte {scanned.end}"
+            damage = damage or f"ends in the middle of a command that starts at byte {scanned.end}"
         if damage:
             found.damaged.append(self._damage(source, damage, growing))
 
     def _damage(self, held: Path, what: str, growing: bool) -> Damaged:
         path = self._hold.source / held.name if growing else held
         cure = (
-            "moments after it are missing until a rewrite is through: BGREWRITEAOF while the node runs writes all that "
-            "it has anew; then look at its disk and log"
+            "later writes cannot be restored until the file is rewritten: run BGREWRITEAOF on the running node, then "
+            "check its disk and log"
             if growing
-            else "look at the node's disk and log; this link is all that is left of the file: once what is behind that "
-            "byte is of no use any more, remove it"
+            else "check the node's disk and log; this hard link is all that remains of the file, so remove it only "
+            "when the data after that byte is no longer needed"
         )
-        return Damaged(f"{path} {what}: what is before was copied, what is behind was not", cure, str(path))
+        return Damaged(f"{path} {what}: only the data before that point was backed up", cure, str(path))
 
     def _same_tail(self, file: Any, last: Piece, size: int) -> bool:
         if size < last.end:
@@ -227,9 +227,9 @@ class Collect:
         space = shutil.disk_usage(directory)
         if space.free - (end - start) < space.total * KEEP_FREE:
             raise Refused(
-                f"{end - start} bytes are to be copied to {directory}, which would leave less than {KEEP_FREE:.0%} "
-                "free: the node would stop if its disk were full",
-                "make room (`holdfast backup prune`), or a larger disk",
+                f"copying {end - start} bytes to {directory} would leave less than {KEEP_FREE:.0%} free, and a full "
+                "disk stops the node",
+                "free up space (`holdfast backup prune`) or enlarge the disk",
             )
         summed, draft = hashlib.sha256(), directory / ".piece.new"
         with self._hold.path(line, name).open("rb") as source, draft.open("wb") as out:
@@ -255,7 +255,7 @@ def _read(file: BinaryIO, start: int, size: int) -> tuple[Scanned, str]:
     try:
         return aof_files.scan(file, start, size), ""
     except NoCommand as damage:
-        return aof_files.scan(file, start, damage.offset), f"holds no command at byte {damage.offset}"
+        return aof_files.scan(file, start, damage.offset), f"has no valid command at byte {damage.offset}"
 
 
 def _number(name: str) -> tuple[int, str]:

@@ -47,11 +47,9 @@ def execute(arguments: argparse.Namespace) -> int:
 
 def _refusal(problem: OSError) -> Refused:
     where = f"{problem.filename}: " if problem.filename is not None else ""
-    cure = (
-        "make room on its file system" if problem.errno in (errno.ENOSPC, errno.EDQUOT) else "look at it, and the disk"
-    )
+    cure = "free up disk space" if problem.errno in (errno.ENOSPC, errno.EDQUOT) else "check the file and the disk"
     if problem.errno in (errno.EACCES, errno.EPERM, errno.EROFS):
-        cure = "run this as root or as the owner of the data and the store, on a file system that can be written"
+        cure = "run this as root or as the owner of the data and the store, on a writable file system"
     return Refused(f"{where}{problem.strerror or problem}", cure)
 
 
@@ -68,7 +66,7 @@ def _watch(arguments: argparse.Namespace) -> int:
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except OSError:
-            raise Refused(f"{arguments.store} is watched already", "stop the other watch first") from None
+            raise Refused(f"{arguments.store} is already being watched", "stop the other watcher first") from None
         watch = Watch(hold)  # before the first look: what appears in between wakes it
         _say("BACKUP_WATCHING", data=str(arguments.data))
         trouble = ""
@@ -78,7 +76,7 @@ def _watch(arguments: argparse.Namespace) -> int:
                     _say("BACKUP_LINE_BEGAN", line=hold.lines()[-1])
                 gone = hold.spare_the_node()
                 if gone:
-                    _say("BACKUP_LET_GO", files=gone, why="the disk is nearly full: history has a hole")
+                    _say("BACKUP_LET_GO", files=gone, why="the disk is nearly full: the backup history now has a gap")
                 watch.wait(WATCH_SEC)
                 trouble = ""
             except (Refused, OSError) as problem:  # the directory may be away for a while: a node is emptied and healed
@@ -129,16 +127,16 @@ def _collect(arguments: argparse.Namespace) -> int:
         _say(
             "BACKUP_LINE_BEGAN",
             line=made.listing[0],
-            why="the directory shares no file with what was held, or a note of the watch was torn",
+            why="the directory shares no file with the held ones, or a watcher record was truncated",
         )
     if not watched:
         _say(
             "BACKUP_NOT_WATCHED",
-            cure="run `holdfast backup watch` all the time: a rewrite between two may lose history",
+            cure="keep `holdfast backup watch` running: an AOF rewrite between two backups can lose history",
         )
     if made.doubt:
         span = [moments.shown(s) for s in made.doubt]
-        _say("BACKUP_DOUBT", between=span, cure="set aof-timestamp-enabled yes, and look at the host's clock (chronyc)")
+        _say("BACKUP_DOUBT", between=span, cure="set aof-timestamp-enabled yes and check the host's clock (chronyc)")
     return Code.OK
 
 
@@ -209,7 +207,7 @@ def _moment(text: str, sets: list[backup_sets.Set]) -> int | None:
     except ValueError as why:
         raise Refused(str(why), moments.CURE, Code.USAGE) from None
     if to is not None and to > time.time():
-        raise Refused(f"{text} is in the future", f"choose a moment in {backup_plan.windows(sets)}, or newest")
+        raise Refused(f"{text} is in the future", f"choose a time in {backup_plan.windows(sets)}, or newest")
     return to
 
 
@@ -240,7 +238,7 @@ def _restore(arguments: argparse.Namespace) -> int:
                 "BACKUP_DAMAGED",
                 path=why.path,
                 why=why.cause,
-                cure="an older base is used instead; bring this file back all the same",
+                cure="falling back to an older base file; recover this file anyway",
             )
     _show("BACKUP_RESTORED", plan, into=str(arguments.into), seconds=round(time.monotonic() - began, 3))
     return Code.OK
@@ -257,8 +255,8 @@ def _verify(arguments: argparse.Namespace) -> int:
         raise Refused(f"{arguments.directory} was not restored", "run `holdfast backup restore` first")
     if not plan.made(told):
         raise Refused(
-            f"{arguments.directory} holds another restore than that to {moments.shown(plan.moment)}",
-            f"give the moment that it was restored to ({restore.TOLD} in it says which)",
+            f"{arguments.directory} was not restored to {moments.shown(plan.moment)}",
+            f"give the time it was restored to (see {restore.TOLD} in that directory)",
         )
     verdict = verify.verify(arguments.store, sets, plan, arguments.directory)
     _say("BACKUP_VERIFIED" if not verdict.wrong_count else "BACKUP_DIFFERS", **asdict(verdict))
@@ -266,14 +264,14 @@ def _verify(arguments: argparse.Namespace) -> int:
 
 
 def _mark(arguments: argparse.Namespace) -> int:
-    path = restore.mark(arguments.directory, secrets.token_hex(16), "put back as it was before")
+    path = restore.mark(arguments.directory, secrets.token_hex(16), "rolled back to its previous data")
     _say("BACKUP_MARKED", file=str(path))
     return Code.OK
 
 
 def _prune(arguments: argparse.Namespace) -> int:
     if not (arguments.store / "sets").is_dir():
-        raise Refused(f"there is no backup in {arguments.store}", "name the directory that holds sets/ and files/")
+        raise Refused(f"there is no backup in {arguments.store}", "give the directory that contains sets/ and files/")
     with alone(arguments.store):
         gone, files = prune.prune(arguments.store, time.time() - arguments.keep_hours * 3600, _tell)
     _say("BACKUP_PRUNED", sets=gone, files=files)

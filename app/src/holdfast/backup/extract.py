@@ -48,9 +48,9 @@ def restored_to(node: Answers, name: str = "") -> str:
     """The moment its data was restored to. Raises Refused if it was not, or is not of ``name``."""
     moment, owner = node.ask((("HMGET", scripts.GUARD, "restored_to", "node"),))[0]
     if not moment:
-        raise Refused("its data was not restored to a moment", "run `holdfast backup restore` first")
+        raise Refused("this data does not come from a point-in-time restore", "run `holdfast backup restore` first")
     if name and owner and owner.decode() != name:
-        raise Refused(f"the restored data is of {owner.decode()}, not of {name}", "restore this node's backup")
+        raise Refused(f"the restored data belongs to {owner.decode()}, not to {name}", "restore this node's backup")
     said: str = moment.decode()
     return said
 
@@ -68,8 +68,8 @@ def _keys(node: Answers, wanted: Wanted) -> Iterator[bytes]:
                 yield key
             if len(found) > wanted.most:
                 raise Refused(
-                    f"more than {wanted.most} keys of {wanted.face} begin with {wanted.prefix!r}",
-                    "give a longer prefix, or allow more keys",
+                    f"more than {wanted.most} {wanted.face} keys start with {wanted.prefix!r}",
+                    "give a longer prefix, or raise the key limit",
                 )
 
 

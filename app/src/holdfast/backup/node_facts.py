@@ -41,19 +41,17 @@ class NodeFacts:
         mark = data / OWNER
         owner = mark.read_text(encoding="utf-8", errors="replace").strip() if mark.exists() else node
         if owner != node:
-            raise Refused(f"{data} belongs to {owner}, not to {node}", "name this node's own data directory (--data)")
+            raise Refused(f"{data} belongs to {owner}, not to {node}", "give this node's own data directory (--data)")
         said = self.facts.get("guard", {}).get("node", node)
         if said != node and self.facts.get("role") == "master":
-            raise Refused(
-                f"what answers as {node} says that it is {said}", "look at NODES: it leads to another node than it says"
-            )
+            raise Refused(f"the server listed as {node} identifies itself as {said}", "correct its address in NODES")
 
     def refuse_unless_whole(self, data: Path) -> None:
         """Raises Refused while the files are those of before a full resync: what the node has is not in them yet."""
         if self.facts.get("rewriting") and (data / aof_files.DIRECTORY / FOLLOWING).exists():
             raise Refused(
-                "the node follows a new history, which is not in its append-only file yet",
-                "wait until the rewrite is through (aof_rewrite_in_progress:0) and collect again",
+                "the node has resynced, and its append-only file does not contain the new data yet",
+                "wait for the rewrite to finish (aof_rewrite_in_progress:0) and collect again",
             )
 
 
@@ -77,8 +75,8 @@ class NodeTalk:
         for outcome in outcomes:
             if isinstance(outcome, Failed):
                 raise Refused(
-                    f"{self.node} does not answer ({outcome.reason})",
-                    "bring it up, and let the settings (NODES, REDIS_...) be those of the service",
+                    f"{self.node} is unreachable ({outcome.reason})",
+                    "start it, and use the same settings (NODES, REDIS_...) as the service",
                     Code.NO_ANSWER,
                 )
         return [outcome.value for outcome in outcomes if isinstance(outcome, Answer)]

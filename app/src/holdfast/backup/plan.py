@@ -213,24 +213,24 @@ def choose(
         newest = max(sets, key=lambda s: s.moment)
         good = [c for c in _all(sets, without) if c.line == newest.listing[0] and c.last >= math.floor(newest.moment)]
         if not good:
-            raise Refused("the newest backup is not whole", f"choose a moment in {_windows(usable) or 'another store'}")
+            raise Refused("the newest backup is incomplete", f"choose a time in {_windows(usable) or 'another store'}")
         return Plan(newest.moment, True, good[-1].line, good[-1].base, tuple(good[-1].parts))
     for made in sets:
         if made.doubt and made.doubt[0] < to <= made.doubt[1]:
             raise Refused(
-                f"between {moments.shown(made.doubt[0])} and {moments.shown(made.doubt[1])} moments cannot be told "
-                "apart: the node's clock went back, or it ran without aof-timestamp-enabled",
-                "choose a moment before or after",
+                f"timestamps between {moments.shown(made.doubt[0])} and {moments.shown(made.doubt[1])} are ambiguous: "
+                "the node's clock went backward, or it ran without aof-timestamp-enabled",
+                "choose a time outside that range",
             )
     if not usable:
-        raise Refused("no moment in these backups can be restored", "restore the newest, or collect again")
+        raise Refused("these backups do not support a point-in-time restore", "restore newest, or collect again")
     good = [c for c in usable if c.first <= to <= c.last]
     if not good:
-        where = "before the first" if to < usable[0].first else "not"
+        where = "before the first restore point" if to < usable[0].first else "not"
         if to > max(c.last for c in usable):
-            where = "after the last"
+            where = "after the last restore point"
         raise Refused(
-            f"{moments.shown(to)} is {where} in the backups", f"choose a moment in {_windows(usable)}, or collect again"
+            f"{moments.shown(to)} is {where} in the backups", f"choose a time in {_windows(usable)}, or collect again"
         )
     # The newest base has the least to replay; one that began in this very second may hold some of it: rather not.
     chain = max(good, key=lambda c: (c.line, c.first < to, c.first))

@@ -18,7 +18,7 @@ class Refused(Exception):
     """``cure`` says what to do; ``code`` is the exit code."""
 
     def __init__(self, cause: str, cure: str, code: Code = Code.REFUSED) -> None:
-        super().__init__(f"{cause}. Cure: {cure}")
+        super().__init__(f"{cause}. Fix: {cure}")
         self.cause, self.cure, self.code = cause, cure, code
 
 

@@ -46,7 +46,7 @@ def restore(store: Path, plan: Plan, into: Path, incarnation: str) -> int:
         except OSError as problem:
             shutil.rmtree(draft, ignore_errors=True)
             raise Refused(
-                f"{into}: {problem.strerror}", "nothing was restored; make room there or choose another place"
+                f"{into}: {problem.strerror}", "nothing was restored; free up space or choose another location"
             ) from None
         except BaseException:
             shutil.rmtree(draft, ignore_errors=True)
@@ -57,10 +57,10 @@ def restore(store: Path, plan: Plan, into: Path, incarnation: str) -> int:
 
 def _check_target(into: Path) -> None:
     if not into.parent.is_dir():
-        raise Refused(f"{into.parent} is no directory", "make it first")
+        raise Refused(f"{into.parent} is not a directory", "create it first")
     if into.is_symlink() or (into.exists() and (not into.is_dir() or any(into.iterdir()))):
         raise Refused(
-            f"{into} is there and not an empty directory", "choose another name; nothing is ever overwritten by this"
+            f"{into} exists and is not an empty directory", "choose another path; a restore never overwrites data"
         )
 
 
@@ -80,7 +80,7 @@ def _check_space(plan: Plan, where: Path) -> None:
     needed = int(plan.bytes * (1 + SPARE_SHARE)) + SPARE_BYTES
     free = shutil.disk_usage(where).free
     if free < needed:
-        raise Refused(f"{where} has {free} bytes free, the restore needs {needed}", "make room or choose another place")
+        raise Refused(f"{where} has {free} bytes free; the restore needs {needed}", "free up space or use another disk")
 
 
 @contextlib.contextmanager
@@ -91,7 +91,7 @@ def _alone(into: Path) -> Iterator[Path]:
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except OSError:
-            raise Refused(f"another restore into {into} is running", "wait until it is through") from None
+            raise Refused(f"another restore into {into} is running", "wait for it to finish") from None
         if draft.exists():
             shutil.rmtree(draft)
         try:
@@ -130,9 +130,7 @@ def plan_of(directory: Path) -> dict[str, Any]:
             return told
     except (OSError, ValueError):
         pass
-    raise Refused(
-        f"{directory} was not restored: {path} does not say what it holds", "run `holdfast backup restore` first"
-    )
+    raise Refused(f"{directory} was not restored: {path} is missing or invalid", "run `holdfast backup restore` first")
 
 
 def _pieces(store: Path, plan: Plan, number: int) -> Iterator[bytes]:
@@ -153,17 +151,17 @@ def mark(directory: Path, incarnation: str, reason: str) -> Path:
     try:
         listing = aof_files.parse_manifest((place / MANIFEST).read_text(encoding="ascii", errors="replace"))
     except OSError as problem:
-        raise Refused(f"{place / MANIFEST}: {problem.strerror}", "name a node's data directory") from None
+        raise Refused(f"{place / MANIFEST}: {problem.strerror}", "give a node's data directory") from None
     if not listing.incrs:
-        raise Refused(f"{place / MANIFEST} lists no incremental file", "this was no node that ran; restore it instead")
+        raise Refused(f"{place / MANIFEST} lists no incremental file", "no node ever ran here; restore it instead")
     path = place / listing.incrs[-1]
     with path.open("r+b") as file:
         size = file.seek(0, os.SEEK_END)
         whole = aof_files.scan(file, 0, size).end
         if whole != size:
             raise Damaged(
-                f"{path} ends in the middle of a command: {size - whole} bytes after the last whole one",
-                "let `redis-check-aof --fix` cut it on a copy, or restore the node from the others",
+                f"{path} ends in the middle of a command, {size - whole} bytes after the last complete one",
+                "run `redis-check-aof --fix` on a copy, or restore the node from the other nodes",
                 str(path),
             )
         file.seek(size)

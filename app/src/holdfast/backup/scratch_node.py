@@ -49,21 +49,21 @@ class PrivateTalk:
             words = [w if isinstance(w, bytes) else str(w).encode() for w in command]
             out += b"*%d\r\n" % len(words) + b"".join(b"$%d\r\n%s\r\n" % (len(w), w) for w in words)
         if self._socket is None:
-            raise Refused("the scratch node does not run", "use it inside `with`")
+            raise Refused("the temporary Redis is not running", "use it inside `with`")
         self._socket.sendall(out)
         return [self._reply() for _ in commands]
 
     def _reply(self) -> Any:
         line = self._file.readline()
         if not line.endswith(b"\r\n"):
-            raise Refused("the scratch node closed its connection", "look at the machine's memory (dmesg)")
+            raise Refused("the temporary Redis closed its connection", "check for an out-of-memory kill (dmesg)")
         kind, rest = line[:1], line[1:-2]
         if kind == b"$":
             return None if rest == b"-1" else self._file.read(int(rest) + 2)[:-2]
         if kind == b"*":
             return [self._reply() for _ in range(int(rest))]
         if kind == b"-":
-            raise Refused(f"the scratch node says {rest.decode('utf-8', 'replace')}", "look at the restored directory")
+            raise Refused(f"the temporary Redis returned {rest.decode('utf-8', 'replace')}", "check the restored data")
         return int(rest) if kind == b":" else rest
 
 
@@ -74,7 +74,7 @@ class ScratchNode(PrivateTalk):
         super().__init__()
         program = shutil.which("redis-server")
         if program is None:
-            raise Refused("there is no redis-server here", "install redis-server (Debian), version 7 or later")
+            raise Refused("redis-server is not installed", "install redis-server (Debian), version 7 or later")
         self._program, self._directory = program, directory
         self.load_sec = 0.0
 
@@ -92,13 +92,11 @@ class ScratchNode(PrivateTalk):
                 if self._process.poll() is not None:
                     said = log.read_text(errors="replace").strip().splitlines()[-3:]
                     raise Refused(
-                        f"Redis does not load {self._directory}: {' / '.join(said)}",
-                        "restore it anew, from a moment before",
+                        f"Redis cannot load {self._directory}: {' / '.join(said)}",
+                        "restore again, to an earlier time",
                     )
                 if time.monotonic() - began > START_SEC:
-                    raise Refused(
-                        f"Redis has not loaded {self._directory} within {START_SEC:.0f} s", "look at the disk"
-                    )
+                    raise Refused(f"Redis did not load {self._directory} within {START_SEC:.0f} s", "check the disk")
                 if self._answers(path):
                     break
                 time.sleep(0.02)
@@ -132,7 +130,7 @@ class AttachedNode(PrivateTalk):
 
     def __enter__(self) -> AttachedNode:
         if not self._answers(self._path):
-            raise Refused(f"no Redis answers at {self._path}", "start one on the restored directory first")
+            raise Refused(f"no Redis is listening at {self._path}", "start one on the restored directory first")
         return self
 
     def __exit__(self, *_exception: object) -> None:

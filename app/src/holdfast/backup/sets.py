@@ -24,7 +24,7 @@ from .refusals import Damaged, Refused
 
 FORMAT = 1
 BLOCK = 1024 * 1024
-CURE = "bring this file back from another copy of the backup; moments that do not need it can still be restored"
+CURE = "recover this file from the backup repository; restore points that do not need it are unaffected"
 
 
 @dataclass(frozen=True, slots=True)
@@ -117,9 +117,9 @@ def read(path: Path, brief: bool = False) -> Set:
             raise Refused(f"{path} has format {about['format']}", "use the version of holdfast that wrote it")
         data: dict[str, Any] = json.loads(body)
     except (ValueError, KeyError, TypeError):
-        raise Damaged(f"the set {path} is damaged", CURE, str(path)) from None
+        raise Damaged(f"the backup set {path} is damaged", CURE, str(path)) from None
     except OSError as problem:
-        raise Damaged(f"the set {path}: {problem.strerror}", CURE, str(path)) from None
+        raise Damaged(f"the backup set {path}: {problem.strerror}", CURE, str(path)) from None
     if brief:
         for piece in data["pieces"]:
             piece["marks"] = [max(piece["marks"])] if piece["marks"] else []
@@ -155,10 +155,10 @@ def load(store: Path, tell: Callable[[Damaged], None], brief: bool = False) -> l
     if not found:
         if damaged:
             raise damaged[-1]
-        raise Refused(f"there is no backup in {store}", "name the directory that holds sets/ and files/")
+        raise Refused(f"there is no backup in {store}", "give the directory that contains sets/ and files/")
     nodes = sorted({s.node for s in found})
     if len(nodes) > 1:
-        raise Refused(f"{store} holds backups of {', '.join(nodes)}", "keep a store for each node")
+        raise Refused(f"{store} holds backups of {', '.join(nodes)}", "use a separate store for each node")
     return found
 
 
@@ -192,7 +192,7 @@ def all_marks(store: Path) -> Callable[[Piece], tuple[tuple[int, int], ...]]:
                 for other in read(path).pieces:
                     if (other.path, other.sha256) == (piece.path, piece.sha256):
                         return other.marks
-        raise Damaged(f"no set in {store} names {piece.path} any more", CURE)
+        raise Damaged(f"no backup set in {store} refers to {piece.path} any more", CURE)
 
     return find
 
@@ -204,7 +204,7 @@ def blocks(path: Path, size: int) -> Iterator[bytes]:
             while size:
                 block = source.read(min(BLOCK, size))
                 if not block:
-                    raise Damaged(f"{path} is cut short: {size} bytes are missing", CURE, str(path))
+                    raise Damaged(f"{path} is truncated: {size} bytes are missing", CURE, str(path))
                 size -= len(block)
                 yield block
     except OSError as problem:
@@ -218,6 +218,6 @@ def check(path: Path, size: int, sha256: str) -> Iterator[bytes]:
         summed.update(block)
         yield block
     if summed.hexdigest() != sha256:
-        raise Damaged(f"{path} is not what was backed up: its checksum differs", CURE, str(path))
+        raise Damaged(f"{path} is corrupt: checksum mismatch", CURE, str(path))
     if path.stat().st_size != size:
-        raise Damaged(f"{path} is longer than what was backed up", CURE, str(path))
+        raise Damaged(f"{path} is longer than when it was backed up", CURE, str(path))

@@ -58,14 +58,14 @@ def pick(sets: Sequence[Set], line: str, moment: float) -> Census:
     found = [c for c in (Census.of(s) for s in sets if s.listing[0] == line) if c and c.ended <= moment]
     if not found:
         raise Refused(
-            f"no census ended before {moments.shown(moment)} in this line of the node's life",
-            "take one with `holdfast backup collect --census`, daily, and restore a moment after it",
+            f"no census of this data directory finished before {moments.shown(moment)}",
+            "run `holdfast backup collect --census` daily, and restore to a time after a census",
         )
     newest = max(found, key=lambda c: c.ended)
     if moment - newest.ended > CENSUS_MAX_AGE_SEC:
         raise Refused(
-            f"the newest census before {moments.shown(moment)} ended at {moments.shown(newest.ended)}: too long ago",
-            "take a census every day; choose a moment within a day after one",
+            f"the last census before {moments.shown(moment)} is too old: it finished at {moments.shown(newest.ended)}",
+            "take a census every day, and choose a time within a day after one",
         )
     return newest
 
@@ -89,7 +89,7 @@ def verify(store: Path, sets: Sequence[Set], plan: Plan, directory: Path) -> Ver
                 verdict.wrong += [w for w in seen.wrong if w not in verdict.wrong]
                 verdict.wrong_count = max(verdict.wrong_count, seen.wrong_count)
     if len(set(verdict.sizes)) > 1:
-        verdict.reject(b"", f"the number of keys changes from start to start: {verdict.sizes}")
+        verdict.reject(b"", f"the number of keys changes between restarts: {verdict.sizes}")
     return verdict
 
 
@@ -124,13 +124,13 @@ def _judge(node: ScratchNode, batch: list[Row], before: float, verdict: Verdict)
         elif now.version > was.version:  # fixed width: the order of the text is the order of versions
             written = _milliseconds(now)
             if written >= before:
-                verdict.reject(was.key, f"was written at {moments.shown(written / 1000)}: not before the moment")
+                verdict.reject(was.key, f"was written at {moments.shown(written / 1000)}, after the restore point")
             else:
                 verdict.younger += 1
         elif now.version < was.version:
-            verdict.reject(was.key, f"is older than it was: {now.version} instead of {was.version}")
+            verdict.reject(was.key, f"is older than in the census: {now.version} instead of {was.version}")
         else:
-            verdict.reject(was.key, "has another content under the same version")
+            verdict.reject(was.key, "has the same version but a different value")
 
 
 def _milliseconds(row: Row) -> float:
@@ -147,11 +147,11 @@ def _guard(node: ScratchNode, plan: Plan, sentinel: str | None, verdict: Verdict
     """``sentinel``: the heartbeat that the last backup before the moment saw on the node."""
     state, beat = node.ask((("HGET", scripts.GUARD, "state"), ("GET", scripts.HEARTBEAT)))
     if state != RECOVERING.encode():
-        verdict.reject(b"", f"the guard says {_text(state)}: a restored node would vote")
+        verdict.reject(b"", f"the guard state is {_text(state)}: the restored node would vote")
     if sentinel and int(beat or 0) < int(sentinel):
-        verdict.reject(b"", f"the heartbeat {_text(beat)} is older than the {sentinel} that the backup saw")
+        verdict.reject(b"", f"the heartbeat {_text(beat)} is older than the one recorded in the backup ({sentinel})")
     if beat and not plan.newest and int(beat) >= math.floor(plan.moment) * 1000:
-        verdict.reject(b"", f"the heartbeat is of {moments.shown(int(beat) / 1000)}: not before the moment")
+        verdict.reject(b"", f"the heartbeat is from {moments.shown(int(beat) / 1000)}, after the restore point")
 
 
 def _text(value: Any) -> str:

@@ -40,7 +40,7 @@ class Exit(IntEnum):
 def execute(arguments: Namespace) -> int:
     """Raises SettingsError."""
     if (arguments.key is None) != (arguments.face is None):
-        raise SettingsError("compare: --key and --face go together, as each face has keys of its own")
+        raise SettingsError("compare: --key and --mode must be given together, because each mode has its own keyspace")
     given = as_counted(settings.load_nodes(os.environ))
     hide = Audit(*settings.load_audit(os.environ)).hide
     logs.configure("ERROR", {"mode": "compare"}, sys.stderr)
@@ -65,9 +65,7 @@ class Command:
             report, found = self._compare(None)
             told = {"healed": healed, "problems": dict(healer.problems), "before": before.as_json(self._hide)}
             if not self._json:
-                sys.stdout.write(
-                    f"{before.text(self._hide)}\nHealed: {healed:,} of {before.differ:,}. Compared again:\n"
-                )
+                sys.stdout.write(f"{before.text(self._hide)}\nHealed {healed:,} of {before.differ:,}. After healing:\n")
                 sys.stdout.writelines(f"Not healed: {count:,} x {why}\n" for why, count in healer.problems.items())
         if self._json:
             sys.stdout.write(json.dumps(report.as_json(self._hide) | told) + "\n")
@@ -129,9 +127,9 @@ def _changed(before: Statuses, now: Statuses, nodes: tuple[str, ...]) -> dict[st
     for name in nodes:
         was, held = before[name].guard, now[name].guard
         if not now[name].reachable:
-            found[name] = f"it does not answer any more ({now[name].reason}). Next: holdfast health"
+            found[name] = f"it became unreachable ({now[name].reason}). Next: holdfast health"
         elif now[name].run_id != before[name].run_id or was is None or held is None:
-            found[name] = "it was restarted meanwhile. Run this again"
+            found[name] = "it restarted during the comparison. Run the command again"
         elif (was.incarnation, was.state) != (held.incarnation, held.state):
-            found[name] = "its guard changed meanwhile. Run this again"
+            found[name] = "its guard changed during the comparison. Run the command again"
     return found

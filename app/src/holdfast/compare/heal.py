@@ -82,7 +82,7 @@ class Healer:
         except ServiceError as why:
             return str(why)
         except UnicodeError:
-            return "key or value is not the UTF-8 that the service writes"
+            return "the key or value is not valid UTF-8"
         return ""
 
     def _merge(self, found: list[Found], at_once: int) -> dict[bytes, str]:
@@ -105,5 +105,5 @@ class Healer:
     def _take(self, target: str, source: str, keys: list[bytes]) -> None:
         guard = self._nodes.guards.usable(target)
         if guard is None:
-            raise Broken(f"{target} may not be written to: {self._nodes.guard_state(target)}")
+            raise Broken(f"{target} is not writable: {self._nodes.guard_state(target)}")
         self._merging.take(target, guard, source, keys)

@@ -200,24 +200,24 @@ def readable(statuses: Statuses, region: str) -> tuple[tuple[str, ...], dict[str
         if name not in held or status.reason:
             unread[name] = _why_unread(name, status, region)
         elif (held[name].region_epoch, held[name].membership_epoch) != top:
-            unread[name] = f"the others vote without it. Next: holdfast repair {name}"
+            unread[name] = f"it is excluded from the quorum. Next: holdfast repair {name}"
     return tuple(n for n in statuses if n not in unread), unread
 
 
 def _why_unread(name: str, status: Status, region: str) -> str:
     guard = status.guard
     if not status.reachable:
-        return f"it does not answer ({status.reason}). Next: holdfast health"
+        return f"it is unreachable ({status.reason}). Next: holdfast health"
     if status.role == "replica":
-        return "it follows the other region. Run this where the region serves"
+        return "it is a replica of the other region. Run this command in the active region"
     if status.reason:
         return f"{status.reason}. Next: holdfast health"
     if guard is None:
         return f"it has no guard, so its data was lost. Next: holdfast repair {name}"
     if (guard.region, guard.node) != (region, name):
-        return f"its guard is that of {guard.node} of region {guard.region}. Next: correct NODES"
+        return f"its guard belongs to {guard.node} in region {guard.region}. Next: correct NODES"
     if guard.state == FENCED:
-        return "it is fenced, so this region does not serve. Next: holdfast region status"
+        return "it is fenced, so this region is not active. Next: holdfast region status"
     if guard.state == PROMOTED:
-        return "its region was promoted and the copies are not settled yet. Run this again in a minute"
-    return f"it does not vote. Next: holdfast repair {name}"
+        return "its region was promoted and has not settled yet. Try again in a minute"
+    return f"it is not voting. Next: holdfast repair {name}"

@@ -33,19 +33,19 @@ FIRST = 20
 LATEST_SEC = 253_402_300_799
 HEAL = "holdfast compare --heal"
 _REASON = "-e 'reason=\"damaged data\"'"
-_DAMAGED = "what {nodes} has there is damaged: look for the cause in its host's memory and disk"
+_DAMAGED = "corrupt data on {nodes}: check the host's memory and disk"
 _WHAT = {
     (DAMAGED, CP): _DAMAGED,
     (DAMAGED, AP): _DAMAGED,
-    (TWO_CONTENTS, CP): "different contents under one version on {nodes}. No rule says which one was written",
-    (TWO_CONTENTS, AP): "different contents under one version on {nodes}. Healing keeps the same one on all",
-    (IN_DOUBT, CP): "only on {nodes}, and from before a collection of deletes: deleted, or the last copies",
-    (IN_DOUBT, AP): "only on {nodes}, whose data is from before a collection of deletes",
-    (MINORITY, CP): "the newest version is only on {nodes}: the outcome of that write is not known",
-    (MISSED, CP): "missing or older on {nodes}. Clients read the right value, but one more lost node matters",
-    (MISSED, AP): "missing or older on {nodes}, though replication had passed them. Clients of that zone notice",
-    (LAG, AP): "not brought to {nodes} for long, as its replicator is behind. Clients of that zone notice",
-    (PARKED, AP): "of the future, as the clock of {nodes} was ahead. Other zones do not show them",
+    (TWO_CONTENTS, CP): "same version but different values on {nodes}. The correct value cannot be determined",
+    (TWO_CONTENTS, AP): "same version but different values on {nodes}. Healing picks the same value on every node",
+    (IN_DOUBT, CP): "only on {nodes} and older than a tombstone collection: deleted, or lost on the other nodes",
+    (IN_DOUBT, AP): "only on {nodes}, whose data predates a tombstone collection",
+    (MINORITY, CP): "the newest version is only on {nodes}: the outcome of that write is unknown",
+    (MISSED, CP): "missing or outdated on {nodes}. Reads are still correct, but redundancy is reduced",
+    (MISSED, AP): "missing or outdated on {nodes} although replication is up to date. That zone serves stale data",
+    (LAG, AP): "not replicated to {nodes} because its replicator is lagging. That zone serves stale data",
+    (PARKED, AP): "future-dated because the clock of {nodes} was ahead. Not visible in other zones",
 }
 
 
@@ -108,10 +108,10 @@ class Report:
         where = f"the {len(read)} nodes of {self.region}{' that were read' if self.unread else ''}"
         unread = "".join(f"Not read: {node}: {why}.\n" for node, why in self.unread.items())
         if len(read) < 2:
-            return f"Nothing was compared: it takes two nodes of {self.region}.\n{unread}"
+            return f"Nothing was compared: at least two nodes of {self.region} must be readable.\n{unread}"
         if not self.differ:
-            return f"{_keys(self.keys)} {'is' if self.keys == 1 else 'are'} alike on {where}.\n{unread}"
-        lines = [f"{_keys(self.differ)} of {self.keys:,} {'is' if self.differ == 1 else 'are'} not alike on {where}:"]
+            return f"{_keys(self.keys)} {'is' if self.keys == 1 else 'are'} identical on {where}.\n{unread}"
+        lines = [f"{_keys(self.differ)} of {self.keys:,} {'differs' if self.differ == 1 else 'differ'} on {where}:"]
         for why, face, _nodes, count, what, cure in self._causes():
             lines.append(f"{count:>7,}  {face} {why}: {what}. Next: {cure}")
         lines.append("Keys:" if self.differ <= FIRST else f"The first {FIRST} keys:")
@@ -129,7 +129,7 @@ class Report:
     def _cure(self, why: str, face: str, nodes: tuple[str, ...]) -> str:
         if why == LAG:
             where = " and ".join(self.names[n] for n in nodes)
-            return f"on {where}: docker logs --tail 50 app_replicate, which says why; {HEAL} brings them now"
+            return f"on {where}: docker logs --tail 50 app_replicate shows the cause; {HEAL} replicates the keys now"
         if why == PARKED:
             return f"holdfast parked restamp {nodes[0]}"
         if why == DAMAGED:
@@ -137,17 +137,17 @@ class Report:
         if why == IN_DOUBT and face == AP:
             return f"holdfast repair {nodes[0]} --suspect"
         if why == IN_DOUBT:
-            return "read each of them; write it again if it is wanted, delete it if not"
+            return "read each key, then rewrite it to keep it or delete it"
         if why == TWO_CONTENTS and face == CP:
-            return "ask who owns them which value is right, and write it again (docs/alerts/TwoValuesOneVersion.md)"
+            return "ask the data's owner for the correct value and rewrite it (docs/alerts/TwoValuesOneVersion.md)"
         lost = [n for n in nodes if n in self.much]
-        return f"holdfast repair {lost[0]} --suspect, as it lost much" if lost else HEAL
+        return f"holdfast repair {lost[0]} --suspect (the node lost too much data to heal key by key)" if lost else HEAL
 
 
 def key_text(found: Found, region: str, hide: Callable[[str], str]) -> str:
     """One key, node by node."""
     same = len({(copy.version, copy.content) for copy in found.held.values()}) == 1
-    said = "not alike" if found.differs else "alike" if same else "on its way: look again in ten seconds"
+    said = "inconsistent" if found.differs else "consistent" if same else "still replicating: retry in 10 s"
     lines = [
         f"The {found.face.upper()} key {printable(hide(found.name))} is {said}. On {len(found.held)} nodes of {region}:"
     ]

@@ -116,7 +116,7 @@ def collect(
     if not rows:
         return Collected()
     if len(members) < enough or len({(g.region_epoch, g.membership_epoch) for g in members.values()}) != 1:
-        return Collected(why=f"waiting for all nodes: {', '.join(n for n in names if n not in members)} cannot vote")
+        return Collected(why=f"waiting for all nodes; not voting: {', '.join(n for n in names if n not in members)}")
     rows = yield from _ready(rows, members, enough)
     if not rows:
         return Collected(why="some nodes do not have these tombstones yet")
@@ -131,7 +131,7 @@ def collect(
         holds = [t.registers for t in told if isinstance(t, Held)]
         if len(holds) < enough:
             yield from _end(members, batch)
-            return Collected(why="a node was lost, or its lock")
+            return Collected(why="a node became unavailable or lost its lock")
         rows = tuple(
             (key, tag)
             for i, (key, tag) in enumerate(rows)

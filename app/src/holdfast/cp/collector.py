@@ -55,7 +55,7 @@ class TombstoneCollector:
         self.collected = metrics.counter(
             "tombstones_collected_total", "Tombstones removed from all nodes.", {"mode": ("cp", "ap")}
         )
-        self._waiting = metrics.gauge("tombstones_waiting", "CP tombstones on the zone's node, as of the last scan.")
+        self._waiting = metrics.gauge("tombstones_waiting", "CP tombstones on this zone's node at the last scan.")
         self._in_the_way, self._since, self._seen = "", 0.0, float("-inf")
         self._why = ""
         self.thread = threading.Thread(target=self._run, name="collect", daemon=True)

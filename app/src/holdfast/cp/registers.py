@@ -158,7 +158,7 @@ class _Operation(ABC):
 
     def _reasons(self) -> tuple[str, ...]:
         answered = self._replies if self._querying else self._acks
-        silent = [f"{n}: no answer in time" for n in self._nodes if n not in self._failed and n not in answered]
+        silent = [f"{n}: timed out" for n in self._nodes if n not in self._failed and n not in answered]
         return tuple(f"{n}: {f.reason}" for n, f in sorted(self._failed.items())) + tuple(silent)
 
 
@@ -271,7 +271,7 @@ class Read(_Operation):
         return self._querying and len(self._replies) + len(self._failed) == len(self._nodes)
 
     def _reasons(self) -> tuple[str, ...]:
-        more = ("all nodes are needed until the promoted copies are settled",)
+        more = ("all nodes are required until the promoted replicas have settled",)
         return super()._reasons() + (more if self._querying and self._unsettled_epoch else ())
 
     def _after_query(self) -> Send | None:

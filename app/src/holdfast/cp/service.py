@@ -64,10 +64,10 @@ class CpService:
         """The latest value: linearizable. Raises NotFound, NoQuorum, Fenced; NoRoom if ``admit`` refuses a reply."""
         decision = self._decide(key, lambda names, _epoch, copies: Read(names, unsettled_epoch=copies), admit)
         if decision.verdict is not Verdict.SUCCESS:
-            raise self._failure(NoQuorum, "no majority of nodes answered", "the read failed", decision)
+            raise self._failure(NoQuorum, "no quorum", "the read failed", decision)
         register = decision.register
         if register.tag == NO_TAG or register.kind == TOMBSTONE:
-            raise NotFound("there is no such key")
+            raise NotFound("key not found")
         return CpAnswer(register.tag, decision.acks, register.value)
 
     def spread(self, key: str, nodes: tuple[str, ...]) -> None:
@@ -76,12 +76,12 @@ class CpService:
 
         def begin(names: tuple[str, ...], _epoch: int, copies: int) -> Read:
             if len(nodes) < majority(len(names)):
-                raise NoQuorum(f"{', '.join(nodes) or 'no node'}: no majority of {', '.join(names)}")
+                raise NoQuorum(f"{', '.join(nodes) or 'no node'}: not a quorum of {', '.join(names)}")
             return Read(names if copies else nodes, unsettled_epoch=copies, everywhere=True)
 
         decision = self._decide(key, begin)
         if decision.verdict is not Verdict.SUCCESS:
-            raise NoQuorum(_explain("not all nodes have it now", decision))
+            raise NoQuorum(_explain("the value did not reach all nodes", decision))
 
     def not_ready(self) -> str | None:
         """None if a majority can vote now as far as the monitor knows, otherwise the reason's code."""
@@ -106,10 +106,10 @@ class CpService:
     def _write(self, key: str, kind: str, value: str | None) -> CpAnswer:
         decision = self._decide(key, lambda names, epoch, _copies: self._new_write(names, epoch, kind, value))
         if decision.verdict is Verdict.NO_QUORUM:
-            raise self._failure(NoQuorum, "no majority of nodes answered", "nothing was written", decision)
+            raise self._failure(NoQuorum, "no quorum", "nothing was written", decision)
         if decision.verdict is Verdict.UNKNOWN:
             raise self._failure(
-                OutcomeUnknown, "a majority did not confirm in time", "the value may yet appear", decision
+                OutcomeUnknown, "a quorum did not confirm in time", "the write may still take effect", decision
             )
         return CpAnswer(decision.register.tag, decision.acks)
 

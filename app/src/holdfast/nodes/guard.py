@@ -122,11 +122,11 @@ def differing(guards: Iterable[Guard | None], names: Iterable[str], changing: fr
         return ""
     more, less = sorted(given - set(held.split(","))), sorted(set(held.split(",")) - given)
     said = [f"adds {', '.join(more)}"] if more else []
-    said += [f"leaves out {', '.join(less)}"] if less else []
+    said += [f"omits {', '.join(less)}"] if less else []
     return (
-        f"NODES {' and '.join(said)}: by their own records the region's nodes are {held.replace(',', ', ')}. A "
-        "majority of others may miss writes that a majority of these acknowledged, so no edit can change them: put "
-        "NODES (the inventory's regions) back, or change them by runbooks/change_zones.yml"
+        f"NODES {' and '.join(said)}: the membership recorded on the nodes is {held.replace(',', ', ')}. A quorum "
+        "of a different set could miss acknowledged writes, so membership cannot be changed by editing the list. "
+        "Revert NODES (regions in the inventory), or use runbooks/change_zones.yml"
     )
 
 

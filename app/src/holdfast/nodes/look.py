@@ -17,8 +17,8 @@ from .links import Links
 from .status import Status
 
 #: Why a move was not done although the node answered: look again, and try again.
-CHANGED, RESTARTED = "its guard was changed by somebody else", "it was restarted meanwhile"
-LATE = "what was seen of it is too old"
+CHANGED, RESTARTED = "another process changed its guard", "it restarted during the operation"
+LATE = "its observed state is out of date"
 
 _FIELDS = (
     "state",
@@ -136,7 +136,7 @@ def _status(info: Outcome, held: Outcome, heartbeat: Outcome, size: Outcome, clo
     )
     reason = held.reason if isinstance(held, Failed) else ""
     if reason == "masterdown":
-        reason = "masterdown: its link is down, and it shows no data that may be old"
+        reason = "masterdown: the replication link is down and the replica does not serve stale data"
     return Status(
         True,
         reason,
@@ -168,7 +168,7 @@ def _trouble(about: Mapping[str, str]) -> str:
     if about.get("loading", "0") != "0":
         return "loading"
     if about.get("master_sync_in_progress", "0") != "0":
-        return "its first copy is under way"
+        return "its initial sync is in progress"
     if about.get("aof_last_write_status", "ok") != "ok":
         return "its append-only file cannot be written (disk full?)"
     limit = _number(about.get("maxmemory")) or 0

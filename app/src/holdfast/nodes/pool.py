@@ -105,12 +105,12 @@ class Nodes:
         self._connect_metric = connected
         metrics.worst_per_node(
             "circuit_breaker_state",
-            "0 closed, 1 half open, 2 open.",
+            "Circuit breaker state: 0 closed, 1 half-open, 2 open.",
             lambda: {n: float(b.state) for n, b in self.breakers.items()},
         )
         metrics.per_node(
             "node_voting",
-            "1 if the node's guard lets its answers count here.",
+            "1 if this instance counts the node as a voter.",
             lambda: {n: float(self.guards.usable(n) is not None) for n in self.guards.members()},
         )
 
@@ -230,7 +230,7 @@ class Nodes:
                     "NODE_MISMATCH",
                     node=node,
                     guard_of=guard.node,
-                    cure="NODES points two names at one server, or at the wrong one",
+                    cure="correct NODES: two names point to one server, or a name points to the wrong server",
                 )
 
     def checked_age(self, node: str) -> float:

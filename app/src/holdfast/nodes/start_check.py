@@ -51,8 +51,8 @@ def check_nodes(settings: Settings, wait_sec: float = WAIT_SEC) -> None:
     if not servers:
         listed = "; ".join(f"{name} at {settings.nodes[name]}: {why}" for name, why in away.items())
         raise SettingsError(
-            f"NODES: no node answered within {wait_sec:g} s ({listed}): start the nodes, or correct NODES, "
-            "REDIS_TLS or the secret redis_password"
+            f"NODES: no node responded within {wait_sec:g} s ({listed}): start the nodes, or correct NODES, REDIS_TLS "
+            "or the secret redis_password"
         )
     for name, why in away.items():
         event(LOG, logging.WARNING, "NODE_AWAY_AT_START", node=name, problem=why[:300])
@@ -64,8 +64,8 @@ def _refuse_one_server_twice(settings: Settings, servers: Mapping[str, str]) -> 
         other = first.setdefault(run_id, name)
         if other != name:
             raise SettingsError(
-                f"NODES gives {other} at {settings.nodes[other]} and {name} at {settings.nodes[name]}, which are the "
-                "same server: two names of one server would be a false majority; correct NODES"
+                f"NODES lists {other} at {settings.nodes[other]} and {name} at {settings.nodes[name]}, but they are "
+                "the same server, which would count twice toward a quorum; correct NODES"
             )
 
 
@@ -74,7 +74,8 @@ def _refuse_other_nodes(settings: Settings, guards: Mapping[str, Guard]) -> None
     for name, guard in guards.items():
         if guard.node != name:
             raise SettingsError(
-                f"NODES gives {name} at {settings.nodes[name]}, which is {guard.node} by its own guard; correct NODES"
+                f"NODES lists {name} at {settings.nodes[name]}, but the guard there identifies it as {guard.node}; "
+                "correct NODES"
             )
     why = differing(guards.values(), settings.nodes, settings.changing)
     if why:
@@ -98,4 +99,4 @@ def _run_id(outcome: Outcome) -> str:
 
 
 def _reason(outcome: Outcome) -> str:
-    return outcome.reason if isinstance(outcome, Failed) else "its INFO holds no run_id"
+    return outcome.reason if isinstance(outcome, Failed) else "its INFO reply has no run_id"

@@ -49,7 +49,7 @@ class Url:
         if parts.scheme not in ("http", "https"):
             raise ValueError("it must start with https:// or http://")
         if parts.username is not None or parts.password is not None:
-            raise ValueError("it must not hold credentials; use --token-file")
+            raise ValueError("it must not contain credentials; use --token-file")
         if not parts.hostname or parts.path not in ("", "/") or parts.query or parts.fragment:
             raise ValueError("it must be scheme://host:port and nothing else")
         return Url(parts.scheme == "https", parts.hostname, parts.port or (443 if parts.scheme == "https" else 80))

@@ -72,10 +72,10 @@ def _verify(arguments: argparse.Namespace) -> int:
     acks, of_run = _load(arguments.file)
     targets = check_targets(_targets(arguments) or of_run)
     if acks.layout is None:  # _load has refused such a file
-        raise SettingsError(f"{arguments.file} holds no run")
+        raise SettingsError(f"{arguments.file} contains no probe run")
     missing = {log.mode for log in acks.writers.values()} - {t.mode for t in targets}
     if missing:
-        raise SettingsError(f"--target: none has the mode {min(missing)}, which the run wrote: give one for each mode")
+        raise SettingsError(f"--target: the run wrote in {min(missing)} mode, so a target for it is required")
     access, how = _access(arguments, targets), (arguments.rate, arguments.rounds, arguments.pause, arguments.wait)
     verifier = Verifier(acks, acks.layout, targets, access, *how)
     _end_last_line(arguments.file)
@@ -98,7 +98,7 @@ def _report(arguments: argparse.Namespace) -> int:
     try:
         fault = None if arguments.fault_at is None else parse_time(arguments.fault_at)
     except ValueError as problem:
-        raise SettingsError(f"--fault-at {arguments.fault_at!r}: {problem}; write 2026-03-01T10:00:00Z") from None
+        raise SettingsError(f"--fault-at {arguments.fault_at!r}: {problem}; example: 2026-03-01T10:00:00Z") from None
     report = Report()
     try:
         with arguments.file.open(encoding="utf-8", errors="replace") as lines:
@@ -118,7 +118,7 @@ def _judge(arguments: argparse.Namespace) -> int:
     changed, others = _faces(arguments.file, zones), _faces(arguments.file, zones, but=True)
     before = {} if arguments.before is None else _faces(arguments.before, None)
     if not others and not before:
-        raise SettingsError("--changed names all zones of the run: give a run from before the change with --before")
+        raise SettingsError("--changed covers every zone in the run: give a baseline run with --before")
     verdict = judge(changed, others, before)
     looks = {title: seen for title, seen in (("changed", changed), ("others", others), ("before", before)) if seen}
     if arguments.json:
@@ -160,5 +160,5 @@ def _load(file: Path) -> tuple[Acks, list[Target]]:
     except OSError as problem:
         raise SettingsError(f"{file}: cannot be read ({problem.strerror})") from None
     if acks.layout is None:
-        raise SettingsError(f"{file}: it does not begin with a run: give the file that `holdfast probe run` wrote")
+        raise SettingsError(f"{file}: not a probe log: give the file written by `holdfast probe run`")
     return acks, targets

@@ -53,12 +53,12 @@ class Parser:
         head, found, rest = self._buffer.partition(b"\r\n\r\n")
         if not found:
             if len(self._buffer) > MAX_HEAD:
-                raise BadAnswer("the head of the answer is too long")
+                raise BadAnswer("the response headers are too long")
             return False
         first, *lines = head.split(b"\r\n")
         parts = first.split(b" ", 2)
         if len(parts) < 2 or not parts[0].startswith(b"HTTP/1.") or not parts[1].isdigit():
-            raise BadAnswer("not an HTTP/1 answer")
+            raise BadAnswer("not an HTTP/1 response")
         self._buffer = rest
         self._status = int(parts[1])
         if 100 <= self._status < 200:  # an interim answer: the real one follows
@@ -90,7 +90,7 @@ def _unchunk(data: bytes) -> bytes | None:
         try:
             size = int(data[position:end].partition(b";")[0], 16)
         except ValueError:
-            raise BadAnswer("a chunk has no size") from None
+            raise BadAnswer("invalid chunk size") from None
         start = end + 2
         if size == 0:
             return bytes(body) if data.find(b"\r\n", start) == start or b"\r\n\r\n" in data[start:] else None

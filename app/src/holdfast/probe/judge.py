@@ -96,7 +96,7 @@ def faces(
         if "seen" in record and record["writer"] in acks.writers:
             face.check.add(record, acks.writers[record["writer"]])
     if acks.layout is None:
-        raise NoRun("the file holds no run: give the file that `holdfast probe run` wrote")
+        raise NoRun("not a probe log: give the file written by `holdfast probe run`")
     return seen
 
 
@@ -120,26 +120,26 @@ def judge(changed: dict[str, Face], others: dict[str, Face], before: dict[str, F
         sure += [f"{mode.upper()}: {what}" for what in failures]
         doubtful += [f"{mode.upper()}: {what}" for what in _delays(face, *held[0])] if held and not failures else []
     if not changed:
-        sure.append("no request was made through the zones that were changed")
+        sure.append("no requests went through the updated zones")
     return Verdict((*sure, *doubtful), bool(sure))
 
 
 def _failures(face: Face, beside: Face, called: str) -> Iterator[str]:
     if face.check.violations and not beside.check.violations:
         what = face.check.examples[0]["what"]
-        yield f"{face.check.violations} of {face.check.reads} reads are wrong ({what}), and none {called}"
+        yield f"{face.check.violations} of {face.check.reads} reads violated consistency ({what}), versus none {called}"
     if face.failed >= FEWEST_FAILED and face.failed_share > beside.failed_share + MORE_FAILED:
         why = ", ".join(f"{outcome} {count}" for outcome, count in sorted(face.outcomes.items()))
-        yield f"{face.failed} of {face.offered} requests failed ({why}), {beside.failed} of {beside.offered} {called}"
+        yield f"{face.failed} of {face.offered} requests failed ({why}) vs {beside.failed} of {beside.offered} {called}"
 
 
 def _delays(face: Face, beside: Face, called: str) -> Iterator[str]:
     if face.offered < ENOUGH_REQUESTS:
-        yield f"only {face.offered} requests were made, too few to judge"
+        yield f"only {face.offered} requests were made, too few to evaluate"
     elif beside.took.count and _more(face.p99, beside.p99, LONGER_MS):
-        yield f"p99 is {face.p99:.0f} ms, and {beside.p99:.0f} ms {called}"
+        yield f"p99 latency is {face.p99:.0f} ms, versus {beside.p99:.0f} ms {called}"
     if beside.staleness.count and _more(face.stale, beside.stale, STALER_MS):
-        yield f"reads are {face.stale:.0f} ms stale (p99), and {beside.stale:.0f} ms {called}"
+        yield f"p99 staleness is {face.stale:.0f} ms, versus {beside.stale:.0f} ms {called}"
 
 
 def _more(here: float, there: float, least: float) -> bool:

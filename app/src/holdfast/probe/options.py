@@ -75,7 +75,7 @@ def parse_target(text: str, default_mode: str) -> Target:
     name, equals, url = text.partition("=")
     zone, _, mode = name.partition("/")
     if not equals:
-        raise SettingsError(f"--target {text!r}: write it as zone=url or zone/mode=url")
+        raise SettingsError(f"--target {text!r}: expected zone=url or zone/mode=url")
     return checked(zone, mode or default_mode, url, f"--target {text!r}")
 
 
@@ -93,23 +93,23 @@ def read_targets(path: Path) -> list[Target]:
 
 def checked(zone: str, mode: str, url: str, where: str) -> Target:
     if not _ZONE.fullmatch(zone):
-        raise SettingsError(f"{where}: the zone {zone!r} may hold letters, digits, '_', '.' and '-' only")
+        raise SettingsError(f"{where}: the zone {zone!r} may only contain letters, digits, '_', '.' and '-'")
     if mode not in MODES:
-        raise SettingsError(f"{where}: the mode is {mode!r}, it must be cp or ap")
+        raise SettingsError(f"{where}: the mode must be cp or ap, got {mode!r}")
     try:
         Url.parse(url)
     except ValueError as problem:
-        raise SettingsError(f"{where}: the URL is not usable: {problem}") from None
+        raise SettingsError(f"{where}: invalid URL: {problem}") from None
     return Target(zone, mode, url)
 
 
 def check_targets(targets: list[Target]) -> tuple[Target, ...]:
     if not targets:
-        raise SettingsError("there is no target: give --target zone=url once for each, or --targets FILE")
+        raise SettingsError("no target given: use --target zone=url (repeatable) or --targets FILE")
     names = [t.writer for t in targets]
     double = next((n for n in names if names.count(n) > 1), None)
     if double is not None:
-        raise SettingsError(f"the target {double} is given twice: a zone has one URL for each mode")
+        raise SettingsError(f"the target {double} is given twice: give one URL per zone and mode")
     return tuple(targets)
 
 
@@ -127,17 +127,17 @@ def make_access(
         try:
             token = read_given(token_file)
         except (OSError, ValueError):
-            raise SettingsError(f"--token-file {token_file}: cannot be read; it must hold the token alone") from None
+            raise SettingsError(f"--token-file {token_file}: cannot be read; it must contain the token") from None
         if not token or not token.isascii() or not token.isprintable() or " " in token:
-            raise SettingsError(f"--token-file {token_file}: it must hold one token and nothing else")
+            raise SettingsError(f"--token-file {token_file}: the file must contain exactly one token")
     tls = None
     if any(t.url.startswith("https") for t in targets):
         try:
             tls = ssl.create_default_context(cafile=None if ca_file is None else str(ca_file))
         except (OSError, ValueError):
-            raise SettingsError(f"--ca-file {ca_file}: it must be a PEM file of the authority") from None
+            raise SettingsError(f"--ca-file {ca_file}: expected a CA certificate in PEM format") from None
     elif ca_file is not None:
-        raise SettingsError("--ca-file is given and no target is https: use https:// URLs or leave it out")
+        raise SettingsError("--ca-file is given but no target uses https: use https:// URLs or omit it")
     return Access(token, tls, timeout, tuple(parse_server(text) for text in resolvers))
 
 
@@ -145,7 +145,7 @@ def parse_server(text: str) -> NameServer:
     try:
         return NameServer.parse(text)
     except ValueError:
-        raise SettingsError(f"--resolver {text!r}: write the name server's ADDRESS or ADDRESS:PORT") from None
+        raise SettingsError(f"--resolver {text!r}: expected the DNS server's ADDRESS or ADDRESS:PORT") from None
 
 
 def check_run(options: RunOptions) -> RunOptions:
@@ -162,7 +162,7 @@ def check_run(options: RunOptions) -> RunOptions:
     if not options.prefix or len(options.prefix.encode()) + longest > MAX_KEY_BYTES or not options.prefix.isprintable():
         raise SettingsError("--prefix must be 1 to about 400 printable characters; the default is " + DEFAULT_PREFIX)
     if options.out.exists():
-        raise SettingsError(f"--out {options.out} exists: it is not overwritten; give another name")
+        raise SettingsError(f"--out {options.out} exists and will not be overwritten; choose another name")
     if not options.out.absolute().parent.is_dir():
-        raise SettingsError(f"--out {options.out}: there is no such directory; make it first")
+        raise SettingsError(f"--out {options.out}: no such directory; create it first")
     return options

@@ -106,10 +106,10 @@ def parse_time(text: str) -> float:
     except ValueError:
         at = datetime.fromisoformat(text)
         if at.tzinfo is None:
-            raise ValueError("the time has no zone") from None
+            raise ValueError("the time zone is missing") from None
         return at.timestamp()
     if not 0 < seconds < 1e11:
-        raise ValueError("not seconds since 1970")
+        raise ValueError("not a Unix timestamp")
     return seconds
 
 

@@ -13,7 +13,7 @@ def render(result: dict[str, Any]) -> str:
         + ("verified" if result["verified"] else "NOT VERIFIED: run `holdfast probe verify` to learn what survived"),
     ]
     if result["damaged_lines"]:
-        lines.append(f"{result['damaged_lines']} damaged line(s) left out")
+        lines.append(f"{result['damaged_lines']} damaged line(s) skipped")
     for mode, of in result["modes"].items():
         lines += ["", f"{mode.upper()}", *_recovery(of["recovery"])]
         lines.append(f"  longest gap in accepted writes: {_gap(of['longest_gap_in_accepted_writes'])}")
@@ -80,10 +80,9 @@ def _reads(mode: str, of: dict[str, Any]) -> list[str]:
     ]
     if mode == "ap":
         lines.append(
-            f"    stale and said so {reads['stale_admitted']}, staler than said "
-            f"{reads['staleness_understated']}; "
-            f"session reads {reads['session_reads']}, declined {reads['session_declined']}, "
-            f"violated {reads['session_violations']}"
+            f"    staleness reported {reads['stale_admitted']}, understated {reads['staleness_understated']}; session "
+            f"reads {reads['session_reads']}, declined {reads['session_declined']}, violated "
+            f"{reads['session_violations']}"
         )
     lines += [
         f"    {e['what']}: {e.get('op')} of {e.get('key')} in {e.get('zone')} at {e.get('start')}, acknowledged "
@@ -97,6 +96,6 @@ def _probe(of: dict[str, Any]) -> list[str]:
     unsent = ", ".join(f"{k} {v}" for k, v in of["unsent"].items()) or "none"
     used = "" if of["cpu_share"] is None else f"; CPU {of['cpu_share'] * 100:.1f} % of a core, {of['max_rss_kib']} KiB"
     return [
-        f"probe: {of['stalls']} own stall(s), {of['stalled_seconds']} s ({of['stalled_share'] * 100:.2f} % of the "
-        f"time), longest {of['longest_stall_seconds']} s; unsent: {unsent}{used}"
+        f"probe: {of['stalls']} stall(s), {of['stalled_seconds']} s ({of['stalled_share'] * 100:.2f} % of the time), "
+        f"longest {of['longest_stall_seconds']} s; unsent: {unsent}{used}"
     ]

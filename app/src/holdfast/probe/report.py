@@ -69,11 +69,11 @@ class Report:
         kind = record["type"]
         if kind == "run":
             if self._run is not None:
-                raise NoRun("the file holds two runs: report on one file per run")
+                raise NoRun("the file contains two runs: use one file per run")
             self._run = record
             self._checks = {t["mode"]: ReadCheck(t["mode"]) for t in record["targets"]}
         elif self._run is None:
-            raise NoRun("the file does not begin with a run: give the file that `holdfast probe run` wrote")
+            raise NoRun("not a probe log: give the file written by `holdfast probe run`")
         elif kind == "request":
             self._request(record)
         elif kind == "stall":
@@ -151,13 +151,13 @@ class Report:
     def result(self, fault_at: float | None = None) -> dict[str, Any]:
         """Everything as JSON. ``fault_at``: wall clock, seconds since 1970. Raises NoRun."""
         if self._run is None:
-            raise NoRun("the file holds no run: give the file that `holdfast probe run` wrote")
+            raise NoRun("not a probe log: give the file written by `holdfast probe run`")
         offset = parse_time(self._run["start"]) - self.began
         fault = None if fault_at is None else fault_at - offset
         if fault is not None and not self.began <= fault <= self._last:
             raise NoRun(
-                f"the fault is not inside the run, which went from {stamp(self.began + offset)} "
-                f"to {stamp(self._last + offset)}: give its time in UTC with --fault-at"
+                f"the fault is outside the run ({stamp(self.began + offset)} to {stamp(self._last + offset)}): give "
+                "its time in UTC with --fault-at"
             )
         length = self._last - self.began
         return {

@@ -39,7 +39,7 @@ class NameServer:
             address, _, port = text.partition(":")
         ipaddress.ip_address(address)
         if not port.isascii() or not port.isdigit() or not 0 < int(port) < 65536:
-            raise ValueError("the port is no number from 1 to 65535")
+            raise ValueError("the port must be a number from 1 to 65535")
         return NameServer(address, int(port))
 
 
@@ -56,7 +56,7 @@ class Resolver:
         until, addresses = self._kept.get(host, (0.0, []))
         if addresses and self._clock() < until:
             return addresses
-        problem: OSError = socket.gaierror(socket.EAI_AGAIN, "no name server answers")
+        problem: OSError = socket.gaierror(socket.EAI_AGAIN, "no DNS server responded")
         for server in list(self._servers):
             try:
                 addresses, ttl = ask(server, host)
@@ -88,7 +88,7 @@ def ask(server: NameServer, host: str) -> tuple[list[str], int]:
             while True:
                 left = deadline - time.monotonic()
                 if left <= 0:
-                    raise TimeoutError("no answer in time")
+                    raise TimeoutError("timed out")
                 link.settimeout(left)
                 packet = link.recv(65535)
                 if packet[:2] == asked[:2]:
@@ -106,7 +106,7 @@ def query(number: int, host: str, kind: int) -> bytes:
     except UnicodeEncodeError:
         raise BadReply("the name is not in ASCII") from None
     if not all(0 < len(label) < 64 for label in labels):
-        raise BadReply("the name has a part that is empty or too long")
+        raise BadReply("the name has an empty or overlong label")
     name = b"".join(bytes([len(label)]) + label for label in labels)
     # Recursion desired: the server may as well be a resolver.
     return struct.pack(">6H", number, 0x0100, 1, 0, 0, 0) + name + b"\0" + struct.pack(">2H", kind, _IN)
@@ -117,11 +117,11 @@ def reply(packet: bytes, kind: int) -> list[tuple[str, int]]:
     try:
         _number, flags, questions, answers = struct.unpack_from(">4H", packet)
         if not flags & _RESPONSE or flags & _TRUNCATED:
-            raise BadReply("the answer is none, or does not fit into a packet")
+            raise BadReply("the DNS response is invalid or truncated")
         if flags & _CODE == _NO_SUCH_NAME:
             return []
         if flags & _CODE:
-            raise BadReply(f"the name server answers with error {flags & _CODE}")
+            raise BadReply(f"the DNS server returned error {flags & _CODE}")
         at = 12
         for _ in range(questions):
             at = _after_name(packet, at) + 4
@@ -134,7 +134,7 @@ def reply(packet: bytes, kind: int) -> list[tuple[str, int]]:
             if this == kind:
                 found.append((str(ipaddress.ip_address(data)), ttl))
     except (struct.error, IndexError, ValueError):
-        raise BadReply("the answer cannot be read") from None
+        raise BadReply("malformed DNS response") from None
     return found
 
 

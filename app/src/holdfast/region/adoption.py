@@ -52,16 +52,16 @@ class PutBack:
         if guard is None:
             return "has no guard"
         if guard.node != node:
-            return f"holds data of {guard.node}"
+            return f"holds the data of {guard.node}"
         if self.fenced_at:
             # `holdfast backup mark` makes *recovering* of it, and leaves that it was fenced.
             kept = guard.state == FENCED or (
                 guard.state == RECOVERING and status.fenced_from and not status.restored_to
             )
             ok = kept and guard.region_epoch == self.fenced_at
-            return "" if ok else f"is {guard.state} at {guard.region_epoch}, not fenced at {self.fenced_at}"
+            return "" if ok else f"is {guard.state} at epoch {guard.region_epoch}, not fenced at {self.fenced_at}"
         if guard.state in VOTING or not status.restored_to:
-            return f"was not restored ({guard.state} at {guard.region_epoch})"
+            return f"was not restored ({guard.state} at epoch {guard.region_epoch})"
         return "" if status.restored_to == self.moment else f"was restored to {status.restored_to}"
 
 
@@ -80,7 +80,7 @@ def adopt_plan(
     taken = [n for n in own if n not in without]
     if len(taken) < majority(len(own)):
         raise RegionRefused(
-            f"without {', '.join(sorted(without))} there are {len(taken)} nodes; {majority(len(own))} are needed"
+            f"without {', '.join(sorted(without))}, only {len(taken)} nodes remain; a quorum needs {majority(len(own))}"
         )
     _check_epoch(own, peers, region, epoch)
     ours = {n: g for n in taken if (g := own[n].original(region, n)) is not None and _adopted(own[n], g, epoch)}
@@ -99,8 +99,8 @@ def adopt_plan(
         if why or guard is None:
             wanted = f"fenced at {put_back.fenced_at}" if put_back.fenced_at else f"restored to {put_back.moment}"
             raise RegionRefused(
-                f"{node} {why}; all nodes must be {wanted}, or it would bring back what is to be undone: put it back "
-                f"as well, or give it up with {giving_up(node)}; then it must be emptied before it returns"
+                f"{node} {why}; all nodes must be {wanted}, or it would reintroduce writes that the restore undoes. "
+                f"Restore it too, or exclude it with {giving_up(node)} and wipe it before it rejoins"
             )
         mark[node] = guard
     check_histories(own, taken, mark, cure="")
@@ -111,7 +111,7 @@ def adopt_plan(
     wrong = [n for n in ours if n not in marked and n not in promoted]
     if wrong:
         raise RegionRefused(
-            f"{', '.join(wrong)}: {ours[wrong[0]].state} at {epoch}; this epoch is over, use a higher one"
+            f"{', '.join(wrong)}: {ours[wrong[0]].state} at epoch {epoch}, which is already used; choose a higher one"
         )
     if not confirmed and (mark or marked):
         # What is marked does not tell any more when it served last; when all are, that was asked before.
@@ -126,13 +126,13 @@ def _check_none_is_late(own: Statuses, taken: list[str], ours: Mapping[str, Guar
     if late:
         found = ", ".join(f"{n} ({g.state} at {g.region_epoch})" for n, g in late.items())
         raise RegionRefused(
-            f"{found} is none of those that serve at region epoch {epoch}, and cannot join them: give it up with "
-            f"{giving_up(next(iter(late)))}; then empty it and repair it"
+            f"{found} is not among the nodes serving at region epoch {epoch} and cannot join them: exclude it with "
+            f"{giving_up(next(iter(late)))}, then wipe and repair it"
         )
     bare = [n for n in taken if n not in ours]
     check_nodes(own, bare)
     if bare:
-        raise RegionRefused(f"{', '.join(bare)}: has no guard; holdfast bootstrap and holdfast repair make it a member")
+        raise RegionRefused(f"{', '.join(bare)}: no guard; run holdfast bootstrap, then holdfast repair")
 
 
 def _check_served_last(own: Statuses, mark: Mapping[str, Guard]) -> None:
@@ -141,8 +141,8 @@ def _check_served_last(own: Statuses, mark: Mapping[str, Guard]) -> None:
     old = [n for n in mark if own[n].served_at < top]
     if old:
         raise RegionRefused(
-            f"{', '.join(old)}: its data is of region epoch {own[old[0]].served_at}, that the others' of {top}; it was "
-            f"away before the fence. Give it up with {giving_up(old[0])}; then it must be emptied before it returns"
+            f"{', '.join(old)}: its data is from region epoch {own[old[0]].served_at}, but the other nodes' is from "
+            f"{top}; it was down before the fence. Exclude it with {giving_up(old[0])} and wipe it before it rejoins"
         )
 
 
@@ -152,9 +152,9 @@ def _check_peers_stood_by(peers: Statuses, region: str, served: int) -> None:
     quiet = [n for n, s in peers.items() if _stood_by(s, region, n, served)]
     if peers and len(quiet) < majority(len(peers)):
         raise RegionRefused(
-            f"only {', '.join(quiet) or 'no node'} of the other region shows that it was not promoted while this one "
-            f"was fenced; bring the others up, or, if you know that no promotion was begun, add --confirm {region} "
-            f"(of the runbook: -e accept_unseen={region})"
+            "cannot confirm that the other region was not promoted while this one was fenced (confirmed by: "
+            f"{', '.join(quiet) or 'no node'}). Start its other nodes or, if you know that no promotion was started, "
+            f"add --confirm {region} (runbook: -e accept_unseen={region})"
         )
 
 
@@ -181,8 +181,8 @@ def _check_epoch(own: Statuses, peers: Statuses, region: str, epoch: int) -> Non
     serving, who = superseded_by(peers, region)
     if serving:
         raise RegionRefused(
-            f"{who} of the other region serves at region epoch {serving}: put the region back that serves, and let "
-            "this one follow it"
+            f"{who} in the other region is active at region epoch {serving}: restore the active region and make this "
+            "one its standby"
         )
     top, name = 0, ""
     for node, status in (*own.items(), *peers.items()):
@@ -194,7 +194,7 @@ def _check_epoch(own: Statuses, peers: Statuses, region: str, epoch: int) -> Non
         if guard.region_epoch > epoch or (guard.region_epoch == epoch and not begun):
             top, name = max((top, name), (guard.region_epoch, node))
     if top:
-        raise RegionRefused(f"--epoch {epoch}: {name} is at region epoch {top}; use {top + 1} or more")
+        raise RegionRefused(f"--epoch {epoch}: {name} is at region epoch {top}; use {top + 1} or higher")
 
 
 def without_earlier_sets(own: Statuses, without: frozenset[str]) -> Statuses:

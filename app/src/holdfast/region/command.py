@@ -41,8 +41,8 @@ PATIENCE_SEC = 6.0
 #: Nothing is let serve by what was seen longer ago than that, by the node's own clock: this command may be suspended.
 MOVE_WITHIN_MS = 10_000
 CURE = (
-    "the log of a node named above says why (a full disk ends Redis): mend it and run this again; "
-    f"one that is gone for good is given up with {giving_up('<node>')}"
+    "check the log of each node named above (a full disk stops Redis), fix it and run this again; exclude a "
+    f"permanently lost node with {giving_up('<node>')}"
 )
 
 
@@ -116,19 +116,22 @@ class RegionCommand:
     def _fence(self, arguments: Namespace) -> int:
         epoch, reason = arguments.epoch, arguments.reason
         if arguments.copies and not self._settings.peers:
-            raise SettingsError("--copies waits for the other region's nodes, and PEER_NODES names none")
+            raise SettingsError("--copies waits for the other region's replicas, but PEER_NODES is empty")
         found = self._close(epoch, reason)
         told: dict[str, Any] = {"epoch": epoch, "fenced": found.fenced, "nodes": found.nodes}
         if found.left:
             left = ", ".join(found.left)
             return self._end(
-                Exit.INCOMPLETE, told, f"not fenced: {left}; run this again, or see that it cannot be reached"
+                Exit.INCOMPLETE, told, f"not fenced: {left}; run this again, or make sure that it is unreachable"
             )
         if arguments.copies:
             told["copies_behind"] = behind = await_copies(self._peers, self._region, epoch, arguments.copies)
             if behind:
-                why = f"fenced, but not shown within {arguments.copies:g} s by the other region's {', '.join(behind)}"
-                return self._end(Exit.INCOMPLETE, told, f"{why}; holdfast region status says which link is down")
+                why = (
+                    f"fenced, but not replicated to the other region's {', '.join(behind)} within "
+                    f"{arguments.copies:g} s"
+                )
+                return self._end(Exit.INCOMPLETE, told, f"{why}; holdfast region status shows which link is down")
         return self._end(Exit.OK, told)
 
     def _unfence(self, arguments: Namespace) -> int:
@@ -147,9 +150,9 @@ class RegionCommand:
         told["nodes"] = {n: _state_and_epoch(s) for n, s in own.items()}
         if low:
             words = (
-                f"{', '.join(low)}: the fence never got there, or its data was older than the others' before; it is at "
-                f"region epoch {max(low.values())} and does not vote: empty it, then holdfast bootstrap and holdfast "
-                f"repair {next(iter(low))}"
+                f"{', '.join(low)}: missed the fence, or already had older data than the other nodes. It is at "
+                f"region epoch {max(low.values())} and is not voting: wipe it, then run holdfast bootstrap and "
+                f"holdfast repair {next(iter(low))}"
             )
             return Exit.INCOMPLETE, told, words
         return Exit.OK, told, ""
@@ -164,12 +167,12 @@ class RegionCommand:
         plan = opening(self._region, own, other, peers, seen_epoch, without, accepted, foreign)
         told = asdict(plan)
         if plan.serves and confirmed:
-            return self._end(Exit.OK, told, f"{self._region} serves already; nothing was changed")
+            return self._end(Exit.OK, told, f"{self._region} is already active; nothing was changed")
         if plan.refusal:
             return self._end(Exit.REFUSED, told, f"{plan.refusal}; nothing was changed")
         if not confirmed:
             return self._end(
-                Exit.OK, told, f"nothing was changed; {self._region} serves after --confirm {self._region}"
+                Exit.OK, told, f"nothing was changed; to make {self._region} active, add --confirm {self._region}"
             )
         told["epoch"] = epoch = plan.epoch if plan.begun else arguments.epoch or plan.epoch
         if not plan.begun:
@@ -180,7 +183,7 @@ class RegionCommand:
         try:
             code, told, words = self._take_back(epoch, confirmed, told)
         except RegionRefused as why:
-            return self._end(Exit.INCOMPLETE, told, f"{why}; {self._region} is fenced at {epoch}, and serves nobody")
+            return self._end(Exit.INCOMPLETE, told, f"{why}; {self._region} is fenced at {epoch} and is not serving")
         if without and code == Exit.OK and not self._settled(epoch):  # nobody else knows who was given up
             settle_region(self._settings, without, say=_complain)
         return self._end(code, told, words)
@@ -189,18 +192,16 @@ class RegionCommand:
         own, peers = self._look()
         self._check_recorded(own)
         if not self._typed(arguments.confirm):
-            raise RegionRefused(f"add --confirm {self._region} if you know that the other region does not serve")
+            raise RegionRefused(f"add --confirm {self._region} if you know that the other region is not active")
         ahead, who = superseded_by(peers, self._region)
         if ahead >= arguments.epoch:
-            raise RegionRefused(f"{who} of the other region serves at region epoch {ahead}")
+            raise RegionRefused(f"{who} in the other region is active at region epoch {ahead}")
         check_above(peers, self._region, arguments.epoch)
         held = {n: g for n, s in own.items() if (g := s.original(self._region, n)) is not None and g.state in VOTING}
         other = [n for n, g in held.items() if g.region_epoch != arguments.epoch]
         if other or not held:
             found = held[other[0]].region_epoch if other else "none"
-            raise RegionRefused(
-                f"--epoch {arguments.epoch}: the nodes that could vote are at {found}; type what you mean"
-            )
+            raise RegionRefused(f"--epoch {arguments.epoch} does not match the epoch of the eligible nodes ({found})")
         why = "confirmed by hand"
         return self._move_all(
             own, {n: (g, g) for n, g in held.items()}, why, "REGION_CONFIRMED", {"epoch": arguments.epoch}
@@ -244,7 +245,7 @@ class RegionCommand:
         }
         if marks and self._move_all(own, marks, arguments.reason, "", told, quiet=True, history=history):
             return self._end(
-                Exit.INCOMPLETE, told, f"some nodes are marked recovering, none is promoted and nothing serves; {CURE}"
+                Exit.INCOMPLETE, told, f"nodes are marked recovering but none is promoted, so nothing serves; {CURE}"
             )
         if not plan.done:
             own, peers = self._look()
@@ -253,9 +254,9 @@ class RegionCommand:
             except RegionRefused as why:
                 if not marks:
                     raise
-                return self._end(Exit.INCOMPLETE, told, f"{why}; nodes are marked recovering by now")
+                return self._end(Exit.INCOMPLETE, told, f"{why}; the nodes are already marked recovering")
             if plan.mark:
-                return self._end(Exit.INCOMPLETE, told, f"{', '.join(plan.mark)}: changed meanwhile; run this again")
+                return self._end(Exit.INCOMPLETE, told, f"{', '.join(plan.mark)}: state changed; run this again")
             moves = {n: (g, replace(g, state=PROMOTED)) for n, g in plan.marked.items()}
             code = self._move_all(own, moves, arguments.reason, name, told, quiet=True)
             if code:
@@ -277,7 +278,7 @@ class RegionCommand:
             nonlocal told
             if time.monotonic() - told >= TELL_SEC:
                 told = time.monotonic()
-                _complain(f"from {source}: {looked} keys looked at, {copied} copied")
+                _complain(f"from {source}: {looked} keys scanned, {copied} copied")
 
         members = settle_region(self._settings, frozenset(arguments.without), progress, _complain)
         for node, guard in members.items():
@@ -315,7 +316,7 @@ class RegionCommand:
 
     def _typed(self, name: str | None) -> bool:
         if name not in (None, self._region):
-            raise RegionRefused(f"--confirm {name}: the region is {self._region}")
+            raise RegionRefused(f"--confirm {name}: this region is {self._region}")
         return name is not None
 
     def _end(self, code: Exit, told: dict[str, Any], words: str = "") -> int:

@@ -174,27 +174,27 @@ def plan(own: Statuses, peers: Statuses, region: str, without: frozenset[str], w
     """What can be compared. Raises RegionRefused."""
     epoch, _who = superseded_by(peers, region)
     if not epoch:
-        raise RegionRefused("no node of PEER_NODES votes: run this in the old region, while the other one serves")
+        raise RegionRefused("no node in PEER_NODES is voting: run this in the old region while the other is active")
     wrong = [n for n, s in own.items() if (g := s.original(region, n)) is not None and _serves(g, epoch)]
     if wrong:
         raise RegionRefused(
             f"{', '.join(wrong)}: at region epoch {own[wrong[0]].guard.region_epoch}, "  # type: ignore[union-attr]
-            f"the other region at {epoch}: this is not the old region"
+            f"and the other region is at {epoch}, so this is not the old region"
         )
     voters = _voters(peers, region, epoch)
     absent = [n for n in peers if n not in voters and n not in without_peers]
     if absent or len(voters) < majority(len(peers)):
         name = absent[0] if absent else min(without_peers)
-        why = peers[name].reason or "it does not vote"
+        why = peers[name].reason or "not voting"
         raise RegionRefused(
-            f"{', '.join(absent) or name} of the other region: {why}. A write may be there only: bring it up and "
-            f"repair it, or, if it is gone for good, add --without-peer {name} (a majority is needed)"
+            f"{', '.join(absent) or name} in the other region: {why}. It may be the only node with some writes: start "
+            f"and repair it or, if it is permanently lost, add --without-peer {name} (a quorum must remain)"
         )
     read = {n: g for n, s in own.items() if n not in without and (g := s.original(region, n)) is not None}
     read = {n: g for n, g in read.items() if not own[n].reason}
     unread = {n: _why_unread(s, region) for n, s in own.items() if n not in read and n not in without}
     if not read and all(s.reachable for s in own.values()):
-        raise RegionRefused("; ".join(f"{n}: {why}" for n, why in unread.items()) or "no node is left to be read")
+        raise RegionRefused("; ".join(f"{n}: {why}" for n, why in unread.items()) or "no readable node is left")
     olds, news = {n: own[n] for n in read}, {n: peers[n] for n in voters}
     donor = next(iter(voters.values())).region
     cut = max(s.history for s in news.values())
@@ -239,9 +239,9 @@ def _why_unread(status: Status, region: str) -> str:
     if not status.reachable:
         return f"unreachable: {status.reason}"
     if status.role == "replica":
-        return "a replica: what only it had has been overwritten"
+        return "already a replica: its unreplicated writes have been overwritten"
     if status.reason:
         return status.reason
     if status.guard is None:
-        return "it has no guard: its data was lost, or is not this region's"
-    return f"its guard is of {status.guard.node} of region {status.guard.region}, not of region {region}"
+        return "no guard: its data was lost or does not belong to this region"
+    return f"its guard belongs to {status.guard.node} in region {status.guard.region}, not to region {region}"

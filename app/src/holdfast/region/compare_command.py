@@ -47,7 +47,7 @@ class CompareCommand:
     def run(self, arguments: Namespace) -> int:
         settings = self._settings
         if not settings.peers:
-            raise SettingsError("PEER_NODES is not set: list the nodes of the region that serves now")
+            raise SettingsError("PEER_NODES is not set: list the nodes of the active region")
         settings.refuse_unknown("--without", arguments.without)
         settings.refuse_unknown("--without-peer", arguments.without_peer)
         timeout = max(LOOK_SEC, settings.network_timeout_sec)
@@ -84,7 +84,7 @@ class CompareCommand:
                     for lost in comparison.lost():
                         out.line(self._record(lost))
                 except ServingUnread as why:
-                    problem = f"{why.node} of the other region: {why.why}"
+                    problem = f"{why.node} in the other region: {why.why}"
             unread = dict(planned.unread if comparison is None else comparison.unread)
             self._look_again(looks, own, peers, planned, unread)
             problem = problem or "; ".join(f"{n}: {why}" for n, why in unread.items())
@@ -121,8 +121,8 @@ class CompareCommand:
         )  # fmt: skip
         if code == Exit.INCOMPLETE:
             sys.stderr.write(
-                f"holdfast region: not complete: {summary['problem']}; cure that and run this again, or, if the node "
-                "is gone for good, name it with --without\n"
+                f"holdfast region: comparison incomplete: {summary['problem']}; fix that and run this again, or "
+                "exclude a permanently lost node with --without\n"
             )
         shown = {k: v for k, v in summary.items() if k != "type"}
         shown["examples"] = [{**e, "key": self._audit.hide(e["key"])} for e in self._examples]
@@ -145,15 +145,15 @@ class CompareCommand:
         own_now, peers_now = self._look(looks)
         for names, before, now, whose in (
             (planned.read, own, own_now, ""),
-            (planned.voters, peers, peers_now, " of the other region"),
+            (planned.voters, peers, peers_now, " in the other region"),
         ):
             for name in names:
                 if not now[name].reachable:
                     unread.setdefault(name + whose, f"unreachable: {now[name].reason}")
                 elif now[name].run_id != before[name].run_id:
-                    unread.setdefault(name + whose, "it was restarted meanwhile")
+                    unread.setdefault(name + whose, "it restarted during the comparison")
                 elif now[name].role == "replica" or _differs(before[name].guard, now[name].guard):
-                    unread.setdefault(name + whose, "its guard or its role changed meanwhile")
+                    unread.setdefault(name + whose, "its guard or role changed during the comparison")
 
     def _record(self, lost: Lost) -> dict[str, Any]:
         judged, key = lost.judged, lost.key[3:].decode("utf-8", "surrogateescape")

@@ -100,7 +100,7 @@ class Comparison(Walk):
                 if held is None:
                     continue  # nobody is left that has it; ``unread`` says so
                 if held[0] != judged.old.version.encode():
-                    self.unread[judged.nodes[0]] = "it was written while it was read: fence this region first"
+                    self.unread[judged.nodes[0]] = "it was written to during the comparison: fence this region first"
                     continue
                 if self._is_there_again(key, judged, held[1]):
                     self.counts[MOOT][key[:2].decode()] += 1

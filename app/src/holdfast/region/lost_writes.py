@@ -59,16 +59,17 @@ def read_summary(path: Path) -> dict[str, Any]:
         with path.open("rb") as lines:
             for line in lines:
                 if count and not set(_parsed(last)) >= _FIELDS:
-                    raise SettingsError(f"{path}: line {count} is damaged: fetch it or compare again")
+                    raise SettingsError(f"{path}: line {count} is damaged: fetch the file again or rerun compare")
                 last, count = line, count + 1
     except OSError as problem:
         raise SettingsError(f"{path}: cannot be read ({problem.strerror})") from None
     summary = _parsed(last) if last.endswith(b"\n") else {}
     if summary.get("type") != "summary":
-        raise SettingsError(f"{path}: it does not end with a summary, so it was cut off: fetch it or compare again")
+        raise SettingsError(f"{path}: truncated (no summary line): fetch the file again or rerun compare")
     if summary.get("lines") != count - 1:
         raise SettingsError(
-            f"{path}: it has {count - 1} lines and its summary says {summary.get('lines')}: fetch it or compare again"
+            f"{path}: has {count - 1} lines, but its summary says {summary.get('lines')}: fetch the file again or "
+            "rerun compare"
         )
     return summary
 

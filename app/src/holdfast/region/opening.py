@@ -102,14 +102,14 @@ def promotion_begun(region: str, nodes: Statuses) -> int:
 def why_closed(mine: History, theirs: History) -> tuple[str, str]:
     """(UNCONFIRMED, TWO_REGIONS or FENCED; the same in words). ``mine``: of the region that served last."""
     if mine.epoch and mine.epoch == theirs.epoch:
-        words = f"{mine.region} and {theirs.region} both served at region epoch {mine.epoch}, and both closed"
+        words = f"split brain: {mine.region} and {theirs.region} both served at region epoch {mine.epoch}; both stopped"
         return TWO_REGIONS, words
     waiting = [n for n, g in mine.nodes.items() if g.state in VOTING]
     if waiting:
-        known = f"nobody is left who knows whether {mine.region} still serves"
-        return UNCONFIRMED, f"{', '.join(waiting)} of {mine.region} started again, and {known}"
+        known = f"no node can confirm that {mine.region} is still the active region"
+        return UNCONFIRMED, f"{', '.join(waiting)} in {mine.region} restarted, and {known}"
     at = max((g.region_epoch for g in mine.nodes.values()), default=0)
-    return FENCED, f"{mine.region} was closed at region epoch {at}, and nobody serves"
+    return FENCED, f"{mine.region} was fenced at region epoch {at}, and no region is active"
 
 
 @dataclass(frozen=True, slots=True)
@@ -153,7 +153,7 @@ def opening(
     lost = None if unseen else _only_there(mine, theirs, peers)
     why, words = why_closed(mine, theirs)
     serving = 0 if begun else _serving(own, mine, theirs, alone=not peers)
-    refusal = f"{region} serves already, at region epoch {serving}: there is nothing to open" if serving else ""
+    refusal = f"{region} is already active at region epoch {serving}: there is nothing to open" if serving else ""
     behind = _left_behind(mine, theirs, unseen, lost) if peers else ["there is no other region"]
     refusal = refusal or _served_there(own, peers, mine, theirs) or _unfit(own, mine, theirs, without)
     return Opening(
@@ -185,15 +185,15 @@ def _served_there(own: Statuses, peers: Statuses, mine: History, theirs: History
     there = [n for n, epoch in votes_at(other, peers).items() if epoch != mine.epoch]
     if there:
         return (
-            f"{', '.join(there)} of {other} votes: {other} serves, or `holdfast health` says what it lacks for that. "
-            f"If {region} shall stand by: runbooks/dr_follow.yml -e to={region}"
+            f"{other} has voting nodes ({', '.join(there)}): it is active, or `holdfast health` shows why not. To "
+            f"make {region} the standby: runbooks/dr_follow.yml -e to={region}"
         )
     for name, nodes in ((region, own), (other, peers)):
         epoch = promotion_begun(name, nodes)
         if epoch:
             return (
-                f"a promotion of {name} to region epoch {epoch} was begun and did not end: "
-                f"runbooks/dr_failover.yml -e to={name} ends it"
+                f"a promotion of {name} to region epoch {epoch} was started but not finished: complete it with "
+                f"runbooks/dr_failover.yml -e to={name}"
             )
     return ""
 
@@ -205,30 +205,30 @@ def _unfit(own: Statuses, mine: History, theirs: History, without: Collection[st
     copies = [n for n, s in taken.items() if s.role == "replica" or (s.guard is not None and s.guard.region != region)]
     if copies and not mine.nodes:
         return (
-            f"{', '.join(copies)} of {region} holds copies of {other}'s data. If {other} is lost, "
-            f"runbooks/dr_failover.yml -e to={region} takes over; if not, let {other} serve again: "
-            f"runbooks/open_region.yml -e to={other}"
+            f"{region} holds replicas of {other}'s data ({', '.join(copies)}). If {other} is lost, fail over with "
+            f"runbooks/dr_failover.yml -e to={region}; otherwise reopen it with runbooks/open_region.yml -e to={other}"
         )
     away = [n for n, s in taken.items() if not s.reachable]
     if away:
         return (
-            f"{', '.join(away)} of {region} does not answer, and would have to be emptied if the others went on "
-            f"without it. Start it; if it is gone for good, give it up with {giving_up(away[0])}"
+            f"{', '.join(away)} in {region}: unreachable, and would have to be wiped if the other nodes continued "
+            f"without it. Start it or, if it is permanently lost, exclude it with {giving_up(away[0])}"
         )
     sick = [n for n, s in taken.items() if s.reason or s.trouble]
     if sick:
-        return f"{', '.join(sick)} of {region}: {own[sick[0]].reason or own[sick[0]].trouble}. Cure that first"
+        return f"{', '.join(sick)} in {region}: {own[sick[0]].reason or own[sick[0]].trouble}. Fix that first"
     held = [n for n in mine.nodes if n in taken]
     if len(held) < majority(len(own)):
         back = [n for n, s in taken.items() if s.restored_to]
         cure = (
-            f"{', '.join(back)} was restored: start runbooks/restore_region.yml again, which goes on"
+            f"the restore of {', '.join(back)} is unfinished: rerun runbooks/restore_region.yml to resume it"
             if back
-            else "`holdfast region status` shows the others; a backup brings them back: runbooks/restore_region.yml"
+            else "check the other nodes with `holdfast region status`, or restore from backup with "
+            "runbooks/restore_region.yml"
         )
         return (
-            f"{', '.join(held) or 'no node'} of {region} holds what it had when it served last, and "
-            f"{majority(len(own))} are needed: {cure}"
+            f"too few nodes in {region} still hold its latest data ({', '.join(held) or 'no node'}; a quorum needs "
+            f"{majority(len(own))}): {cure}"
         )
     return ""
 
@@ -251,12 +251,12 @@ def _older(mine: History, theirs: History, lost: float | None, accept_seconds: f
     if not later or (accept_seconds > 0 and accept_seconds >= (lost or 0)):
         return ""
     least = int(lost or 0) + 60
-    much = "an unknown time" if lost is None else f"up to {lost:.0f} s"
+    much = "an unknown period" if lost is None else f"up to {lost:.0f} s"
     return (
-        f"{theirs.region} served later, at region epoch {theirs.epoch} until {_moment(theirs.until_ms)}, and "
-        f"{mine.region} at {mine.epoch} until {_moment(mine.until_ms)}: it lacks {much} of acknowledged writes. "
-        f"Let {theirs.region} serve instead. To go on all the same: --accept-data-loss {least} (of the runbook: "
-        f"-e accept_data_loss={least}, with the reason in -e reason)"
+        f"{theirs.region} was active more recently, at region epoch {theirs.epoch} until "
+        f"{_moment(theirs.until_ms)}; {mine.region} was active at {mine.epoch} until {_moment(mine.until_ms)} and is "
+        f"missing {much} of acknowledged writes. Open {theirs.region} instead. To accept the loss: --accept-data-loss "
+        f"{least} (runbook: -e accept_data_loss={least}, and explain why in -e reason)"
     )
 
 
@@ -266,43 +266,46 @@ def _shown(held: History, nodes: Statuses, others: History) -> list[str]:
         return []
     name = held.region
     if held.epoch:
-        lines = [f"{name} served last at region epoch {held.epoch}, until {_moment(held.until_ms)}"]
+        lines = [f"{name} was last active at region epoch {held.epoch}, until {_moment(held.until_ms)}"]
     else:
         answers = any(status.reachable for status in nodes.values())
-        lines = [f"{name} holds nothing of its own" if answers else f"{name}: no node answers"]
+        lines = [f"{name} has no data of its own" if answers else f"{name}: no node is reachable"]
     if held.promoted and held.promoted > others.promoted:
-        lines[0] += f"; it has what {others.region} wrote until {_moment(held.copied_ms)}"
-    return lines + [f"{node} of {name}: {_node(status)}" for node, status in nodes.items()]
+        lines[0] += f"; it has {others.region}'s writes up to {_moment(held.copied_ms)}"
+    return lines + [f"{node} in {name}: {_node(status)}" for node, status in nodes.items()]
 
 
 def _node(status: Status) -> str:
     if not status.reachable:
-        return f"does not answer ({status.reason})"
+        return f"unreachable ({status.reason})"
     guard = status.guard
     if guard is None:
         what = status.reason or "no guard"
     elif status.role == "replica":
-        what = f"a copy of {guard.node} of {guard.region} at region epoch {guard.region_epoch}"
+        what = f"replica of {guard.node} in {guard.region} at region epoch {guard.region_epoch}"
     else:
         what = f"{guard.state} at region epoch {guard.region_epoch}"
-        what += "" if status.is_confirmed or guard.state not in VOTING else ", not confirmed since it started"
+        what += "" if status.is_confirmed or guard.state not in VOTING else ", unconfirmed since its restart"
         what += f" ({status.note})" if guard.state == FENCED and status.note else ""
     return f"{what}; {status.keys} keys; last heartbeat {_moment(status.heartbeat_ms)}"
 
 
 def _left_behind(mine: History, theirs: History, unseen: tuple[str, ...], lost: float | None) -> Iterator[str]:
-    other, later = theirs.region, f"runbooks/dr_follow.yml -e to={theirs.region} lists it before it is overwritten"
+    other, later = theirs.region, f"runbooks/dr_follow.yml -e to={theirs.region} lists them before they are overwritten"
     if unseen:
         yield (
-            f"{', '.join(unseen)} of {other} does not answer: whether {other} served later, and what only it has, is "
-            f"not known; {later}"
+            f"{', '.join(unseen)} in {other}: unreachable, so it is unknown whether {other} was active more recently "
+            f"or has unreplicated writes; {later}"
         )
     elif lost == 0.0:
-        yield f"{other} holds nothing that {mine.region} does not have"
+        yield f"{other} has no writes that {mine.region} is missing"
     else:
-        much = "for an unknown time" if lost is None else f"for up to {lost:.0f} s"
-        yield f"not in {mine.region}: what {other} acknowledged {much}, until {_moment(theirs.until_ms)}; {later}"
+        much = "for an unknown period" if lost is None else f"for up to {lost:.0f} s"
+        yield (
+            f"missing in {mine.region}: writes that {other} acknowledged {much} until {_moment(theirs.until_ms)}; "
+            f"{later}"
+        )
 
 
 def _moment(milliseconds: int | None) -> str:
-    return moments.shown(milliseconds / 1000) if milliseconds else "an unknown moment"
+    return moments.shown(milliseconds / 1000) if milliseconds else "an unknown time"

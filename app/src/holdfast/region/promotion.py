@@ -12,7 +12,7 @@ from .serving import RegionRefused
 
 def giving_up(node: str) -> str:
     """How a node that is gone for good is given up: by this command, and by the runbook that runs it."""
-    return f'--without {node} (of the runbook: -e \'{{"without": ["{node}"]}}\')'
+    return f'--without {node} (runbook: -e \'{{"without": ["{node}"]}}\')'
 
 
 class UnfitNodes(RegionRefused):
@@ -43,7 +43,7 @@ def promote_plan(
     taken = [n for n in own if n not in without]
     if len(taken) < majority(len(own)):
         raise RegionRefused(
-            f"without {', '.join(sorted(without))} there are {len(taken)} nodes; {majority(len(own))} are needed"
+            f"without {', '.join(sorted(without))}, only {len(taken)} nodes remain; a quorum needs {majority(len(own))}"
         )
     ours = {n: g for n in taken if (g := own[n].original(region, n)) is not None and g.region_epoch == epoch}
     settled = [n for n, g in ours.items() if g.state == MEMBER]
@@ -62,7 +62,7 @@ def promote_plan(
     wrong = [n for n in ours if n not in marked and n not in promoted]
     if wrong:
         raise RegionRefused(
-            f"{', '.join(wrong)}: {ours[wrong[0]].state} at {epoch}; this epoch is over, use a higher one"
+            f"{', '.join(wrong)}: {ours[wrong[0]].state} at epoch {epoch}, which is already used; choose a higher one"
         )
     return Promotion(copies, marked, promoted, not copies and not marked)
 
@@ -72,12 +72,12 @@ def check_nodes(own: Statuses, taken: list[str]) -> None:
     if away:
         raise UnfitNodes(
             away,
-            f"{', '.join(away)}: does not answer ({own[away[0]].reason}). An acknowledged write may be there only",
-            f": bring it up, or give it up with {giving_up(away[0])}",
+            f"{', '.join(away)}: unreachable ({own[away[0]].reason}). Some acknowledged writes may exist only there",
+            f": start it, or exclude it with {giving_up(away[0])}",
         )
     replicas = [n for n in taken if own[n].role == "replica"]
     if replicas:
-        raise RegionRefused(f"{', '.join(replicas)}: is still a replica; run REPLICAOF NO ONE there first")
+        raise RegionRefused(f"{', '.join(replicas)}: still a replica; run REPLICAOF NO ONE on it first")
     unread = [n for n in taken if own[n].reason or own[n].trouble]
     if unread:
         cause = f"{', '.join(unread)}: {own[unread[0]].trouble or own[unread[0]].reason}"
@@ -89,32 +89,32 @@ def _check_copies(
 ) -> None:
     bare = [n for n in taken if n not in copies and n not in ours]
     if bare:
-        cause = f"{', '.join(bare)}: has no guard, so it is no copy"
-        raise UnfitNodes(bare, cause, f"; give it up with {giving_up(bare[0])}")
+        cause = f"{', '.join(bare)}: has no guard, so it holds no replicated data"
+        raise UnfitNodes(bare, cause, f"; exclude it with {giving_up(bare[0])}")
     not_copies = [n for n, g in copies.items() if g.region == region]
     if not_copies:
         held = copies[not_copies[0]]
         raise RegionRefused(
-            f"{', '.join(not_copies)}: its guard is this region's own ({held.state} at {held.region_epoch}), "
-            "not a copy of the other region's; a fenced region comes back by region unfence"
+            f"{', '.join(not_copies)}: its guard belongs to this region ({held.state} at epoch {held.region_epoch}), "
+            "so it was not replicating the other region; to reactivate a fenced region, use region unfence"
         )
     misnamed = [n for n, g in copies.items() if g.node != n]
     if misnamed:
-        raise RegionRefused(f"{misnamed[0]}: is a copy of {copies[misnamed[0]].node}; correct NODES or its primary")
+        raise RegionRefused(f"{misnamed[0]}: is a replica of {copies[misnamed[0]].node}; correct NODES or its primary")
     donors = {g.region for g in copies.values()}
     if len(donors) > 1:
-        raise RegionRefused(f"the nodes are copies of several regions ({', '.join(sorted(donors))})")
+        raise RegionRefused(f"the nodes are replicas of different regions ({', '.join(sorted(donors))})")
     for node, guard in copies.items():
         # At the very epoch at which the other region was fenced nobody has written; unless it closed by itself there.
         written = guard.state != FENCED or (own[node].fenced_epoch or 0) >= epoch
         if guard.region_epoch > epoch or (guard.region_epoch == epoch and written):
             raise RegionRefused(
-                f"--epoch {epoch}: {node} is a copy of epoch {guard.region_epoch}; use {guard.region_epoch + 1} or more"
+                f"--epoch {epoch}: {node} has epoch {guard.region_epoch} data; use {guard.region_epoch + 1} or higher"
             )
 
 
 def check_histories(
-    own: Statuses, taken: list[str], copies: Mapping[str, Guard], cure: str = "let it follow again, or "
+    own: Statuses, taken: list[str], copies: Mapping[str, Guard], cure: str = "resync it from its primary, or "
 ) -> None:
     """Data of before a restore of the whole region (region/adoption.py) would bring back what that has undone."""
     cut = max((own[n].data_history for n in taken), default=0)
@@ -122,9 +122,9 @@ def check_histories(
     if before:
         raise UnfitNodes(
             before,
-            f"{', '.join(before)}: its data is of before the region was restored (region epoch {cut}), and would "
-            "bring back what that has undone",
-            f": {cure}give it up with {giving_up(before[0])}; then it must be emptied before it returns",
+            f"{', '.join(before)}: its data predates the region's restore (region epoch {cut}) and would reintroduce "
+            "writes that the restore undid",
+            f": {cure}exclude it with {giving_up(before[0])} and wipe it before it rejoins",
         )
 
 
@@ -142,9 +142,9 @@ def _check_moments(restored_to: Mapping[str, str]) -> None:
         fewest = min(kinds.values(), key=len)
         raise UnfitNodes(
             fewest,
-            f"the other region was in the middle of a restore ({said}), and a mixture would bring back part of what it "
-            "undoes",
-            f": give up {', '.join(fewest)} with {giving_up(fewest[0])}",
+            f"the other region was in the middle of a restore ({said}), and mixing these nodes would partly undo that "
+            "restore",
+            f": exclude {', '.join(fewest)} with {giving_up(fewest[0])}",
         )
 
 
@@ -159,8 +159,8 @@ def check_ages(beats: Mapping[str, int | None], grace_sec: float) -> None:
         node, seconds = next(iter(late.items()))
         raise UnfitNodes(
             late,
-            f"{', '.join(late)}: the copy ends {seconds:.0f} s before the newest one and would bring deleted keys back",
-            f" (deletes are collected after {grace_sec:g} s, TOMBSTONE_GRACE_SEC). Give it up with {giving_up(node)}",
+            f"{', '.join(late)}: {seconds:.0f} s behind the newest replica, so it would resurrect deleted keys",
+            f" (tombstones expire after {grace_sec:g} s, TOMBSTONE_GRACE_SEC). Exclude it with {giving_up(node)}",
         )
 
 
@@ -168,17 +168,17 @@ def _check_peers(peers: Statuses, region: str, epoch: int) -> None:
     ahead, who = superseded_by(peers, region)
     if ahead >= epoch:
         raise RegionRefused(
-            f"--epoch {epoch}: {who} of the other region serves at region epoch {ahead}; fence it, and use {ahead + 1}"
+            f"--epoch {epoch}: {who} in the other region is active at epoch {ahead}; fence it and use {ahead + 1}"
         )
     served, who = served_by(peers, region)
     if served >= epoch:
         raise RegionRefused(
-            f"--epoch {epoch}: {who} of the other region served at region epoch {served}; use {served + 1} or more"
+            f"--epoch {epoch}: {who} in the other region was active at epoch {served}; use {served + 1} or higher"
         )
     above = [n for n, s in peers.items() if s.primary and s.guard is not None and s.guard.region_epoch > epoch]
     if above:
         top = max(s.guard.region_epoch for n, s in peers.items() if n in above and s.guard is not None)
-        raise RegionRefused(f"--epoch {epoch}: {', '.join(above)} of the other region is at {top}; use {top} or more")
+        raise RegionRefused(f"--epoch {epoch}: {', '.join(above)} in the other region is at {top}; use {top} or higher")
 
 
 def marked_guard(region: str, node: str, epoch: int, fresh: str, names: Iterable[str] = ()) -> Guard:

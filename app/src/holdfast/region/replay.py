@@ -83,7 +83,7 @@ def execute(arguments: Namespace) -> int:
     if not 0 < arguments.rate <= 10_000:
         raise SettingsError(f"--rate is {arguments.rate:g}: it must be above 0 and at most 10000 per second")
     if arguments.token_file is None:
-        raise SettingsError("--token-file is missing: give a file that holds a token of the role write")
+        raise SettingsError("--token-file is missing: give a file containing a token with the write role")
     summary = read_summary(path)
     refused = _why_not(summary, arguments)
     if refused:
@@ -93,15 +93,15 @@ def execute(arguments: Namespace) -> int:
     given = (("cp", arguments.url_cp), ("ap", arguments.url_ap))
     targets = tuple(checked("edge", face, url, f"--url-{face}") for face, url in given if url)
     if not targets:
-        raise SettingsError("--url-cp and --url-ap are missing: give the public names of the region that serves")
+        raise SettingsError("--url-cp and --url-ap are both missing: give the URLs of the active region")
     return asyncio.run(Replay(path, summary, arguments, targets).run())
 
 
 def _why_not(summary: dict[str, Any], arguments: Namespace) -> str:
     if not summary.get("complete"):
-        return f"{arguments.file} is not complete ({summary.get('problem')}): compare again, --without what is gone"
+        return f"{arguments.file} is incomplete ({summary.get('problem')}): rerun compare, --without any lost nodes"
     if arguments.of not in (None, summary.get("region")):
-        return f"{arguments.file} is of region {summary.get('region')}, and --of says {arguments.of}"
+        return f"{arguments.file} comes from region {summary.get('region')}, but --of is {arguments.of}"
     return ""
 
 
@@ -184,7 +184,7 @@ class Replay:
             except (Refused, NoAnswer, _Failed) as why:
                 self._told.add(End.FAILED, line, str(why))
             except UnicodeEncodeError:
-                self._told.add(End.FAILED, line, "it is not UTF-8")
+                self._told.add(End.FAILED, line, "not valid UTF-8")
 
     async def _one(self, line: dict[str, Any]) -> End:
         await self._pace()
@@ -209,7 +209,7 @@ class Replay:
                 end = judge(line, await self._read(line), self._parted)
                 if end is not None:
                     return End.REPLAYED if end is End.ALREADY else end
-        raise _Failed("no answer that counts")
+        raise _Failed("no definite response after retries")
 
     async def _read(self, line: dict[str, Any]) -> Present:
         for attempt in range(ATTEMPTS):
@@ -224,16 +224,16 @@ class Replay:
                 self._check_epoch(version, reading=True)
                 return Present(version, str(body["value"]))
             await self._wait_or_fail(_STALE if stale else code, answer, attempt)
-        raise _Failed("no answer that counts")
+        raise _Failed("no definite response after retries")
 
     def _check_epoch(self, version: str, reading: bool = False) -> None:
         epoch = epoch_of(version)
         if epoch > self._epoch or (not reading and epoch != self._epoch):
-            raise Stop(f"the service is at region epoch {epoch} and FILE was made at {self._epoch}: compare again")
+            raise Stop(f"the service is at region epoch {epoch}, but FILE is from epoch {self._epoch}: rerun compare")
 
     async def _wait_or_fail(self, code: str, answer: Answer, attempt: int) -> None:
         if code in ("unauthorized", "forbidden", "fenced"):
-            raise Stop(f"the service answers {code}: give a token of the role write, and the region that serves")
+            raise Stop(f"the service returned {code}: use a token with the write role and the active region's URL")
         if code not in _AGAIN or attempt + 1 == ATTEMPTS:
             raise _Failed(code)
         after = answer.headers.get(b"retry-after", b"1")

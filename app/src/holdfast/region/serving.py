@@ -52,12 +52,12 @@ def may_confirm(name: str, own: Statuses, peers: Statuses, region: str) -> str:
         and held.region_epoch == guard.region_epoch
     ]
     if len(fellows) >= majority(len(own)):
-        return f"{', '.join(fellows)} were up all along"
+        return f"{', '.join(fellows)} stayed up throughout"
     if superseded_by(peers, region)[0]:
         return ""  # at a lower epoch, but it may be the later one for all that
     quiet = [n for n, s in peers.items() if _is_not_ahead(s, guard.region_epoch)]
     if peers and len(quiet) >= majority(len(peers)):
-        return f"{', '.join(quiet)} of the other region were not promoted"
+        return f"{', '.join(quiet)} in the other region were not promoted"
     return ""
 
 
@@ -79,7 +79,7 @@ def to_fence(own: Statuses, region: str, epoch: int) -> dict[str, Guard]:
     above = [n for n, g in guards.items() if g.region_epoch > epoch or (g.region_epoch == epoch and g.state != FENCED)]
     if above:
         top = max(guards[n].region_epoch for n in above)
-        raise RegionRefused(f"--epoch {epoch}: {', '.join(above)} is at region epoch {top}; use {top + 1} or more")
+        raise RegionRefused(f"--epoch {epoch}: {', '.join(above)} is at region epoch {top}; use {top + 1} or higher")
     return {n: g for n, g in guards.items() if (g.state, g.region_epoch) != (FENCED, epoch)}
 
 
@@ -111,19 +111,19 @@ def to_unfence(
     """What to move: (as it is, as it shall be). ``confirmed``: the operator typed the region's name."""
     ahead, who = superseded_by(peers, region)
     if ahead >= epoch:
-        raise RegionRefused(f"{who} of the other region serves at region epoch {ahead}: this region stays fenced")
+        raise RegionRefused(f"{who} in the other region is active at region epoch {ahead}: this region stays fenced")
     fenced = {n: s.guard for n, s in own.items() if s.guard is not None and n in fenced_at(own, region, epoch)}
     above = [n for n, g in fenced.items() if g.region_epoch > epoch]
     if above:
         raise RegionRefused(
-            f"--epoch {epoch}: {', '.join(above)} was fenced at {fenced[above[0]].region_epoch}; use that"
+            f"--epoch {epoch}: {', '.join(above)} was fenced at {fenced[above[0]].region_epoch}; use that epoch"
         )
     check_above(peers, region, epoch)
     quiet = [n for n, s in peers.items() if _is_not_ahead(s, epoch)]
     if peers and len(quiet) < majority(len(peers)) and not confirmed:
         raise RegionRefused(
-            f"only {', '.join(quiet) or 'no node'} of the other region shows that it was not promoted; bring the "
-            f"others up, or, if you know that no promotion was begun, add --confirm {region}"
+            f"cannot confirm that the other region was not promoted (confirmed by: {', '.join(quiet) or 'no node'}). "
+            f"Start its other nodes or, if you know that no promotion was started, add --confirm {region}"
         )
     _check_successor(own, peers, region, epoch, confirmed)
     back = [
@@ -133,8 +133,8 @@ def to_unfence(
     ]
     if len({*fenced, *back}) < majority(len(own)):
         raise RegionRefused(
-            f"{', '.join(fenced) or 'no node'} is fenced at {epoch}; {majority(len(own))} are needed: "
-            + _fence_cure(own, region, epoch)
+            f"too few nodes are fenced at epoch {epoch} ({', '.join(fenced) or 'no node'}; a quorum needs "
+            f"{majority(len(own))}): " + _fence_cure(own, region, epoch)
         )
     top = _served_last(own, {*fenced, *back})
     return {n: (g, _as_before(own[n], g, top)) for n, g in fenced.items()}
@@ -145,7 +145,7 @@ def check_above(peers: Statuses, region: str, epoch: int) -> None:
     after, who = served_by(peers, region)
     if after >= epoch:
         raise RegionRefused(
-            f"{who} of the other region served at region epoch {after}, and this one may serve above that only: "
+            f"{who} in the other region was active at region epoch {after}, so this region needs a higher epoch: "
             f"holdfast region fence --epoch {after + 1}, then unfence --epoch {after + 1}"
         )
 
@@ -162,9 +162,9 @@ def _check_successor(own: Statuses, peers: Statuses, region: str, epoch: int, co
     last, (after, who) = _served_last(own, ours), served_by(peers, region)
     if after > last and not confirmed:
         raise RegionRefused(
-            f"{who} of the other region served at region epoch {after}, and this one before that, at {last or '?'}: "
-            f"what the other one acknowledged since is not here. If this region's history shall stay all the same, "
-            f"add --confirm {region}"
+            f"{who} in the other region was active at region epoch {after}, after this region (epoch {last or '?'}), "
+            "so this region is missing the writes acknowledged since. To keep this region's data anyway, add "
+            f"--confirm {region}"
         )
 
 
@@ -185,10 +185,10 @@ def _fence_cure(own: Statuses, region: str, epoch: int) -> str:
     cures = []
     if low:
         at = ", ".join(f"{n} (at {e})" for n, e in low.items())
-        cures.append(f"the fence never got to {at}: run region fence --epoch {epoch} again, then unfence")
+        cures.append(f"the fence did not reach {at}: run region fence --epoch {epoch} again, then unfence")
     if away:
-        cures.append(f"{', '.join(away)} does not answer: bring it up")
-    return "; ".join(cures) or "no node of this region answers as a primary; see region status"
+        cures.append(f"{', '.join(away)} is unreachable: start it")
+    return "; ".join(cures) or "no node in this region is reachable as a primary; see region status"
 
 
 def left_below(own: Statuses, region: str, epoch: int) -> dict[str, int]:

@@ -62,7 +62,7 @@ def settle(
         if late:
             raise Stopped(
                 Code.MUST_EMPTY,
-                f"{', '.join(late)}: the others were settled without it, so it must not be merged; empty and repair it",
+                f"{', '.join(late)}: the other nodes settled without it, so it must not be merged; wipe and repair it",
             )
     else:
         _check_all_are_there(names, waiting, without)
@@ -88,20 +88,21 @@ def _check_all_are_there(names: tuple[str, ...], waiting: dict[str, Guard], with
     if missing:
         raise Stopped(
             Code.UNREACHABLE,
-            f"{', '.join(missing)}: all promoted nodes are needed, and it does not answer or is none. Bring it up; or, "
-            f"if it is gone for good, give up what only it holds: holdfast region settle --without {missing[0]}",
+            f"{', '.join(missing)}: unreachable or not promoted, and settling requires all promoted nodes. Start it "
+            "or, if it is permanently lost, discard the writes that only it holds: holdfast region settle --without "
+            f"{missing[0]}",
         )
     if len(waiting) < majority(names):
-        raise Stopped(Code.NO_MAJORITY, f"{len(waiting)} nodes are left; {majority(names)} are needed")
+        raise Stopped(Code.NO_MAJORITY, f"only {len(waiting)} nodes remain; a quorum needs {majority(names)}")
 
 
 def _copy(guards: dict[str, Guard], seen: dict[str, Seen], progress: Progress) -> Steps[None]:
     floor = max(seen[n].floor for n in guards)
     told = yield [(n, Floor(g, floor)) for n, g in guards.items()]
     if not all(isinstance(t, Moved) for t in told):
-        raise Stopped(Code.UNREACHABLE, "a node does not answer, or its guard was moved; run this again")
+        raise Stopped(Code.UNREACHABLE, "a node is unreachable or its guard changed; run this again")
     first, *rest = guards
     for source, target in [(n, first) for n in rest] + [(first, n) for n in rest]:
         done = yield from copy_all(target, guards[target], source, guards[source], progress)
         if not done:
-            raise Stopped(Code.UNREACHABLE, f"{source} could not be read to the end; run this again")
+            raise Stopped(Code.UNREACHABLE, f"{source} could not be read completely; run this again")

@@ -57,9 +57,9 @@ def _even_marks(
         removed = merge.purge(others)
         merge.settle()
     except Unread as why:
-        raise Stopped(Code.UNREACHABLE, f"{why}; it will be tried again") from None
+        raise Stopped(Code.UNREACHABLE, f"{why}; this will be retried") from None
     if removed:
-        say(f"{node}: {removed} AP entries of before a collection of tombstones were removed")
+        say(f"{node}: removed {removed} AP entries that predate a tombstone collection")
 
 
 class BackgroundSettle:

@@ -87,18 +87,18 @@ class PeerWatch:
         """What `holdfast region status` asks a running instance for when a replica's link is down."""
         metrics.per_node(
             HEARTBEAT_METRIC,
-            "On a standby: the last heartbeat seen on the node, by the active region's clock; NaN if none was.",
+            "Standby only: time of the last heartbeat seen on the node, by the active region's clock; NaN if none.",
             lambda: {n: h[0] / 1000 if (h := self._heartbeats.get(n)) else math.nan for n in self._settings.node_names},
         )
         metrics.per_node(
             UNCHANGED_METRIC,
-            "On a standby: how long this process has seen no newer heartbeat on the node; NaN if it never saw one.",
+            "Standby only: time since this process last saw a new heartbeat on the node; NaN if it never did.",
             lambda: {n: _or_nan(self._unchanged(n)) for n in self._settings.node_names},
         )
 
         metrics.computed(
             FOREIGN_METRIC,
-            "The highest region epoch at which this process has seen the other region serve; 0: it never did.",
+            "Highest region epoch at which this process has seen the other region active; 0 if never.",
             lambda: float(self._nodes.guards.foreign_epoch),
         )
 
@@ -128,8 +128,8 @@ class PeerWatch:
             event(LOG, logging.WARNING, "PEER_REGION_SERVES", node=who, region_epoch=epoch)
         if epoch and epoch == book.served_epoch() and book.learn_shared_epoch(epoch):
             cure = (
-                "decide which region's history stays: runbooks/open_region.yml, or there holdfast region open; the "
-                "other one is then a region that comes back"
+                "split brain: choose the region to keep and open it with runbooks/open_region.yml (or holdfast "
+                "region open there); then make the other region its standby"
             )
             event(LOG, logging.ERROR, "TWO_REGIONS_AT_ONE_EPOCH", node=who, region_epoch=epoch, cure=cure)
         self._looked.set()
@@ -148,22 +148,22 @@ class RegionWatch(PeerWatch):
         self._shared_since = math.inf
         metrics.per_node(
             "region_replication_lag_seconds",
-            "On a standby: age of the newest heartbeat of the active region's node that came through; NaN if none did.",
+            "Standby only: age of the newest heartbeat replicated from the node's primary; NaN if none.",
             lambda: {n: _or_nan(self._of(n).lag_seconds) for n in settings.node_names},
         )
         metrics.per_node(
             "region_replication_link_up",
-            "On a standby: 1 if the node is connected to its primary; NaN if it is no replica or does not answer.",
+            "Standby only: 1 if the node is connected to its primary; NaN if it is unreachable or not a replica.",
             lambda: {n: _link(self._of(n)) for n in settings.node_names},
         )
         metrics.computed(
             "region_settled",
-            "1 if the region's copies are settled after a promotion, 0 while they are not.",
+            "0 while the nodes are syncing after a promotion, otherwise 1.",
             lambda: float(not nodes.guards.unsettled_epoch()),
         )
 
     def _of(self, node: str) -> Status:
-        return self._seen.get(node, Status(False, "not looked at yet"))
+        return self._seen.get(node, Status(False, "not checked yet"))
 
     def _look(self) -> None:
         asked_own, asked_peers = self._own.ask(), self._peers.ask()
@@ -187,7 +187,7 @@ class RegionWatch(PeerWatch):
         self._shared_since = min(self._shared_since, now) if shared else math.inf
         overdue = book.shared_epoch if now - self._shared_since >= SHARED_SEC else 0
         for node, (guard, fenced) in to_close(own, region, epoch, overdue).items():
-            why = f"{who} of the other region serves or served at region epoch {epoch}"
+            why = f"{who} in the other region is or was active at region epoch {epoch}"
             problem = self._own.move(node, own[node].run_id, guard, fenced, False, why)
             event(LOG, logging.WARNING, "REGION_FENCE", node=node, region_epoch=epoch, why=why, problem=problem)
 
@@ -223,7 +223,7 @@ class RegionWatch(PeerWatch):
             self._states[node] = now
             if guard is None or before in (None, now) or now not in _AUDITED or (now == MEMBER and before != PROMOTED):
                 continue
-            reason = "every node holds everything" if now == MEMBER else status.note
+            reason = "all nodes are in sync" if now == MEMBER else status.note
             self._notify(_AUDITED[now], {"node": node, "region_epoch": guard.region_epoch, "reason": reason})
 
 
@@ -232,10 +232,10 @@ def _cure(peers: dict[str, Status], region: str) -> str:
     epoch, who = superseded_by(peers, region)
     if epoch:
         return (
-            f"two regions claim to serve: {who} of the other one votes at region epoch {epoch}. Decide whose history "
-            "stays; in the region whose history does not: holdfast region fence"
+            f"split brain: {who} in the other region is voting at region epoch {epoch}. Choose the region to keep, "
+            "and in the other one run: holdfast region fence"
         )
-    return "bring the other nodes or the other region up, or run runbooks/open_region.yml"
+    return "start the other nodes or the other region, or run runbooks/open_region.yml"
 
 
 def _or_nan(value: float | None) -> float:

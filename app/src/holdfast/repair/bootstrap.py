@@ -99,19 +99,19 @@ class Bootstrap:
         other_nodes = differing((report.nodes[n].guard for n in guarded), states)
         if wrong:
             report.exit_code = WRONG_NODE
-            report.messages.append(f"{', '.join(wrong)}: not the node NODES says, or one server twice; correct NODES")
+            report.messages.append(f"{', '.join(wrong)}: wrong node, or one server listed twice; correct NODES")
         elif data:
             report.exit_code = DATA_WITHOUT_GUARD
             report.messages.append(
-                f"{', '.join(data)}: holds data but no guard; nothing was changed. Find out whose "
-                "data it is; empty the node if it is not wanted"
+                f"{', '.join(data)}: has data but no guard; nothing was changed. Find out where the data came from, "
+                "and wipe the node if it is not needed"
             )
         elif other_nodes:
             report.exit_code = WRONG_NODE
             report.messages.append(f"{other_nodes}; nothing was changed")
         elif "replica" in states.values():
             report.messages.append(
-                "nodes are replicas of another region's: a standby needs no guard; nothing was changed"
+                "the nodes are replicas of another region, and a standby needs no bootstrap; nothing was changed"
             )
         elif guarded:
             self._stamp_late(report, blank)
@@ -119,8 +119,8 @@ class Bootstrap:
         elif away:
             report.exit_code = UNREACHABLE_NODE
             report.messages.append(
-                f"{', '.join(away)}: unreachable and no other node has a guard; nothing was "
-                "changed. Bring it up and run this again"
+                f"{', '.join(away)}: unreachable, and no other node has a guard; nothing was changed. Start it and "
+                "run this again"
             )
         else:
             self._stamp_first(report, blank)
@@ -131,16 +131,16 @@ class Bootstrap:
         if held:
             report.exit_code = OTHER_REGION
             report.messages.append(
-                f"{', '.join(blank)}: blank, but the other region has guards ({', '.join(held)}): it serves or did, "
-                "and this region must not begin beside it; nothing was changed. Make these nodes replicas of its nodes "
-                "(REPLICAOF); if there is no other region any more, empty PEER_NODES"
+                f"{', '.join(blank)}: empty, but the other region has guards ({', '.join(held)}), so it is or was "
+                "active and bootstrapping would cause a split brain; nothing was changed. Make these nodes replicas "
+                "of the other region (REPLICAOF), or clear PEER_NODES if that region no longer exists"
             )
             return
         if silent:
             report.exit_code = UNREACHABLE_NODE
             report.messages.append(
-                f"{', '.join(blank)}: blank, but nodes of the other region answer and do not show whether they have a "
-                f"guard ({', '.join(silent)}); nothing was changed. Run this again when they do"
+                f"{', '.join(blank)}: empty, but the guards of reachable nodes in the other region cannot be read "
+                f"({', '.join(silent)}); nothing was changed. Run this again when they are ready"
             )
             return
         for name in blank:
@@ -153,7 +153,7 @@ class Bootstrap:
         with RegionNodes(self._settings.peers, self._settings.redis, self._timeout) as peers:
             seen = peers.ask().wait()
         guards = {n: s.guard for n, s in seen.items() if s.guard is not None}
-        held = [f"{n}: {g.state} of {g.region} at region epoch {g.region_epoch}" for n, g in guards.items()]
+        held = [f"{n}: {g.state} in {g.region} at region epoch {g.region_epoch}" for n, g in guards.items()]
         return held, [f"{n}: {why}" for n, why in hidden(seen).items()]
 
     def _stamp_late(self, report: Report, blank: list[str]) -> None:
@@ -199,7 +199,7 @@ class Bootstrap:
             ours = guard.region == self._settings.region and guard.node == name
             seen.state, seen.guard = guard.state if ours else "foreign", guard
             if not ours:
-                seen.reason = f"the guard names node {guard.node} of region {guard.region}"
+                seen.reason = f"the guard belongs to node {guard.node} in region {guard.region}"
         else:
             seen.state = "blank" if size.value == 0 else "data_without_guard"  # type: ignore[union-attr]
         return seen
@@ -233,7 +233,7 @@ class Bootstrap:
         if isinstance(reply, Failed):
             seen.state, seen.reason = "unreachable", reply.reason
             report.exit_code = UNREACHABLE_NODE
-            report.messages.append(f"{name}: lost while it was stamped ({reply.reason}); run this again")
+            report.messages.append(f"{name}: failed while writing its guard ({reply.reason}); run this again")
             return
         outcome = reply.value[0]
         if outcome == b"OK":
@@ -244,7 +244,7 @@ class Bootstrap:
             seen.state, seen.reason = again.state, again.reason
         else:
             report.exit_code = UNREACHABLE_NODE if outcome == b"CHANGED" else DATA_WITHOUT_GUARD
-            report.messages.append(f"{name}: changed while it was looked at; run this again")
+            report.messages.append(f"{name}: changed during the bootstrap; run this again")
 
 
 def _text(reply: Answer | Failed) -> str:

@@ -69,7 +69,7 @@ def merge_all(merge: ApMerge, target: str, origins: list[str], lines: Lines) -> 
                 count = merge.merge(origin, partial(lines.merged, target, origin))
                 lines.say("REPAIR_AP_MERGED", node=target, origin=origin, entries=count)
             except Unread as why:
-                then = "the zone's `holdfast replicate` merges it"
+                then = "the zone's `holdfast replicate` will merge it"
                 lines.say("REPAIR_AP_LEFT", node=target, origin=origin, why=str(why), then=then)
         merge.settle()
     except Unread as why:
@@ -154,15 +154,15 @@ class RepairCommand:
         if epoch:
             raise Stopped(
                 Code.FENCED,
-                f"{who} of the other region serves at region epoch {epoch}: this region must not serve beside it. "
-                "If the other one shall not, fence it (holdfast region fence) and run this again",
+                f"{who} in the other region is active at region epoch {epoch}, so this region must not serve. If that "
+                "region should not be active, fence it (holdfast region fence) and run this again",
             )
         silent = hidden(seen)
         if silent:
             raise Stopped(
                 Code.UNREACHABLE,
-                f"nodes of the other region answer and do not show whether they vote "
-                f"({', '.join(f'{n}: {why}' for n, why in silent.items())}): run this again when they do",
+                "cannot tell whether reachable nodes in the other region are voting "
+                f"({', '.join((f'{n}: {why}' for n, why in silent.items()))}): run this again when they are ready",
             )
         return seen
 
@@ -172,8 +172,8 @@ class RepairCommand:
                 "REPAIR_IN_DOUBT",
                 count=len(keys),
                 first=[self._hide(k) for k in keys[:FIRST]],
-                why="old values one node has and another has not: deleted and collected, or last copies; they stay",
-                then="delete those that you know were deleted",
+                why="these old values exist on some nodes only and may have been deleted; they are kept",
+                then="delete the keys that you know were deleted",
             )
 
     def _from_all(
@@ -181,18 +181,18 @@ class RepairCommand:
     ) -> None:
         check_unfenced(seen)
         unseen = [n for n, s in self._peers().items() if not s.reachable]
-        cost = f"without {', '.join(absent)}, which must be emptied before it returns" if absent else "no node is away"
+        cost = f"without {', '.join(absent)}, which must be wiped before rejoining" if absent else "no node is down"
         if unseen:
-            cost += f"; {', '.join(unseen)} of the other region does not answer: be sure that it does not serve"
+            cost += f"; {', '.join(unseen)} in the other region is unreachable: make sure that it is not serving"
         if confirm is None or check:
             raise Stopped(
                 Code.NO_MAJORITY,
-                "no majority of nodes that kept their data answers. Bring them up; or, if "
-                f"that is impossible, run this again with --confirm {self._region}: the largest version of "
-                f"each key over all nodes that answer wins ({cost}); acknowledged writes may be lost",
+                "no quorum of nodes with intact data is reachable. Start them or, if that is impossible, run this "
+                f"again with --confirm {self._region}: the newest version of each key on any reachable node wins "
+                f"({cost}), and acknowledged writes may be lost",
             )
         if confirm != self._region:
-            raise Stopped(Code.NO_MAJORITY, f"--confirm {confirm}: the region is {self._region}; nothing was changed")
+            raise Stopped(Code.NO_MAJORITY, f"--confirm {confirm}: this region is {self._region}; nothing was changed")
         self._lines.say("REPAIR_FROM_ALL", nodes=sorted(seen), absent=absent)
         guards = self._nodes.drive(
             heal_all(

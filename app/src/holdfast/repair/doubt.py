@@ -46,7 +46,7 @@ def _on(source: str, guards: dict[str, Guard], floor: str, kept: frozenset[str])
         run_id, cursor = page.run_id, page.cursor
         if cursor == "0":
             return found
-    raise Stopped(Code.UNREACHABLE, f"{source} could not be read to the end; run this again")
+    raise Stopped(Code.UNREACHABLE, f"{source} could not be read completely; run this again")
 
 
 def _of_page(

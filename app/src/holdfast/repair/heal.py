@@ -108,7 +108,7 @@ def heal(
     if len(able) < majority(names):
         raise Stopped(
             Code.NO_MAJORITY,
-            f"only {', '.join(able) or 'none'} of the other nodes can vote and answers; {majority(names)} are needed",
+            f"too few other nodes can vote ({', '.join(able) or 'none'}); a quorum needs {majority(names)}",
         )
     guard = _recovering(target, region, able, fresh)
     # Or, when all have been healed one by one, nobody would know any more that the region was put back to a moment.
@@ -148,8 +148,8 @@ def move(target: str, expected: Guard | None, new: Guard, history: int = 0) -> S
         if isinstance(told, Moved) or (isinstance(told, Differs) and told.guard == new):
             return
         if isinstance(told, Differs):
-            raise Stopped(Code.OVERTAKEN, f"{target}: its guard was changed by somebody else; run this again")
-    raise Stopped(Code.UNREACHABLE, f"{target}: does not answer")
+            raise Stopped(Code.OVERTAKEN, f"{target}: another process changed its guard; run this again")
+    raise Stopped(Code.UNREACHABLE, f"{target}: unreachable")
 
 
 def raise_epoch_of_majority(names: tuple[str, ...], region: str, without: frozenset[str]) -> Steps[int]:
@@ -172,7 +172,7 @@ def raise_epoch_of_majority(names: tuple[str, ...], region: str, without: frozen
             continue
         # All in one round: requests that meet nodes at two epochs are refused and repeated.
         yield [(n, Move(g, replace(g, membership_epoch=goal))) for n, g in able.items()]
-    raise Stopped(Code.NO_MAJORITY, "the membership epoch could not be raised on a majority; run this again")
+    raise Stopped(Code.NO_MAJORITY, "the membership epoch could not be raised on a quorum; run this again")
 
 
 def _settle_floor(
@@ -189,7 +189,7 @@ def _settle_floor(
         _still_ours(target, told)
         if isinstance(told[0], Moved) and (yield from _sweep(target, guard, floor, sources)):
             return
-    raise Stopped(Code.NO_MAJORITY, f"{target}: the floors of {majority(names)} others are needed; run this again")
+    raise Stopped(Code.NO_MAJORITY, f"{target}: needs the tombstone floor of {majority(names)} others; run this again")
 
 
 def _sweep(target: str, guard: Guard, floor: str, sources: dict[str, Guard]) -> Steps[bool]:
@@ -238,10 +238,11 @@ def _copy_from_majority(
                     passed.append(source)
             if len(passed) >= majority(names):
                 return guard
-        progress(f"waiting for sources, try {attempt + 1}", "", 0, 0)
+        progress(f"waiting for sources, attempt {attempt + 1}", "", 0, 0)
     raise Stopped(
         Code.NO_MAJORITY,
-        f"only {', '.join(passed) or 'no node'} could be read to the end; {majority(names)} are needed; run this again",
+        f"too few nodes could be read completely ({', '.join(passed) or 'no node'}); a quorum needs "
+        f"{majority(names)}; run this again",
     )
 
 
@@ -317,7 +318,7 @@ def readmit(target: str, healed: Healed, names: tuple[str, ...], region: str) ->
         held = member
     if held.state == MEMBER:
         return held
-    raise Stopped(Code.NO_MAJORITY, f"{target} is healed but the others cannot vote now; run this again")
+    raise Stopped(Code.NO_MAJORITY, f"{target} is repaired, but the other nodes have no quorum now; run this again")
 
 
 def _recovering(target: str, region: str, able: dict[str, Guard], fresh: str) -> Guard:
@@ -341,6 +342,5 @@ def _still_ours(target: str, told: list[Told]) -> None:
     if any(isinstance(t, Differs) for t in told):
         raise Stopped(
             Code.OVERTAKEN,
-            f"{target}: its guard changed during the repair (emptied again, or another "
-            "repair took over); run this again",
+            f"{target}: its guard changed during the repair (wiped again, or another repair ran); run this again",
         )

@@ -23,9 +23,9 @@ def usable(seen: dict[str, Seen], names: tuple[str, ...], region: str) -> list[s
     """The nodes whose data takes part. Those of an older region epoch do not once a majority has left it behind."""
     for name, s in seen.items():
         if s.guard is None and not s.empty:
-            raise Stopped(Code.DATA_WITHOUT_GUARD, f"{name}: holds data but no guard; find out whose data it is")
+            raise Stopped(Code.DATA_WITHOUT_GUARD, f"{name}: has data but no guard; find out where the data came from")
         if s.guard is not None and not ours(s.guard, region, name):
-            raise Stopped(Code.WRONG_NODE, f"{name}: its guard names node {s.guard.node} of region {s.guard.region}")
+            raise Stopped(Code.WRONG_NODE, f"{name}: its guard belongs to {s.guard.node} in region {s.guard.region}")
     check_unfenced(seen)
     top = top_region_epoch(seen, region)
     at_top = [n for n, s in seen.items() if s.guard is not None and s.guard.region_epoch == top]
@@ -33,7 +33,8 @@ def usable(seen: dict[str, Seen], names: tuple[str, ...], region: str) -> list[s
     if len(chosen) < majority(names):
         raise Stopped(
             Code.NO_MAJORITY,
-            f"only {', '.join(chosen) or 'no node'} can take part, {majority(names)} are needed; bring the others up",
+            f"too few nodes are usable ({', '.join(chosen) or 'no node'}); a quorum needs {majority(names)}; start "
+            "the other nodes",
         )
     return chosen
 
@@ -45,8 +46,8 @@ def check_unfenced(seen: dict[str, Seen]) -> None:
         top = max(fenced.values())
         raise Stopped(
             Code.FENCED,
-            f"{', '.join(fenced)}: fenced, so this region must not serve; nothing was changed. If it shall serve "
-            f"again, holdfast region unfence --epoch {top} first: it says what speaks against it",
+            f"{', '.join(fenced)}: fenced, so this region must not serve; nothing was changed. To reactivate it, "
+            f"first run holdfast region unfence --epoch {top}, which checks that this is safe",
         )
 
 
@@ -77,13 +78,13 @@ def heal_all(
     floor = max(s.floor for s in seen.values())
     told = yield [(n, Floor(g, floor)) for n, g in guards.items()]
     if not all(isinstance(t, Moved) for t in told):
-        raise Stopped(Code.UNREACHABLE, "a node does not answer; run this again")
+        raise Stopped(Code.UNREACHABLE, "a node is unreachable; run this again")
     in_doubt((yield from doubtful(guards, floor, kept)))
     first, *rest = present
     for source, target in [(n, first) for n in rest] + [(first, n) for n in rest]:
         done = yield from copy_all(target, guards[target], source, guards[source], progress)
         if not done:
-            raise Stopped(Code.UNREACHABLE, f"{source} could not be read to the end; run this again")
+            raise Stopped(Code.UNREACHABLE, f"{source} could not be read completely; run this again")
     return guards
 
 

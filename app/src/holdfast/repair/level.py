@@ -20,7 +20,7 @@ def level(voters: dict[str, Guard], progress: Progress) -> Steps[None]:
         while cursor != "0" or not run_id:
             page, differing = yield from _page(voters, source, cursor)
             if run_id not in ("", page.run_id):  # the cursor belongs to a process that is gone
-                raise Stopped(Code.UNREACHABLE, f"{source}: was restarted meanwhile; run this again")
+                raise Stopped(Code.UNREACHABLE, f"{source}: restarted during the sync; run this again")
             for start in range(0, len(differing), CHUNK):
                 yield from _spread(voters, differing[start : start + CHUNK])
             cursor, run_id, looked, copied = page.cursor, page.run_id, looked + len(page.rows), copied + len(differing)
@@ -36,7 +36,7 @@ def _page(voters: dict[str, Guard], source: str, cursor: str) -> Steps[tuple[Row
             older = [t.keys for t in told if isinstance(t, Older)]
             if len(older) == len(told):
                 return page, sorted({key for keys in older for key in keys})
-    raise Stopped(Code.UNREACHABLE, "a node was lost or repaired while the keys were compared; run this again")
+    raise Stopped(Code.UNREACHABLE, "a node failed or was repaired during the key comparison; run this again")
 
 
 def _spread(voters: dict[str, Guard], keys: list[str]) -> Steps[None]:
@@ -54,4 +54,4 @@ def _spread(voters: dict[str, Guard], keys: list[str]) -> Steps[None]:
         keys = [key for key, read in reads.items() if not read.decision or read.decision.verdict is not Verdict.SUCCESS]
         if not keys:
             return
-    raise Stopped(Code.UNREACHABLE, "a node was lost, or takes no writes (see holdfast health); run this again")
+    raise Stopped(Code.UNREACHABLE, "a node is unavailable or rejects writes (see holdfast health); run this again")

@@ -87,21 +87,21 @@ class Claim:
 def members_of(seen: dict[str, Seen], goal: Goal) -> tuple[str, ...]:
     """The region's nodes now. Stops unless all answer that are needed on the way from there."""
     if away := [n for n in goal.asked if n not in seen]:
-        cure = "bring it up and run this again"
+        cure = "start it and run this again"
         if away[0] not in goal.wanted:
-            cure = f"it may hold the last copy of AP writes: {cure}, or give those up with --without {away[0]}"
-        raise Stopped(Code.UNREACHABLE, f"{away[0]}: does not answer; {cure}")
+            cure = f"it may hold unreplicated AP writes: {cure}, or discard them with --without {away[0]}"
+        raise Stopped(Code.UNREACHABLE, f"{away[0]}: unreachable; {cure}")
     check_settled(seen, goal.region)
     held = recorded_by(s.guard for n, s in seen.items() if s.guard and ours(s.guard, goal.region, n))
     if not held:
-        raise Stopped(Code.WRONG_NODE, "no node has the region's nodes recorded; run holdfast bootstrap first")
+        raise Stopped(Code.WRONG_NODE, "no node has a recorded membership; run holdfast bootstrap first")
     if not fits(held, goal.names, goal.changing):
-        raise Stopped(Code.WRONG_NODE, f"the region's nodes are {held}; correct NODES and CHANGING_NODES")
+        raise Stopped(Code.WRONG_NODE, f"the recorded membership is {held}; correct NODES and CHANGING_NODES")
     members = tuple(held.split(","))
     for each in (members, *goal.way(members)):
         if len(set(each) - goal.without) < majority(each):
             gone = ", ".join(sorted(goal.without))
-            raise Stopped(Code.NO_MAJORITY, f"without {gone} no majority of {', '.join(each)} is left; bring them up")
+            raise Stopped(Code.NO_MAJORITY, f"{', '.join(each)} would have no quorum without {gone}; start those nodes")
     for node in sorted(goal.wanted - set(members)):
         check_target(node, seen, goal.region)
     return members
@@ -154,7 +154,7 @@ class Change(ABC):
             members = members_of(seen, self.goal)
             able = valid(seen, members, self.goal.region, frozenset())
             if idle := [n for n in members if n not in able and n not in self.goal.without]:
-                raise Stopped(Code.NO_MAJORITY, f"{', '.join(idle)}: does not vote; run this again, which heals it")
+                raise Stopped(Code.NO_MAJORITY, f"{', '.join(idle)}: not voting; run this again to repair it")
             epoch = max(g.membership_epoch for g in able.values()) + 1
             guards = {
                 n: replace(able[n], membership_epoch=epoch, nodes=recorded(members)) for n in members if n in able
@@ -163,7 +163,7 @@ class Change(ABC):
             if all(isinstance(t, Moved) for t in told):
                 self.moved(members, epoch)
                 return Claim(members, guards, seen)
-        raise Stopped(Code.OVERTAKEN, "somebody else moves the nodes' guards; run this again when that is over")
+        raise Stopped(Code.OVERTAKEN, "another process is changing the guards; run this again when it is done")
 
     def level(self, claim: Claim) -> Steps[None]:
         """Step 2."""
@@ -195,8 +195,8 @@ class Change(ABC):
                 break
         seen = yield from look(self.goal.asked)
         if members_of(seen, self.goal) != members:
-            why = "a repair, another run or an instance without CHANGING_NODES was at work meanwhile"
-            raise Stopped(Code.OVERTAKEN, f"{why}; run this again when that is over")
+            why = "a repair, another membership change or an instance without CHANGING_NODES interfered"
+            raise Stopped(Code.OVERTAKEN, f"{why}; run this again when it has finished")
         self.moved(members, epoch)
 
     def retire(self, node: str, claim: Claim) -> Steps[None]:

@@ -27,11 +27,11 @@ class MembersCommand(Change):
         goal = Goal(settings.region, tuple(settings.nodes), settings.changing, frozenset(wanted), frozenset(without))
         settings.refuse_unknown("members", [*wanted, *without])
         if len(goal.wanted) < 3 or len(goal.wanted) % 2 == 0:
-            raise SettingsError("members: name 3, 5 or 7 nodes; an even number survives no more than one less")
+            raise SettingsError("members: give 3, 5 or 7 nodes; an even number adds no fault tolerance")
         if not fits(recorded(goal.wanted), goal.names, goal.changing):
-            raise SettingsError("members: only CHANGING_NODES may leave; runbooks/change_zones.yml sets that")
+            raise SettingsError("members: only nodes in CHANGING_NODES may leave; runbooks/change_zones.yml sets it")
         if goal.without & goal.wanted:
-            raise SettingsError("members: --without is for nodes that leave")
+            raise SettingsError("members: --without applies only to nodes that are leaving")
         super().__init__(goal)
         self._settings, self._lines, self._nodes = settings, Lines(), RepairNodes(settings)
 
@@ -53,7 +53,7 @@ class MembersCommand(Change):
         if idle or split(able, members):
             code = RepairCommand(self._settings.only(members)).run(idle, False, None, check)
             if code:
-                raise Stopped(Code(code), "not all nodes vote, and the repair has stopped; see holdfast health")
+                raise Stopped(Code(code), "some nodes are not voting and their repair failed; see holdfast health")
         if not check:
             self._nodes.drive(self.steps())
             self._lines.say("MEMBERS_FINISHED", nodes=sorted(self.goal.wanted))
@@ -72,8 +72,8 @@ class MembersCommand(Change):
             try:
                 self._merge(member, held).take_over(node, guard, partial(self._lines.merged, member, node))
             except Unread as why:
-                what = f"{node} may hold the last copy of AP writes, and {member} could not take them ({why})"
-                raise Stopped(Code.UNREACHABLE, f"{what}; keep it up and run this again") from None
+                what = f"{node} may hold unreplicated AP writes, and they could not be copied to {member} ({why})"
+                raise Stopped(Code.UNREACHABLE, f"{what}; keep it running and run this again") from None
         self._lines.say("MEMBERS_LEFT", node=node)
 
     def moved(self, members: tuple[str, ...], epoch: int) -> None:

@@ -60,7 +60,7 @@ class ApMerge:
                 self._target, scripts.REPAIR_AP_PURGE, [scripts.GUARD, scripts.PARKED, scripts.PEERS], args
             )
             if run_id not in (b"", server):
-                raise Unread(f"{self._target} was restarted meanwhile; run this again")
+                raise Unread(f"{self._target} restarted during the merge; run this again")
             run_id, removed = server, removed + gone
             if cursor == b"0":
                 break
@@ -75,7 +75,7 @@ class ApMerge:
         """Copy all of ``origin``; returns the number of entries looked at. Raises Unread."""
         theirs = self._close(origin)
         if self._marks(origin).before(self._seen):
-            raise Unread("its data is from before a collection: repair it first")
+            raise Unread("its data predates a tombstone collection: repair it first")
         now = int(self._ask(self._target, scripts.AP_STATUS, _STATUS_KEYS, [])[1])
         head = self._ask(origin, scripts.AP_PULL, _PULL_KEYS, [0, 0, 0, self._target])[1]
         merged = self._copy_all(origin, theirs, progress)
@@ -95,7 +95,7 @@ class ApMerge:
             return 0
         mine = self._marks(self._target)
         if self._marks(origin).before(mine):
-            raise Unread("its data is from before a collection, and would bring deleted keys back")
+            raise Unread("its data predates a tombstone collection and would resurrect deleted keys")
         self._mark = mine.mark
         merged = self._copy_all(origin, theirs, progress)
         for _attempt in range(5):  # the zone's replicator moves it too
@@ -103,7 +103,7 @@ class ApMerge:
             last = str(Position(theirs.incarnation, head, int(now)))
             if self._apply(self._target, self._guard, origin, raw_position(peers, origin), last, []):
                 return merged
-        raise Unread("its position kept moving")
+        raise Unread("its replication position kept changing")
 
     def _copy_all(self, origin: str, theirs: Guard, progress: Callable[[int], None]) -> int:
         merged = self._copy(origin, theirs, scripts.AP_PARKED, [scripts.GUARD, scripts.PARKED], progress, 0)
@@ -115,11 +115,11 @@ class ApMerge:
             fields, _now, _seq, _parked, _outbox, peers = self._ask(origin, scripts.AP_STATUS, _STATUS_KEYS, [])
             theirs = Guard.from_fields(fields)
             if theirs is None or theirs.region_epoch != self._guard.region_epoch or theirs.node != origin:
-                raise Unread("it is not a node of this region epoch")
+                raise Unread("it does not belong to this region epoch")
             held = raw_position(peers, self._target)
             if self._apply(origin, theirs, self._target, held, closed, []) and self._end_copies(origin, theirs):
                 return theirs
-        raise Unread("its position kept moving")
+        raise Unread("its replication position kept changing")
 
     def _end_copies(self, origin: str, theirs: Guard) -> bool:
         """Pages of the target's old history that are still on their way to ``origin`` are refused from now on."""
@@ -144,7 +144,7 @@ class ApMerge:
             fields, cursor, flat, server = self._ask(origin, script, keys, [cursor, count])
             now = Guard.from_fields(fields)
             if now is None or now.incarnation != theirs.incarnation or run_id not in (b"", server):
-                raise Unread("it changed or was restarted meanwhile")
+                raise Unread("it changed or restarted during the merge")
             run_id = server
             rows = [tuple(flat[i : i + 5]) for i in range(0, len(flat), 5)]
             self._apply(self._target, self._guard, origin, "*", str(self._mark), rows)

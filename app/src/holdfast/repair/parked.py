@@ -102,14 +102,15 @@ class ParkedCommand:
     def _restamp(self, origin: str, confirm: str | None) -> None:
         nodes = self._look()
         if origin not in nodes or nodes[origin].guard.state != MEMBER:
-            raise Stopped(Code.NO_ANSWER, f"{origin} does not answer as a member: bring it up or repair it first")
+            raise Stopped(Code.NO_ANSWER, f"{origin} is unreachable or not a member: start or repair it first")
         self._check_clock(origin, nodes)
         rows = self._of(origin, nodes)
         if confirm != origin:
             raise Stopped(
                 Code.NOT_CONFIRMED,
-                f"{len(rows)} versions of {origin} are in the future. Writing them anew lets them win over what other "
-                f"zones wrote to the same keys meanwhile; run again with --confirm {origin}. Nothing was changed",
+                f"{len(rows)} versions from {origin} are future-dated. Once restamped, they override any writes that "
+                f"other zones have made to the same keys since. To proceed, run again with --confirm {origin}. "
+                "Nothing was changed",
             )
         total = 0
         for _pass in range(PASSES):
@@ -122,8 +123,8 @@ class ParkedCommand:
         if rows or absent:
             raise Stopped(
                 Code.LEFT_OVER,
-                "some versions of the future are left, or a node did not answer: run this again when the replicators "
-                "have caught up and every node answers",
+                "some future-dated versions remain, or a node was unreachable: run this again when the replicators "
+                "have caught up and every node is reachable",
             )
 
     def _check_clock(self, origin: str, nodes: dict[str, _Node]) -> None:
@@ -133,13 +134,13 @@ class ParkedCommand:
         if ahead is None:
             raise Stopped(
                 Code.CLOCK,
-                f"the clock of {origin} cannot be judged: two other nodes must answer quickly and agree; bring them up",
+                f"the clock of {origin} cannot be checked: two other nodes must respond promptly and agree; start them",
             )
         if abs(ahead) > self._drift:
             raise Stopped(
                 Code.CLOCK,
-                f"the clock of {origin} is still {ahead:.0f} ms from the other nodes' (at most {self._drift} allowed): "
-                "correct it first (chronyc makestep), or new writes go into the future again",
+                f"the clock of {origin} is still {ahead:.0f} ms off from the other nodes (limit {self._drift} ms): "
+                "correct it first (chronyc makestep), or new writes will be future-dated again",
             )
 
     def _of(self, origin: str, nodes: dict[str, _Node]) -> dict[tuple[str, bytes], Entry]:
@@ -216,7 +217,7 @@ class ParkedCommand:
     def _now(self, nodes: dict[str, _Node]) -> float:
         """Now as most nodes have it, in ms since the epoch."""
         if not nodes:
-            raise Stopped(Code.NO_ANSWER, "no node answers: bring them up")
+            raise Stopped(Code.NO_ANSWER, "no node is reachable: start the nodes")
         ahead = sorted(n.reading.ahead_ms for n in nodes.values())
         return time.time() * 1000 + ahead[(len(ahead) - 1) // 2]
 
@@ -239,9 +240,9 @@ class ParkedCommand:
     def _ask(self, node: str, script: scripts.Script, keys: list[Any], args: list[Any]) -> list[Any]:
         outcome = self._nodes.ask(node, script, keys, args)
         if not isinstance(outcome, Answer):
-            raise Stopped(Code.NO_ANSWER, f"{node}: {outcome.reason}; run this again when it answers")
+            raise Stopped(Code.NO_ANSWER, f"{node}: {outcome.reason}; run this again when it is reachable")
         if outcome.value[0] != b"OK":
-            raise Stopped(Code.NO_ANSWER, f"the guard of {node} changed meanwhile; run this again")
+            raise Stopped(Code.NO_ANSWER, f"the guard of {node} changed during the operation; run this again")
         rest: list[Any] = outcome.value[1:]
         return rest
 

@@ -140,7 +140,7 @@ def look(names: tuple[str, ...]) -> Steps[dict[str, Seen]]:
     seen = {n: t for n, t in zip(names, told, strict=True) if isinstance(t, Seen)}
     twice = [n for n, s in seen.items() if Counter(o.run_id for o in seen.values())[s.run_id] > 1]
     if twice:
-        raise Stopped(Code.WRONG_NODE, f"{', '.join(twice)}: one server under several names; correct NODES")
+        raise Stopped(Code.WRONG_NODE, f"{', '.join(twice)}: one server is listed under several names; correct NODES")
     return seen
 
 
@@ -176,7 +176,7 @@ def check_settled(seen: dict[str, Seen], region: str) -> None:
     top = max((g.region_epoch for g in held), default=0)
     states = {g.state for g in held if g.region_epoch == top}
     if PROMOTED in states and MEMBER not in states:
-        raise Stopped(Code.UNSETTLED, "the region was promoted and is not settled yet; see holdfast region status")
+        raise Stopped(Code.UNSETTLED, "the region was promoted and has not settled yet; see holdfast region status")
 
 
 def top_region_epoch(seen: dict[str, Seen], region: str) -> int:
@@ -192,25 +192,25 @@ def split(able: dict[str, Guard], names: tuple[str, ...]) -> bool:
 def check_target(name: str, seen: dict[str, Seen], region: str) -> Seen:
     """Stops unless the node may be healed by merging."""
     if name not in seen:
-        raise Stopped(Code.UNREACHABLE, f"{name}: does not answer; bring it up and run this again")
+        raise Stopped(Code.UNREACHABLE, f"{name}: unreachable; start it and run this again")
     guard = seen[name].guard
     if guard is None:
         if not seen[name].empty:
-            raise Stopped(Code.DATA_WITHOUT_GUARD, f"{name}: holds data but no guard; find out whose data it is")
+            raise Stopped(Code.DATA_WITHOUT_GUARD, f"{name}: has data but no guard; find out where the data came from")
         return seen[name]
     if not ours(guard, region, name):
-        raise Stopped(Code.WRONG_NODE, f"{name}: its guard names node {guard.node} of region {guard.region}")
+        raise Stopped(Code.WRONG_NODE, f"{name}: its guard belongs to node {guard.node} in region {guard.region}")
     if guard.state == FENCED:
-        raise Stopped(Code.FENCED, f"{name}: fenced, this region must not serve")
+        raise Stopped(Code.FENCED, f"{name}: fenced, so this region must not serve")
     if (guard.state == PROMOTED or seen[name].marked) and not seen[name].empty:
         raise Stopped(
             Code.MUST_EMPTY,
-            f"{name}: a promoted copy that was set aside must not be merged; empty the node and run this again",
+            f"{name}: excluded from a promotion, so its data must not be merged; wipe the node and run this again",
         )
     if guard.region_epoch < top_region_epoch(seen, region) and not seen[name].empty:
         raise Stopped(
             Code.MUST_EMPTY,
-            f"{name}: its data is of an older region epoch and must not be merged; empty the node and run this again",
+            f"{name}: its data is from an older region epoch and must not be merged; wipe the node and run this again",
         )
     return seen[name]
 

@@ -150,7 +150,7 @@ def _install_endings(app: Flask, runtime: Runtime) -> None:
     @app.errorhandler(Exception)
     def broken(problem: Exception) -> ResponseReturnValue:
         LOG.error("UNEXPECTED_ERROR", exc_info=problem, extra={"fields": {"endpoint": request.endpoint}})
-        return refused(Internal("unexpected error; the log has it under UNEXPECTED_ERROR"))
+        return refused(Internal("unexpected error; see UNEXPECTED_ERROR in the service log"))
 
     @app.after_request
     def never_cached(response: Response) -> Response:
@@ -164,7 +164,7 @@ def _translate(problem: HTTPException, max_value_bytes: int) -> ServiceError:
     if problem.code == 405:
         return MethodNotAllowed(f"{request.method} is not allowed here")
     if problem.code == 413:
-        return TooLarge(f"a value has at most {max_value_bytes} bytes")
+        return TooLarge(f"a value must be at most {max_value_bytes} bytes long")
     if problem.code is not None and 400 <= problem.code < 500:
         return BadRequest(problem.description or problem.name)
     return Internal(problem.name)

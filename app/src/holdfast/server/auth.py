@@ -36,7 +36,7 @@ class Tokens:
 def require(token: Token | None, role: str) -> Token:
     """Raises Unauthorized without a valid token, Forbidden if its role does not include ``role``."""
     if token is None:
-        raise Unauthorized("a valid bearer token is needed")
+        raise Unauthorized("a valid bearer token is required")
     if _RANK[token.role] < _RANK[role]:
-        raise Forbidden(f"this needs the role {role}")
+        raise Forbidden(f"the {role} role is required")
     return token

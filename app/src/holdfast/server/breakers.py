@@ -31,7 +31,7 @@ def parse(body: Any) -> tuple[str, int]:
         raise BadRequest('send a JSON object such as {"state": "OPEN", "seconds": 300}')
     unknown = sorted(set(map(str, body)) - {"state", "seconds"})
     if unknown:
-        raise BadRequest(f"unknown field {unknown[0][:40]!r}; known are state and seconds")
+        raise BadRequest(f"unknown field {unknown[0][:40]!r}; valid fields are state and seconds")
     state, seconds = body.get("state"), body.get("seconds")
     if state not in STATES:
         raise BadRequest(f"state must be one of {', '.join(STATES)}")
@@ -55,7 +55,7 @@ class BreakerAdmin:
     def force(self, node: str, state: str, seconds: int, actor: str, client: str) -> dict[str, Any]:
         """Force ``node``'s breaker in all workers for ``seconds``; AUTO ends that. The node's view; or NotFound."""
         if node not in self._nodes.breakers:
-            raise NotFound(f"no such node; there are {', '.join(self._nodes.names)}")
+            raise NotFound(f"no such node; valid nodes are {', '.join(self._nodes.names)}")
         who = {"node": node, "actor": actor, "client": client}
         if state == AUTO:
             before = self._shared.force(node, None)

@@ -12,26 +12,26 @@ _KEY = {
     "in": "path",
     "required": True,
     "schema": {"type": "string", "minLength": 1, "maxLength": 512, "pattern": "^[^\\u0000-\\u001f\\u007f-\\u009f]+$"},
-    "description": "1 to 512 bytes of UTF-8 without control characters; a slash is written %2F",
+    "description": "1 to 512 bytes of UTF-8 without control characters; encode a slash as %2F",
 }
 _SESSION = {
     "name": "X-Session-Token",
     "in": "header",
     "required": False,
     "schema": {"type": "string"},
-    "description": "AP: the token of an earlier write",
+    "description": "AP mode: the session token returned by an earlier write, for read-your-writes",
 }
 _COOKIE = {
     "name": "HOLDFAST_SESSION",
     "in": "cookie",
     "required": False,
     "schema": {"type": "string"},
-    "description": "AP: the session a write's Set-Cookie began; not used by clients that send X-Session-Token",
+    "description": "AP mode: the session cookie set by an earlier write; ignored if X-Session-Token is sent",
 }
 _UNCONDITIONAL = (
-    "Unconditional, and keys do not expire. A request with a condition (If-Match, If-None-Match, ?cas=), a TTL (?ttl=) "
-    "or a value in the query string, and a delete with a body, get 400 bad_request and change nothing. Other query "
-    "parameters, such as cache busters, are ignored."
+    "Writes are unconditional and keys do not expire. A request with a condition (If-Match, "
+    "If-None-Match, ?cas=), a TTL (?ttl=) or a value in the query string is rejected with 400 bad_request and "
+    "changes nothing, as is a delete with a body. Other query parameters, such as cache busters, are ignored."
 )
 
 
@@ -78,7 +78,7 @@ def document(mode: str) -> dict[str, Any]:
     value = {"name": "value", "in": "path", "required": True, "schema": {"type": "string", "minLength": 1}}
     body = {
         "required": False,
-        "description": "none: the empty value",
+        "description": "The value; an empty body stores an empty value",
         "content": {"text/plain": {"schema": {"type": "string"}}},
     }
     read = {
@@ -92,25 +92,25 @@ def document(mode: str) -> dict[str, Any]:
         "openapi": "3.1.0",
         "info": {"title": f"Holdfast ({mode.upper()})", "version": __version__},
         "paths": {
-            "/write/{key}/{value}": {"post": write("Write a short value", [_KEY, value])},
+            "/write/{key}/{value}": {"post": write("Write a short value given in the path", [_KEY, value])},
             "/write/{key}": {
-                "post": {**write("Write the body, UTF-8 text", [_KEY]), "requestBody": body},
+                "post": {**write("Write the request body (UTF-8 text) as the value", [_KEY]), "requestBody": body},
                 "delete": write("Delete a key", [_KEY]),
             },
             "/read/{key}": {"get": read},
             "/health": {
                 "get": {
-                    "summary": "Ready: can this instance keep its promise now",
+                    "summary": "Readiness check: whether this instance can serve requests in its mode",
                     "responses": {
-                        "200": {"description": "ready, also while the store is full", "content": _content("Ready")},
-                        "503": {"description": "not ready; `reason` says why", "content": _content("NotReady")},
+                        "200": {"description": "ready (even if the store is full)", "content": _content("Ready")},
+                        "503": {"description": "not ready; see `reason`", "content": _content("NotReady")},
                     },
                 }
             },
-            "/health/live": {"get": {"summary": "The process runs", "responses": plain}},
+            "/health/live": {"get": {"summary": "Liveness check", "responses": plain}},
             "/metrics": {
                 "get": {
-                    "summary": "Prometheus",
+                    "summary": "Prometheus metrics",
                     "responses": {
                         "200": {"description": "metrics", "content": {"text/plain": {"schema": {"type": "string"}}}}
                     },
@@ -118,18 +118,18 @@ def document(mode: str) -> dict[str, Any]:
             },
             "/circuit-breaker": {
                 "get": {
-                    "summary": "Breakers: per node the worst state of all workers of this instance, and each worker's",
+                    "summary": "Circuit breaker state per node: the worst across workers, and each worker's",
                     "responses": {"200": {"description": "ok", "content": _content("Breakers")}},
                 }
             },
             "/circuit-breaker/{node}": {
                 "post": {
-                    "summary": "Force a breaker in all workers of this instance, for a limited time (role admin)",
+                    "summary": "Temporarily override a circuit breaker in all workers of this instance (admin role)",
                     "security": secured,
                     "parameters": [{"name": "node", "in": "path", "required": True, "schema": {"type": "string"}}],
                     "requestBody": {"required": True, "content": _content("Force")},
                     "responses": {
-                        "200": {"description": "the breaker now", "content": _content("Breaker")},
+                        "200": {"description": "the breaker's new state", "content": _content("Breaker")},
                         **_errors(*administering),
                     },
                 }
@@ -164,7 +164,7 @@ def _breaker_schemas(mode: str) -> dict[str, Any]:
     workers = {"type": "array", "items": _object({"pid": count, **own})}
     node = {**own, "guard": text, "forced": forced, "workers": workers}
     about = {"mode": {"const": mode}, "zone": text}
-    seconds = {"type": "integer", "minimum": 1, "maximum": 3600, "description": "not for AUTO"}
+    seconds = {"type": "integer", "minimum": 1, "maximum": 3600, "description": "required unless state is AUTO"}
     force = _object({"state": {"enum": ["OPEN", "CLOSED", "AUTO"]}, "seconds": seconds}, ["state"])
     nodes = {"type": "object", "additionalProperties": _object(node)}
     return {

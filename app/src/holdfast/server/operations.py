@@ -137,12 +137,12 @@ class Operations:
         runtime.metrics.per_label(
             "budget",
             "app_body_budget_used_ratio",
-            "How much of a byte budget for large values this worker uses now.",
+            "Fraction of this worker's memory budget for large values in use.",
             lambda: {"transfers": self.transfers.used / max(share, 1), "work": self._work.used / max(share, 1)},
         )
         self._output = logs.output()
         runtime.metrics.computed(
-            "app_requests_running", "Operations this worker runs now.", lambda: float(self._slots.held)
+            "app_requests_running", "Operations in progress in this worker.", lambda: float(self._slots.held)
         )
 
     def answer(self, asked: Asked) -> Answered:
@@ -156,11 +156,11 @@ class Operations:
         except ServiceError as error:
             code, answered = error.code, failed(self._mode, error)
         except _Busy:
-            busy = (NoQuorum if self._mode == "cp" else Unavailable)("too many requests at once; nothing was sent")
+            busy = (NoQuorum if self._mode == "cp" else Unavailable)("too many concurrent requests; not executed")
             code, answered = busy.code, failed(self._mode, busy.because(OVERLOADED))
         except Exception as problem:
             LOG.error("UNEXPECTED_ERROR", exc_info=problem, extra={"fields": {"endpoint": asked.operation}})
-            unexpected = Internal("unexpected error; the log has it under UNEXPECTED_ERROR")
+            unexpected = Internal("unexpected error; see UNEXPECTED_ERROR in the service log")
             code, answered = unexpected.code, failed(self._mode, unexpected)
         noted.ended = True
         if noted.needs:
@@ -171,7 +171,7 @@ class Operations:
 
     def _unaudited(self, asked: Asked, started: float) -> Answered:
         """Refuse before anything is looked at. There is no audit line of it: LOG_RESUMED says how many there were."""
-        error = Unavailable("nobody reads the audit log of this instance; nothing was sent")
+        error = Unavailable("this instance's audit log is blocked; the request was not executed")
         self._runtime.metrics.request(asked.operation, error.code, time.perf_counter() - started)
         return failed(self._mode, error)
 
@@ -254,7 +254,7 @@ class Operations:
         if not segments:
             raise BadKey("the path has no key")
         if len(segments) > (2 if asked.operation == "write" else 1):
-            raise NotFound("no such path (a slash inside a key or value is written %2F)")
+            raise NotFound("no such path (encode a slash in a key or value as %2F)")
         noted.key = key = decode_key(segments[0])
         return key
 
@@ -263,7 +263,7 @@ class Operations:
         body = self._body(asked)
         if asked.operation == "delete":
             if body.strip() not in (b"", b"{}", b"null"):  # what some clients send for no body
-                raise BadRequest("nothing was deleted: a delete takes no body, and Holdfast has no conditional deletes")
+                raise BadRequest("nothing was deleted: a delete takes no body, and there are no conditional deletes")
             return None
         if len(body) > SMALL_BYTES:
             noted.needs = len(body) * self._copies
@@ -272,13 +272,13 @@ class Operations:
         if len(asked.segments) == 1:
             return decode_body_value(body, self._max)
         if body:
-            raise BadValue("there is a value in the path and one in the body: send one of them")
+            raise BadValue("both the path and the body contain a value: send only one")
         return decode_path_value(asked.segments[1], self._max)
 
     def _body(self, asked: Asked) -> bytes:
         """The whole body. A body that was cut off on its way is refused, never stored."""
         if asked.length is not None and asked.length > self._max:
-            raise TooLarge(f"a value has at most {self._max} bytes")
+            raise TooLarge(f"a value must be at most {self._max} bytes long")
         # A chunked body counts as the largest value once it has proved not to be small.
         body = _receive(asked, min(SMALL_BYTES, self._max) + 1) if asked.length is None else b""
         size = asked.length if asked.length is not None else self._max if len(body) > SMALL_BYTES else 0
@@ -287,7 +287,7 @@ class Operations:
         if size:
             body += _receive(asked, self._max + 1 - len(body))
         if len(body) > self._max:
-            raise TooLarge(f"a value has at most {self._max} bytes")
+            raise TooLarge(f"a value must be at most {self._max} bytes long")
         if asked.length is not None and len(body) != asked.length:
             raise BadRequest("the body is shorter than its Content-Length")
         return body

@@ -220,7 +220,7 @@ class LimitCounts:
             if shared:
                 event(LOG, logging.INFO, "LIMITER_SHARED")
             else:
-                event(LOG, logging.WARNING, "LIMITER_LOCAL", cure="no usable node: each process counts for itself")
+                event(LOG, logging.WARNING, "LIMITER_LOCAL", cure="no node is available: limits apply per process")
 
     def _begin(self, name: str, length: int, now: float) -> Count:
         held, address = self._counts.get(name), name.startswith(ADDRESS)

@@ -57,7 +57,7 @@ class Check:
         for name, seconds, most in limits:
             if self._counts.add(name, seconds) > most:
                 wait = self._counts.ends(name) - time.time()
-                raise RateLimited("too many requests for this client", max(1, math.ceil(wait)))
+                raise RateLimited("rate limit exceeded for this client", max(1, math.ceil(wait)))
 
 
 def _limits(items: tuple[RateLimitItem, ...], who: str) -> Limits:

@@ -87,7 +87,7 @@ class Runtime:
         limit_key = derive_key(settings.secret_key, "holdfast limit counters 1")
         self.counts = LimitCounts(self.nodes, settings.mode, limit_key, settings.network_timeout_sec)
         self.metrics.computed(
-            "rate_limiter_shared", "1 if rate limits are counted region-wide now.", lambda: float(self.counts.shared)
+            "rate_limiter_shared", "1 if rate limits are shared across the region.", lambda: float(self.counts.shared)
         )
 
     def need_ap(self) -> ApService:
@@ -146,9 +146,7 @@ class Runtime:
 
 
 def expose_output(metrics: Metrics, output: Output | None) -> None:
-    dropped = metrics.counter("log_lines_dropped_total", "Log lines nobody read in time.", {"stream": STREAMS})
-    metrics.computed(
-        "log_bytes_waiting", "Log lines held for the reader.", lambda: float(output.waiting if output else 0)
-    )
+    dropped = metrics.counter("log_lines_dropped_total", "Log lines dropped: output blocked.", {"stream": STREAMS})
+    metrics.computed("log_bytes_waiting", "Unread log buffer in bytes.", lambda: float(output.waiting if output else 0))
     if output is not None:
         output.on_drop = lambda stream: dropped.labels(stream).inc()

@@ -58,8 +58,8 @@ def _check_parameter(parameter: str, empty: bool) -> None:
     if not equals and not re.search("[0-9]", name):  # a bare word; a bare number or id is a cache buster
         raise _cut_short()
     if equals and empty:
-        raise BadRequest(f"nothing was written: there is no value, but a query parameter {raw[:40]!r}; {_VALUE}")
+        raise BadRequest(f"nothing was written: empty value, but query parameter {raw[:40]!r} is set; {_VALUE}")
 
 
 def _cut_short() -> BadRequest:
-    return BadRequest("nothing was written: ? or # would cut the key or the value short; write them as %3F and %23")
+    return BadRequest("nothing was written: ? or # would truncate the key or value; encode them as %3F and %23")

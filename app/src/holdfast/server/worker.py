@@ -277,7 +277,7 @@ def _as_service_error(exc: Exception) -> ServiceError:
     if isinstance(exc, (http_errors.LimitRequestLine, http_errors.LimitRequestHeaders)):
         return TooLarge("the request line or the headers are too long; send long values in the body")
     if isinstance(exc, (http_errors.ParseException, UnicodeError, ValueError)):
-        return BadRequest("not a request this server can read")
+        return BadRequest("malformed HTTP request")
     return Internal("unexpected error")
 
 

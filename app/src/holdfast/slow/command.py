@@ -27,7 +27,7 @@ def execute(arguments: Namespace) -> int:
     """Exit codes: 0 measured, 3 a part may not go out or come back. Raises SettingsError."""
     if not arguments.of_hosts:
         if arguments.out or arguments.back:
-            raise SettingsError("slow: --out and --back need --of-hosts; runbooks/find_slow.yml takes parts out")
+            raise SettingsError("slow: --out and --back require --of-hosts; use runbooks/find_slow.yml")
         return _show({HERE: _look(arguments, os.environ)}, {}, arguments.json)
     looks, client = _told()
     if arguments.out or arguments.back:
@@ -63,7 +63,7 @@ def _told() -> tuple[dict[str, Look | None], Mapping[str, Any]]:
         looks = {host: None if said is None else Look.from_json(said) for host, said in told["hosts"].items()}
         return looks, (told.get("client") or {}).get("modes", {})
     except (ValueError, KeyError, TypeError, AttributeError) as problem:
-        raise SettingsError(f"slow --of-hosts: standard input is not what hosts said ({problem!r})") from None
+        raise SettingsError(f"slow --of-hosts: stdin does not contain per-host results ({problem!r})") from None
 
 
 def _look(arguments: Namespace, environ: Mapping[str, str]) -> Look:

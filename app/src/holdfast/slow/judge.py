@@ -17,15 +17,15 @@ TIMES_BUSY, MORE_PERCENT = 2, 20
 CAUSES = (NETWORK, DISK, NODE, CP, AP, EDGE)
 RUNBOOK = PLAYBOOK.format("runbooks/find_slow.yml")
 #: Without double quotes, which Ansible shows with a backslash.
-REASON = "-e '{reason: clients wait}'"
+REASON = "-e '{reason: high latency}'"
 HEALTH = PLAYBOOK.format("playbooks/health.yml")
 _WHAT = {
-    NETWORK: "The network {name} is slow: a connection takes {figure}",
-    DISK: "The disk of {name} is slow: a write that is synced takes {figure}",
+    NETWORK: "The network {name} is slow: connecting takes {figure}",
+    DISK: "The disk of {name} is slow: a synced write takes {figure}",
     NODE: "The node {name} is slow: a small read takes {figure}",
-    CP: "The replica {name} is slow: it answers in {figure}",
-    AP: "The replica {name} is slow: it answers in {figure}",
-    EDGE: "The edge of {name} is slow: requests wait in it for {figure}",
+    CP: "The app instance {name} is slow: it responds in {figure}",
+    AP: "The app instance {name} is slow: it responds in {figure}",
+    EDGE: "The edge of {name} is slow: requests queue for {figure}",
 }
 
 
@@ -49,14 +49,14 @@ def judge(parts: Sequence[Part]) -> Verdict:
     causes = [(part, others) for part, others in ahead if _figure(part) - others >= longest / 2]
     slow, others = min(causes, key=lambda one: (CAUSES.index(one[0].kind), -_figure(one[0])))
     name = slow.name.removesuffix("/edge") if slow.kind == EDGE else slow.name
-    what = _WHAT[slow.kind].format(name=name, figure=ms(_figure(slow))) + f", and {ms(others)} elsewhere."
+    what = _WHAT[slow.kind].format(name=name, figure=ms(_figure(slow))) + f", versus {ms(others)} elsewhere."
     out = _busier(slow, parts) if slow.kind == NETWORK else name
     busy = _busy(slow, parts)
     if busy is not None:
-        what += f" The processor of {busy.name} has too much to do: {busy.shown} of the time somebody waits for it."
+        what += f" The CPU of {busy.name} is saturated: tasks wait for it {busy.shown} of the time."
         out = busy.name
     if slow.kind == DISK and slow.wrong:
-        what += f" I{slow.wrong[1:]}, which ends within minutes."
+        what += f" I{slow.wrong[1:]}; this should finish within minutes."
     if not slow.hosts or HERE in slow.hosts:  # one host alone does not know the others' names
         return Verdict(slow, what, f"{RUNBOOK} {REASON}")
     return Verdict(slow, what, f"{RUNBOOK} -e out={out} {REASON}", out)
@@ -79,21 +79,21 @@ def _none(parts: Sequence[Part]) -> Verdict:
     longest = max((_figure(part) for part in client), default=0.0)
     if silent:
         return Verdict(
-            None, f"No answer comes from {', '.join(silent)}, and no other part is slower than its like.", HEALTH
+            None, f"No response from {', '.join(silent)}, and no other component is slower than its peers.", HEALTH
         )
     if failed:
         return Verdict(
-            None, f"Requests of a client fail ({', '.join(failed)}), and no part is slower than its like.", HEALTH
+            None, f"Client requests fail ({', '.join(failed)}), but no component is slower than its peers.", HEALTH
         )
     if longest > LIMIT_MS:
-        what = f"A client waits for up to {ms(longest)}, and no part is slower than its like"
-        return Verdict(None, f"{what}: all have too much to do, or the way from the client is slow.", HEALTH)
+        what = f"Client latency reaches {ms(longest)}, but no component is slower than its peers"
+        return Verdict(None, f"{what}: either all are overloaded or the client's network is slow.", HEALTH)
     if any(HERE in part.hosts for part in parts):
-        return Verdict(None, "No part that is seen from here is slower than its like.", f"{RUNBOOK} {REASON}")
+        return Verdict(None, "No component visible from this host is slower than its peers.", f"{RUNBOOK} {REASON}")
     if not client:
-        return Verdict(None, "No part is slower than its like. What a client waits for was not measured.", HEALTH)
-    what = f"Nothing is slow now: a client waits for {ms(longest)} at most."
-    return Verdict(None, what, "if people still wait, run this again while they do")
+        return Verdict(None, "No component is slower than its peers. Client latency was not measured.", HEALTH)
+    what = f"Nothing is slow now: maximum client latency is {ms(longest)}."
+    return Verdict(None, what, "if the problem returns, run this again while it is happening")
 
 
 def _figure(part: Part) -> float:

@@ -66,7 +66,7 @@ def _ways(serving: Mapping[str, Look], home: Mapping[tuple[str, str], str]) -> I
     for ends, looks in ways.items():
         answered = [one for one in looks if "average" in one]
         lost, tried = sum(int(one["lost"]) for one in answered), sum(int(one["tried"]) for one in answered)
-        more = f"a connection; {lost} of {tried} lost a packet" if answered else "no connection was answered"
+        more = f"connect time; {lost} of {tried} lost a packet" if answered else "no connection succeeded"
         yield Part(NETWORK, " - ".join(ends), _least(one["average"] for one in answered), more, ends)
 
 
@@ -74,23 +74,25 @@ def _node(region: str, node: str, host: str, serving: Mapping[str, Look]) -> Par
     """Its own time: what a small read takes from where it takes least, less the way there."""
     name, hosts = (f"{host}/{node}", (host,)) if host else (node, ())
     if host and serving[host].states[node] == STOPPED:
-        return Part(NODE, name, None, "it does not run", hosts)
+        return Part(NODE, name, None, "not running", hosts)
     seen = [(look.reads.get(node, {}), look.ways.get(node, {})) for look in serving.values() if look.region == region]
     own = [max(0.0, read["average"] - way.get("median", 0.0)) for read, way in seen if "average" in read]
     worst = _least(read["worst"] for read, _ in seen if "worst" in read)
     if worst is None:
-        return Part(NODE, name, None, "", hosts, "it does not answer")
-    more = [f"a small read; worst {ms(worst)}"]
+        return Part(NODE, name, None, "", hosts, "not responding")
+    more = [f"small read; max {ms(worst)}"]
     told = serving[host].nodes.get(node, {}) if host else {}
     if told.get("slow commands"):
-        more.append(f"{told['slow commands']:.0f} slow commands noted")
-    more += [f"{name.removeprefix('event ')} once took {ms(took)}" for name, took in told.items() if "event " in name]
+        more.append(f"{told['slow commands']:.0f} slow commands logged")
+    more += [f"{name.removeprefix('event ')} took up to {ms(took)}" for name, took in told.items() if "event " in name]
     return Part(NODE, name, _least(own), ", ".join(more), hosts)
 
 
 def _disk(host: str, node: str, told: Figures, of_host: Figures) -> Part:
-    more = ["a write that is synced" if "sync" in told else "nothing could be written beside its data"] + [
-        f"{name} {of_host[name]:.0f} %" for name in ("busy", "waited for") if name in of_host
+    more = ["synced write" if "sync" in told else "could not write a test file next to its data"] + [
+        f"{name.replace('waited for', 'I/O pressure')} {of_host[name]:.0f} %"
+        for name in ("busy", "waited for")
+        if name in of_host
     ]
     wrong = "its append-only file is being rewritten" if told.get("rewriting") else ""
     return Part(DISK, f"{host}/{node}", told.get("sync"), ", ".join(more), (host,), wrong)
@@ -99,30 +101,28 @@ def _disk(host: str, node: str, told: Figures, of_host: Figures) -> Part:
 def _replica(host: str, name: str, look: Look) -> Part:
     kind, seen = CP if name.startswith("app_cp_") else AP, look.replicas.get(name, {})
     if "requests" not in seen:
-        why = "it does not run" if look.states[name] == STOPPED else "it shows no metrics"
+        why = "not running" if look.states[name] == STOPPED else "no metrics"
         return Part(kind, f"{host}/{name}", None, why, (host,))
     figure = seen.get("average")
     if figure is not None and seen["p99"] > LIMIT_MS and seen["requests"] >= ENOUGH_REQUESTS:
         figure = seen["p99"]
     more = [f"{seen['requests']:.0f} requests"] + [f"{one} {ms(seen[one])}" for one in ("p50", "p99") if one in seen]
-    more += [f"{seen['running']:.0f} run now"] if "running" in seen else []
-    wrong = "the edge does not find it ready" if look.edge and look.states[name] != READY else ""
+    more += [f"{seen['running']:.0f} in progress"] if "running" in seen else []
+    wrong = "failing the edge's health check" if look.edge and look.states[name] != READY else ""
     return Part(kind, f"{host}/{name}", figure, ", ".join(more), (host,), wrong)
 
 
 def _edge(host: str, seen: Figures) -> Part:
     """What requests wait in the edge itself; the answer's time is the service's."""
     if not seen:
-        return Part(EDGE, f"{host}/edge", None, "it shows no numbers", (host,))
-    more = f"until a replica takes it; its answer {ms(seen['response'])}, all {ms(seen['total'])}"
+        return Part(EDGE, f"{host}/edge", None, "no metrics", (host,))
+    more = f"queue and connect time; response {ms(seen['response'])}, total {ms(seen['total'])}"
     return Part(EDGE, f"{host}/edge", seen["queue"] + seen["connect"], more, (host,))
 
 
 def _processor(host: str, seen: Figures) -> Part:
-    more = [
-        "of the time somebody waits for it" if "pressure" in seen else "this kernel does not count who waits for it"
-    ]
-    more += [f"load {seen['load']:.1f} on {seen['processors']:.0f} processors"] if "load" in seen else []
+    more = ["CPU pressure" if "pressure" in seen else "this kernel does not report CPU pressure"]
+    more += [f"load {seen['load']:.1f} on {seen['processors']:.0f} CPUs"] if "load" in seen else []
     more += [f"steal {seen['stolen']:.0f} %"] if "stolen" in seen else []
     return Part(PROCESSOR, host, seen.get("pressure"), ", ".join(more), (host,))
 

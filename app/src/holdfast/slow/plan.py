@@ -31,17 +31,17 @@ def take_out(part: str, looks: Mapping[str, Look | None]) -> Plan:
     """Raises Refused."""
     plan, look = _named(part, looks)
     if all(look.states[name] == STOPPED for name in (*plan.nodes, *plan.replicas)):
-        raise Refused(f"{part} is out already. -e back={part} takes it in again")
+        raise Refused(f"{part} is already out of service. Use -e back={part} to return it")
     if not look.serves:
-        raise Refused(f"{look.region} does not serve, so nobody waits for {part}. holdfast health says who serves")
+        raise Refused(f"{look.region} is not the active region, so {part} does not affect clients. See holdfast health")
     region = {host: seen for host, seen in looks.items() if seen is not None and seen.region == look.region}
     if plan.nodes:
         voting = [f"{h}/{n}" for h, seen in region.items() for n, state in seen.states.items() if state == VOTES]
         left = [node for node in voting if node not in [f"{plan.host}/{name}" for name in plan.nodes]]
         if len(left) < majority(len(look.ways)):
             raise Refused(
-                f"Without {part} the nodes that vote are no majority of {look.region}'s {len(look.ways)}: "
-                f"{', '.join(left) or 'none'}. Bring the others up first: holdfast health says how"
+                f"Without {part}, {look.region} would have no quorum of its {len(look.ways)} nodes (still voting: "
+                f"{', '.join(left) or 'none'}). Start the other nodes first; see holdfast health"
             )
     for face in ("cp", "ap"):
         if not any(name.startswith(f"app_{face}_") for name in plan.replicas):
@@ -55,7 +55,7 @@ def take_out(part: str, looks: Mapping[str, Look | None]) -> Plan:
         ]
         if not ready:
             raise Refused(
-                f"Without {part} no replica of the {face} face is ready in {look.region}. Bring another one up first: "
+                f"Without {part}, no {face} app instance would be ready in {look.region}. Start another one first: "
                 f"{ZONES} --tags app"
             )
     return plan
@@ -65,7 +65,7 @@ def take_back(part: str, looks: Mapping[str, Look | None]) -> Plan:
     """Raises Refused."""
     plan, look = _named(part, looks)
     if not any(look.states[name] == STOPPED for name in (*plan.nodes, *plan.replicas)):
-        raise Refused(f"{part} is not out: all of it runs")
+        raise Refused(f"{part} is not out of service: all its containers are running")
     return plan
 
 
@@ -73,17 +73,17 @@ def _named(part: str, looks: Mapping[str, Look | None]) -> tuple[Plan, Look]:
     """A host as a whole, or one container of it."""
     host, _, name = part.partition("/")
     if host not in looks:
-        raise Refused(f"There is no {host}. A part is <host> or <host>/<container>; hosts are {', '.join(looks)}")
+        raise Refused(f"Unknown host {host}. Give <host> or <host>/<container>; hosts are {', '.join(looks)}")
     look = looks[host]
     if look is None:
-        raise Refused(f"{host} does not say what runs there. `ssh {host} sudo holdfast slow` shows why")
+        raise Refused(f"{host} did not report its containers. Run `ssh {host} sudo holdfast slow` to see why")
     nodes = tuple(sorted(one for one in look.states if one.startswith("db_")))
     replicas = tuple(sorted(one for one in look.states if one.startswith("app_")))
     known = [*nodes, *(one for one in replicas if one.startswith(("app_cp_", "app_ap_")))]
     if name and name not in known:
-        raise Refused(f"{host} has no {name}. Its parts are {', '.join(known)}, or {host} as a whole")
+        raise Refused(f"{host} has no container {name}. Choose one of {', '.join(known)}, or the whole host {host}")
     if not (nodes or replicas):
-        raise Refused(f"{host} has no container of the service. {ZONES} makes them")
+        raise Refused(f"{host} has no Holdfast containers. Deploy them with {ZONES}")
     if not name:
         return Plan(host, nodes, replicas), look
     return Plan(host, (name,) if name in nodes else (), (name,) if name in replicas else ()), look

@@ -9,7 +9,7 @@ from typing import Any
 from .figures import Look, Part
 from .judge import judge, slowest
 
-HEAD = ("", "kind", "part", "takes", "")
+HEAD = ("", "kind", "component", "measured", "")
 
 
 def text(parts: Sequence[Part], looks: Mapping[str, Look | None]) -> str:
@@ -23,7 +23,7 @@ def text(parts: Sequence[Part], looks: Mapping[str, Look | None]) -> str:
         for mark, kind, name, shown, more in rows
     ]
     return (
-        "\n".join([*lines, *unseen(looks), "* is the slowest of its kind.", verdict.what, f"Next: {verdict.next}"])
+        "\n".join([*lines, *unseen(looks), "* marks the slowest of its kind.", verdict.what, f"Next: {verdict.next}"])
         + "\n"
     )
 
@@ -38,12 +38,10 @@ def unseen(looks: Mapping[str, Look | None]) -> list[str]:
     """Hosts of which the table has nothing, and why."""
     silent = [host for host, look in looks.items() if look is None]
     lines = (
-        [f"Not measured: {', '.join(silent)}, which did not say anything. `sudo holdfast slow` there shows why."]
-        if silent
-        else []
+        [f"Not measured: {', '.join(silent)} (no result). Run `sudo holdfast slow` there to see why."] if silent else []
     )
     there = [look for look in looks.values() if look is not None]
     if there and not any(look.serves for look in there):
-        return [*lines, "No region serves. holdfast health says why."]
+        return [*lines, "No region is active. Run holdfast health to see why."]
     closed = dict.fromkeys(look.region for look in there if not look.serves)
-    return [*lines, *(f"Left out: {region}, which does not serve." for region in closed)]
+    return [*lines, *(f"Skipped: {region} (not the active region)." for region in closed)]

@@ -39,16 +39,16 @@ class Metrics:
         )
         self.latency = Histogram(
             "app_request_latency_seconds",
-            "Time to answer a request.",
+            "Request latency in seconds.",
             ["mode", "operation"],
             buckets=BUCKETS,
             registry=self.registry,
         )
         self.connect_attempts = Counter(
-            "db_connection_attempts_total", "Connections tried to a node.", ["node"], registry=self.registry
+            "db_connection_attempts_total", "Connection attempts per node.", ["node"], registry=self.registry
         )
         self.connect_failures = Counter(
-            "db_connection_failures_total", "Connections to a node that failed.", ["node"], registry=self.registry
+            "db_connection_failures_total", "Failed connection attempts per node.", ["node"], registry=self.registry
         )
         # Children are looked up once: labels() costs as much as counting.
         self._latency = {o: self.latency.labels(mode, o) for o in OPERATIONS}
@@ -79,7 +79,7 @@ class Metrics:
 
     def version(self, version: str) -> None:
         """Show which one runs, as a label: the value is always 1."""
-        text = "1 for the version that runs: package, image and settings."
+        text = "Always 1; the label identifies the running package, image and settings."
         self._computed.register(_Computed("holdfast_build_info", text, ["version"], lambda: {(version,): 1.0}))
 
     def per_node(self, name: str, text: str, read: Callable[[], dict[str, float]]) -> None:

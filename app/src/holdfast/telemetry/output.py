@@ -116,7 +116,7 @@ class Output:
             time.sleep(RETRY_SEC)
         left = {s: sum(stream == s for stream, _data in self._lines) for s in STREAMS}
         if any(left.values()):
-            text = f"holdfast: nobody read standard output: {left['audit']} audit and {left['log']} log lines lost\n"
+            text = f"holdfast: standard output was blocked: {left['audit']} audit and {left['log']} log lines lost\n"
             try:
                 sender(2)(text.encode())
             except OSError:
