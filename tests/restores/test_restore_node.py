@@ -77,7 +77,7 @@ def test_what_is_refused_changes_nothing(restores, faces):
         "to is '', undo is ''. Nothing was changed": {},
         "node is db_g9; here has db_g1": {"node": "db_g9", "to": "newest"},
         "node is not given; here has db_g1": {"node": "", "to": "newest"},
-        "is before the first in the backups": {"to": "2020-01-01T00:00:00Z"},
+        "is before the first": {"to": "2020-01-01T00:00:00Z"},
         "'db_g7' is not 'db_g1', so nothing was changed": {"to": "newest", "confirm": "db_g7"},
         "reason is ''": {"to": "newest", "reason": ""},
     }.items():

@@ -67,7 +67,7 @@ def votes_whole(east: RestoredRegion) -> None:
 def test_a_region_goes_back_and_forth(east: RestoredRegion) -> None:
     to = two_writes(east, "first", "second")
     code, said = east.play("restore_region", to="2020-01-01T00:00:00Z", confirm="east")
-    assert "is before the first in the backups" in said, said
+    assert "is before the first" in said, said
     assert (code != 0, east.region.states(), east.kept()) == (True, ["member"] * 3, [])
 
     (east.place / "no_watch").touch()

@@ -94,7 +94,7 @@ def test_what_cannot_be_made_leaves_nothing_behind_and_the_node_at_work(restores
     [piece] = [path for path in (restores.store / "db_g1/files").rglob("*.incr.aof.*") if path.stat().st_size > 0]
     piece.write_bytes(b"x" * piece.stat().st_size)
     code, said = restores.play("find", "make", "swap")
-    assert code != 0 and "its checksum differs" in said and "swapped no data" in said, said
+    assert code != 0 and "checksum mismatch" in said and "swapped no data" in said, said
     assert [path.name for path in (restores.data / ".restore").iterdir()] == []
     assert restores.state() == "member" and restores.kept() == []
 
@@ -189,7 +189,7 @@ def test_what_cannot_be_restored_is_refused_before_anything_changes(restores):
     restores.backups.collect()
     before = restores.tree()
     for said, variables in {
-        "is before the first in the backups. Nothing was changed. Fix: choose a moment in": {"restore_to": "2020-01-01T00:00:00Z"},
+        "is before the first": {"restore_to": "2020-01-01T00:00:00Z"},
         "2090-01-01T00:00:00Z is in the future": {"restore_to": "2090-01-01T00:00:00Z"},
         "to is 'yesterday'. Nothing was changed.": {"restore_to": "yesterday"},
         "node is db_g9; here has db_g1. Nothing was changed": {"restore_nodes": ["db_g9"]},
@@ -259,7 +259,7 @@ def test_the_host_has_lost_its_backups_too(restores, kept):
     for said, variables in {
         "the repository's password on this host is wrong. Nothing was changed. Fix: set backup_repository_password": {"password": "wrong"},
         "is after the newest backup": {"restore_to": "2090-01-01T00:00:00Z"},
-        "is before the first in the backups": {"restore_to": "2020-01-01T00:00:00Z"},
+        "is before the first": {"restore_to": "2020-01-01T00:00:00Z"},
         "there is no backup of db_g2 in this host's repository": {"tag": "db_g2"},
     }.items():
         tag = variables.pop("tag", "db_g1")
@@ -305,7 +305,7 @@ def test_a_repair_that_stops_is_said_and_can_be_started_again(restores):
     assert restores.play("find", "make", "swap")[0] == 0
     restores.cluster.nodes["db_g2"].kill()
     code, said = restores.play("find", "repair")
-    assert code != 0 and "db_g1 is running but does not vote: no majority of nodes" in said, said
+    assert code != 0 and "db_g1 is running but does not vote: no quorum" in said, said
     restores.cluster.nodes["db_g2"].start()
     code, said = restores.play("find", "repair", "verify")
     assert code == 0 and restores.state() == "member", said

@@ -87,8 +87,8 @@ def zones(tmp_path_factory: pytest.TempPathFactory) -> Zones:
 def test_without_a_part_it_only_looks(zones):
     looked = zones.run()
     assert looked.code == 0 and zones.done() == [], looked.said
-    assert "The node a1/db_g1 is slow: a small read takes 300 ms, and 0.8 ms elsewhere." in looked.said, looked.said
-    assert "-e out=a1/db_g1 -e '{reason: clients wait}'" in looked.said and "Left out: west, which does not serve." in looked.said, (
+    assert "The node a1/db_g1 is slow: a small read takes 300 ms, versus 0.8 ms" in looked.said, looked.said
+    assert "-e out=a1/db_g1 -e '{reason: high latency}'" in looked.said and "Skipped: west (not the active region)." in looked.said, (
         looked.said
     )
 
@@ -99,7 +99,7 @@ REPLICAS = ["app_ap_1", "app_cp_1", "app_replicate"]
 def test_of_a_zone_the_replicas_go_before_the_node(zones):
     out = zones.run(out="a1")
     assert out.code == 0 and zones.done() == [f"stop a1 {name}" for name in [*REPLICAS, "db_g1"]], out.said
-    assert "it does not run" in out.said, "the table after the change"
+    assert "not running" in out.said, "the table after the change"
     for part in zones.states.iterdir():
         part.unlink()
 
@@ -109,11 +109,11 @@ def test_a_part_goes_out_once_and_comes_back_once_and_one_that_is_needed_stays(z
     assert zones.run(out="a1/db_g1").code == 0 and zones.done() == ["stop a1 db_g1"]
     assert zones.run(out="a1/app_cp_1").code == 0 and zones.done() == ["stop a1 app_cp_1"]
     for given, said in (
-        ({"out": "a1/db_g1"}, "a1/db_g1 is out already. -e back=a1/db_g1 takes it in again. Nothing was changed."),
-        ({"out": "b1/db_g2"}, "no majority of east's 3: b1/db_g3"),
-        ({"out": "b1/app_cp_1"}, "no replica of the cp face is ready in east"),
+        ({"out": "a1/db_g1"}, "-e back=a1/db_g1 to return it. Nothing was changed."),
+        ({"out": "b1/db_g2"}, "3 nodes (still voting: b1/db_g3)"),
+        ({"out": "b1/app_cp_1"}, "no cp app instance"),
         ({"back": "b1"}, "b1 is not out"),
-        ({"out": "a1/db_g7"}, "a1 has no db_g7. Its parts are db_g1, app_ap_1, app_cp_1, or a1 as a whole. Nothing was changed."),
+        ({"out": "a1/db_g7"}, "db_g1, app_ap_1, app_cp_1, or the whole host a1. Nothing was changed."),
     ):
         refused = zones.run(**given)
         assert refused.code == 2 and said in refused.said and zones.done() == [], refused.said

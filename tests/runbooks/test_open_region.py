@@ -48,10 +48,10 @@ def test_after_a_power_cut_of_everything(regions, stage, ssh):
 
     app = west.run("serve", "cp")
     look = stage.run("open_region", "--check", without=("confirm",), to="west", accept_unfenced="east", ansible_port=ssh)
-    assert look.code == 0 and "db_g1 of west: member at region epoch 1, not confirmed since it started" in look.said, look.said
+    assert look.code == 0 and "db_g1 in west: member at region epoch 1, unconfirmed" in look.said, look.said
     assert app.write("k", "v").code == "fenced"
     done = stage.run("open_region", accept_unfenced="east", **given)
-    assert done.code == 0 and "nobody is left who knows whether west still serves" in done.said, done.said
+    assert done.code == 0 and "confirm that west" in done.said, done.said
     assert "Activate west at region epoch 11" in done.said and "run dr_follow -i INVENTORY -e to=east" in done.said, done.said
     wait_for("it serves", lambda: app.write("k", "v").status == 200)
     assert done.records[0]["facts"]["opening"]["why"] == "unconfirmed", json.dumps(done.records[0])

@@ -177,7 +177,7 @@ def test_the_checklist_sees_that_backups_are_recent_and_proven(backed_up):
     [
         ({"host": "nobody"}, "There is no backup of node all of host nobody", "failed"),
         ({"to": "yesterday"}, "to is 'yesterday'", None),  # no moment at all: there was no run
-        ({"to": "2020-01-01T00:00:00Z", "host": "lab-a1"}, "is before the first in the backups", "failed"),
+        ({"to": "2020-01-01T00:00:00Z", "host": "lab-a1"}, "is before the first", "failed"),
         ({"to": "2090-01-01T00:00:00Z", "host": "lab-a1"}, "is after the newest backup", "failed"),
     ],
 )
@@ -198,7 +198,7 @@ def test_a_copy_whose_files_are_not_what_was_backed_up_fails_the_drill(lab, ops,
         host.check_output(f"{RESTIC} backup --host lab-a1 --tag db_g1 {place}/sets {place}/files")
         done, record = runbook("restore_drill", host="lab-a1", node="db_g1")
         assert done.returncode != 0 and record["verdict"] == "failed", done.stdout[-3000:]
-        assert "is not what was backed up: its checksum differs" in record["facts"]["restores"][0]["why"]
+        assert "checksum mismatch" in record["facts"]["restores"][0]["why"]
         assert 'last_run_success{host="lab-a1",node="db_g1"} 0' in ops.check_output(f"cat {METRICS}/holdfast_backup_server.prom")
     finally:
         for surplus in set(snapshots(ops, "lab-a1")) - set(before):

@@ -45,11 +45,11 @@ def test_data_that_does_not_agree_is_healed(lab):
     until("it is not taken for something on its way", 60, lambda: json.loads(compare.run("holdfast compare --json").stdout)["differ"] == 2)
     with load(lab):
         said = passed("heal_data", confirm="east")
-    assert "2 keys of" in said and "not alike" in said, said[-4000:]
+    assert "2 keys of" in said and "differ on" in said, said[-4000:]
     assert redis(lab, "lab-c1", f"hget cp:{key} v") == "right"
     assert len({redis(lab, name, f"hget ap:{key} v") for name in EAST}) == 1
     said = passed("heal_data")
-    assert "are alike on the 3 nodes of east" in said, said[-4000:]
+    assert "are identical on the 3 nodes of east" in said, said[-4000:]
 
 
 #: Five writes a second for what the node's container does; and every other packet of another host is lost.
@@ -94,7 +94,7 @@ def test_a_slow_node_is_found_taken_out_and_in_again(lab):
         passed("find_slow", out=part, confirm=part)
         assert host.run("docker inspect --format '{{.State.Running}}' db_g2").stdout.strip() == "false"
         done, _ = runbook("find_slow", out="lab-a1/db_g1", confirm="lab-a1/db_g1")
-        assert done.returncode != 0 and "no majority" in " ".join(done.stdout.split()), done.stdout[-3000:]
+        assert done.returncode != 0 and "no quorum" in " ".join(done.stdout.split()), done.stdout[-3000:]
         passed("find_slow", back=part, confirm=part)
     assert region_status(lab, "lab-a1")["nodes"]["db_g2"]["state"] == "member"
 

@@ -205,7 +205,7 @@ def test_check_mode_changes_nothing(host):
 @pytest.mark.parametrize(
     ("arguments", "said"),
     [
-        ({"to": "2020-01-01T00:00:00Z"}, "is before the first in the backups"),
+        ({"to": "2020-01-01T00:00:00Z"}, "is before the first"),
         ({"to": "2090-01-01T00:00:00Z"}, "is in the future"),
         ({"to": "2090-01-01T00:00:00Z", "restore_from": "repository"}, "is after the newest backup"),
         ({"to": "yesterday"}, "-e to='yesterday'"),

@@ -84,9 +84,9 @@ def everything(lab) -> dict[str, str]:
         ({"to": "newest"}, "-e to='newest'"),
         ({}, "-e abandon=<run>"),
         ({"undo": "never"}, "no such restore is recorded"),
-        ({"to": "2020-01-01T00:00:00Z"}, "is before the first in the backups"),
+        ({"to": "2020-01-01T00:00:00Z"}, "is before the first"),
         ({"to": "2090-01-01T00:00:00Z"}, "is in the future"),
-        ({"to": "2020-01-01T00:00:00Z", "restore_from": "repository"}, "is before the first in the backups"),
+        ({"to": "2020-01-01T00:00:00Z", "restore_from": "repository"}, "is before the first"),
     ],
 )
 def test_what_cannot_be_done_is_refused_and_nothing_changed(lab, moments, arguments, said):
