@@ -6,7 +6,8 @@ from collections.abc import Callable
 from typing import Any
 from wsgiref.types import StartResponse, WSGIEnvironment
 
-from flask import Flask, Response, g, jsonify, request
+from flask import Flask, g, jsonify, request
+from flask import Response as FlaskResponse
 from flask.typing import ResponseReturnValue
 from werkzeug.exceptions import HTTPException
 from werkzeug.middleware.proxy_fix import ProxyFix
@@ -17,7 +18,7 @@ from ..telemetry.logs import LOG
 from ..telemetry.metrics import CONTENT_TYPE
 from . import auth, breakers, readiness
 from .openapi import document
-from .operations import OPERATIONS, Answered, Asked, Operations, failed
+from .operations import OPERATIONS, Operations, Request, Response, failed
 from .runtime import Runtime
 
 #: Endpoints for which a request is identified and counted here. The others are open, or `operations` do it.
@@ -78,7 +79,7 @@ def _install_routes(app: Flask, runtime: Runtime, operations: Operations) -> Non
 
     @app.get("/metrics", **options)
     def metrics() -> ResponseReturnValue:
-        return Response(runtime.metrics.exposition(), content_type=CONTENT_TYPE)
+        return FlaskResponse(runtime.metrics.exposition(), content_type=CONTENT_TYPE)
 
     @app.get("/circuit-breaker", **options)
     def circuit_breaker() -> ResponseReturnValue:
@@ -98,23 +99,23 @@ def _install_routes(app: Flask, runtime: Runtime, operations: Operations) -> Non
 
     @app.get("/read", **options)
     def read() -> ResponseReturnValue:
-        return _answered(operations)
+        return _handle(operations)
 
     @app.post("/write", **options)
     def write() -> ResponseReturnValue:
-        return _answered(operations)
+        return _handle(operations)
 
     @app.delete("/write", **options)
     def delete() -> ResponseReturnValue:
-        return _answered(operations)
+        return _handle(operations)
 
 
-def _answered(operations: Operations) -> Response:
+def _handle(operations: Operations) -> FlaskResponse:
     """By /read and /write as RawPath has left them. A body without a length is chunked or empty."""
     environ = request.environ
     length = environ.get("CONTENT_LENGTH") or ""
     chunked = "HTTP_TRANSFER_ENCODING" in environ
-    asked = Asked(
+    incoming = Request(
         OPERATIONS[environ["REQUEST_METHOD"], environ["PATH_INFO"][1:]],
         environ["holdfast.segments"],
         client_address(),
@@ -124,18 +125,18 @@ def _answered(operations: Operations) -> Response:
         environ["RAW_URI"],
         environ["gunicorn.socket"],
     )
-    return _response(operations.answer(asked))
+    return _response(operations.answer(incoming))
 
 
-def _response(done: Answered) -> Response:
-    return Response(done.body, done.status, done.headers)
+def _response(done: Response) -> FlaskResponse:
+    return FlaskResponse(done.body, done.status, done.headers)
 
 
 def _install_endings(app: Flask, runtime: Runtime) -> None:
     mode = runtime.settings.mode
 
     @app.errorhandler(ServiceError)
-    def refused(error: ServiceError) -> Response:
+    def refused(error: ServiceError) -> FlaskResponse:
         return _response(failed(mode, error))
 
     @app.errorhandler(HTTPException)
@@ -153,7 +154,7 @@ def _install_endings(app: Flask, runtime: Runtime) -> None:
         return refused(Internal("unexpected error; see UNEXPECTED_ERROR in the service log"))
 
     @app.after_request
-    def never_cached(response: Response) -> Response:
+    def never_cached(response: FlaskResponse) -> FlaskResponse:
         response.headers.setdefault("Cache-Control", "no-store")
         return response
 

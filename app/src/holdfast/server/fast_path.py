@@ -18,7 +18,7 @@ from ..keys import raw_segments
 
 if TYPE_CHECKING:
     from .connection import Connection
-    from .operations import Answered, Operations
+    from .operations import Operations, Response
     from .runtime import Runtime
 
 MAX_LINE, MAX_HEAD, MAX_HEADERS = 4096, 8192, 40
@@ -67,12 +67,12 @@ def simple(data: bytes) -> Head | None:
     return Head(method, target, headers, match.end(), int(length), connection == "keep-alive")
 
 
-def answers(runtime: Runtime, operations: Operations) -> Callable[[Head, bytes, str, Connection], Answered]:
+def answers(runtime: Runtime, operations: Operations) -> Callable[[Head, bytes, str, Connection], Response]:
     """What answers a simple request: its head, its whole body, the peer's address, and its connection."""
     # Here, as the worker reads this module before it has patched the standard library.
     from werkzeug.http import parse_list_header
 
-    from .operations import OPERATIONS, Asked
+    from .operations import OPERATIONS, Request
     from .readiness import ROUTES
 
     trusted_proxies = runtime.settings.trusted_proxy_count
@@ -82,7 +82,7 @@ def answers(runtime: Runtime, operations: Operations) -> Callable[[Head, bytes, 
         values = [header] if header.replace(".", "").isalnum() else parse_list_header(header)
         return (values[-trusted_proxies] or peer) if len(values) >= trusted_proxies else peer
 
-    def answer(head: Head, body: bytes, peer: str, connection: Connection) -> Answered:
+    def answer(head: Head, body: bytes, peer: str, connection: Connection) -> Response:
         if head.target in ROUTES:
             return ROUTES[head.target](runtime)
         segments = raw_segments(head.target)
@@ -91,7 +91,7 @@ def answers(runtime: Runtime, operations: Operations) -> Callable[[Head, bytes, 
             peer = client(forwarded, peer)
         operation = OPERATIONS[head.method, segments[0]]
         return operations.answer(
-            Asked(
+            Request(
                 operation,
                 segments[1:],
                 peer,

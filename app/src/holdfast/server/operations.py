@@ -53,7 +53,7 @@ _json = json.JSONEncoder(separators=(",", ":")).encode
 
 
 @dataclass(slots=True)
-class Asked:
+class Request:
     """A request. ``segments``: the still-encoded path after /read or /write. ``header`` takes a lower-case name.
 
     ``address``: what the trusted proxies saw. ``length`` is the declared size of the body, None if it is chunked;
@@ -71,7 +71,7 @@ class Asked:
 
 
 @dataclass(slots=True)
-class Answered:
+class Response:
     """An answer. ``headers`` lack Content-Length only."""
 
     status: int
@@ -145,65 +145,65 @@ class Operations:
             "app_requests_running", "Operations in progress in this worker.", lambda: float(self._slots.held)
         )
 
-    def answer(self, asked: Asked) -> Answered:
+    def answer(self, request: Request) -> Response:
         """Never raises: whatever goes wrong becomes an answer of the contract."""
         started = time.perf_counter()
         if self._output is not None and not self._output.ready(self._wait):
-            return self._unaudited(asked, started)
+            return self._unaudited(request, started)
         noted = _Noted()
         try:
-            code, answered = "success", self._serve(asked, noted)
+            code, response = "success", self._serve(request, noted)
         except ServiceError as error:
-            code, answered = error.code, failed(self._mode, error)
+            code, response = error.code, failed(self._mode, error)
         except _Busy:
             busy = (NoQuorum if self._mode == "cp" else Unavailable)("too many concurrent requests; not executed")
-            code, answered = busy.code, failed(self._mode, busy.because(OVERLOADED))
+            code, response = busy.code, failed(self._mode, busy.because(OVERLOADED))
         except Exception as problem:
-            LOG.error("UNEXPECTED_ERROR", exc_info=problem, extra={"fields": {"endpoint": asked.operation}})
+            LOG.error("UNEXPECTED_ERROR", exc_info=problem, extra={"fields": {"endpoint": request.operation}})
             unexpected = Internal("unexpected error; see UNEXPECTED_ERROR in the service log")
-            code, answered = unexpected.code, failed(self._mode, unexpected)
+            code, response = unexpected.code, failed(self._mode, unexpected)
         noted.ended = True
         if noted.needs:
             self._work.release(noted)
-        self._runtime.metrics.request(asked.operation, code, time.perf_counter() - started)
-        self._audit(asked, noted, code, answered.status)
-        return answered
+        self._runtime.metrics.request(request.operation, code, time.perf_counter() - started)
+        self._audit(request, noted, code, response.status)
+        return response
 
-    def _unaudited(self, asked: Asked, started: float) -> Answered:
+    def _unaudited(self, request: Request, started: float) -> Response:
         """Refuse before anything is looked at. There is no audit line of it: LOG_RESUMED says how many there were."""
         error = Unavailable("this instance's audit log is blocked; the request was not executed")
-        self._runtime.metrics.request(asked.operation, error.code, time.perf_counter() - started)
+        self._runtime.metrics.request(request.operation, error.code, time.perf_counter() - started)
         return failed(self._mode, error)
 
-    def _serve(self, asked: Asked, noted: _Noted) -> Answered:
-        noted.token = self.tokens.identify(asked.header("authorization"))
-        self.check(noted.token, asked.address)
-        auth.require(noted.token, "read" if asked.operation == "read" else "write")
-        key = self._key(asked, noted)
-        if asked.operation == "read":
-            return self._read_within_budget(asked, noted, key)
-        value = self._value(asked, noted)
-        refuse_unsupported(asked.target, asked.header, len(asked.segments) == 2, value == "")
+    def _serve(self, request: Request, noted: _Noted) -> Response:
+        noted.token = self.tokens.identify(request.header("authorization"))
+        self.check(noted.token, request.address)
+        auth.require(noted.token, "read" if request.operation == "read" else "write")
+        key = self._key(request, noted)
+        if request.operation == "read":
+            return self._read_within_budget(request, noted, key)
+        value = self._value(request, noted)
+        refuse_unsupported(request.target, request.header, len(request.segments) == 2, value == "")
         with self._slots:
-            return in_json(200, *self._write(asked, noted, key, value))
+            return in_json(200, *self._write(request, noted, key, value))
 
-    def _read_within_budget(self, asked: Asked, noted: _Noted, key: str) -> Answered:
+    def _read_within_budget(self, request: Request, noted: _Noted, key: str) -> Response:
         """A value's size is known only once it has been read. If there is no room for it, it is dropped, and read again
         when there is."""
         deadline = time.monotonic() + self._wait
         for _attempt in range(3):  # once for each budget, and once with both
             try:
                 with self._slots:
-                    answered = in_json(200, *self._read(asked, key, partial(self._admit, noted)))
+                    response = in_json(200, *self._read(request, key, partial(self._admit, noted)))
             except NoRoom:
                 pass
             else:
-                size = len(answered.body)
-                if size <= SMALL_BYTES or self.transfers.take(asked.connection, size):
-                    return answered
-                del answered
+                size = len(response.body)
+                if size <= SMALL_BYTES or self.transfers.take(request.connection, size):
+                    return response
+                del response
                 self._work.release(noted)
-                if not self.transfers.wait(asked.connection, size, deadline):
+                if not self.transfers.wait(request.connection, size, deadline):
                     break
             if not self._work.wait(noted, noted.needs, deadline):
                 break
@@ -216,7 +216,7 @@ class Operations:
         noted.needs = max(noted.needs, size * self._copies)
         return not noted.ended and self._work.take(noted, noted.needs)
 
-    def _read(self, asked: Asked, key: str, admit: Admit) -> tuple[dict[str, Any], list[tuple[str, str]]]:
+    def _read(self, request: Request, key: str, admit: Admit) -> tuple[dict[str, Any], list[tuple[str, str]]]:
         cp = self._runtime.cp
         body = self._about(key)
         if cp is not None:
@@ -224,7 +224,7 @@ class Operations:
             body |= {"value": got.value, "version": got.version, "staleness_ms": 0, "stale": False}
             return body | {"source": "majority"}, usual_headers()
         sessions = self._runtime.http_sessions()
-        answer, more = sessions.read(key, asked.header("x-session-token"), asked.header("cookie"), admit)
+        answer, more = sessions.read(key, request.header("x-session-token"), request.header("cookie"), admit)
         require_found(answer)
         body |= {"value": answer.value, "version": answer.version, "staleness_ms": answer.staleness_ms}
         body |= {"stale": answer.stale, "source": answer.source}
@@ -233,7 +233,7 @@ class Operations:
         return body, [*usual_headers(), *more]
 
     def _write(
-        self, asked: Asked, noted: _Noted, key: str, value: str | None
+        self, request: Request, noted: _Noted, key: str, value: str | None
     ) -> tuple[dict[str, Any], list[tuple[str, str]]]:
         """Write or (None) delete, in the instance's mode."""
         cp = self._runtime.cp
@@ -242,26 +242,26 @@ class Operations:
             noted.version = done.version
             return self._about(key) | {"version": done.version, "acks": list(done.acks)}, usual_headers()
         sessions = self._runtime.http_sessions()
-        written, more = sessions.write(key, value, asked.header("x-session-token"), asked.header("cookie"))
+        written, more = sessions.write(key, value, request.header("x-session-token"), request.header("cookie"))
         noted.version = written.version
         return self._about(key) | {"version": written.version, "acks": list(written.acks)}, [*usual_headers(), *more]
 
     def _about(self, key: str) -> dict[str, Any]:
         return {"status": "SUCCESS", "mode": self._mode, "key": key}
 
-    def _key(self, asked: Asked, noted: _Noted) -> str:
-        segments = asked.segments
+    def _key(self, request: Request, noted: _Noted) -> str:
+        segments = request.segments
         if not segments:
             raise BadKey("the path has no key")
-        if len(segments) > (2 if asked.operation == "write" else 1):
+        if len(segments) > (2 if request.operation == "write" else 1):
             raise NotFound("no such path (encode a slash in a key or value as %2F)")
         noted.key = key = decode_key(segments[0])
         return key
 
-    def _value(self, asked: Asked, noted: _Noted) -> str | None:
+    def _value(self, request: Request, noted: _Noted) -> str | None:
         """None for a delete."""
-        body = self._body(asked)
-        if asked.operation == "delete":
+        body = self._body(request)
+        if request.operation == "delete":
             if body.strip() not in (b"", b"{}", b"null"):  # what some clients send for no body
                 raise BadRequest("nothing was deleted: a delete takes no body, and there are no conditional deletes")
             return None
@@ -269,30 +269,30 @@ class Operations:
             noted.needs = len(body) * self._copies
             if not self._work.wait(noted, noted.needs, time.monotonic() + self._wait):
                 raise _overloaded()
-        if len(asked.segments) == 1:
+        if len(request.segments) == 1:
             return decode_body_value(body, self._max)
         if body:
             raise BadValue("both the path and the body contain a value: send only one")
-        return decode_path_value(asked.segments[1], self._max)
+        return decode_path_value(request.segments[1], self._max)
 
-    def _body(self, asked: Asked) -> bytes:
+    def _body(self, request: Request) -> bytes:
         """The whole body. A body that was cut off on its way is refused, never stored."""
-        if asked.length is not None and asked.length > self._max:
+        if request.length is not None and request.length > self._max:
             raise TooLarge(f"a value must be at most {self._max} bytes long")
         # A chunked body counts as the largest value once it has proved not to be small.
-        body = _receive(asked, min(SMALL_BYTES, self._max) + 1) if asked.length is None else b""
-        size = asked.length if asked.length is not None else self._max if len(body) > SMALL_BYTES else 0
-        if size > SMALL_BYTES and not self.transfers.wait(asked.connection, size, time.monotonic() + self._wait):
+        body = _receive(request, min(SMALL_BYTES, self._max) + 1) if request.length is None else b""
+        size = request.length if request.length is not None else self._max if len(body) > SMALL_BYTES else 0
+        if size > SMALL_BYTES and not self.transfers.wait(request.connection, size, time.monotonic() + self._wait):
             raise _overloaded()
         if size:
-            body += _receive(asked, self._max + 1 - len(body))
+            body += _receive(request, self._max + 1 - len(body))
         if len(body) > self._max:
             raise TooLarge(f"a value must be at most {self._max} bytes long")
-        if asked.length is not None and len(body) != asked.length:
+        if request.length is not None and len(body) != request.length:
             raise BadRequest("the body is shorter than its Content-Length")
         return body
 
-    def _audit(self, asked: Asked, noted: _Noted, status: str, http_status: int) -> None:
+    def _audit(self, request: Request, noted: _Noted, status: str, http_status: int) -> None:
         prefix = _EVENTS[self._mode]
         if status == "unauthorized":
             name = "AUTHENTICATION_FAILURE"
@@ -300,7 +300,7 @@ class Operations:
             name = "AUTHORIZATION_FAILURE"
         elif status == "rate_limited":
             name = "RATE_LIMITED"
-        elif asked.operation == "read":
+        elif request.operation == "read":
             name = f"{prefix}_READ"
         elif status == "success":
             name = f"{prefix}_COMMIT"
@@ -309,18 +309,18 @@ class Operations:
         self._runtime.audit.request(
             name,
             key=noted.key,
-            client=asked.address,
+            client=request.address,
             actor=noted.token.name if noted.token is not None else None,
-            operation=asked.operation,
+            operation=request.operation,
             outcome=status,
             http_status=http_status,
             version=noted.version,
         )
 
 
-def _receive(asked: Asked, most: int) -> bytes:
+def _receive(request: Request, most: int) -> bytes:
     try:
-        return asked.body(most)
+        return request.body(most)
     except Exception as problem:  # whatever kind of error this server's reader has for broken chunks
         raise BadRequest("the body could not be read") from problem
 
@@ -329,8 +329,8 @@ def _overloaded() -> ServiceError:
     return Unavailable("too many large values are in transit at once; nothing was written").because(OVERLOADED)
 
 
-def in_json(status: int, fields: dict[str, Any], headers: list[tuple[str, str]]) -> Answered:
-    return Answered(status, headers, (_json(fields) + "\n").encode())
+def in_json(status: int, fields: dict[str, Any], headers: list[tuple[str, str]]) -> Response:
+    return Response(status, headers, (_json(fields) + "\n").encode())
 
 
 def usual_headers() -> list[tuple[str, str]]:
@@ -342,7 +342,7 @@ def failure(mode: str, error: ServiceError) -> dict[str, Any]:
     return {"status": "FAILURE", "mode": mode, "error": {"code": error.code, "message": error.message}, **error.details}
 
 
-def failed(mode: str, error: ServiceError) -> Answered:
+def failed(mode: str, error: ServiceError) -> Response:
     """The whole answer that an error becomes."""
     headers = usual_headers()
     if error.retry_after is not None:

@@ -6,11 +6,11 @@ from collections.abc import Callable
 from typing import Any
 
 from ..errors import STORE_FULL
-from .operations import Answered, in_json, usual_headers
+from .operations import Response, in_json, usual_headers
 from .runtime import Runtime
 
 
-def ready(runtime: Runtime) -> Answered:
+def ready(runtime: Runtime) -> Response:
     settings, reason = runtime.settings, runtime.not_ready()
     about: dict[str, Any] = {"mode": settings.mode, "zone": settings.zone, "version": settings.version}
     # A full store stays ready: edges must go on sending it reads, and the deletes that make room.
@@ -23,8 +23,8 @@ def ready(runtime: Runtime) -> Answered:
     return in_json(503, {"status": "NOT_READY", **about, "reason": reason}, [*usual_headers(), ("Retry-After", "1")])
 
 
-def live(_runtime: Runtime) -> Answered:
+def live(_runtime: Runtime) -> Response:
     return in_json(200, {"status": "LIVE"}, usual_headers())
 
 
-ROUTES: dict[str, Callable[[Runtime], Answered]] = {"/health": ready, "/health/live": live}
+ROUTES: dict[str, Callable[[Runtime], Response]] = {"/health": ready, "/health/live": live}
