@@ -81,7 +81,7 @@ def test_another_nodes_directory_or_answers_are_refused(tmp_path: Path):
     facts.refuse_other("db_g1", tmp_path)
     (tmp_path / ".node-id").write_text("db_g1\n")
     facts.refuse_other("db_g1", tmp_path)
-    with pytest.raises(Refused, match="db_g2 .* db_g1.*NODES"):
+    with pytest.raises(Refused, match=r"db_g2 .* db_g1.*NODES"):
         facts.refuse_other("db_g2", tmp_path / "none")
     (tmp_path / ".node-id").write_text("db_g2\n")
     with pytest.raises(Refused, match="belongs to db_g2"):

@@ -172,8 +172,8 @@ def test_the_index_lists_all_newest_first_also_the_broken(tmp_path: Path) -> Non
     page = Page(source)
     page.check()
     table = page.shown[page.shown.index("All runs") :]
-    order = ["20260307T100000Z-dr_failover", "20260306T100000Z-dr_failover", "not evaluated", "not a drill", "3 Mar 2026",
-             "✗ failed", "1 Mar 2026"]  # fmt: skip
+    order = ["20260307T100000Z-dr_failover", "20260306T100000Z-dr_failover", "not evaluated", "not a drill",
+             "3 Mar 2026", "✗ failed", "1 Mar 2026"]  # fmt: skip
     places = [table.index(words) for words in order]
     assert places == sorted(places)
     assert "record.json is missing" in table

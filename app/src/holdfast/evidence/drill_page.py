@@ -115,7 +115,7 @@ def _limit(name: str, words: str, value: float | None, limit: float | None) -> H
         return None
     good = met(value, limit)
     sign = "✓ met" if good else "✗ missed"
-    return tag("p", f"{name}: ≤ {words} ", tag("span", sign, class_="met" if good else "missed"))
+    return tag("p", f"{name} ≤ {words} ", tag("span", sign, class_="met" if good else "missed"))
 
 
 def _bar(value: float, target: float | None, aim: float | None) -> Html | None:
