@@ -130,7 +130,7 @@ def test_a_key_is_shown_as_it_was_and_written_back_as_an_ordinary_write(
     many = east.stores["db_g1"].run(
         "extract", "--directory", made["db_g1"], "--face", face, "--prefix=", "--max-keys=2"
     )
-    assert many.refused("more than 2 keys")
+    assert many.refused(f"more than 2 {face} keys")
 
 
 def test_what_a_majority_had_is_taken_from_whoever_has_it_and_a_deleted_key_stays_as_it_is(

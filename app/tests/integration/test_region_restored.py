@@ -147,7 +147,7 @@ def test_the_data_of_before_can_be_put_back(east: Restorable) -> None:
         east.take_back(name)
     assert east.states() == ["fenced", "recovering", "fenced"]
     code, _told, words = east.region("adopt", "--epoch", "5", "--fenced-at", "4")
-    assert (code, "fenced at 2, not fenced at 4" in words) == (6, True), words
+    assert (code, "epoch 2, not fenced at 4" in words) == (6, True), words
     east.adopt(5, "--fenced-at", "2")
     serve_again(cp, ap)
     for app in (cp, ap):
@@ -196,7 +196,7 @@ def test_what_was_not_put_back_is_refused_and_nothing_is_changed(east: Restorabl
     code, _told, words = east.region("adopt", "--epoch", "3", *to)
     assert (code, "db_g1 was not restored (member at epoch 1)" in words) == (6, True), words
     code, _told, words = east.region("adopt", "--epoch", "1", *to)
-    assert (code, "use 2 or more" in words) == (6, True), words
+    assert (code, "use 2 or higher" in words) == (6, True), words
     assert [east.guard(n) for n in NAMES] == before
     east.fence(2)
     for name in ("db_g1", "db_g2"):

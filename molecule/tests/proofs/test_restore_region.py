@@ -130,7 +130,7 @@ def test_keys_are_shown_and_written_back_by_ordinary_writes(lab, moments):
     done, _ = runbook("restore_key", face="cp", prefix="", to=to)
     assert done.returncode != 0
     done, _ = runbook("restore_key", face="cp", prefix="backed-up-", to=to, max_keys="10")
-    assert done.returncode != 0 and "more than 10 keys" in " ".join(done.stdout.split()), done.stdout[-3000:]
+    assert done.returncode != 0 and "more than 10 cp keys" in " ".join(done.stdout.split()), done.stdout[-3000:]
 
 
 def test_a_region_goes_back_to_one_moment_also_when_the_run_is_killed_and_forth_again(lab, moments):
