@@ -16,6 +16,7 @@ STATE = Path(os.environ.get("HOLDFAST_LAB_STATE", "/var/lib/holdfast-lab")).abso
 OWNER = STATE if INSTALLED else ROOT
 #: The lab's command as people type it: whole where installed, as sudo has a PATH of its own.
 LAB = f"{VENV}/bin/holdfast-deploy lab" if INSTALLED else "bin/lab"
+DEPLOY = f"{VENV}/bin/holdfast-deploy" if INSTALLED else "bin/holdfast-deploy"
 LOGS = STATE / "log"
 SECRETS = STATE / "secrets"
 TOKENS = STATE / "tokens"

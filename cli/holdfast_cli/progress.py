@@ -30,12 +30,13 @@ class Problem(Exception):
 def answered(command: Callable[[], int]) -> int:
     """The exit code of a command, whose Problem is printed."""
     try:
-        code = command()
-        sys.stdout.flush()
-        return code
-    except Problem as problem:
-        print(f"Cause: {problem.cause}\nCure:  {problem.cure}")
-        return problem.code
+        try:
+            return command()
+        except Problem as problem:
+            print(f"Cause: {problem.cause}\nCure:  {problem.cure}")
+            return problem.code
+        finally:
+            sys.stdout.flush()
     except BrokenPipeError:  # whoever read our output has had enough, as in `bin/lab status | head -1`
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
         return 141

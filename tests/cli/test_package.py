@@ -108,6 +108,11 @@ def test_records_of_runbooks_name_its_version(deploy):
     assert (deploy.place / f"holdfast_deploy-{said}.dist-info").is_dir()
 
 
+@pytest.mark.parametrize("typed", ["--version", "lab --version"])
+def test_it_prints_its_version(deploy, typed):
+    assert (deploy.place / f"holdfast_deploy-{deploy(*typed.split()).split()[1]}.dist-info").is_dir()
+
+
 def test_it_says_where_it_is(deploy):
     assert deploy("where").strip() == str(deploy.place / "holdfast_deploy")
 

@@ -1,5 +1,7 @@
 """The command holdfast-deploy: playbooks, runbooks and the lab, from any folder."""
 
+import argparse
+import itertools
 import os
 import re
 import shlex
@@ -11,28 +13,35 @@ from typing import NoReturn
 from .. import paths
 from ..playbook import COLLECTIONS, ansible
 from ..progress import Problem, answered
+from ..version import version
 from . import extra_vars, init, site
 
 NAME = "holdfast-deploy" if paths.INSTALLED else "bin/holdfast-deploy"
-USAGE = f"""Deploys Holdfast, a replicated key-value service, onto Debian hosts.
+COMMANDS = {
+    "init": "create an inventory, prompting for hosts, networks and the backup target: init FOLDER",
+    "site": "deploy everything, then test a write and a read through every zone: site -i INVENTORY",
+    "run": "run a runbook: run RUNBOOK -i INVENTORY ...; without options, describe it",
+    "lab": "try Holdfast on five containers on this machine; see lab --help",
+    "vault-password": "print the path of the vault password file, creating the file if needed",
+    "where": "print the directory that contains the playbooks, runbooks and roles",
+}
+NOTES = """Any playbook is also a command: %(prog)s health -i INVENTORY
 
-Usage: {NAME} COMMAND ...
+{playbooks}
+{runbooks}
 
-  init FOLDER                ask for what only you know, and write an inventory of one file
-  vault-password             print where the vault's password is; make one the first time
-  site -i FOLDER             deploy it all: makes what is missing, asks for what only you know, ends with a key through every zone
-  PLAYBOOK -i FOLDER ...     run any playbook on the hosts of that inventory
-  run RUNBOOK                print what a runbook is for. Read it first
-  run RUNBOOK -i FOLDER ...  run it
-  lab                        try it: five hosts as containers on this machine. lab --help says more
-  where                      print the folder that holds playbooks, runbooks and roles
+Options after a playbook or runbook go to ansible-playbook unchanged: --check, --diff, --limit HOST,
+-e NAME=VALUE. ANSIBLE_* variables apply; your own ansible.cfg does not.
 
-{{names}}
+site generates missing secrets and prompts for unknown SSH host keys (--accept-host-keys skips that)
+and the sudo password. With options other than -i and -e it shows Ansible's own output."""
+RUN_NOTES = """{runbooks}
 
-What follows a name goes to ansible-playbook as it is: --check, --diff, --limit HOST, -e NAME=VALUE.
-Quote a value with spaces twice: -e 'reason="east lost power"'. A runbook's reason and key are literal text, never templates.
-With other options than -i and -e, site is Ansible's own output too. --accept-host-keys takes new hosts' SSH keys without a question.
-Variables ANSIBLE_* count, and what the inventory says. An ansible.cfg of yours does not."""
+Prints a line for each phase, then the result. Ansible's output goes to a log, or to the terminal
+with -v or --diff. --check is a dry run. The exit code is that of ansible-playbook.
+
+Quote a value that has spaces twice: -e 'reason="east lost power"'. A reason or a key is literal
+text, never a template."""
 
 #: Where bin/vault-password makes the vault's password if the user names no other place.
 PASSWORD = Path.home() / ".holdfast-vault-password"
@@ -41,37 +50,69 @@ LOOKS = {"--help", "-h", "--version", "--syntax-check", "--list-hosts", "--list-
 
 
 def main() -> int:
-    command, *rest = sys.argv[1:] or ["--help"]
-    return answered(lambda: _run(command, rest))
+    return answered(lambda: _run(sys.argv[1:] or ["help"]))
 
 
-def _run(command: str, rest: list[str]) -> int:
-    if command in ("-h", "--help", "help"):
-        named = (f"{folder.capitalize()}: {_listed(folder)}" for folder in ("playbooks", "runbooks"))
-        print(USAGE.format(names="\n".join(textwrap.fill(line, 100, subsequent_indent="  ") for line in named)))
-    elif command == "where":
+def _parser() -> argparse.ArgumentParser:
+    listed = {folder: textwrap.fill(f"{folder}: {_listed(folder)}", 100, subsequent_indent="  ") for folder in ("playbooks", "runbooks")}
+    parser = argparse.ArgumentParser(
+        NAME,
+        description="Deploy and operate Holdfast, a replicated key-value service, on Debian hosts.",
+        epilog=NOTES.format(**listed),
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+    )
+    parser.add_argument("--version", action="store_true", help="show the version and exit")
+    commands = parser.add_subparsers(title="commands", dest="command", metavar="COMMAND")
+    for name, text in COMMANDS.items():
+        commands.add_parser(name, help=text, formatter_class=argparse.RawDescriptionHelpFormatter)
+    run = commands.choices["run"]
+    run.usage, run.epilog = "%(prog)s RUNBOOK [-i INVENTORY -e NAME=VALUE ...]", RUN_NOTES.format(**listed)
+    run.add_argument("runbook", nargs="?", default="", metavar="RUNBOOK", help="without options, print when and how to use it")
+    return parser
+
+
+def _run(words: list[str]) -> int:
+    """Only the command and the runbook's name are parsed here: the rest belongs to the program that runs next."""
+    if words[0] == "help":
+        words = ["--help"]
+    elif words[0].startswith("runbooks/"):
+        words = ["run", *words]
+    if words[0] not in (*COMMANDS, "-h", "--help", "--version"):
+        return _playbook(words[0], words[1:])
+    own = 2 if words[0] == "run" else 1
+    given, rest = _parser().parse_known_args(words[:own])[0], words[own:]
+    if given.version:
+        print(f"holdfast-deploy {version()}")
+    elif given.command == "where":
         print(paths.ROOT)
-    elif command == "init":
+    elif given.command == "init":
         return init.main(rest, NAME)
-    elif command in ("lab", "vault-password"):
-        _become(paths.ROOT / "bin" / command, rest)
-    elif command == "run" or command.startswith("runbooks/"):
-        name, *rest = (rest or [""]) if command == "run" else [command, *rest]
-        runbook = _file("runbooks", name)
-        if rest:
-            _check_quoting(runbook, rest)
-            _keep_callback()
-            _play(runbook, rest)
-        print(_head(runbook))
+    elif given.command == "site":
+        return _playbook("site", rest)
+    elif given.command == "run":
+        _runbook(given.runbook, rest)
     else:
-        playbook = _file("playbooks", command)
-        _check_inventory(rest)
-        if playbook.stem == "site" and (given := site.understood(rest)):
-            if (code := site.run(given, rest, NAME, os.environ | _environment(rest))) is not None:
-                return code
-            rest = [word for word in rest if word != "--accept-host-keys"]
-        _play(playbook, rest)
+        _become(paths.ROOT / "bin" / given.command, rest)
     return 0
+
+
+def _playbook(name: str, rest: list[str]) -> int:
+    playbook = _file("playbooks", name)
+    _check_inventory(rest)
+    if playbook.stem == "site" and (given := site.understood(rest)):
+        if (code := site.run(given, rest, NAME, os.environ | _environment(rest))) is not None:
+            return code
+        rest = [word for word in rest if word != "--accept-host-keys"]
+    _play(playbook, rest)
+
+
+def _runbook(name: str, rest: list[str]) -> None:
+    runbook = _file("runbooks", name)
+    if rest:
+        _check_quoting(runbook, rest)
+        _keep_callback()
+        _play(runbook, rest)
+    print(_head(runbook))
 
 
 def _names(folder: str) -> list[str]:
@@ -96,13 +137,11 @@ def _file(folder: str, given: str) -> Path:
 
 
 def _head(runbook: Path) -> str:
-    """The comment at its beginning, with the command as it is typed here."""
-    lines = []
-    for line in runbook.read_text().splitlines():
-        if not line.startswith("#"):
-            break
-        lines.append(line[2:])
-    return re.sub(r"ansible-playbook runbooks/(\w+)\.yml", rf"{NAME} run \1", "\n".join(lines))
+    """The runbook's header comment, with commands as they are typed here."""
+    lines = itertools.takewhile(lambda line: line.startswith("#"), runbook.read_text().splitlines())
+    return re.sub(
+        r"(?:ansible-playbook runbooks/|holdfast-deploy run )(\w+)(?:\.yml)?", rf"{NAME} run \1", "\n".join(line[2:] for line in lines)
+    )
 
 
 def _check_inventory(arguments: list[str]) -> None:

@@ -1,43 +1,65 @@
 """The commands of bin/lab."""
 
+import argparse
 import fcntl
 import json
 import os
 import subprocess
 import sys
-from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
 from .. import paths
 from ..paths import LAB
 from ..progress import Problem, Report, answered
+from ..version import version
 from . import edges, hosts, machine, nodes, rollout, secrets_files
 
 #: Of people on the monitors.
 PASSWORD = paths.SECRETS / "monitoring_password"
 
 
-def main(arguments: list[str], usage: str) -> int:
-    command, rest = (arguments[0], arguments[1:]) if arguments else ("up", [])
-    commands: dict[str, Callable[[list[str]], int]] = {"up": up, "create": create, "status": status, "ssh": ssh, "down": down}
+def main(arguments: list[str], description: str) -> int:
     try:
-        return answered(lambda: _run(commands, command, rest, usage))
+        return answered(lambda: _run(arguments or ["up"], description))
     except KeyboardInterrupt:
-        print(f"\nStopped. {LAB} goes on where it was; {LAB} down removes what is there.")
+        print(f"\nInterrupted. Run {LAB} to continue, or {LAB} down to remove the lab.")
         return 130
 
 
-def _run(commands: dict[str, Callable[[list[str]], int]], command: str, rest: list[str], usage: str) -> int:
-    if command in ("-h", "--help", "help"):
-        print(usage.replace("bin/lab", LAB))
+def _run(words: list[str], description: str) -> int:
+    parser = argparse.ArgumentParser(LAB, description=description, add_help=False)
+    parser.add_argument("-h", "--help", action="store_true", help="show this help message and exit")
+    parser.add_argument("--version", action="store_true", help="show the version and exit")
+    commands = parser.add_subparsers(title="commands", metavar="COMMAND")
+    for command, text in {
+        up: "create or repair the lab, then test a write and a read through every zone (default)",
+        create: "create or start the hosts, with their keys and secrets; run no playbook",
+        status: "show the hosts, their state and their addresses",
+        ssh: "open a shell on a host, or run a command there",
+        down: "remove the hosts, network, volumes and secrets, and stop Docker if the lab started it",
+    }.items():
+        commands.add_parser(command.__name__, help=text, description=text, allow_abbrev=False).set_defaults(command=command)
+    commands.choices["status"].add_argument("--json", action="store_true", help="print addresses and credential paths as JSON")
+    commands.choices["down"].add_argument("--any", action="store_true", help="also remove a lab that another checkout created")
+    commands.choices["ssh"].add_argument("host", nargs="?", metavar="HOST", help="for example lab-a1")
+    commands.choices["ssh"].add_argument("remote", nargs="*", metavar="COMMAND", help="passed to ssh unchanged")
+
+    if words[0] in ("-h", "--help", "help"):
+        print(parser.format_help(), end="")
         return 0
-    if command not in commands:
-        print(f"Cause: {LAB} has no command {command!r}\nCure:  {LAB} --help lists them")
-        return 2
-    return commands[command](rest)
+    if words[0] == "--version":
+        print(f"holdfast-deploy {version()}")
+        return 0
+    if words[0] not in commands.choices:
+        raise Problem(f"{LAB} has no command {words[0]!r}", f"choose one of {', '.join(commands.choices)}; see {LAB} --help", code=2)
+    given, unknown = parser.parse_known_args(words[:2] if words[0] == "ssh" else words)
+    given.remote = words[2:]  # argparse would take the remote command's options for ours
+    if unknown:
+        print(f"Warning: ignoring {' '.join(unknown)}; see {LAB} {words[0]} --help", file=sys.stderr)
+    return int(given.command(given))
 
 
-def up(_: list[str]) -> int:
+def up(_: argparse.Namespace) -> int:
     report = _checked_report("up", 10)
     try:
         lab = _create(report)
@@ -56,7 +78,7 @@ def up(_: list[str]) -> int:
     return 0
 
 
-def create(_: list[str]) -> int:
+def create(_: argparse.Namespace) -> int:
     report = _checked_report("create", 7)
     try:
         _create(report)
@@ -105,12 +127,12 @@ def _create(report: Report) -> hosts.Lab:
     return lab
 
 
-def status(rest: list[str]) -> int:
+def status(given: argparse.Namespace) -> int:
     if not machine.engine_answers() or not hosts.owner():
         raise Problem("there is no lab on this machine", f"{LAB} makes one")
     hosts.check_owner()
     lab = hosts.read_inventory()
-    if rest == ["--json"]:
+    if given.json:
         print(json.dumps(_as_json(lab), indent=2))
     else:
         _show(lab)
@@ -160,28 +182,28 @@ Try next:
   {LAB + " down":<{WIDE}} remove it all"""
 
 
-def ssh(rest: list[str]) -> int:
+def ssh(given: argparse.Namespace) -> int:
     if not paths.STATE.exists():
         raise Problem("there is no lab on this machine", f"{LAB} makes one")
     lab = hosts.read_inventory()
-    host = next((h for h in lab.hosts if rest and h.name == rest[0]), None)
+    host = next((h for h in lab.hosts if h.name == given.host), None)
     if host is None:
         raise Problem(
-            f"which host? {' '.join(rest[:1]) or 'none'} is not in the lab",
+            f"the lab has no host {given.host}" if given.host else "no host was given",
             f"{LAB} ssh HOST, with one of {', '.join(h.name for h in lab.hosts)}",
         )
     sys.stdout.flush()
-    return subprocess.call([*hosts.ssh_command(lab, host), *rest[1:]])
+    return subprocess.call([*hosts.ssh_command(lab, host), *given.remote])
 
 
-def down(rest: list[str]) -> int:
+def down(given: argparse.Namespace) -> int:
     if os.geteuid() != 0:
         raise Problem(f"{LAB} down removes containers, and that needs root", f"sudo {LAB} down")
     _lock()
     report = Report("down", 3)
     try:
         with report.step("Remove hosts, volumes and network") as step:
-            step.note = hosts.remove(report, "--any" in rest) if machine.engine_answers() else "no engine"
+            step.note = hosts.remove(report, given.any) if machine.engine_answers() else "no engine"
             machine.restore_overcommit()
         with report.step("Stop the Docker Engine if the lab started it") as step:
             step.note = machine.stop_own_engine(report)
