@@ -26,17 +26,13 @@ author: Holdfast
 
 import atexit
 import contextlib
-import dataclasses
 import datetime
 import functools
 import getpass
-import importlib.metadata
 import json
 import os
 import re
-import shlex
 import socket
-import subprocess
 import sys
 import time
 from pathlib import Path
@@ -47,44 +43,21 @@ from ansible.errors import AnsibleError
 from ansible.plugins.callback import CallbackBase
 from ansible.template import Templar
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+sys.path[:0] = [str(Path(__file__).resolve().parents[2] / folder) for folder in ("plugins", "cli")]
 
 from ansible_patches import require_tested, runbook_gate
 from ansible_patches.runbook_data import custom_stats, load_extra_vars
-from runbook_support import drill_evidence, runbook_arguments, runbook_stop
+from holdfast_cli.version import commit
+from runbook_support import drill_evidence, runbook_arguments, runbook_cleanup, runbook_record, runbook_stop
+from runbook_support.runbook_record import HIDDEN, Phase, Task, now, without_secrets
 
 #: "5 Switch: DNS" is a play of phase 5, titled "Switch".
 PHASE = re.compile(r"(\d+)\.? ([^\s:][^:]*)(?::.*)?")
-#: `prefix`: the beginning of users' keys, as `key` is one.
-SECRET = re.compile(r"password|secret|passphrase|token|key|^prefix$", re.IGNORECASE)
 #: Actions that touch no host: their time is Ansible's own.
 OWN = re.compile(r"(ansible\.builtin\.)?(assert|debug|fail|set_fact|set_stats|meta|add_host|validate_argument_spec|(include|import)_\w+)")
 #: What keeps the lock is no step of the runbook.
 LOCK = "runbook_lock"
-SLOWEST = 5
 OPEN, SWITCH, CLOSE = 1, 5, 8
-ROOT = Path(__file__).resolve().parents[2]
-LIBRARY = ROOT / "roles/evidence/library"
-HIDDEN = "(not recorded)"
-PUT_BACK, PUT_BACK_SECONDS = "put_back.yml", 600
-
-
-def now() -> str:
-    return datetime.datetime.now(datetime.UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")
-
-
-def without_secrets(held: Any, name: str = "") -> Any:
-    if SECRET.search(name) and not isinstance(held, bool):
-        return HIDDEN
-    if isinstance(held, dict):
-        return {str(key): without_secrets(value, str(key)) for key, value in held.items()}
-    return [without_secrets(value) for value in held] if isinstance(held, list) else held
-
-
-def arguments_shown(given: dict[str, Any]) -> dict[str, Any]:
-    """Without secrets, also where one is repeated under another name: what is typed to confirm may be the key itself."""
-    hidden = {str(value) for name, value in given.items() if SECRET.search(name) and not isinstance(value, bool)}
-    return dict(without_secrets({name: HIDDEN if isinstance(value, str) and value in hidden else value for name, value in given.items()}))
 
 
 def host_aliases(playbook: Any) -> dict[str, list[str]]:
@@ -106,67 +79,6 @@ def normalize_arguments(playbook: Any) -> None:
     given.update(runbook_arguments.normalized(given, lambda: host_aliases(playbook)))
 
 
-def commit() -> str:
-    """The checkout's commit, with "-dirty" when tracked files differ from it. Of a package its version, which has the commit in it."""
-    if not (ROOT / ".git").exists():  # Git would tell of whatever repository lies around
-        with contextlib.suppress(importlib.metadata.PackageNotFoundError):
-            return importlib.metadata.version("holdfast-deploy")
-        return "unknown"
-    git = ["git", "-C", str(ROOT), "--no-optional-locks"]
-    with contextlib.suppress(OSError, subprocess.SubprocessError):
-        head = subprocess.run([*git, "rev-parse", "HEAD"], capture_output=True, text=True, check=True, timeout=10).stdout.strip()
-        changed = subprocess.run([*git, "diff", "--quiet", "HEAD"], capture_output=True, check=False, timeout=10).returncode
-        return head + ("-dirty" if changed else "")
-    return "unknown"
-
-
-@dataclasses.dataclass
-class Task:
-    name: str
-    own: bool
-    lock: bool
-    began: float
-    last: float
-    skipped: bool = True
-
-    @property
-    def seconds(self) -> float:
-        return self.last - self.began
-
-
-@dataclasses.dataclass
-class Phase:
-    number: int
-    title: str
-    started: str = dataclasses.field(default_factory=now)
-    began: float = dataclasses.field(default_factory=time.monotonic)
-    ended: str | None = None
-    over: float | None = None
-    #: Whether a task has changed something on a host, or may have when it failed.
-    acted: bool = False
-    tasks: list[Task] = dataclasses.field(default_factory=list)
-
-    def end(self) -> None:
-        if self.over is None:
-            self.ended, self.over = now(), time.monotonic()
-
-    def report(self, failed: bool) -> dict[str, Any]:
-        seconds = (self.over or time.monotonic()) - self.began
-        busy = sum(task.seconds for task in self.tasks if not task.own)
-        slowest = sorted(self.tasks, key=lambda task: task.seconds, reverse=True)[:SLOWEST]
-        return {
-            "number": self.number,
-            "title": self.title,
-            "started": self.started,
-            "ended": self.ended,
-            "result": "failed" if failed else "skipped" if all(task.skipped for task in self.tasks) else "ok",
-            "tasks": len(self.tasks),
-            "seconds": round(seconds, 3),
-            "ansible_seconds": round(max(0.0, seconds - busy), 3),
-            "slowest": [{"task": task.name, "seconds": round(task.seconds, 3)} for task in slowest],
-        }
-
-
 class CallbackModule(CallbackBase):
     """Follows one run; does nothing for playbooks outside a directory named runbooks."""
 
@@ -186,7 +98,7 @@ class CallbackModule(CallbackBase):
         self.wrong: dict[str, list[runbook_stop.Failure]] = {}  # host -> what failed there in this play, or was rescued
         self.away: dict[str, runbook_stop.Failure] = {}  # host -> where it stopped answering
         self.stop: runbook_stop.Stop | None = None  # once a play was not passed
-        self.undo: list[runbook_stop.Undo] = []  # how to take back what the run changes, in the order of the changes
+        self.undo: list[runbook_cleanup.Undo] = []  # how to take back what the run changes, in the order of the changes
         self.locked: dict[str, tuple[bool, str]] = {}  # host with our lock -> whether become is needed there, and the lock's path
         self.metrics: dict[str, Any] = {}  # where the numbers of drills are scraped: hosts, directory, become
         self.closed = self.done = False
@@ -195,9 +107,9 @@ class CallbackModule(CallbackBase):
 
     def v2_playbook_on_start(self, playbook: Any) -> None:
         path = Path(playbook._file_name).resolve()
-        if path.name == PUT_BACK or path.parent.name == "runbooks":
+        if path.name == runbook_cleanup.PLAYBOOK or path.parent.name == "runbooks":
             require_tested()
-        if path.name == PUT_BACK:  # part of the run that wrote it, with the same arguments
+        if path.name == runbook_cleanup.PLAYBOOK:  # part of the run that wrote it, with the same arguments
             normalize_arguments(playbook)
         else:
             os.environ.pop("HOLDFAST_RUN", None)
@@ -219,30 +131,8 @@ class CallbackModule(CallbackBase):
         self.run = {"name": f"{stamp}-{path.stem}", "runbook": path.stem, "operator": operator, "pid": os.getpid(), "gate": True}
         self.run["given"] = sorted(given)
         os.environ["HOLDFAST_RUN"] = json.dumps(self.run)
-        self.record = {
-            "format": 1,
-            "runbook": path.stem,
-            "drill": False,
-            "reason": "",
-            "operator": operator,
-            "git_commit": commit(),
-            "inventory": ", ".join(str(source) for source in context.CLIARGS.get("inventory") or ()),
-            "started": now(),
-            "ended": None,
-            "arguments": arguments_shown(given),
-            "phases": [],
-            "fault": None,
-            "verdict": "interrupted",
-            "failed_phase": None,
-            "failed_task": None,
-            "failed_hosts": [],
-            "stopped": None,
-            "facts": {},
-            "targets": {},
-            "rto_seconds": None,
-            "rpo_seconds": None,
-            "lost_acked_writes": None,
-        }
+        inventory = ", ".join(str(source) for source in context.CLIARGS.get("inventory") or ())
+        self.record = runbook_record.new(path.stem, operator, commit(), inventory, given)
         atexit.register(self._interrupted)
 
     def v2_playbook_on_play_start(self, play: Any) -> None:
@@ -317,32 +207,13 @@ class CallbackModule(CallbackBase):
             phase.number >= SWITCH and phase.acted for phase in self.phases
         )
         undo = [one for one in self.undo if one.always or not begun]
-        left = self._put_back(undo) if undo and self.place else ""
+        left = runbook_cleanup.roll_back(self.place.parent, undo, set(self.away)) if undo and self.place else ""
         state = left or runbook_stop.state(stop, begun, put_back=bool(undo))
         if (self.record["fault"] or {}).get("kind") == "power" and not begun:
             state += " The drill's hosts have no power: have them started (in the lab: bin/lab create, or holdfast-deploy lab create)."
         self.record |= {"failed_phase": stop.title, "failed_hosts": list(stop.failures), "stopped": f"{stop.kept()} {state}"}
         shown = stop.shown()
         self._display.display(f"\n{shown}" if state in shown else f"\n{shown} {state}", color="red")
-
-    def _put_back(self, undo: list[runbook_stop.Undo]) -> str:
-        """By a process of its own, as no play comes after one that failed. Returns what is to be said when it did not work."""
-        assert self.place
-        file, log = self.place.with_name(PUT_BACK), self.place.with_name("put_back.log")
-        away = {host for one in undo for host in one.hosts} & set(self.away)
-        limit = ["--limit", ":".join(["all", *(f"!{host}" for host in sorted(away))])] if away else []
-        command = [str(Path(sys.argv[0]).with_name("ansible-playbook")), str(file), *self._given(), *limit]
-        env = os.environ | {"ANSIBLE_CALLBACKS_ENABLED": self.CALLBACK_NAME, "ANSIBLE_NOCOLOR": "1"}
-        self._display.display("\nWhat the run changed is being put back.")
-        with contextlib.suppress(OSError, subprocess.SubprocessError):
-            runbook_stop.write(file, undo)
-            with log.open("w") as output:
-                done = subprocess.run(command, env=env, stdin=subprocess.DEVNULL, stdout=output, stderr=output, timeout=PUT_BACK_SECONDS)
-            if done.returncode == 0 and not away:
-                return ""
-        why = f"{', '.join(sorted(away))} did not answer" if away else f"{log} says why"
-        again = shlex.join(["ansible-playbook", str(file)])
-        return f"NOT ALL that was changed is put back: {why}. Fix that, then run {again} with the -i and -e of this run."
 
     def _after_a_drill(self) -> None:
         assert self.place
@@ -351,7 +222,9 @@ class CallbackModule(CallbackBase):
         drill_evidence.bring_metrics(self.place.parents[1], self.metrics["hosts"], bring, self._display.warning)
 
     def _bring_metrics(self, hosts: list[str], text: str) -> list[str]:
-        return self._there(hosts, self.metrics["become"], "drill_metrics", {"directory": self.metrics["directory"], "text": text})
+        return runbook_cleanup.run_module(
+            hosts, self.metrics["become"], "drill_metrics", {"directory": self.metrics["directory"], "text": text}
+        )
 
     # What role `evidence` tells.
 
@@ -369,7 +242,7 @@ class CallbackModule(CallbackBase):
             self.locked.pop(host, None)
             self.closed = True
         for one in said.get("undo") or []:
-            runbook_stop.remember(self.undo, host, one, become)
+            runbook_cleanup.remember(self.undo, host, one, become)
         for name in ("facts", "targets") if self.place else ():
             self.record[name].update(without_secrets(said.get(name) or {}))
         self.record["fault"] = said.get("fault") or self.record["fault"]
@@ -438,26 +311,7 @@ class CallbackModule(CallbackBase):
         left = []
         for become, path in sorted(set(self.locked.values())):
             hosts = [host for host, where in self.locked.items() if where == (become, path)]
-            left += self._there(hosts, become, "runbook_lock", {"state": "free", "path": path, "run": self.run["name"]})
+            left += runbook_cleanup.run_module(hosts, become, "runbook_lock", {"state": "free", "path": path, "run": self.run["name"]})
         if left:
             self.record["facts"]["lock_left_on"] = left
             self._display.warning(f"the lock stays on {', '.join(left)}; the same operator's next run of this runbook takes it over")
-
-    def _there(self, hosts: list[str], become: bool, module: str, arguments: dict[str, str]) -> list[str]:
-        """Run a module of this role on hosts, by a process of its own; returns the hosts where it was not done."""
-        command = [str(Path(sys.argv[0]).with_name("ansible")), ",".join(hosts), *self._given(), *(["--become"] if become else [])]
-        command += ["-m", module, "-a", json.dumps(arguments)]
-        env = os.environ | {"ANSIBLE_LIBRARY": str(LIBRARY)}
-        with contextlib.suppress(OSError, subprocess.SubprocessError):
-            done = subprocess.run(command, env=env, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=90, check=False)
-            return [host for host in hosts if not re.search(rf"^{re.escape(host)} \| (SUCCESS|CHANGED)", done.stdout, re.MULTILINE)]
-        return hosts
-
-    def _given(self) -> list[str]:
-        """The operator's options, for another process that shall see the same hosts with the same variables."""
-        lists = {"-i": "inventory", "-e": "extra_vars", "--vault-password-file": "vault_password_files", "--vault-id": "vault_ids"}
-        given = [part for option, name in lists.items() for value in context.CLIARGS.get(name) or () for part in (option, str(value))]
-        single = {"-u": "remote_user", "--private-key": "private_key_file"}
-        return given + [
-            part for option, name in single.items() if context.CLIARGS.get(name) for part in (option, str(context.CLIARGS[name]))
-        ]

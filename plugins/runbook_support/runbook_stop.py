@@ -4,12 +4,9 @@ from __future__ import annotations
 
 import contextlib
 import dataclasses
-import json
 import re
-from pathlib import Path
 from typing import Any
 
-import yaml
 from ansible.errors import AnsibleError
 from ansible.template import Templar
 
@@ -89,56 +86,3 @@ def next_step(play: Any) -> str:
     with contextlib.suppress(AnsibleError):
         return str(Templar(play._loader, variables=play._variable_manager.get_vars(play=play)).template(said))
     return ""
-
-
-@dataclasses.dataclass(frozen=True)
-class Undo:
-    """An entry point of a role that takes a change back on these hosts."""
-
-    what: dict[str, Any]
-    become: bool
-    hosts: list[str]
-
-    @property
-    def always(self) -> bool:
-        """Whether it is done as well when the switch had begun: it removes what only this run needed."""
-        return bool(self.what.get("always"))
-
-
-def remember(undo: list[Undo], host: str, what: dict[str, Any], become: bool) -> None:
-    """Hosts that change the same in the same step are put back together."""
-    for known in undo:
-        if (known.what, known.become) == (what, become):
-            if host not in known.hosts:
-                known.hosts.append(host)
-            return
-    undo.append(Undo(what, become, [host]))
-
-
-class LiteralDumper(yaml.SafeDumper):
-    """Writes values that were rendered once already, such as an operator's reason, so that Ansible does not render them again."""
-
-
-LiteralDumper.add_representer(
-    str, lambda dumper, text: dumper.represent_scalar("!unsafe", text) if re.search(r"\{[{%#]", text) else dumper.represent_str(text)
-)
-
-
-def write(file: Path, undo: list[Undo]) -> None:
-    """A playbook that takes the changes back, the last one first. It may be run again, when hosts that are away are back."""
-    plays = []
-    for one in reversed(undo):
-        role = {"name": one.what["role"], "tasks_from": one.what["tasks_from"], "rolespec_validate": False}
-        task = {
-            "name": f"Take back: {role['name']}, {role['tasks_from']}",
-            "ansible.builtin.include_role": role,
-            "vars": one.what.get("vars", {}),
-        }
-        play = {"name": "What the run changed is put back", "hosts": one.hosts, "gather_facts": False, "become": one.become}
-        if serial := one.what.get("serial"):  # where all at once would leave nobody to serve
-            play["serial"] = serial
-        plays.append(play | {"tasks": [task]})
-    plain = json.loads(json.dumps(plays))  # Ansible's own kinds of text are none to YAML
-    file.write_text(yaml.dump(plain, Dumper=LiteralDumper, sort_keys=False, width=140))
-    if not (given := file.with_name("group_vars")).is_symlink():  # what the roles are given, as beside the runbooks
-        given.symlink_to(Path(__file__).resolve().parents[2] / "playbooks/group_vars")
