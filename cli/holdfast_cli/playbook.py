@@ -36,6 +36,16 @@ def playbook_environment() -> dict[str, str]:
     return {**kept, "PATH": f"{paths.VENV}/bin:{os.environ['PATH']}", "ANSIBLE_NOCOLOR": "1", "PYTHONUNBUFFERED": "1"}
 
 
+def with_progress(log: Path) -> dict[str, str]:
+    """Variables that make a runbook print a line for each phase, and write Ansible's output to `log`."""
+    return {
+        "ANSIBLE_STDOUT_CALLBACK": "holdfast_log",
+        "HOLDFAST_LOG": str(log),
+        "ANSIBLE_HOST_PATTERN_MISMATCH": "ignore",  # optional groups, such as name_servers
+        "PYTHONUNBUFFERED": "1",  # or a pipe would hold back the confirmation prompt
+    }
+
+
 def said(failure: str) -> str:
     """What a failed task says: its message and the end of its error output, for that is where the reason stands."""
     host, arrow, result = failure.partition(" => ")

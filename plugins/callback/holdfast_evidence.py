@@ -1,14 +1,9 @@
-"""Writes what a runbook did into evidence/<UTC timestamp>-<runbook>/record.json, also when the run failed or was interrupted.
+"""Supervises a runbook: checks its arguments, stops it after a failed phase, records it, and prints its progress and result.
 
-Role `evidence` speaks to it by `set_stats` (`holdfast_evidence`); it speaks to the role by the environment variable HOLDFAST_RUN,
-because Ansible's workers inherit it. The file is there from Open on and says "interrupted" until something better is known, so not even
-a kill leaves a run without a record.
+Role `evidence` sends it data through `set_stats` (`holdfast_evidence`), and reads the environment variable HOLDFAST_RUN, which Ansible's
+workers inherit. evidence/<UTC timestamp>-<runbook>/record.json exists from phase 1 Open on, so even a killed run leaves a record.
 
-It also holds the gate before each phase (plugins/ansible_patches/runbook_gate.py).
-A run that ends there puts back what it has changed, if phase 5 Switch
-was not begun, and says what to do.
-
-Before the first task it checks the -e arguments and makes free text literal (plugins/runbook_support/runbook_arguments.py).
+The gate that stops the run is plugins/ansible_patches/runbook_gate.py. A run that stops before phase 5 Switch is rolled back.
 """
 
 from __future__ import annotations
@@ -18,8 +13,8 @@ name: holdfast_evidence
 type: notification
 short_description: Records the phases, durations and verdict of a runbook
 description: >-
-  Times phases and tasks of playbooks in a directory named C(runbooks), and writes C(record.json). Lets no phase begin after one that
-  failed; then puts back what was changed, and frees the lock.
+  Times phases and tasks of playbooks in a directory named C(runbooks), and writes C(record.json). After a failed phase it stops the
+  run, rolls back its changes and releases the lock.
 requirements: [enable it in ansible.cfg]
 author: Holdfast
 """
@@ -32,6 +27,7 @@ import getpass
 import json
 import os
 import re
+import signal
 import socket
 import sys
 import time
@@ -47,8 +43,10 @@ sys.path[:0] = [str(Path(__file__).resolve().parents[2] / folder) for folder in 
 
 from ansible_patches import require_tested, runbook_gate
 from ansible_patches.runbook_data import custom_stats, load_extra_vars
+from holdfast_cli import paths, summary
 from holdfast_cli.version import commit
 from runbook_support import drill_evidence, runbook_arguments, runbook_cleanup, runbook_record, runbook_stop
+from runbook_support.runbook_console import Console
 from runbook_support.runbook_record import HIDDEN, Phase, Task, now, without_secrets
 
 #: "5 Switch: DNS" is a play of phase 5, titled "Switch".
@@ -95,7 +93,7 @@ class CallbackModule(CallbackBase):
         self.phases: list[Phase] = []
         self.phase: Phase | None = None
         self.task: Task | None = None
-        self.wrong: dict[str, list[runbook_stop.Failure]] = {}  # host -> what failed there in this play, or was rescued
+        self.wrong: dict[str, runbook_stop.Failure] = {}  # host -> its last failure in this play, even if rescued
         self.away: dict[str, runbook_stop.Failure] = {}  # host -> where it stopped answering
         self.stop: runbook_stop.Stop | None = None  # once a play was not passed
         self.undo: list[runbook_cleanup.Undo] = []  # how to take back what the run changes, in the order of the changes
@@ -121,9 +119,7 @@ class CallbackModule(CallbackBase):
             raise SystemExit(2)
         normalize_arguments(playbook)
         if context.CLIARGS.get("start_at_task"):
-            raise SystemExit(
-                "--start-at-task would leave out the lock and the checks of a runbook. Run it from the start; it may be run again."
-            )
+            raise SystemExit("--start-at-task would skip the runbook's lock and checks. Run it from the start, which is safe to repeat.")
         stamp = datetime.datetime.now(datetime.UTC).strftime("%Y%m%dT%H%M%SZ")
         operator = f"{os.environ.get('SUDO_USER') or getpass.getuser()}@{socket.gethostname()}"
         runbook_gate.Gate(self._passed, over=lambda: self.closed).put_up()
@@ -133,7 +129,10 @@ class CallbackModule(CallbackBase):
         os.environ["HOLDFAST_RUN"] = json.dumps(self.run)
         inventory = ", ".join(str(source) for source in context.CLIARGS.get("inventory") or ())
         self.record = runbook_record.new(path.stem, operator, commit(), inventory, given)
+        self.console = Console(self._display)
+        self.console.progress(f"Running {path.stem}. Ansible's output goes to {self.console.log}")
         atexit.register(self._interrupted)
+        signal.signal(signal.SIGTERM, functools.partial(self._terminated, signal.getsignal(signal.SIGTERM)))
 
     def v2_playbook_on_play_start(self, play: Any) -> None:
         self.wrong.clear()
@@ -152,12 +151,19 @@ class CallbackModule(CallbackBase):
         self.task = Task(str(task.get_name()), bool(OWN.fullmatch(task.action)), task.action == LOCK, moment, moment)
         if self.phase:
             self.phase.tasks.append(self.task)
+            doing = f"{self.phase.number} {self.phase.title} ... {moment - self.phase.began:.0f} s  {self.task.name}"
+            self.console.status("" if task.action.endswith("pause") else doing)
 
     def v2_playbook_on_handler_task_start(self, task: Any) -> None:
         self.v2_playbook_on_task_start(task, False)
 
     def v2_runner_on_ok(self, result: Any) -> None:
         self._ended(skipped=False, acted=bool(result._result.get("changed")))
+        task = result._task
+        if task.action.rpartition(".")[2] == "debug" or "success_msg" in task.args:  # what the runbook tells its operator
+            for item in result._result.get("results") or [result._result]:
+                if item.get("msg") and not item.get("skipped"):
+                    self.console.message("" if task.run_once else result._host.get_name(), item["msg"])
         said = custom_stats(result).get("holdfast_evidence")
         if isinstance(said, dict):
             self._told(result._host.get_name(), said, bool(result._task_fields.get("become")))
@@ -168,7 +174,7 @@ class CallbackModule(CallbackBase):
     def v2_runner_on_failed(self, result: Any, ignore_errors: bool = False) -> None:
         self._ended(skipped=False, acted=True)
         if not ignore_errors:
-            self.wrong.setdefault(result._host.get_name(), []).append(runbook_stop.Failure.of(result))
+            self.wrong[result._host.get_name()] = runbook_stop.Failure.of(result)
 
     def v2_runner_on_unreachable(self, result: Any) -> None:
         self._ended(skipped=False, acted=True)
@@ -176,44 +182,49 @@ class CallbackModule(CallbackBase):
 
     def _passed(self, outcome: runbook_gate.Outcome) -> bool:
         """What the gate asks after each play. Open and Close leave out hosts that do not answer, unless their play needs all of them."""
+        self.console.status()
         number = self.phase.number if self.phase else None
         if not outcome.failed and (not outcome.lost or (number in (OPEN, CLOSE) and outcome.left and not outcome.cut)):
             return True
         title = f"phase {number} {self.phase.title}" if self.phase else f"the play {outcome.play.get_name()}"
         found = {host: self.wrong[host] for host in sorted(outcome.failed) if host in self.wrong}
-        found = found or {host: [self.away[host]] for host in sorted(outcome.lost) if host in self.away}
+        found = found or {host: self.away[host] for host in sorted(outcome.lost) if host in self.away}
         self.stop = runbook_stop.Stop(title, number, found, lost=not outcome.failed, next_step=runbook_stop.next_step(outcome.play))
         return False
 
     def v2_playbook_on_stats(self, stats: Any) -> None:
-        if self.stop:
-            self._end_there(self.stop)
-        if not self.place:
-            return
+        self._end_phase()
+        failure = self._end_there(self.stop) if self.stop else []
         self._finish("passed" if self.closed and not self.stop else "failed")
         if self.locked:
             self._free()
             self._write()
-        if self.record["drill"]:
+        if self.place and self.record["drill"]:
+            self.console.status("Writing the report ...")
             drill_evidence.stop_client(self.place.parent)
             self._after_a_drill()
-        outcome = f"; {outcome}" if (outcome := self.record["facts"].get("outcome")) else ""
-        self._display.display(f"\nEvidence: {self.place} (verdict: {json.loads(self.place.read_text())['verdict']}{outcome})")
+        checked = [("Verdict", "dry run passed; nothing was changed")] if context.CLIARGS.get("check") and not self.stop else []
+        self.console.summary(self._result() or checked, failure)
 
-    def _end_there(self, stop: runbook_stop.Stop) -> None:
-        """Put back what was changed, where that can be, and say what to do."""
-        # A runbook without phase 5 changes nothing that cannot be taken back.
+    def _result(self) -> list[summary.Row]:
+        """Read from the file, where a drill's report has added its measurements and may have changed the verdict."""
+        return summary.rows(json.loads(self.place.read_text()), self.place.parent) if self.place else []
+
+    def _end_there(self, stop: runbook_stop.Stop) -> list[summary.Row]:
+        """Roll back what can be rolled back; returns the cause and the next step."""
+        # A runbook without phase 5 changes nothing irreversibly.
         begun = any(phase.number == SWITCH for phase in self.phases) and any(
             phase.number >= SWITCH and phase.acted for phase in self.phases
         )
         undo = [one for one in self.undo if one.always or not begun]
-        left = runbook_cleanup.roll_back(self.place.parent, undo, set(self.away)) if undo and self.place else ""
-        state = left or runbook_stop.state(stop, begun, put_back=bool(undo))
+        state = runbook_stop.state(stop, begun, rolled_back=bool(undo))
+        if undo and self.place:
+            self.console.say("Cleaning up ..." if begun else "Rolling back ...")
+            state = runbook_cleanup.roll_back(self.place.parent, undo, set(self.away)) or state
         if (self.record["fault"] or {}).get("kind") == "power" and not begun:
-            state += " The drill's hosts have no power: have them started (in the lab: bin/lab create, or holdfast-deploy lab create)."
-        self.record |= {"failed_phase": stop.title, "failed_hosts": list(stop.failures), "stopped": f"{stop.kept()} {state}"}
-        shown = stop.shown()
-        self._display.display(f"\n{shown}" if state in shown else f"\n{shown} {state}", color="red")
+            state += f" The drill's hosts are still powered off: start them (in the lab: {paths.LAB} create)."
+        self.record |= {"failed_phase": stop.title, "failed_hosts": list(stop.failures), "stopped": stop.recorded(state)}
+        return stop.shown(state)
 
     def _after_a_drill(self) -> None:
         assert self.place
@@ -258,13 +269,17 @@ class CallbackModule(CallbackBase):
         number = int(found[1]) if found else None
         if self.phase and self.phase.number == number:
             return
-        if self.phase:
-            self.phase.end()
+        self._end_phase()
         self.phase = None
         if found:
             self.phase = Phase(int(found[1]), found[2])
             self.phases.append(self.phase)
         self._write()
+
+    def _end_phase(self, **shown: str) -> None:
+        if self.phase and self.phase.over is None:
+            self.phase.end()
+            self.console.phase(self.phase.report(failed=bool(self.stop)) | shown)
 
     def _ended(self, skipped: bool, acted: bool = False) -> None:
         if self.phase and self.task and acted and not (self.task.own or self.task.lock) and not context.CLIARGS.get("check"):
@@ -286,32 +301,41 @@ class CallbackModule(CallbackBase):
 
     def _finish(self, verdict: str) -> None:
         self.done = True
-        if self.phase:
-            self.phase.end()
         self.record |= {"ended": now(), "verdict": verdict, "failed_task": self.stop.task if self.stop else None}
         self._write()
 
-    def _interrupted(self) -> None:
-        """At the end of the process: nobody said how the run ended. The lock stays, for what was under way is half done."""
-        if not self.place or self.done or os.getpid() != self.run["pid"]:
+    def _interrupted(self, report: bool = True) -> None:
+        """The process ends before the run has. The lock stays, because a step may be half done."""
+        if self.done or os.getpid() != self.run["pid"]:
+            return
+        self.console.progress("")
+        self._end_phase(result="interrupted")
+        self._finish("interrupted")
+        if not self.place:
             return
         drill = self.record["drill"]
         if drill:
             drill_evidence.stop_client(self.place.parent)
-        self._finish("interrupted")
-        again = "start the same runbook again" + (", without -e drill=true where nothing serves" if drill else "")
-        left = f" The lock stays on {', '.join(self.locked)}: {again}." if self.locked else ""
-        print(f"\nEvidence: {self.place} (verdict: interrupted).{left}", flush=True)
-        if drill:
-            with contextlib.suppress(KeyboardInterrupt):  # whoever cannot wait for the page and the numbers
+        cause = f"The run was interrupted, and was not rolled back. It still holds the lock on {', '.join(self.locked) or 'no host'}."
+        again = "Run the same command again" + (", without -e drill=true if no region is serving." if drill else ".")
+        with contextlib.suppress(KeyboardInterrupt):  # a second Ctrl-C skips the report
+            if drill and report:
                 self._after_a_drill()
+        self.console.summary(self._result(), [("Cause", cause), ("Next", again + runbook_stop.same_command())])
+
+    def _terminated(self, ansibles_handler: Any, number: int, frame: Any) -> None:
+        """On SIGTERM Ansible kills its workers and itself, so no exit handler would run."""
+        try:
+            self._interrupted(report=False)
+        finally:
+            ansibles_handler(number, frame)
 
     def _free(self) -> None:
-        """Free the lock where Close did not come: a play does not run after one whose hosts all failed, so another process has to."""
+        """Release the lock on the hosts that phase 8 Close did not reach."""
         left = []
         for become, path in sorted(set(self.locked.values())):
             hosts = [host for host, where in self.locked.items() if where == (become, path)]
             left += runbook_cleanup.run_module(hosts, become, "runbook_lock", {"state": "free", "path": path, "run": self.run["name"]})
         if left:
             self.record["facts"]["lock_left_on"] = left
-            self._display.warning(f"the lock stays on {', '.join(left)}; the same operator's next run of this runbook takes it over")
+            self._display.warning(f"Could not release the lock on {', '.join(left)}. Your next run of this runbook takes it over.")

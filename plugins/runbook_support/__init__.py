@@ -1,1 +1,1 @@
-"""What the callback holdfast_evidence does for runbooks: argument checks, rollback after a failed phase, drill reports."""
+"""What the callback holdfast_evidence does for runbooks: argument checks, the record, progress, rollback, drill reports."""

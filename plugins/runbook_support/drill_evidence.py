@@ -48,7 +48,7 @@ def bring_metrics(root: Path, hosts: list[str], bring: Callable[[str], list[str]
     if code != 0:
         warn(f"holdfast evidence metrics: {problem}")
     if left := bring(said) if code == 0 else hosts:
-        warn(f"the metrics of drills did not get to {', '.join(left)}; the next drill from this control machine brings them")
+        warn(f"Could not publish the drill metrics on {', '.join(left)}. The next drill from this control machine publishes them.")
 
 
 def holdfast(*arguments: str) -> tuple[int, str, str]:

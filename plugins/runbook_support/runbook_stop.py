@@ -1,88 +1,112 @@
-"""What is said when a phase of a runbook was not passed, and how what the run changed is taken back."""
+"""Explains a failed phase: the cause, the state that the run leaves behind, and the next command."""
 
 from __future__ import annotations
 
 import contextlib
 import dataclasses
+import json
+import os
 import re
+import shlex
+import sys
 from typing import Any
 
 from ansible.errors import AnsibleError
 from ansible.template import Templar
+from holdfast_cli.summary import Row
 
-#: Tasks whose message is a whole answer: the cause, and the cure.
-ANSWERS = re.compile(r"(ansible\.builtin\.)?(assert|fail)")
-LONGEST = 1500
+from .runbook_console import lines
+
+#: Actions whose message is written for the operator, and gives both cause and fix.
+CHECKS = re.compile(r"(ansible\.builtin\.)?(assert|fail)")
+CREDENTIAL = re.compile(r"""(pass(word|phrase)?|secret|token|_key)\w*["']?\s*[=:]""", re.IGNORECASE)
+LONGEST, OUTPUT_LINES = 1500, 5
 
 
 @dataclasses.dataclass(frozen=True)
 class Failure:
-    """A task that failed on a host, or that did not reach it."""
+    """A task that failed on a host, or could not reach it."""
 
     task: str
-    #: What it says, if that names cause and cure. May name users' keys, so it is shown and not kept.
-    answer: str
-    #: It was done once for all hosts, so the host is no part of the cause.
+    #: May name users' keys, so it is shown but not recorded.
+    message: str
+    is_check: bool
+    #: It ran once for all hosts, so the host is not part of the cause.
     once: bool
 
     @classmethod
     def of(cls, result: Any) -> Failure:
-        said, task = result._result, result._task
-        items = [item for item in said.get("results") or [] if isinstance(item, dict) and item.get("failed")]
-        answer = str((items or [said])[0].get("msg", "")) if ANSWERS.fullmatch(task.action) else ""
-        return cls(str(task.name or task.get_name()), answer[:LONGEST], bool(task.run_once))
+        task = result._task
+        items = [item for item in result._result.get("results") or [] if isinstance(item, dict) and item.get("failed")]
+        fields = (items or [result._result])[0]
+        is_check = bool(CHECKS.fullmatch(task.action)) and "msg" in fields
+        output = str(fields.get("stderr") or fields.get("stdout") or "").strip().split("\n")[-OUTPUT_LINES:]
+        parts = lines([fields.get("msg") or fields.get("censored") or "", *map(_readable, output)])
+        message = "\n".join(filter(None, parts))
+        return cls(str(result.task_name), message[:LONGEST], is_check, bool(task.run_once))
+
+
+def _readable(line: str) -> Any:
+    """The service's commands print JSON; its explanatory fields read better."""
+    with contextlib.suppress(ValueError, AttributeError):
+        fields = json.loads(line)
+        return [fields[name] for name in ("reasons", "why", "cure") if fields.get(name)] or line
+    return line
 
 
 @dataclasses.dataclass(frozen=True)
 class Stop:
-    """A play that was not passed. `failures`: of each host, in the order in which they came; where a rescue failed, the last one counts."""
+    """A failed play. `failures` holds each host's last failure, which is that of the rescue if there was one."""
 
     title: str
     number: int | None
-    failures: dict[str, list[Failure]]
+    failures: dict[str, Failure]
     lost: bool
     next_step: str
 
     @property
-    def _first(self) -> Failure | None:
-        return next((found[-1] for found in self.failures.values()), None)
-
-    @property
     def task(self) -> str | None:
-        return self._first.task if self._first else None
+        return next((failure.task for failure in self.failures.values()), None)
+
+    def _cause(self) -> str:
+        hosts = " and ".join(self.failures) or "a host"
+        return f"The run ended in {self.title}, as {hosts} " + ("did not answer." if self.lost else f"failed at '{self.task}'.")
 
     def _next(self) -> str:
-        return self.next_step or "run the same command again"
+        return f"{'Restore SSH access' if self.lost else 'Fix the cause'}, then {self.next_step or 'run the same command again'}."
 
-    def kept(self) -> str:
-        """For the record."""
-        hosts = " and ".join(self.failures) or "a host"
-        if self.lost:
-            return f"The run ended in {self.title}, as {hosts} did not answer: see to it that SSH does, then {self._next()}."
-        return f"The run ended in {self.title}, as {hosts} failed at '{self.task}': mend what it says there, then {self._next()}."
+    def recorded(self, state: str) -> str:
+        return f"{self._cause()} {state} {self._next()}"
 
-    def shown(self) -> str:
-        """For the terminal: a message that names the cure by itself needs no words around it."""
-        if self.lost or not self._first or not self._first.answer:
-            return self.kept()
-        where = "" if self._first.once else f", on {' and '.join(self.failures)}"
-        ending = "" if self._first.answer.rstrip().endswith((".", "?", "!")) else "."
-        after = f" Then {self.next_step}." if self.next_step else ""
-        return f"The run ended in {self.title}{where}: {self._first.answer.strip()}{ending}{after}"
+    def shown(self, state: str) -> list[Row]:
+        first = next(iter(self.failures.values()), None)
+        if first and first.is_check and not self.lost:
+            where = "" if first.once else f", on {' and '.join(self.failures)}"
+            cause = f"The run ended in {self.title}{where}: {first.message}{'' if first.message.endswith(('.', '?', '!')) else '.'}"
+            # Such a message may ask for other arguments, so the same command is not repeated.
+            return [("Cause", cause if state in cause else f"{cause} {state}"), *([("Next", self._next())] if self.next_step else [])]
+        cause = f"{self._cause()} {state}\n{first.message if first else ''}".rstrip()
+        return [("Cause", cause), ("Next", self._next() + ("" if self.next_step else same_command()))]
 
 
-def state(stop: Stop, begun: bool, put_back: bool) -> str:
-    """What has become of what the run was to change. ``begun``: a step of phase 5 Switch was done, or may have been."""
+def same_command() -> str:
+    """This run's command on a line of its own; nothing if it carries a credential, because output ends up in CI logs and tickets."""
+    command = os.environ.get("HOLDFAST_COMMAND") or shlex.join(sys.argv)
+    return "" if CREDENTIAL.search(command) else f"\n{command}"
+
+
+def state(stop: Stop, begun: bool, rolled_back: bool) -> str:
+    """`begun`: a step of phase 5 Switch has changed something, or may have."""
     if begun:
-        return "As phase 5 Switch had begun, nothing more is put back."
-    if put_back:
-        return "What the run had changed is put back."
+        return "The switch (phase 5) had begun, so it was not rolled back."
+    if rolled_back:
+        return "The run's changes were rolled back."
     return "Nothing was changed." if (stop.number or 0) < 4 else "Nothing was switched."
 
 
 def next_step(play: Any) -> str:
-    """The play's own variable of that name: what to do where the same command is not the one that goes on."""
-    said = play.vars.get("next_step", "")
+    """The play's variable of that name: how to continue when repeating the same command is wrong."""
+    template = play.vars.get("next_step", "")
     with contextlib.suppress(AnsibleError):
-        return str(Templar(play._loader, variables=play._variable_manager.get_vars(play=play)).template(said))
+        return str(Templar(play._loader, variables=play._variable_manager.get_vars(play=play)).template(template)).rstrip(". ")
     return ""

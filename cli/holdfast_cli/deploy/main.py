@@ -7,11 +7,12 @@ import re
 import shlex
 import sys
 import textwrap
+import time
 from pathlib import Path
 from typing import NoReturn
 
 from .. import paths
-from ..playbook import COLLECTIONS, ansible
+from ..playbook import COLLECTIONS, ansible, with_progress
 from ..progress import Problem, answered
 from ..version import version
 from . import extra_vars, init, site
@@ -103,7 +104,7 @@ def _playbook(name: str, rest: list[str]) -> int:
         if (code := site.run(given, rest, NAME, os.environ | _environment(rest))) is not None:
             return code
         rest = [word for word in rest if word != "--accept-host-keys"]
-    _play(playbook, rest)
+    return _play(playbook, rest)
 
 
 def _runbook(name: str, rest: list[str]) -> None:
@@ -111,6 +112,10 @@ def _runbook(name: str, rest: list[str]) -> None:
     if rest:
         _check_quoting(runbook, rest)
         _keep_callback()
+        os.environ["HOLDFAST_COMMAND"] = f"{NAME} run {runbook.stem} {shlex.join(rest)}"
+        if "ANSIBLE_STDOUT_CALLBACK" not in os.environ:
+            log = paths.RUN_LOGS / f"{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}-{runbook.stem}.log"
+            os.environ.update(with_progress(log))
         _play(runbook, rest)
     print(_head(runbook))
 
