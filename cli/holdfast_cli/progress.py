@@ -134,8 +134,11 @@ class Step:
 
     def sub(self, title: str, seconds: float) -> None:
         """A finished part of a long step, on a line of its own."""
+        self.echo(f"{title:<{WIDTH - 2}} {seconds:6.1f} s")
+
+    def echo(self, line: str) -> None:
         with self.lock:
-            print(("\r\033[K" if self.report.live else "") + f"      {title:<{WIDTH - 2}} {seconds:6.1f} s", flush=True)
+            print(("\r\033[K" if self.report.live else "") + f"      {line}".rstrip(), flush=True)
 
     def finish(self, verdict: str) -> None:
         self.over.set()

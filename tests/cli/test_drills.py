@@ -3,6 +3,7 @@
 import argparse
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -16,7 +17,8 @@ sys.path.insert(0, str(ROOT / "molecule/tests"))
 
 import regions  # noqa: E402
 from holdfast_cli import paths, progress, smoke_test  # noqa: E402
-from holdfast_cli.dev import drill_keys, drill_numbers, drills  # noqa: E402
+from holdfast_cli.dev import drill_numbers, drills  # noqa: E402
+from holdfast_cli.lab import drill as lab_drill  # noqa: E402
 from holdfast_cli.lab import hosts, machine  # noqa: E402
 from holdfast_cli.progress import Problem  # noqa: E402
 
@@ -98,7 +100,7 @@ def test_json_says_the_same(tmp_path, capsys):
     said = json.loads(place.read_text())
     assert (said["held"], said["keys"], said["writes_per_second"]) == (False, 5, 200)
     assert [bool(one["broken"]) for one in said["drills"]] == [False, True]
-    assert "does not hold: x-dr_failback: writes refused for, in seconds: 11, limit 10" in capsys.readouterr().out
+    assert re.search("x-dr_failback: .*: 11, limit 10", capsys.readouterr().out)
 
 
 @pytest.mark.parametrize("bad", [{}, {"runbook": "dr_failover"}, record(runbook="dr_follow"), {**record(), "phases": None}])
@@ -125,14 +127,30 @@ def lab(monkeypatch):
     monkeypatch.setattr(hosts, "owner", lambda: str(ROOT))
     found = [hosts.Host("a1", "192.0.2.1", "a", "east", True), hosts.Host("d1", "192.0.2.4", "d", "west", True)]
     monkeypatch.setattr(hosts, "read_inventory", lambda: hosts.Lab("192.0.2.0/24", "admin", found, "east"))
-    monkeypatch.setattr(drills, "READY_SECONDS", 0)
+    monkeypatch.setattr(lab_drill, "READY_SECONDS", 0)
     said = {"east": "ready", "west": "standby"}
     monkeypatch.setattr(smoke_test, "health", lambda edge, _mode, _client=None: said[edge.region])
     return said
 
 
-def test_a_lab_that_is_right_is_taken(lab):
-    assert drills._ready()[1:] == ("east", "west")
+@pytest.mark.parametrize(("home", "standby"), [("east", "west"), ("west", "east")])
+def test_lab_drill_starts_from_the_active_region(lab, home, standby):
+    lab |= {home: "ready", standby: "standby"}
+    assert lab_drill.regions()[1:] == (home, standby)
+
+
+@pytest.mark.parametrize(
+    ("stopped", "west", "fix"),
+    [("a1", {}, "bin/lab repairs"), ("d1", {}, "bin/lab create"), ("", {"state": "fenced"}, "run dr_follow -e to=west")],
+)
+def test_lab_drill_refuses_an_unhealthy_lab(lab, monkeypatch, stopped, west, fix):
+    nodes = {"east": COPY | {"role": "primary", "link": "-"}, "west": COPY | west}
+    monkeypatch.setattr(hosts, "running", lambda name: name != stopped)
+    monkeypatch.setattr(lab_drill, "node_status", lambda _, region: dict.fromkeys("abc", nodes[region]))
+    monkeypatch.setattr(lab_drill, "Report", None)  # nothing may start
+    with pytest.raises(Problem) as refused:
+        lab_drill.main()
+    assert fix in refused.value.cure
 
 
 @pytest.mark.parametrize(
@@ -154,21 +172,21 @@ def test_no_lab_is_refused(lab, monkeypatch, capsys, place, name, held, said):
 def test_drills_begin_where_the_lab_began(lab, capsys):
     lab |= {"east": "fenced", "west": "ready"}
     assert drills.main([], "") == 1
-    assert "west serves" in capsys.readouterr().out
+    assert "dr_failback -e to=east" in capsys.readouterr().out
 
 
 @pytest.mark.parametrize("east", ["no answer", "starting", "unconfirmed"])
 def test_an_edge_that_is_not_ready_serves_nobody(lab, capsys, east):
     lab |= {"east": east, "west": "no answer"}
     assert drills.main([], "") == 1
-    assert "no region serves, and the drills begin with east" in capsys.readouterr().out
+    assert "by no region" in capsys.readouterr().out
 
 
 def test_an_edge_that_missed_one_look_is_looked_at_again(lab, monkeypatch):
-    monkeypatch.setattr(drills, "READY_SECONDS", 20)
+    monkeypatch.setattr(lab_drill, "READY_SECONDS", 20)
     looks = iter(["no answer", "ready"])
     monkeypatch.setattr(smoke_test, "health", lambda edge, _mode, _client=None: next(looks) if edge.region == "east" else "standby")
-    drills._expect(hosts.read_inventory(), "east", drill("dr_failback"))
+    lab_drill.expect(hosts.read_inventory(), "east", lab_drill.Run(Path("x"), record("dr_failback")))
 
 
 @pytest.mark.parametrize("problem", [Problem("the disk is full", "make room"), OSError("no route"), subprocess.TimeoutExpired("ssh", 60)])
@@ -222,25 +240,18 @@ Report("x", 1, Path(".")).stream([sys.executable, "-c", {runbook!r}], print)
 
 
 @pytest.mark.parametrize(
-    ("runbook", "region", "said", "cause", "cure"),
+    ("runbook", "region", "said", "active", "ending"),
     [
-        ("dr_failover", "west", {"east": "ready"}, "east serves, and not west", "without -e drill=true, and with -e accept_unfenced=east"),
-        ("dr_failover", "west", {"east": "no answer"}, "no region serves, and not west", "without -e drill=true"),
-        (
-            "dr_failback",
-            "east",
-            {"east": "fenced", "west": "fenced"},
-            "no region serves, and not east",
-            "-e to=east again without -e drill=true",
-        ),
-        ("dr_failback", "east", {"east": "ready", "west": "ready"}, "east and west serves, and not east", "without -e drill=true"),
+        ("dr_failover", "west", {"east": "ready"}, "east", "-e accept_unfenced=east"),
+        ("dr_failover", "east", {"east": "standby", "west": "no answer"}, "no region", "-e accept_unfenced=west"),
+        ("dr_failback", "east", {"east": "ready", "west": "ready"}, "east and west", "-e reason=lab-repair"),
     ],
 )
-def test_the_wrong_region_after_a_drill_stops_all(lab, runbook, region, said, cause, cure):
+def test_the_wrong_region_after_a_drill_stops_all(lab, runbook, region, said, active, ending):
     lab |= said
-    with pytest.raises(Problem, match=cause) as problem:
-        drills._expect(hosts.read_inventory(), region, drill(runbook))
-    assert cure in problem.value.cure and ("unfenced" in problem.value.cure) == (runbook == "dr_failover")
+    with pytest.raises(Problem, match=f"by {active};") as problem:
+        lab_drill.expect(hosts.read_inventory(), region, lab_drill.Run(Path("x"), record(runbook)))
+    assert f"run {runbook} -e to={region}" in problem.value.cure and problem.value.cure.endswith(ending)
 
 
 COPY = {"role": "replica", "state": "member", "link": "up", "keys": 5, "lag_seconds": 0.4}
@@ -260,8 +271,8 @@ COPY = {"role": "replica", "state": "member", "link": "up", "keys": 5, "lag_seco
     ],
 )
 def test_which_nodes_are_in_step(lab, monkeypatch, role, node, holds):
-    monkeypatch.setattr(drill_keys, "counted", lambda *_: {f"db_g{number}": node for number in (1, 2, 3)})
-    assert drills._hold(hosts.read_inventory(), "east", role, 5) is holds
+    monkeypatch.setattr(lab_drill, "node_status", lambda *_: {f"db_g{number}": node for number in (1, 2, 3)})
+    assert lab_drill.in_sync(hosts.read_inventory(), "east", role, 5) is holds
 
 
 VERIFY = regions.KNOWN[0] + " against the targets"

@@ -1,7 +1,6 @@
 """Fills the CP face with keys as fast as its nodes take them: by the service's own script, the same register on every node."""
 
 import contextlib
-import json
 import os
 import secrets
 import subprocess
@@ -176,11 +175,3 @@ def look(lab: hosts.Lab, count: int) -> None:
         smoke_test.until(
             time.monotonic() + 20, edge, "cp", "GET", f"/read/{key(number)}", want=value(number), role="read", client=edges.CLIENT
         )
-
-
-def counted(lab: hosts.Lab, host: hosts.Host) -> dict[str, dict[str, object]]:
-    """`holdfast region status` as this host gives it: its own region's nodes, by name."""
-    command_there = [*hosts.ssh_command(lab, host), "sudo", "holdfast", "region", "status"]
-    done = subprocess.run(command_there, capture_output=True, text=True, timeout=60)
-    found: dict[str, dict[str, object]] = json.loads(done.stdout)["nodes"] if done.returncode == 0 else {}
-    return found

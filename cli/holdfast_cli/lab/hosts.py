@@ -12,6 +12,7 @@ from .. import paths
 from ..paths import LAB
 from ..playbook import ansible
 from ..progress import Problem, Report
+from . import machine
 
 LABEL = "io.holdfast.lab"
 NETWORK = "holdfast-lab"
@@ -61,6 +62,14 @@ def read_inventory() -> Lab:
     monitors = tuple(host for host in hosts if host.name in watching)
     builders = tuple(sorted(_members(data, "operations")))
     return Lab(f"{prefix}.0/24", "admin", hosts, str(decided.get("region_active_at_first", "")), monitors, builders)
+
+
+def existing() -> Lab:
+    """This checkout's lab; a Problem if there is none."""
+    if not machine.engine_answers() or not owner():
+        raise Problem("there is no lab on this machine", f"sudo {LAB} creates one")
+    check_owner()
+    return read_inventory()
 
 
 def address_prefix() -> str:

@@ -12,6 +12,7 @@ from .. import paths
 from ..paths import LAB
 from ..progress import Problem, Report, answered
 from ..version import version
+from . import drill as drills
 from . import edges, hosts, machine, nodes, rollout, secrets_files
 
 #: Of people on the monitors.
@@ -36,6 +37,7 @@ def _run(words: list[str], description: str) -> int:
         create: "create or start the hosts, with their keys and secrets; run no playbook",
         status: "show the hosts, their state and their addresses",
         ssh: "open a shell on a host, or run a command there",
+        drill: "cut power to the active region, fail over, fail back, and show both reports",
         down: "remove the hosts, network, volumes and secrets, and stop Docker if the lab started it",
     }.items():
         commands.add_parser(command.__name__, help=text, description=text, allow_abbrev=False).set_defaults(command=command)
@@ -54,6 +56,8 @@ def _run(words: list[str], description: str) -> int:
         raise Problem(f"{LAB} has no command {words[0]!r}", f"choose one of {', '.join(commands.choices)}; see {LAB} --help", code=2)
     given, unknown = parser.parse_known_args(words[:2] if words[0] == "ssh" else words)
     given.remote = words[2:]  # argparse would take the remote command's options for ours
+    if unknown and given.command is drill:
+        parser.error(f"drill takes no arguments: {' '.join(unknown)}")
     if unknown:
         print(f"Warning: ignoring {' '.join(unknown)}; see {LAB} {words[0]} --help", file=sys.stderr)
     return int(given.command(given))
@@ -128,10 +132,7 @@ def _create(report: Report) -> hosts.Lab:
 
 
 def status(given: argparse.Namespace) -> int:
-    if not machine.engine_answers() or not hosts.owner():
-        raise Problem("there is no lab on this machine", f"{LAB} makes one")
-    hosts.check_owner()
-    lab = hosts.read_inventory()
+    lab = hosts.existing()
     if given.json:
         print(json.dumps(_as_json(lab), indent=2))
     else:
@@ -194,6 +195,10 @@ def ssh(given: argparse.Namespace) -> int:
         )
     sys.stdout.flush()
     return subprocess.call([*hosts.ssh_command(lab, host), *given.remote])
+
+
+def drill(_: argparse.Namespace) -> int:
+    return drills.main()
 
 
 def down(given: argparse.Namespace) -> int:
