@@ -43,11 +43,11 @@ def test_no_phase_begins_after_one_that_failed(stage, runbook):
     for (play, _, host), ended in zip(steps, stage.runs(runbook, [{"broken": call} for _, call, _ in steps]), strict=True):
         assert ended.code == 2 and ended.reached == [other for other in whole.reached if other <= play], ended.said
         phase = f"phase {phase_of(plays(runbook)[play])}"
-        assert f"The run ended in {phase}, as {host} failed at" in ended.said and "NOT ALL" not in ended.said, ended.said
+        assert f"The run ended in {phase}, as {host} failed at" in ended.said and "INCOMPLETE" not in ended.said, ended.said
         assert ended.records or phase == "phase 1 Open", "there is a record as soon as one host is locked"
         for record in ended.records:
             assert (record["verdict"], record["failed_phase"], record["failed_hosts"]) == ("failed", phase, [host]), record
-            assert record["stopped"] in ended.said and record["run"] in (stage.place / "freed").read_text(), "the lock is freed"
+            assert host in record["stopped"] and record["run"] in (stage.place / "freed").read_text(), "the lock is freed"
 
 
 @pytest.mark.parametrize("runbook", EACH)
@@ -81,7 +81,7 @@ def test_a_wrong_command_is_refused_in_words_before_anything_is_touched(stage, r
 @pytest.mark.parametrize("runbook", EACH)
 def test_a_runbook_without_a_reason_is_refused(stage, runbook):
     refused = stage.run(runbook, without=("reason",))
-    assert refused.code == 2 and not refused.called and "Say in some words why" in refused.said, refused.said
+    assert refused.code == 2 and not refused.called and "8 characters" in refused.said, refused.said
 
 
 def test_going_back_begins_with_one_zone_of_each_region(stage):

@@ -37,7 +37,7 @@ def held(east: RestoredRegion) -> list[str]:
 @pytest.mark.long
 def test_what_differs_is_shown_and_healed_and_where_all_is_alike_nobody_is_asked(east: RestoredRegion) -> None:
     code, said = east.play("heal_data")
-    assert code == 0 and "are identical on the 3 nodes of east" in said and "The plan" not in said, said
+    assert code == 0 and "are identical on the 3 nodes of east" in said and "Plan:" not in said, said
     lose(east, "lost1", "lost2")
     code, said = east.play("heal_data", "--check")
     assert code == 0 and "cp missed: missing or outdated on db_g3" in said and held(east) == [], said

@@ -111,7 +111,7 @@ def test_an_outage_runbook_without_the_token_ends_as_switched_not_verified(stage
     assert done.code == 0 and f"region/{switch}" in called(done) and "drill/client" not in called(done), done.said
     assert done.said.index(credentials["drill_authorization_file"]) < done.said.index("3 Confirm"), "the warning comes first"
     [record] = done.records
-    assert record["facts"]["outcome"] == "switched, not verified" in done.said.rpartition("Evidence:")[2], done.said
+    assert record["facts"]["outcome"] == "switched, not verified" in done.said.partition("Verdict:")[2], done.said
     assert drill.parse(record, record["run"]).runbook == runbook, "readers of format 1 open it"
 
 

@@ -118,7 +118,7 @@ class Runs:
         said, pauses = b"", [0.5, *[10.0] * 12]
         with contextlib.suppress(OSError):  # the terminal is gone when the process is
             while True:
-                asked = b"To go on, type east" in said
+                asked = b"Type east" in said
                 if select.select([terminal], [], [], pauses[0] if asked else 120)[0]:
                     if not (more := os.read(terminal, 4096)):
                         break

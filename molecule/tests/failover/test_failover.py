@@ -123,8 +123,8 @@ def test_east_comes_back_without_losing_a_write(lab, failed_over):
             marks=pytest.mark.long,
         ),
         pytest.param({"to": "east"}, "already active", marks=pytest.mark.long),
-        pytest.param({"to": "west", "reason": "x"}, "Say in some words why", marks=pytest.mark.long),
-        ({"to": "west", "confirm": "east"}, "so nothing was changed"),
+        pytest.param({"to": "west", "reason": "x"}, "8 characters", marks=pytest.mark.long),
+        ({"to": "west", "confirm": "east"}, "-e confirm=west"),
     ],
 )
 def test_refused_before_anything_changes(lab, variables, said):

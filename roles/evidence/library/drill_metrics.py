@@ -15,7 +15,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 DOCUMENTATION = """
 module: drill_metrics
-short_description: Merges the numbers of one control machine's newest drills into the file of all
+short_description: Merges one control machine's latest drill metrics into the shared textfile
 description:
   - Each runbook keeps its newest drill and its newest drill that passed, by when they ended, whichever control machine brought them.
   - The file is replaced at once, under an flock of its directory, so no scrape sees half of it and of two runs neither's numbers are lost.
@@ -74,7 +74,7 @@ def merge(there: str, brought: str, now: float) -> str:
 def land(directory: Path, brought: str) -> bool:
     """Whether the file changed. Raises OSError, and ValueError for a text without metrics; then the old one stands."""
     if missing := [moment for moment in GROUPS if f"# TYPE {moment} " not in brought]:
-        raise ValueError(f"the text says nothing of {' and '.join(missing)}")
+        raise ValueError(f"the input lacks {' and '.join(missing)}")
     directory.mkdir(parents=True, exist_ok=True)
     with contextlib.ExitStack() as stack:
         number = os.open(directory, os.O_RDONLY | os.O_DIRECTORY)
@@ -106,7 +106,7 @@ def main() -> None:
         changed = land(directory, module.params["text"])
     except (OSError, ValueError) as problem:
         why = problem.strerror if isinstance(problem, OSError) else problem
-        module.fail_json(msg=f"{directory / FILE} cannot be written: {why}. The file from before stands.")
+        module.fail_json(msg=f"{directory / FILE} cannot be written: {why}. The previous file is unchanged.")
     module.exit_json(changed=changed, path=str(directory / FILE))
 
 

@@ -15,7 +15,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 DOCUMENTATION = """
 module: runbook_lock
-short_description: Takes, renews, reads and frees the lock of runbooks on a host
+short_description: Acquires, renews, reads and releases the runbook lock on a host
 description: The lock is a file with a JSON object. All changes are made under an flock of its directory, so two runs cannot both take it.
 options:
   path: {type: path, required: true, description: The lock file.}
@@ -112,8 +112,8 @@ def main() -> None:
             fcntl.flock(number, fcntl.LOCK_EX)
         result = act(module.params, module.check_mode)
     if module.params["state"] == "renewed" and not result["taken"] and not module.check_mode:
-        holder = f"{result['lock']['holder']} ({result['lock']['runbook']})" if result["lock"] else "nobody: it was freed"
-        problem = f"The lock was taken away from this run; it belongs to {holder}. Find out what they do before you go on."
+        holder = f"{result['lock']['holder']} ({result['lock']['runbook']})" if result["lock"] else "nobody (it was released)"
+        problem = f"This run has lost the lock; it belongs to {holder}. Find out what the other operator is doing before you continue."
         module.fail_json(msg=problem, **result)
     module.exit_json(**result)
 

@@ -1,8 +1,8 @@
-# The first thing in a runbook, for `hosts: all` and with run_once: it looks at no host, so that a wrong command is refused before anything is touched.
-- name: Assert what the run needs
+# A runbook's first step, for `hosts: all` with run_once. It contacts no host, so a wrong command is rejected before anything changes.
+- name: Check the run's options
   ansible.builtin.import_tasks: preflight.yml
 
-- name: Assert that the arguments say what is wanted
+- name: Check the runbook's arguments
   ansible.builtin.assert:
     that: __evidence_wrong | length == 0
     fail_msg: "{{ __evidence_wrong | join(' ') }}"

@@ -1,20 +1,22 @@
-- name: Assert that the drill reached its targets
+- name: Check that the drill met its targets
   ansible.builtin.assert:
     that:
       - evidence_measured.rto_seconds | default(0, true) <= evidence_targets.rto_seconds
       - evidence_measured.rpo_seconds | default(0, true) <= evidence_targets.rpo_seconds
-    fail_msg: "The drill missed its targets {{ evidence_targets }}: measured {{ evidence_measured }}."
+    fail_msg: >-
+      The drill missed its targets: RTO {{ evidence_measured.rto_seconds | default(0, true) }} s (target {{ evidence_targets.rto_seconds }} s),
+      RPO {{ evidence_measured.rpo_seconds | default(0, true) }} s (target {{ evidence_targets.rpo_seconds }} s). The report shows where the time went.
     quiet: true
   when: evidence_drill | bool and evidence_measured | length > 0
 
-- name: Remove the lock
+- name: Release the lock
   runbook_lock:
     path: "{{ evidence_lock_file }}"
     state: free
     run: "{{ __evidence_run.name }}"
   when: __evidence_lock is defined and not ansible_check_mode
 
-- name: Record that the run is closed
+- name: Close the record
   ansible.builtin.set_stats:
     data:
       holdfast_evidence:

@@ -1,21 +1,21 @@
-- name: Write the plan
+- name: Show the plan
   ansible.builtin.debug:
-    msg: "{{ ['The plan:'] + evidence_plan | evidence_printable }}"
+    msg: "{{ ['Plan:'] + evidence_plan | evidence_printable }}"
   run_once: true
 
-- name: Wait for the operator to type the name
+- name: Ask for confirmation
   ansible.builtin.pause:
-    prompt: "To go on, type {{ evidence_name | evidence_printable }} (anything else stops here, with nothing changed)"
+    prompt: "Type {{ evidence_name | evidence_printable }} to continue (anything else cancels the run)"
   register: __evidence_typed
   run_once: true
   when: evidence_confirmed == '' and not evidence_drill | bool and not ansible_check_mode
 
-- name: Assert that the right name was typed
+- name: Check the confirmation
   ansible.builtin.assert:
     that: (evidence_confirmed or __evidence_typed.user_input | default('') | trim) == evidence_name
     fail_msg: >-
-      '{{ (evidence_confirmed or __evidence_typed.user_input | default('') | trim) | evidence_printable }}' is not '{{ evidence_name | evidence_printable }}',
-      so nothing was changed. Run it again and type the name, or give -e {{ evidence_name | evidence_option('confirm') }} where nobody sits at a terminal.
+      The confirmation '{{ (evidence_confirmed or __evidence_typed.user_input | default('') | trim) | evidence_printable }}' is not '{{ evidence_name | evidence_printable }}'.
+      Run the command again and type the name, or add -e {{ evidence_name | evidence_option('confirm') }} if there is no terminal.
     quiet: true
   when: not ansible_check_mode and (evidence_confirmed != '' or not evidence_drill | bool)
 

@@ -1,5 +1,5 @@
-# One host after the other, in the play's order: so of two runs one gets the first host, and with it all.
-- name: Read who holds the lock
+# Hosts are locked one at a time, in the play's order, so of two competing runs the one that gets the first host gets all.
+- name: Read the lock
   runbook_lock:
     path: "{{ evidence_lock_file }}"
     state: read
@@ -7,7 +7,7 @@
   register: __evidence_found
   check_mode: false
 
-- name: Create the lock
+- name: Acquire the lock
   runbook_lock:
     path: "{{ evidence_lock_file }}"
     state: taken
@@ -26,7 +26,7 @@
   register: __evidence_lock
   throttle: 1
 
-- name: Remove the lock again where another host refused it
+- name: Release the lock if another host is locked by a different run
   runbook_lock:
     path: "{{ evidence_lock_file }}"
     state: free
@@ -35,14 +35,14 @@
   vars:
     __evidence_all: "{{ ansible_play_hosts | map('extract', hostvars, '__evidence_lock') }}"
 
-- name: Assert that the lock is ours on every host
+- name: Check that this run holds the lock on every host
   ansible.builtin.assert:
     that: __evidence_refusals | length == 0
     fail_msg: >-
-      Another run holds the lock: {{ __evidence_other.holder }} runs {{ __evidence_other.runbook }} since {{ __evidence_other.since }}
-      (heartbeat {{ __evidence_other.age_seconds | default('?') }} s ago). Talk to them. If that run is dead, add
-      -e {{ __evidence_other.holder | evidence_option('take_over_lock') }} to this command; anybody may take it over when
-      {{ evidence_lock_stale_seconds }} s have passed without a heartbeat.
+      Another run holds the lock: {{ __evidence_other.holder }} has been running {{ __evidence_other.runbook }} since {{ __evidence_other.since }}
+      (last heartbeat {{ __evidence_other.age_seconds | default('?') }} s ago). Ask them first. If that run is dead, add
+      -e {{ __evidence_other.holder | evidence_option('take_over_lock') }} to this command; the lock also expires after
+      {{ evidence_lock_stale_seconds }} s without a heartbeat.
     quiet: true
   vars:
     __evidence_refusals: "{{ ansible_play_hosts | map('extract', hostvars, '__evidence_lock') | rejectattr('taken') | map(attribute='lock') }}"

@@ -1,2 +1,2 @@
-- name: Take the lock and begin the record
+- name: Take the lock and start the record
   ansible.builtin.import_tasks: open.yml

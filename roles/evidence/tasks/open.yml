@@ -1,7 +1,7 @@
-- name: Assert what the run needs
+- name: Check the run's options
   ansible.builtin.import_tasks: preflight.yml
 
-- name: Create the directory of all runs
+- name: Create the evidence directory
   ansible.builtin.file:
     path: "{{ evidence_directory }}"
     state: directory
@@ -13,7 +13,7 @@
 - name: Take the lock
   ansible.builtin.import_tasks: lock.yml
 
-- name: Record that the run is open
+- name: Start the record
   ansible.builtin.set_stats:
     data:
       holdfast_evidence:
@@ -27,8 +27,8 @@
           taken_over: "{{ __evidence_lock.taken_over }}"
   when: not ansible_check_mode
 
-- name: Write what a real run would do
+- name: Announce the dry run
   ansible.builtin.debug:
-    msg: "Check mode: no lock is taken and no evidence written. A run would write {{ evidence_run_directory }}/record.json."
+    msg: "Dry run: no lock is taken. A real run would write {{ evidence_run_directory }}/record.json."
   run_once: true
   when: ansible_check_mode

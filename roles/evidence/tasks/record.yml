@@ -1,7 +1,7 @@
 - name: Renew the lock
   ansible.builtin.import_tasks: renew.yml
 
-- name: Record what was found or measured
+- name: Record findings and measurements
   ansible.builtin.set_stats:
     data:
       holdfast_evidence:

@@ -1,11 +1,11 @@
-- name: Assert that the run is open
+- name: Check that the run is open
   ansible.builtin.assert:
     that: (evidence_run_directory ~ '/record.json') is file
-    fail_msg: "There is no {{ evidence_run_directory }}/record.json: the run was never opened. Open it first: import role evidence, tasks_from open."
+    fail_msg: "There is no {{ evidence_run_directory }}/record.json: the run was never opened. Import role evidence with tasks_from: open first."
     quiet: true
   when: not ansible_check_mode
 
-- name: Write a new heartbeat, if the lock is still ours
+- name: Renew the lock's heartbeat
   runbook_lock:
     path: "{{ evidence_lock_file }}"
     state: renewed

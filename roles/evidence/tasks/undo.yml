@@ -1,5 +1,5 @@
-# Before a step that changes something: how it is taken back if the run ends before phase 5 Switch. The plugin holdfast_evidence does it, the last step first.
-- name: Record how the next step is taken back
+# Call before a step that changes something. If the run fails before phase 5 Switch, the callback holdfast_evidence runs the undo steps in reverse order.
+- name: Register a rollback step
   ansible.builtin.set_stats:
     data: {holdfast_evidence: {undo: "{{ evidence_undo }}"}}
   when: not ansible_check_mode

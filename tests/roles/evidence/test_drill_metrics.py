@@ -111,11 +111,11 @@ def test_what_cannot_be_written_leaves_the_file_of_before(tmp_path, monkeypatch)
     monkeypatch.undo()
     for nothing in ("", "holdfast: error\n", text(a=NEW).replace("# TYPE holdfast_drill_last_run_timestamp_seconds ", "# ")):
         said = json.loads(module(tmp_path, nothing).stdout.read())
-        assert "the text says nothing of" in said["msg"] and "The file from before stands" in said["msg"]
+        assert "holdfast_drill_last_run_timestamp_seconds" in said["msg"] and said["failed"]
     assert (tmp_path / METRICS.FILE).read_text() == before
     (tmp_path / "a file").write_text("")
     process = module(tmp_path / "a file", text(a=NEW))
-    assert "The file from before stands" in json.loads(process.stdout.read())["msg"]
+    assert "cannot be written" in json.loads(process.stdout.read())["msg"]
 
 
 def given(runs, hosts):
@@ -127,7 +127,7 @@ def given(runs, hosts):
 def test_a_drill_brings_its_numbers(tmp_path):
     runs = Runs(tmp_path)
     code, said = runs.run(*given(runs, ["one"]), confirm="")
-    assert code == 0 and "metrics of drills" not in said, said
+    assert code == 0 and "drill metrics" not in said, said
     found = numbers((runs.place / "scraped" / METRICS.FILE).read_text())
     assert found["move"]["ok"] == 0, "a drill without a client was not measured"
     assert abs(found["move"]["at"] - time.time()) < 120
@@ -138,9 +138,7 @@ def test_a_drill_brings_its_numbers(tmp_path):
 def test_a_host_that_is_off_is_named_and_fails_nothing(tmp_path):
     runs = Runs(tmp_path)
     code, said = runs.run(*given(runs, ["one", "dead"]), confirm="")
-    assert code == 0 and "the metrics of drills did not get to dead; the next drill from this control machine brings them" in " ".join(
-        said.split()
-    ), said
+    assert code == 0 and "drill metrics on dead." in " ".join(said.split()), said
     assert (runs.place / "scraped" / METRICS.FILE).exists(), "the other one has them"
 
 
@@ -166,7 +164,7 @@ def test_numbers_that_cannot_be_made_are_said_and_nothing_is_brought(tmp_path, m
     warned, brought = [], []
     DRILL.bring_metrics(tmp_path, ["one"], lambda text: brought.append(text) or [], warned.append)
     DRILL.make_pages(tmp_path, warned.append)
-    assert said in warned[0] and "did not get to one" in warned[1] and brought == []
+    assert said in warned[0] and "metrics on one" in warned[1] and brought == []
     assert [warning.split(":")[0] for warning in warned[2:]] == ["holdfast evidence report", "holdfast evidence index"]
 
 
@@ -182,7 +180,7 @@ def test_an_interrupted_drill_stops_its_client_and_says_that_it_did_not_succeed(
     (run / "probe.pid").write_text(f"{client.pid}\n")
     process.send_signal(signal.SIGINT)
     said, _ = process.communicate(timeout=100)
-    assert process.returncode != 0 and "start the same runbook again, without -e drill=true where nothing serves" in said, said
+    assert process.returncode != 0 and "without -e drill=true" in said, said
     try:
         assert client.wait(timeout=1) == -signal.SIGTERM, "the client of the drill writes no more"
     finally:

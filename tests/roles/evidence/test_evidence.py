@@ -19,7 +19,7 @@ def test_a_run_that_passes_leaves_its_record_and_no_lock(runs):
     code, said = runs.run("-e", json.dumps({"zone": "a"} | secrets), "-e", "ticks=30")  # more than any other task takes
     assert code == 0, said
     [record] = runs.records()
-    assert f"{runs.place}/evidence/" in said and "(verdict: passed)" in said
+    assert f"{runs.place}/evidence/" in said and re.search("Verdict: +passed", said)
     assert (record["format"], record["runbook"], record["verdict"], record["drill"]) == (1, "move", "passed", False)
     assert (record["reason"], record["operator"], record["failed_task"]) == ("a try of the framework", OPERATOR, None)
     assert re.fullmatch(r"[0-9a-f]{40}(-dirty)?", record["git_commit"]) and record["inventory"].endswith("hosts.yml")
@@ -50,7 +50,7 @@ def test_a_failed_task_is_named_and_the_lock_is_freed_without_close(runs):
     assert (record["verdict"], record["failed_task"]) == ("failed", "Say that it failed")
     assert [phase["number"] for phase in record["phases"] if phase["result"] == "failed"] == [5]
     assert [phase["number"] for phase in record["phases"]] == [1, 3, 5]
-    assert "(verdict: failed)" in said
+    assert re.search("Verdict: +failed", said)
     assert not runs.lock("one") and not runs.lock("two"), said
 
 
@@ -68,7 +68,7 @@ def test_an_interrupted_run_leaves_record_and_lock_and_may_be_started_again(runs
     process.send_signal(signal.SIGINT)
     said, _ = process.communicate(timeout=120)
     (runs.place / "waiting").unlink()
-    assert process.returncode != 0 and "start the same runbook again" in said
+    assert process.returncode != 0 and " ".join(process.args[:2]) in said
     [record] = runs.records()
     assert record["verdict"] == "interrupted" and record["ended"] and record["phases"][-1]["number"] == 5
     assert runs.lock()["run"].endswith("-move")
@@ -93,7 +93,7 @@ def test_of_two_runs_at_the_same_time_one_is_refused(runs):
     runs.until_it_waits(first)
     for user in ("bert", "anna"):  # the operator's own run is alive, so a second one of hers is refused as well
         code, said = runs.run(user=user)
-        assert code == 2 and "Another run holds the lock" in said and f"{OPERATOR} runs move" in said, said
+        assert code == 2 and f"take_over_lock={OPERATOR}" in said, said
     assert len(runs.records()) == 1 and not [host for host in ("one", "two") if runs.lock(host)["holder"] != OPERATOR]
     (runs.place / "go").touch()
     said, _ = first.communicate(timeout=120)
@@ -108,7 +108,7 @@ def test_a_run_whose_lock_was_taken_away_stops_before_it_goes_on(runs):
     (runs.place / "go").touch()
     said, _ = process.communicate(timeout=120)
     assert process.returncode == 2 and "it belongs to bert@elsewhere" in said, said
-    assert runs.records()[0]["verdict"] == "failed" and runs.records()[0]["failed_task"].startswith("Write a new heartbeat")
+    assert runs.records()[0]["verdict"] == "failed" and runs.records()[0]["failed_task"].startswith("Renew the lock")
     assert runs.lock()["holder"] == "bert@elsewhere" and not runs.lock("two")
 
 
@@ -121,7 +121,7 @@ def test_hosts_that_are_down_are_left_out_and_named(runs):
 
 def test_without_any_host_that_answers_there_is_no_run(runs):
     code, said = runs.run("-e", "pattern=dead")
-    assert code == 4 and not runs.records() and "Evidence:" not in said, said
+    assert code == 4 and not runs.records() and "record.json" not in said, said
 
 
 @pytest.mark.parametrize(
@@ -130,9 +130,9 @@ def test_without_any_host_that_answers_there_is_no_run(runs):
         (["--limit", "one"], {}, "--limit, --tags and --skip-tags"),
         (["--tags", "other"], {}, "--limit, --tags and --skip-tags"),
         (["--skip-tags", "other"], {}, "--limit, --tags and --skip-tags"),
-        ([], {"reason": "x=y"}, "Say in some words why"),
-        ([], {"reason": "reason=try"}, "Say in some words why"),
-        (["-e", "drill=true"], {}, "a drill breaks things on purpose"),
+        ([], {"reason": "x=y"}, "8 characters"),
+        ([], {"reason": "reason=try"}, "8 characters"),
+        (["-e", "drill=true"], {}, "drills_allowed"),
     ],
 )
 def test_refused_before_anything(runs, arguments, options, refusal):
@@ -145,7 +145,7 @@ def test_refused_before_anything(runs, arguments, options, refusal):
 @pytest.mark.parametrize("confirm", ["west", ""])
 def test_a_wrong_or_no_name_stops_before_the_switch(runs, confirm):
     code, said = runs.run(confirm=confirm)
-    assert code == 2 and "so nothing was changed" in said and "Switch" not in said, said
+    assert code == 2 and "-e confirm=east" in said and "Switch" not in said, said
     [record] = runs.records()
     assert record["verdict"] == "failed" and [phase["number"] for phase in record["phases"]] == [1, 3]
     assert not runs.lock("one") and not runs.lock("two")
@@ -169,11 +169,11 @@ def test_a_drill_confirms_itself_and_must_reach_its_targets(runs):
 
 def test_check_mode_writes_nothing(runs):
     code, said = runs.run("--check", confirm="")
-    assert code == 0 and "no lock is taken and no evidence written" in said, said
+    assert code == 0 and "no lock is taken" in said, said
     assert not (runs.place / "evidence").exists() and not runs.lock()
     runs.hold(age=0, holder="bert@elsewhere")
     code, said = runs.run("--check")
-    assert code == 2 and "bert@elsewhere runs move" in said, said
+    assert code == 2 and "take_over_lock=bert@elsewhere" in said, said
 
 
 def test_start_at_task_is_refused_and_nothing_goes_on_without_open(runs):
