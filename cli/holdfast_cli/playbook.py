@@ -24,9 +24,9 @@ def ansible(program: str) -> Path:
     if place.exists():
         return place
     if paths.INSTALLED:
-        raise Problem(f"there is no {place}", "install Holdfast with all it needs, into an environment of its own: without --no-deps")
+        raise Problem(f"{place} is missing", "reinstall Holdfast with its dependencies (without --no-deps) in its own virtual environment")
     alone = "python3 -m venv .venv && .venv/bin/pip install --require-hashes -r requirements.txt"
-    raise Problem("this checkout has no Python environment yet", f"sudo {LAB} makes it, and the lab. Without a lab: {alone}")
+    raise Problem("this checkout has no Python environment yet", f"sudo {LAB} creates it along with the lab. Without a lab: {alone}")
 
 
 def playbook_environment() -> dict[str, str]:
@@ -107,6 +107,6 @@ def play(report: Report, step: Step, arguments: list[str], again: str, password:
     if code != 0:
         where = f" on {', '.join(watcher.failed)}" if watcher.failed else ""
         name = next(paths.shown(Path(word)) for word in arguments if word.endswith(".yml"))
-        cure = f"the lines above name it; mend it and run {again} again"
+        cure = f"fix the error above, then run {again} again"
         raise Problem(f"{name} failed{where}", cure, "\n".join(watcher.errors[-5:]), code)
     return f"changed={sum(watcher.changed.values())}"

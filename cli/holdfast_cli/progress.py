@@ -1,4 +1,4 @@
-"""Progress for people: one line per step with its time, details in a log file, a cause and a cure on failure."""
+"""Progress for people: one line per step with its time, details in a log file, a cause and a fix on failure."""
 
 import contextlib
 import datetime
@@ -33,7 +33,7 @@ def answered(command: Callable[[], int]) -> int:
         try:
             return command()
         except Problem as problem:
-            print(f"Cause: {problem.cause}\nCure:  {problem.cure}")
+            print(f"Cause: {problem.cause}\nFix:   {problem.cure}")
             return problem.code
         finally:
             sys.stdout.flush()
@@ -109,10 +109,10 @@ class Report:
                 process.wait(timeout=30)
 
     def fail(self, problem: Problem) -> None:
-        """Print cause, cure and where the details are."""
+        """Print the cause, the fix and the log's path."""
         if problem.detail:
             print("\n".join("    " + line for line in problem.detail.splitlines()))
-        print(f"Cause: {problem.cause}\nCure:  {problem.cure}\nLog:   {self.log_path}")
+        print(f"Cause: {problem.cause}\nFix:   {problem.cure}\nLog:   {self.log_path}")
 
 
 class Step:

@@ -1,4 +1,4 @@
-"""The proof at the end: one key written and read through every zone's edge, on both faces, over verified TLS."""
+"""The smoke test: one key written and read through every zone's edge, in both modes, over verified TLS."""
 
 import concurrent.futures
 import http.client
@@ -79,7 +79,7 @@ def ask(
 
 def until(deadline: float, edge: Edge, mode: str, method: str, path: str, want: str | None = None, **options: Any) -> None:
     """Ask until the answer is a success (and, for a read, the wanted value); a Problem when the deadline passes first."""
-    said: object = "nothing"
+    said: object = "no response"
     while True:
         try:
             status, answer = ask(edge, mode, method, path, **options)
@@ -90,7 +90,7 @@ def until(deadline: float, edge: Edge, mode: str, method: str, path: str, want: 
             said = error
         if time.monotonic() > deadline:
             raise Problem(
-                f"{method} {edge.url(mode)}{path} through zone {edge.zone} did not succeed: {said}",
+                f"{method} {edge.url(mode)}{path} through zone {edge.zone} failed: {said}",
                 options["client"].cure,
             )
         time.sleep(0.1)

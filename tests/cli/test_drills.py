@@ -16,11 +16,12 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "molecule/tests"))
 
 import regions  # noqa: E402
-from holdfast_cli import paths, progress, smoke_test  # noqa: E402
+from holdfast_cli import paths, playbook, progress, smoke_test  # noqa: E402
 from holdfast_cli.dev import drill_numbers, drills  # noqa: E402
 from holdfast_cli.lab import drill as lab_drill  # noqa: E402
 from holdfast_cli.lab import hosts, machine  # noqa: E402
 from holdfast_cli.progress import Problem  # noqa: E402
+from runbook_stage import Stage  # noqa: E402
 
 
 def record(runbook="dr_failover", **changed):
@@ -89,7 +90,7 @@ def test_the_middle_and_the_worst():
 def test_a_line_names_every_number_and_ansible_s_part():
     line = drill_numbers.line(drill(lost_acked_writes=3, lost_acked_after_fault=1))
     assert line == (
-        "dr_failover: RTO 12, RPO 0.2, lost 4, refused 3; Ansible's own 3.5 s; phases (of it Ansible's own): Open 7.0/1.5, Switch 4.0/2.0"
+        "dr_failover: RTO 12, RPO 0.2, lost 4, refused 3; Ansible overhead 3.5 s; phases (total/overhead): Open 7.0/1.5, Switch 4.0/2.0"
     )
 
 
@@ -105,7 +106,7 @@ def test_json_says_the_same(tmp_path, capsys):
 
 @pytest.mark.parametrize("bad", [{}, {"runbook": "dr_failover"}, record(runbook="dr_follow"), {**record(), "phases": None}])
 def test_a_record_of_something_else_is_refused(bad):
-    with pytest.raises(ValueError, match="no record of a drill"):
+    with pytest.raises(ValueError, match="not the record"):
         drill_numbers.read(bad, "x")
 
 
@@ -153,20 +154,41 @@ def test_lab_drill_refuses_an_unhealthy_lab(lab, monkeypatch, stopped, west, fix
     assert fix in refused.value.cure
 
 
+@pytest.mark.long
+def test_lab_drill_runs_both_runbooks_and_does_not_pass_what_no_client_measured(lab, monkeypatch, tmp_path, capsys):
+    """The real runbooks, with stand-ins for their roles and for the lab."""
+    stage, environment = Stage(tmp_path / "stage"), playbook.playbook_environment()
+    inventory = stage._inventory(tmp_path, ())
+    inventory.write_text(inventory.read_text().replace("  vars:\n", "  vars:\n    evidence_drills_allowed: true\n"))
+    monkeypatch.setattr(paths, "INVENTORY", inventory)
+    monkeypatch.setattr(playbook, "playbook_environment", lambda: environment | stage.env)
+    monkeypatch.setattr(progress.Report.__init__, "__defaults__", (tmp_path,))
+    monkeypatch.setattr(hosts, "running", lambda _: True)
+    monkeypatch.setattr(lab_drill, "EVIDENCE", tmp_path / "evidence")
+    monkeypatch.setattr(lab_drill, "power_on", lambda *_: None)
+    monkeypatch.setattr(lab_drill, "in_sync", lambda *_: True)
+    monkeypatch.setattr(lab_drill, "serving", lambda _: "west" if len(list(tmp_path.glob("evidence/*/record.json"))) == 1 else "east")
+    assert lab_drill.main() == 1
+    output = capsys.readouterr().out
+    reports = sorted(map(str, tmp_path.glob("evidence/*/report.html")))
+    assert len(reports) == 2 and re.findall(r"^Report: +(.*)", output, re.M) == reports, output
+    assert output.count("5 Switch") == 2 and "TASK [" not in output, output
+
+
 @pytest.mark.parametrize(
     ("place", "name", "held", "said"),
     [
         (os, "geteuid", 1000, "needs root"),
         (machine, "engine_answers", False, "no lab on this machine"),
         (hosts, "owner", "", "no lab on this machine"),
-        (hosts, "owner", "/home/someone", "made from /home/someone"),
+        (hosts, "owner", "/home/someone", "from /home/someone"),
     ],
 )
 def test_no_lab_is_refused(lab, monkeypatch, capsys, place, name, held, said):
     monkeypatch.setattr(place, name, lambda: held)
     assert drills.main([], "") == 1
     out = capsys.readouterr().out
-    assert said in out and "Cure:" in out
+    assert said in out and "Fix:" in out
 
 
 def test_drills_begin_where_the_lab_began(lab, capsys):
@@ -199,7 +221,7 @@ def test_what_stops_the_drills_is_said_and_judged_as_not_held(lab, monkeypatch, 
     monkeypatch.setattr(progress.Report.__init__, "__defaults__", (tmp_path,))
     assert drills.main(["--json", str(tmp_path / "said.json")], "") == 1
     out = capsys.readouterr().out
-    assert f"Cause: {problem}" in out and "Cure:" in out
+    assert f"Cause: {problem}" in out and "Fix:" in out
     assert json.loads((tmp_path / "said.json").read_text())["held"] is False
 
 

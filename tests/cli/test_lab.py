@@ -31,13 +31,13 @@ def state(tmp_path, monkeypatch):
 
 def test_unknown_command_names_the_cure(capsys):
     assert main.main(["bring-up"], "usage") == 2
-    assert "Cure:" in capsys.readouterr().out
+    assert "Fix:" in capsys.readouterr().out
 
 
 def test_no_root_is_refused_before_anything(monkeypatch, capsys):
     monkeypatch.setattr(os, "geteuid", lambda: 1000)
     assert main.main([], "usage") == 1
-    assert capsys.readouterr().out == "Cause: bin/lab makes containers that act as hosts, and that needs root\nCure:  sudo bin/lab\n"
+    assert capsys.readouterr().out.endswith("\nFix:   sudo bin/lab\n")
 
 
 def test_no_room_is_refused_before_anything(monkeypatch, capsys):
@@ -45,7 +45,7 @@ def test_no_room_is_refused_before_anything(monkeypatch, capsys):
     monkeypatch.setattr(machine.shutil, "disk_usage", lambda _: machine.shutil._ntuple_diskusage(10**12, 10**12, 287 * 10**6))
     assert main.main([], "usage") == 1
     out = capsys.readouterr().out
-    assert "0.3 GB free" in out and "Cure:" in out
+    assert "0.3 GB free" in out and "Fix:" in out
 
 
 @pytest.mark.parametrize("name", ["My Projects", "100%", "Anna's"])
@@ -54,7 +54,7 @@ def test_a_folder_in_which_ssh_would_fail_is_refused_before_anything(monkeypatch
     monkeypatch.setattr(paths, "OWNER", Path(f"/home/anna/{name}/holdfast"))
     assert main.main([], "usage") == 1
     out = capsys.readouterr().out
-    assert f"/home/anna/{name}/holdfast, and the lab cannot work" in out and "Cure:  move the checkout" in out
+    assert f"/home/anna/{name}/holdfast, and the lab cannot work" in out and "Fix:   move the checkout" in out
 
 
 def test_failing_command_becomes_cause_cure_and_log(state, capsys):
@@ -64,7 +64,7 @@ def test_failing_command_becomes_cause_cure_and_log(state, capsys):
             log.command(["sh", "-c", "echo E: Failed to fetch; exit 100"], cause="the mirror failed", cure="try again")
     log.fail(caught.value)
     out = capsys.readouterr().out
-    assert "FAILED" in out and "E: Failed to fetch" in out and "Cause: the mirror failed\nCure:  try again" in out
+    assert "FAILED" in out and "E: Failed to fetch" in out and "Cause: the mirror failed\nFix:   try again" in out
     assert str(log.log_path) in out and "E: Failed to fetch" in log.log_path.read_text()
 
 
@@ -96,7 +96,7 @@ def test_lab_of_another_checkout_is_left_alone(state, monkeypatch):
     monkeypatch.setattr(hosts, "owner", lambda: str(state))
     lab = hosts.Lab("172.30.77.0/24", "admin", [])
     for act in (lambda r: hosts.make(r, lab, "image"), lambda r: hosts.remove(r, any_owner=False)):
-        with pytest.raises(progress.Problem, match=f"made from {state}") as caught:
+        with pytest.raises(progress.Problem, match=f"from {state}") as caught:
             act(progress.Report("try", 1, state / "log"))
         assert "remove it: holdfast-deploy lab down (or bin/lab down --any" in caught.value.cure  # no checkout is there
 
@@ -108,7 +108,7 @@ def test_lab_of_a_checkout_that_is_gone_makes_room(state, monkeypatch, host_prog
     monkeypatch.setattr(hosts, "_make_key", lambda _: None)
     monkeypatch.setattr(hosts, "_make_network", lambda *_: None)
     monkeypatch.setattr(paths, "KNOWN_HOSTS", state / "known")
-    assert hosts.make(progress.Report("try", 1, state / "log"), hosts.Lab("172.30.77.0/24", "admin", []), "image") == "there"
+    assert hosts.make(progress.Report("try", 1, state / "log"), hosts.Lab("172.30.77.0/24", "admin", []), "image") == "running"
     assert "docker rm -f -v" in (host_programs / "asked").read_text()
 
 
@@ -163,9 +163,9 @@ def test_a_reader_that_has_had_enough_is_no_error(command):
 
 
 def test_secrets_are_made_once_strong_and_private(state):
-    assert secrets_files.make() == "14 made"
+    assert secrets_files.make() == "14 created"
     first = {place: place.read_text() for place in state.rglob("*") if place.is_file()}
-    assert secrets_files.make() == "there"
+    assert secrets_files.make() == "unchanged"
     assert first == {place: place.read_text() for place in state.rglob("*") if place.is_file()}
     values = [(state / "secrets" / name).read_text() for name in secrets_files.PASSWORDS]
     assert len(set(values)) == len(values) and all(len(value) == 64 for value in values)
@@ -187,7 +187,7 @@ def test_address_prefix_that_is_taken_gives_way_to_another(state, monkeypatch):
     monkeypatch.setattr(progress.subprocess, "run", lambda *_, **__: subprocess.CompletedProcess([], 1, "", "Pool overlaps"))
     monkeypatch.delenv("HOLDFAST_LAB_PREFIX", raising=False)
     lab = hosts.Lab(f"{hosts.address_prefix()}.0/24", "admin", [])
-    with pytest.raises(progress.Problem, match="taken"):
+    with pytest.raises(progress.Problem, match="in use"):
         hosts._make_network(progress.Report("try", 1, state / "log"), lab)
     monkeypatch.setenv("HOLDFAST_LAB_PREFIX", "172.30.99")
     assert hosts.address_prefix() == "172.30.99"

@@ -138,18 +138,18 @@ def test_secrets_are_made_for_a_new_inventory(deploy):
 @pytest.mark.parametrize(
     ("typed", "said"),
     [
-        ("sitte", "name one of these: backup, health,"),
+        ("sitte", "backup, health,"),
         ("dr_failover", "holdfast-deploy run dr_failover"),
-        ("run", "which runbook?"),
+        ("run", "dr_failover"),
         ("run dr_follows.yml", "there is no 'dr_follows.yml'"),
-        ("site --check", "no inventory is named, and you have no lab"),
+        ("site --check", "add -i INVENTORY"),
         ("init yours", "--host, --user, --key"),
         ("lab ssh lab-a1", "there is no lab on this machine"),
     ],
 )
 def test_what_cannot_be_done_has_a_cause_and_a_cure(deploy, typed, said):
     answer = deploy(*typed.split(), code=1)
-    assert answer.startswith("Cause: ") and "\nCure:  " in answer and said in answer
+    assert answer.startswith("Cause: ") and "\nFix:   " in answer and said in answer
 
 
 def test_a_runbook_without_arguments_says_what_it_is_for(deploy):

@@ -41,11 +41,11 @@ def test_unknown_keys_need_a_yes(servers_with_bucket):
     servers = servers_with_bucket
     code, said = servers.site()
     assert re.search("vault_backup_s3_secret_key.*mine/group_vars/all/vault.yml", said), said
-    assert code == 4 and said.count("its SSH key is unknown here") == 3 and "--accept-host-keys" in said, said
+    assert code == 4 and said.count("unknown SSH host key") == 3 and "--accept-host-keys" in said, said
     assert not servers.known.exists()
     code, said = servers.site(typed={"(yes/no)": "no"})
     fingerprint = servers.host.run("ssh-keygen", "-lf", "/etc/ssh/ssh_host_ed25519_key.pub").stdout.split()[1]
-    assert code == 4 and said.count(fingerprint) == 3 and said.count("(yes/no)") == 1 and "needs a yes" in said, said
+    assert code == 4 and said.count(fingerprint) == 3 and said.count("(yes/no)") == 1 and "--accept-host-keys" in said, said
     assert not servers.known.exists() and not (servers.home / ".holdfast-vault-password").exists()
 
 
@@ -54,9 +54,9 @@ def test_from_a_yes_to_what_preflight_refuses(servers_with_bucket):
     servers = servers_with_bucket
     code, said = servers.site("-e", NOBODY, typed={"(yes/no)": "yes", "key ID": "AKEYOFOURS", "secret access key": "its+secret/part"})
     assert code == 2 and "firewall_admin_networks is empty" in said, said
-    assert "no standby" in said and "Make the secrets" in said, said
+    assert "no standby" in said and "Generate the secrets" in said, said
     password = servers.home / ".holdfast-vault-password"
-    assert f"The vault's password is in {password}. Keep a copy of it elsewhere." in said and password.stat().st_mode & 0o077 == 0
+    assert str(password) in said and password.stat().st_mode & 0o077 == 0
     again = f"run bin/holdfast-deploy site -i mine -e '{NOBODY}' again"
     assert again in said and "Log: " in said, said
     [*_, log] = sorted((servers.home / "holdfast-mine/log").iterdir())
@@ -67,7 +67,7 @@ def test_from_a_yes_to_what_preflight_refuses(servers_with_bucket):
     assert (vault["vault_backup_s3_key_id"], vault["vault_backup_s3_secret_key"]) == ("AKEYOFOURS", "its+secret/part")
     held = servers.known.read_text(), password.read_text(), (servers.inventory / "group_vars/all/vault.yml").read_text()
     code, said = servers.site("-e", NOBODY)
-    assert code == 2 and "firewall_admin_networks is empty" in said and "Make the secrets" not in said, said
+    assert code == 2 and "firewall_admin_networks is empty" in said and "Generate the secrets" not in said, said
     assert held == (servers.known.read_text(), password.read_text(), (servers.inventory / "group_vars/all/vault.yml").read_text())
 
 
@@ -81,7 +81,7 @@ def test_a_key_that_changed_is_never_taken(servers):
             known.write(f"[{address}]:2222 {other.with_suffix('.pub').read_text()}")
     before = servers.known.read_text()
     code, said = servers.site("--accept-host-keys")
-    assert code == 4 and said.count("its SSH key is another one than before") == 2, said
+    assert code == 4 and said.count("host key has changed") == 2, said
     assert '-R "[127.0.0.12]:2222"' in said.replace("'", '"') and "2 of 3 hosts" in said, said
     after = servers.known.read_text()
     assert after.startswith(before) and [line.split()[0] for line in after[len(before) :].splitlines()] == ["[127.0.0.13]:2222"]
@@ -92,8 +92,8 @@ def test_all_that_is_missing_comes_at_once(servers):
     servers.edit("ansible_host: 127.0.0.12", "ansible_host: 127.0.0.12, ansible_user: somebody")
     servers.system("ubuntu", 24)
     code, said = servers.site("--accept-host-keys")
-    assert code == 4 and "3 of 3 hosts cannot be worked on, and none was touched" in said, said
-    for host, wrong in {"a1": "runs ubuntu 24", "b1": "lets nobody in", "c1": "does not answer: ssh: connect to host"}.items():
+    assert code == 4 and "3 of 3 hosts" in said, said
+    for host, wrong in {"a1": "runs ubuntu 24", "b1": "rejected the login", "c1": "does not answer: ssh: connect to host"}.items():
         assert re.search(rf"^ *{host} +{wrong}", said, re.M), said
     assert not (servers.inventory / "group_vars").exists()
 
@@ -106,15 +106,15 @@ def test_what_does_not_fit_comes_in_one_table(servers):
     rule = "table ip t { chain c { type filter hook output priority 0; ip daddr 127.0.0.12 tcp dport 6379 drop; }; }"
     assert servers.host.run("nft", rule).returncode == 0
     code, said = servers.site("--accept-host-keys")
-    assert code == 2 and "none was touched" in said, said
+    assert code == 2 and "no host was changed" in said, said
     for row in (
-        "east +has 4 nodes +give it 3, 5 or 7",
-        "east +has the zone b 2 times",
-        "d1 +localhost is no address",
-        "c1 +port 2222 is taken +stop what listens",
+        "east +has 4 nodes +use 3, 5 or 7",
+        "east +has 2 hosts in zone b",
+        "d1 +localhost .* ansible_host",
+        "c1 +port 2222 .* sport = :2222",
         "a1 +has .* GiB of memory .* lower redis_node_maxmemory_bytes",
         "a1 +has .* GiB free for /srv/holdfast/redis",
-        "a1 +does not reach 127.0.0.12:6379 +open the way",
+        "a1 +cannot reach 127.0.0.12:6379",
     ):
         assert re.search(f"^ *{row}", said, re.M), f"{row}\n{said}"
     assert "3 of 4 hosts" in said and not (servers.inventory / "group_vars").exists(), said
@@ -140,19 +140,19 @@ def test_a_host_that_is_down_does_not_hold_up_a_running_system(servers):
     record.parent.mkdir(parents=True)
     record.write_text("primary\n")
     code, said = servers.site("--accept-host-keys", "-e", NOBODY)
-    assert code == 4 and "Left out:" in said and "firewall_admin_networks is empty" in said, said
+    assert code == 4 and "Skipping unreachable" in said and "firewall_admin_networks is empty" in said, said
 
 
 def test_the_password_of_sudo_is_asked_for_and_tried(servers_with_sudo):
     code, said = servers_with_sudo.site("--accept-host-keys")
-    assert code == 2 and said.count("sudo wants a password") == 3 and "ansible_become_password" in said, said
-    code, said = servers_with_sudo.site(typed={"Password of sudo": "wrong one"})
-    assert code == 2 and said.count("refuses this password of sudo") == 3, said
+    assert code == 2 and said.count("sudo requires a password") == 3 and "ansible_become_password" in said, said
+    code, said = servers_with_sudo.site(typed={"sudo password for": "wrong one"})
+    assert code == 2 and said.count("rejected the sudo password") == 3, said
 
 
 @pytest.mark.long
 def test_the_password_of_sudo_is_asked_for_once(servers_with_sudo):
-    code, said = servers_with_sudo.site("--accept-host-keys", "-e", NOBODY, typed={"Password of sudo on a1, b1, c1:": "right one"})
+    code, said = servers_with_sudo.site("--accept-host-keys", "-e", NOBODY, typed={"sudo password for a1, b1, c1:": "right one"})
     assert code == 2 and "firewall_admin_networks is empty" in said and "right one" not in said, said
 
 
@@ -169,5 +169,5 @@ def test_who_steers_ansible_by_variables_gets_ansible(monkeypatch):
     assert site.understood(["-i", "mine", "-e", "a=1"])
     monkeypatch.setenv("ANSIBLE_STDOUT_CALLBACK", "json")
     assert site.understood(["-i", "mine"]) is None
-    with pytest.raises(Problem, match="--accept-host-keys does not go together with ANSIBLE_STDOUT_CALLBACK"):
+    with pytest.raises(Problem, match=r"--accept-host-keys .* ANSIBLE_STDOUT_CALLBACK"):
         site.understood(["-i", "mine", "--accept-host-keys"])

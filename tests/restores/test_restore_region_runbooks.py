@@ -220,7 +220,7 @@ def test_whoever_lost_the_lock_does_not_go_on(east: RestoredRegion) -> None:
     for at, states, exchanged in (("region fence", ["fenced"] * 3, 0), ("stop db_g1", ["recovering"] * 3, 3)):
         (east.place / "thief").write_text(json.dumps({"at": at, "lock": str(lock)}))
         code, said = east.play("restore_region", to=to, confirm="east")
-        assert "The lock was taken away from this run; it belongs to somebody" in said, said
+        assert "it belongs to somebody" in said, said
         assert (code != 0, east.region.states(), len(east.kept())) == (True, states, len(kept) + exchanged)
         (east.place / "thief").unlink()
         lock.unlink()

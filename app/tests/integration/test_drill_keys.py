@@ -61,7 +61,7 @@ def test_loaded_keys_are_read_and_written_as_any_other(tmp_path: Path, over_tls:
 
 def test_a_node_that_does_not_vote_is_not_filled(cluster: Cluster) -> None:
     cluster.nodes["db_g2"].client().hset("holdfast:guard", "state", "fenced")
-    with pytest.raises(Problem, match="db_g2 does not vote: it is fenced"):
+    with pytest.raises(Problem, match="db_g2 is not in the quorum: it is fenced"):
         drill_keys.fill([reach(node) for node in cluster.nodes.values()], 10)
     assert cluster.nodes["db_g2"].client().dbsize() == 1, "its guard"
 
@@ -70,7 +70,7 @@ def test_a_node_that_does_not_vote_is_not_filled(cluster: Cluster) -> None:
 def test_a_node_that_takes_nothing_is_noticed(cluster: Cluster, monkeypatch: pytest.MonkeyPatch, count: int) -> None:
     monkeypatch.setattr(drill_keys, "FILL_SECONDS", 120)
     cluster.nodes["db_g1"].client().config_set("maxmemory", 1)
-    with pytest.raises(Problem, match="db_g1 did not take the keys") as problem:
+    with pytest.raises(Problem, match="db_g1 rejected the keys") as problem:
         drill_keys.fill([reach(cluster.nodes["db_g1"])], count)
     assert f"errors: {count}, replies: {count}" in problem.value.detail
 
@@ -86,7 +86,7 @@ def test_a_redis_cli_that_hangs_is_ended(cluster: Cluster, monkeypatch: pytest.M
 
     monkeypatch.setattr(drill_keys.Node, "_feed", stopped)
     try:
-        with pytest.raises(Problem, match="db_g1 did not take the keys"):
+        with pytest.raises(Problem, match="db_g1 rejected the keys"):
             drill_keys.fill([reach(node)], 200_000)
     finally:
         node.signal(signal.SIGCONT)
@@ -104,7 +104,7 @@ def test_a_node_whose_guard_changes_meanwhile_is_noticed(
         return feed(self, chunks, out)
 
     monkeypatch.setattr(drill_keys.Node, "_feed", after_a_change)
-    with pytest.raises(Problem, match="the guard of db_g1 changed while it was filled"):
+    with pytest.raises(Problem, match="the guard of db_g1 changed"):
         drill_keys.fill([reach(node)], 10)
     assert node.client().dbsize() == 1, "its guard, and no key"
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 QUESTIONS = {
     "vault_backup_s3_key_id": "Access key ID for the S3 bucket",
-    "vault_backup_s3_secret_key": "Its secret access key",
+    "vault_backup_s3_secret_key": "S3 secret access key",
 }
 
 
@@ -17,7 +17,7 @@ def ask(names: Sequence[str]) -> dict[str, str]:
 
 def _secret(question: str) -> str:
     while len(words := getpass.getpass(f"{question} (not shown): ").split()) != 1:
-        print("  That is empty, or has a space in it.")
+        print("  The value must not be empty or contain spaces.")
     return words[0]
 
 
@@ -31,4 +31,4 @@ def _key_file() -> str:
             continue
         if text.startswith("-----BEGIN ") and "PRIVATE KEY-----" in text:
             return text
-        print(f"  {path} holds no private key.")
+        print(f"  {path} does not contain a private key.")

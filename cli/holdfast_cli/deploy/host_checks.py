@@ -38,10 +38,10 @@ class Needs:
 def of_regions(regions: Mapping[str, Any]) -> Iterator[Row]:
     for name, region in regions.items():
         if (count := len(region["nodes"])) < 3 or count % 2 == 0:
-            yield name, f"has {count} nodes", "give it 3, 5 or 7 zones: an even number survives no more than one less"
+            yield name, f"has {count} nodes", "use 3, 5 or 7 zones: an even count tolerates no more failures than the odd count below it"
         for zone, times in Counter(str(edge.get("zone")) for edge in region["edges"]).items():
             if times > 1:
-                yield name, f"has the zone {zone} {times} times", "give each host a zone of its own"
+                yield name, f"has {times} hosts in zone {zone}", "give each host its own zone"
 
 
 def of_addresses(bound: Mapping[str, str]) -> Iterator[Row]:
@@ -50,7 +50,7 @@ def of_addresses(bound: Mapping[str, str]) -> Iterator[Row]:
         try:
             ipaddress.ip_address(address.strip("[]"))
         except ValueError:
-            yield host, f"{address} is no address", "write the host's own IP address as its ansible_host"
+            yield host, f"{address} is not an IP address", "set ansible_host to the host's own IP address"
 
 
 def of_hosts(seen: Sequence[Seen], needs: Mapping[str, Needs]) -> list[Row]:
@@ -64,7 +64,9 @@ def of_hosts(seen: Sequence[Seen], needs: Mapping[str, Needs]) -> list[Row]:
         call = f"print(json.dumps(look{(host.way.address, own.ports, own.directory, others)!r}))"
         code, said, problem = ssh.run(host.way, "python3 -", f"{program}\nimport json\n{call}\n")
         if code != 0:
-            return [(host.way.name, f"cannot be looked at: {problem.strip().rpartition(chr(10))[2]}", "have python3 work there")]
+            return [
+                (host.way.name, f"cannot be checked: {problem.strip().rpartition(chr(10))[2]}", "make sure that python3 runs on the host")
+            ]
         return [(host.way.name, *row) for row in _judge(json.loads(said.splitlines()[-1]), own, host.way.address)]
 
     with concurrent.futures.ThreadPoolExecutor(max_workers=32) as pool:
@@ -76,11 +78,11 @@ def _judge(found: Mapping[str, Any], needs: Needs, address: str) -> Iterator[tup
         wrong = f"does not have the address {address}, only {', '.join(found['addresses']) or 'loopback'}"
         yield wrong, "use its own address as ansible_host, from a machine that reaches it: NAT is not supported"
     for port in found["taken"]:
-        yield f"port {port} is taken", f"stop what listens there: sudo ss -ltnp sport = :{port}"
+        yield f"port {port} is in use", f"stop the process that listens on it: sudo ss -ltnp sport = :{port}"
     less = ", or lower redis_node_maxmemory_bytes" if needs.data_bytes else ""
     if found["memory"] < (least := needs.data_bytes + MEMORY_BESIDES):
         yield f"has {found['memory'] / GIB:.1f} GiB of memory", f"give it {least / GIB:.1f} GiB or more{less}"
     if found["disk"] < (least := DISK_TIMES * needs.data_bytes + DISK_BESIDES):
         yield f"has {found['disk'] / GIB:.1f} GiB free for {needs.directory}", f"give it {least / GIB:.1f} GiB or more{less}"
     if found["unreached"]:
-        yield f"does not reach {', '.join(found['unreached'])}", "open the way between them: routes, and your provider's firewall"
+        yield f"cannot reach {', '.join(found['unreached'])}", "check the routes between the hosts, and your provider's firewall"

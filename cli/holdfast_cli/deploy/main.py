@@ -134,10 +134,10 @@ def _file(folder: str, given: str) -> Path:
     if name in _names(folder):
         return paths.ROOT / folder / f"{name}.yml"
     if name in _names("runbooks"):
-        raise Problem(f"{name} is a runbook", f"{NAME} run {name} prints what it is for")
+        raise Problem(f"{name} is a runbook, not a playbook", f"{NAME} run {name} describes it")
     raise Problem(
-        f"there is no {given!r} among the {folder}" if given else "which runbook?",
-        f"name one of these: {_listed(folder)}. {NAME} --help says more",
+        f"there is no {given!r} among the {folder}" if given else "no runbook was given",
+        f"choose one of {_listed(folder)}; see {NAME} --help",
     )
 
 
@@ -152,7 +152,7 @@ def _head(runbook: Path) -> str:
 def _check_inventory(arguments: list[str]) -> None:
     named = "ANSIBLE_INVENTORY" in os.environ or any(re.match("--inv|-[^-]*i", word) for word in arguments)
     if not named and not LOOKS & set(arguments) and not os.access(paths.SSH_KEY, os.R_OK):
-        raise Problem("no inventory is named, and you have no lab on this machine", f"add -i FOLDER; {NAME} init FOLDER makes one")
+        raise Problem("no inventory was given, and you have no lab on this machine", f"add -i INVENTORY; {NAME} init FOLDER creates one")
 
 
 def _check_quoting(runbook: Path, arguments: list[str]) -> None:

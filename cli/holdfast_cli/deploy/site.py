@@ -29,8 +29,8 @@ KEY = "__drill:site"
 NEXT = """
 Try next:
   curl --cacert {ca} -H "Authorization: Bearer $(cat {token})" -d hello {edge}/write/greeting
-  {name} health{where}    # what is wrong anywhere, if anything is
-  {name} verify{where}    # the checklist, before clients come"""
+  {name} health{where}    # check the health of every zone
+  {name} verify{where}    # run the production checklist"""
 
 
 def understood(words: Sequence[str]) -> argparse.Namespace | None:
@@ -45,7 +45,7 @@ def understood(words: Sequence[str]) -> argparse.Namespace | None:
         return None
     others += sorted({name for name in os.environ if name.startswith("ANSIBLE_")} - OURS)
     if given.accept_host_keys and others:
-        raise Problem(f"--accept-host-keys does not go together with {others[0]}", "run it once without that; the keys are kept")
+        raise Problem(f"--accept-host-keys cannot be combined with {others[0]}", f"run once without {others[0]}; the keys are saved")
     return None if others else given
 
 
@@ -62,17 +62,17 @@ def run(given: argparse.Namespace, words: Sequence[str], name: str, environment:
     try:
         password = _look(report, inventory, given.accept_host_keys, again)
         environment |= _have_secrets(report, inventory, words, again, environment)
-        print(f"What Ansible says goes to {report.log_path}")
+        print(f"Ansible's output goes to {report.log_path}")
         with report.step("Run playbooks/site.yml") as step:
             arguments = [f"{paths.ROOT}/playbooks/site.yml", *words]
             step.note = playbook.play(report, step, arguments, again, env=environment, password=password)
         with report.step("Write and read through every zone") as step:
-            edge, step.note = _prove(inventory, f"{name} health{where} says what is wrong")
+            edge, step.note = _prove(inventory, f"{name} health{where} shows what is wrong")
     except Problem as problem:
         report.fail(problem)
         return problem.code
     except (KeyboardInterrupt, EOFError):
-        print(f"\nStopped. This goes on where it was: {again}")
+        print(f"\nInterrupted. To resume, run: {again}")
         return INTERRUPTED
     token = inventory.tokens_directory / "write"  # until it was handed out
     print(NEXT.format(ca=inventory.ca_file, token=token if token.exists() else inventory.token_file, edge=edge, name=name, where=where))
@@ -81,9 +81,9 @@ def run(given: argparse.Namespace, words: Sequence[str], name: str, environment:
 
 def _look(report: Report, inventory: Inventory, accept_keys: bool, again: str) -> str:
     """Have hosts that can be worked on. Returns the password of sudo, empty where none is wanted."""
-    with report.step("Look at the hosts") as step:
+    with report.step("Check the hosts") as step:
         seen = ssh.look(inventory.ways)
-        step.note = f"{len(seen)} asked"
+        step.note = f"{len(seen)} checked"
     seen = _with_keys(seen, accept_keys)
     password = _settle(inventory, seen, again)
     if not any(host.used for host in seen):
@@ -99,15 +99,17 @@ def _have_secrets(report: Report, inventory: Inventory, words: Sequence[str], ag
     if inventory.lacks_secrets:
         done = subprocess.run([paths.ROOT / "bin/vault-password"], env=environment, capture_output=True, text=True)
         if done.returncode != 0:
-            raise Problem("the vault's password cannot be made", "the line above says why", done.stderr.strip())
+            raise Problem(
+                "cannot create the vault password file", "fix the error above, then run the same command again", done.stderr.strip()
+            )
         password = {"ANSIBLE_VAULT_PASSWORD_FILE": done.stdout.strip()}
     if password and "ANSIBLE_VAULT_PASSWORD_FILE" not in os.environ and (inventory.vault_file.exists() or inventory.lacks_secrets):
-        print(f"The vault's password is in {password['ANSIBLE_VAULT_PASSWORD_FILE']}. Keep a copy of it elsewhere.")
+        print(f"The vault password is in {password['ANSIBLE_VAULT_PASSWORD_FILE']}. Back it up off this machine.")
     if inventory.lacks_secrets:
         given = {"HOLDFAST_GIVEN_SECRETS": json.dumps(backup_keys.ask(inventory.backup_keys_missing))}
-        with report.step("Make the secrets") as step:
+        with report.step("Generate the secrets") as step:
             playbook.play(report, step, [f"{paths.ROOT}/playbooks/secrets.yml", *words], again, env=environment | password | given)
-        print(f"The secrets are in {inventory.vault_file}, clients' tokens in {inventory.tokens_directory}. Keep a copy of both elsewhere.")
+        print(f"Secrets are in {inventory.vault_file}, client tokens in {inventory.tokens_directory}. Back both up off this machine.")
     return password
 
 
@@ -116,11 +118,11 @@ def _settle(inventory: Inventory, seen: list[Seen], again: str) -> str:
     password = ""
     if asking := [host for host in seen if host.wants_password]:
         if sys.stdin.isatty():
-            password = getpass.getpass(f"Password of sudo on {', '.join(host.way.name for host in asking)}: ")
+            password = getpass.getpass(f"sudo password for {', '.join(host.way.name for host in asking)}: ")
             tried = ssh.try_password(asking, password)
         else:
-            cure = "run this at a terminal, or set ansible_become_password in the inventory's vault"
-            tried = [replace(host, wrong="sudo wants a password", cure=cure) for host in asking]
+            cure = "run this in a terminal, or set ansible_become_password in the inventory's vault"
+            tried = [replace(host, wrong="sudo requires a password", cure=cure) for host in asking]
         seen = [host for host in seen if not host.wants_password] + tried
     wrong = [host for host in seen if host.wrong]
     running = any(host.used for host in seen)
@@ -128,23 +130,23 @@ def _settle(inventory: Inventory, seen: list[Seen], again: str) -> str:
     rows = sorted([*unfit, *((host.way.name, host.wrong, host.cure) for host in wrong)])
     if not rows:
         return password
-    table = _table([("where", "what is wrong", "what to do"), *rows])
+    table = _table([("where", "problem", "fix"), *rows])
     # As ever, a host that is down is no reason to leave the others of a running system as they are.
     if running and not unfit and all(host.away for host in wrong):
-        print(f"Left out:\n{table}")
+        print(f"Skipping unreachable hosts:\n{table}")
         return password
     code = UNREACHED if any(host.away for host in wrong) else FAILED
     count = len({row[0] for row in rows} & set(inventory.needs))
-    cause = f"{count} of {len(seen)} hosts cannot be worked on, and none" if count else "the inventory cannot be deployed, and no host"
-    raise Problem(f"{cause} was touched", f"do that, then: {again}", table, code)
+    cause = f"{count} of {len(seen)} hosts failed the checks" if count else "the inventory cannot be deployed"
+    raise Problem(f"{cause}; no host was changed", f"apply the fixes above, then run {again}", table, code)
 
 
 def _backup_access(inventory: Inventory) -> Iterator[host_checks.Row]:
     if inventory.backup_keys_missing and not sys.stdin.isatty():
         add = "add them with ansible-vault edit" if inventory.vault_file.exists() else "write them as `name: value` into"
-        yield "backups", f"{', '.join(inventory.backup_keys_missing)} not set", f"run this at a terminal, or {add} {inventory.vault_file}"
+        yield "backups", f"{', '.join(inventory.backup_keys_missing)} not set", f"run this in a terminal, or {add} {inventory.vault_file}"
     if inventory.backup_host_keys_missing:
-        fix = "put the line from its /etc/ssh/ssh_host_ed25519_key.pub into host_keys of backup_access in the inventory"
+        fix = "add the contents of its /etc/ssh/ssh_host_ed25519_key.pub to backup_access.host_keys in the inventory"
         yield "backups", "the SFTP server's host key is not known", fix
 
 
@@ -156,11 +158,11 @@ def _with_keys(seen: list[Seen], accept: bool) -> list[Seen]:
     found = dict(zip(unknown, host_keys.fetch(unknown), strict=True))
     new = [key for key in found.values() if key]
     if new:
-        print("\nThis machine does not know these hosts yet. Their SSH keys:")
+        print("\nThese hosts' SSH keys are not known yet:")
         print(_table([(key.host, *key.shown) for key in new]))
-        print("On a host this shows its own: ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub")
+        print("To verify a fingerprint, run on the host: ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub")
         where = ", ".join(sorted({str(key.file) for key in new}))
-        if not accept and input(f"Are they right, and may they go into {where}? (yes/no) ").strip().lower() not in ("y", "yes"):
+        if not accept and input(f"Trust these keys and add them to {where}? (yes/no) ").strip().lower() not in ("y", "yes"):
             new = []
         host_keys.keep(new)
     accepted = {key.host for key in new}
@@ -171,8 +173,8 @@ def _with_keys(seen: list[Seen], accept: bool) -> list[Seen]:
             return next(again)
         if host.way not in found:
             return host
-        by_hand = f"log in there once by hand, also on the jump host if there is one: ssh {host.way.address}"
-        return replace(host, cure="it needs a yes, here or with --accept-host-keys" if found[host.way] else by_hand)
+        by_hand = f"log in once manually, and to the jump host if there is one: ssh {host.way.address}"
+        return replace(host, cure="answer yes at the prompt, or add --accept-host-keys" if found[host.way] else by_hand)
 
     return [now(host) for host in seen]
 
@@ -187,9 +189,9 @@ def _prove(inventory: Inventory, cure: str) -> tuple[str, str]:
     client = replace(inventory.client, cure=cure)
     active = inventory.active_at_first
     if not inventory.token_file.exists() or not inventory.ca_file.exists():
-        note = "no token here"
+        note = "skipped: no token"
     elif not any(map(smoke_test.seen_from_here, inventory.edges)):
-        note = "not from here"  # which is not wrong: a jump host may be the only way in
+        note = "skipped: no route"  # which is not wrong: a jump host may be the only way in
     else:
         active = smoke_test.active_among(inventory.edges, active, client)
         note = smoke_test.through([edge for edge in inventory.edges if edge.region == active], KEY, client)

@@ -63,7 +63,7 @@ class Seen:
 def look(ways: Sequence[Way]) -> list[Seen]:
     """All are asked at once. Changes nothing."""
     if any(way.over_ssh for way in ways) and not shutil.which("ssh"):
-        raise Problem("this machine has no ssh", "install it: sudo apt-get install openssh-client")
+        raise Problem("ssh is not installed on this machine", "sudo apt-get install openssh-client")
     with concurrent.futures.ThreadPoolExecutor(max_workers=32) as pool:
         return list(pool.map(_look, ways))
 
@@ -75,17 +75,17 @@ def _look(way: Way) -> Seen:
     if code == 255:
         return Seen(way, *ssh_failures.explain(way.ssh(), way.name, way.address, problem), away=True)
     if "system " not in said:
-        wrong = f"runs no command of {way.user or 'its user'}: {ssh_failures.summary(said + problem)}"
+        wrong = f"cannot run commands as {way.user or 'the SSH user'}: {ssh_failures.summary(said + problem)}"
         return Seen(way, wrong, "set ansible_user to a user with a shell and a password that has not expired", away=True)
     found = said.splitlines()
     system = next(line.removeprefix("system ") for line in found if line.startswith("system "))
     seen: dict[str, Any] = {"used": "used" in found, "new": "new" in found and "python" in found}
     if not re.match(r"debian 13\b", system):
-        return Seen(way, f"runs {system.strip()}", "install Debian 13 there, or take it out of the inventory", **seen)
+        return Seen(way, f"runs {system.strip()}", "install Debian 13, or remove the host from the inventory", **seen)
     if "python" not in found:
-        return Seen(way, "has no Python", "as root there: apt-get install python3", **seen)
+        return Seen(way, "has no Python", "as root on the host: apt-get install python3", **seen)
     if "root" not in found and "sudo" not in found:
-        return Seen(way, f"{way.user or 'its user'} cannot become root", "as root there: apt-get install sudo, and allow it", **seen)
+        return Seen(way, f"{way.user or 'the SSH user'} cannot become root", "install sudo, and allow that user in sudoers", **seen)
     return Seen(way, wants_password="root" not in found and way.by_sudo, **seen)
 
 
@@ -113,8 +113,8 @@ def try_password(found: Sequence[Seen], password: str) -> list[Seen]:
         code, _, problem = run(seen.way, "sudo -S -k -p '' true", f"{password}\n")
         if code == 0:
             return seen
-        reason = "refuses this password of sudo" if "not in the sudoers" not in problem else f"{seen.way.user} may not use sudo"
-        return replace(seen, wrong=reason, cure="set ansible_become_password for it in the inventory's vault, or allow it there")
+        reason = "rejected the sudo password" if "not in the sudoers" not in problem else f"{seen.way.user} may not use sudo"
+        return replace(seen, wrong=reason, cure="set the host's ansible_become_password in the vault, or allow the user in sudoers")
 
     with concurrent.futures.ThreadPoolExecutor(max_workers=32) as pool:
         return list(pool.map(attempt, found))

@@ -7,7 +7,7 @@ import subprocess
 from collections.abc import Sequence
 from pathlib import Path
 
-UNKNOWN = "its SSH key is unknown here"
+UNKNOWN = "unknown SSH host key"
 #: Settings of a `Host` block that decide whether ssh gets in.
 ROUTE = ("hostname", "port", "user", "proxyjump", "proxycommand", "identityfile", "certificatefile", "identityagent")
 NO_ANSWER = re.compile("Connection (refused|timed out)|No route to host|Network is unreachable|Could not resolve|no answer within")
@@ -27,24 +27,24 @@ def explain(ssh: Sequence[str], name: str, address: str, errors: str) -> tuple[s
     used = settings(ssh, address)
     if "HOST IDENTIFICATION HAS CHANGED" in errors:
         forget = re.search("ssh-keygen -f .*", errors)  # as Debian's ssh says it, with file and name
-        return "its SSH key is another one than before", f"only if it was reinstalled: {forget[0] if forget else 'remove the old one'}"
+        return "its SSH host key has changed", f"only if it was reinstalled: {forget[0] if forget else 'remove the old key'}"
     if "host key is known for" in errors:
         if used.get("userknownhostsfile", [""])[0].split(" ")[0] in ("/dev/null", "none"):
             fix = "remove that setting for these hosts, or set ansible_ssh_common_args: -o UserKnownHostsFile=~/.ssh/known_hosts"
-            return "its SSH key cannot be remembered: your SSH configuration discards it (UserKnownHostsFile)", fix
-        return UNKNOWN, "answer yes at a terminal, or add --accept-host-keys"
+            return "its host key cannot be saved: your SSH configuration discards it (UserKnownHostsFile)", fix
+        return UNKNOWN, "answer yes in a terminal, or add --accept-host-keys"
     reason = summary(errors)
     if unused := _only_for_name(used, settings(ssh, name), name):
         wrong = f"your SSH configuration sets {', '.join(unused)} for {name}, but Ansible connects to {address}: {reason}"
         return wrong, f"add the address to that block of ~/.ssh/config: Host {name} {address}"
     if "Too many authentication failures" in errors:
         fix = "set ansible_ssh_private_key_file to the right key, and ansible_ssh_common_args: -o IdentitiesOnly=yes"
-        return "hung up after too many of the SSH agent's keys were tried", fix
+        return "disconnected because the SSH agent offered too many keys", fix
     if denied := re.search(r"Permission denied \((.*)\)", errors):
         return _login_refused(used, address, reason, denied[1])
     if NO_ANSWER.search(errors) and not used.keys() & {"proxyjump", "proxycommand"}:
         return f"does not answer: {reason}", f"start it, or correct its ansible_host ({address}) or ansible_port in the inventory"
-    return f"ssh failed: {reason}", f"this shows more: {shlex.join([*ssh, '-v', address, 'true'])}"
+    return f"ssh failed: {reason}", f"for details, run {shlex.join([*ssh, '-v', address, 'true'])}"
 
 
 def summary(output: str) -> str:
@@ -73,7 +73,7 @@ def _login_refused(used: dict[str, list[str]], address: str, reason: str, method
     if not keys and in_agent.returncode != 0:
         return "ssh has no key to offer: no key file, and none in an agent", "ssh-add your key, or correct ansible_ssh_private_key_file"
     copy = shlex.join(["ssh-copy-id", *(["-i", str(keys[0])] if keys else []), "-p", used.get("port", ["22"])[0], login])
-    return f"lets nobody in: {reason}", f"check ansible_user, or authorize your key there: {copy}"
+    return f"rejected the login: {reason}", f"check ansible_user, or authorize your key there: {copy}"
 
 
 def _unusable(key: Path, in_agent: str) -> tuple[str, str] | None:

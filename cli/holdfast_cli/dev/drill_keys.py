@@ -76,7 +76,9 @@ class Node:
     def guard(self) -> Guard:
         found = Guard.from_fields(self.ask("--raw", "hmget", scripts.GUARD, *FIELDS.split()).split("\n"))
         if found is None or found.state != MEMBER:
-            raise Problem(f"{self.name} does not vote: it is {found.state if found else 'without a guard'}", "bin/lab repairs the lab")
+            raise Problem(
+                f"{self.name} is not in the quorum: it is {found.state if found else 'without a guard'}", "bin/lab repairs the lab"
+            )
         return found
 
     def fill(self, count: int, writer: str, clock_ms: int) -> None:
@@ -88,7 +90,7 @@ class Node:
             said = _end_of(out)
         if code != 0 or f"errors: 0, replies: {count}" not in said:
             raise Problem(
-                f"{self.name} did not take the keys", "bin/lab repairs the lab; above is what Redis said", said or f"exit code {code}"
+                f"{self.name} rejected the keys", "see Redis's output above; bin/lab repairs the lab", said or f"exit code {code}"
             )
         self._verify(count, guard, writer, clock_ms)
 
@@ -112,12 +114,12 @@ class Node:
     def _verify(self, count: int, guard: Guard, writer: str, clock_ms: int) -> None:
         """The script answers a refusal as a list, which --pipe counts as a reply: what is on the node decides."""
         if (now := self.guard()) != guard:
-            raise Problem(f"the guard of {self.name} changed while it was filled: {guard} before, {now} now", "bin/lab; then begin again")
+            raise Problem(f"the guard of {self.name} changed during the load: {guard} before, {now} now", "run bin/lab, then start again")
         for number in (0, count - 1):
             held = self.ask("--raw", "hget", scripts.cp_key(key(number)), "t")
             if held != tag(number, guard.region_epoch, writer, clock_ms):
                 raise Problem(
-                    f"{self.name} does not hold {key(number)} as it was written: {held or 'nothing'}", "bin/lab; then begin again"
+                    f"{self.name} does not hold {key(number)} as it was written: {held or 'nothing'}", "run bin/lab, then start again"
                 )
 
 
@@ -154,17 +156,17 @@ def load(lab: hosts.Lab, region: str, count: int, step: Step) -> str:
     """Have so many keys on every node of the region, and read some as a client; returns a note."""
     before = loaded(lab)
     if before > count:
-        raise Problem(f"the lab holds {before} keys already, more than {count}", "begin with the fewest; or bin/lab down, then bin/lab")
+        raise Problem(f"the lab already holds {before} keys, more than {count}", f"use --keys {before}, or run bin/lab down, then bin/lab")
     if before < count:
         found = nodes_of(lab, region)
         if len(found) != 3:
-            raise Problem(f"{region} has {len(found)} nodes that run, and three are needed", "bin/lab repairs the lab")
+            raise Problem(f"{region} has {len(found)} running nodes, but needs three", "bin/lab repairs the lab")
         step.say(f"{count} keys on {', '.join(node.name for node in found)}")
         fill(found, count)
     look(lab, count)
     if before < count:
         smoke_test.until(time.monotonic() + 20, edges.active(lab)[0], "cp", "POST", f"/write/{MARK}", body=str(count), client=edges.CLIENT)
-    return "there" if before == count else f"{count} loaded"
+    return "already loaded" if before == count else f"{count} loaded"
 
 
 def look(lab: hosts.Lab, count: int) -> None:

@@ -33,7 +33,7 @@ def read(record: Mapping[str, object], evidence: str) -> Drill:
     """Of a record.json. Raises ValueError when it is none."""
     phases = record.get("phases")
     if not isinstance(phases, list) or record.get("runbook") not in LIMITS:
-        raise ValueError("it is no record of a drill")
+        raise ValueError("not the record of a failover or failback drill")
     before, after = _number(record.get("lost_acked_writes")), _number(record.get("lost_acked_after_fault"))
     measured = {name: _number(record.get(name)) for name in WORDS}
     measured["lost"] = None if before is None or after is None else before + after
@@ -74,7 +74,7 @@ def line(drill: Drill) -> str:
     numbers = [f"{short} {_shown(drill.measured.get(name))}" for short, name in zip(("RTO", "RPO", "lost", "refused"), WORDS, strict=True)]
     phases = ", ".join(f"{title} {seconds:.1f}/{own:.1f}" for title, (seconds, own) in drill.phases.items())
     own = sum(own for _, own in drill.phases.values())
-    return f"{drill.runbook}: {', '.join(numbers)}; Ansible's own {own:.1f} s; phases (of it Ansible's own): {phases}"
+    return f"{drill.runbook}: {', '.join(numbers)}; Ansible overhead {own:.1f} s; phases (total/overhead): {phases}"
 
 
 def _shown(value: float | None) -> str:

@@ -18,18 +18,21 @@ CLIENT_SECONDS = 3600
 def arguments(given: list[str], usage: str) -> argparse.Namespace:
     parser = argparse.ArgumentParser("bin/drills", description=usage, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--count", type=_whole(1, 1000), default=10, help="rounds of a failover and a failback (%(default)s)")
-    parser.add_argument("--keys", type=_whole(0, 2_000_000), default=1_000_000, help="keys to load before the first (%(default)s)")
+    parser.add_argument("--keys", type=_whole(0, 2_000_000), default=1_000_000, help="keys to load before the first round (%(default)s)")
     parser.add_argument(
-        "--writes-per-second", type=_whole(2, 2000), default=200, help="of the measuring client, half on each face (%(default)s)"
+        "--writes-per-second",
+        type=_whole(2, 2000),
+        default=200,
+        help="rate of the measuring client, split evenly between CP and AP (%(default)s)",
     )
-    parser.add_argument("--json", type=_place, metavar="FILE", help="all numbers; replaced")
+    parser.add_argument("--json", type=_place, metavar="FILE", help="write all results to FILE, replacing it")
     return parser.parse_args(given)
 
 
 def _whole(least: int, most: int) -> Callable[[str], int]:
     def number(text: str) -> int:
         if not text.isascii() or not text.isdigit() or not least <= int(text) <= most:
-            raise argparse.ArgumentTypeError(f"{text!r} is no whole number from {least} to {most}")
+            raise argparse.ArgumentTypeError(f"{text!r} is not an integer from {least} to {most}")
         return int(text)
 
     return number
@@ -37,7 +40,7 @@ def _whole(least: int, most: int) -> Callable[[str], int]:
 
 def _place(text: str) -> Path:
     if Path(text).is_dir() or not Path(text).absolute().parent.is_dir():
-        raise argparse.ArgumentTypeError(f"{text!r} is no file in a directory that is there")
+        raise argparse.ArgumentTypeError(f"{text!r} is not a file in an existing directory")
     return Path(text)
 
 
@@ -46,9 +49,7 @@ def main(given: list[str], usage: str) -> int:
     try:
         return answered(lambda: _run(wanted))
     except KeyboardInterrupt:
-        print(
-            "\nInterrupted. bin/lab status shows the active region. If it changed, run sudo bin/lab create, then the runbook dr_failback."
-        )
+        print("\nInterrupted. sudo bin/lab create restores power; bin/drills then checks the lab and says how to continue.")
         return 130
 
 
@@ -81,7 +82,9 @@ def _end(done: list[Drill], wanted: argparse.Namespace) -> None:
         try:
             wanted.json.write_text(json.dumps(drill_numbers.as_json(done, wanted.keys, wanted.writes_per_second), indent=1) + "\n")
         except OSError as problem:
-            raise Problem(f"{wanted.json} cannot be written: {problem.strerror}", "make room there; the numbers are above") from None
+            raise Problem(
+                f"{wanted.json} cannot be written: {problem.strerror}", "free some space or choose another file; the results are above"
+            ) from None
 
 
 def _load(lab: hosts.Lab, home: str, other: str, count: int, step: Step) -> str:

@@ -7,7 +7,7 @@ from .hosts import Lab
 CLIENT = Client(
     paths.CA_FILE,
     {role: paths.TOKENS / role for role in ("read", "write")},
-    f"{paths.LAB} status shows which zones answer; docker logs on the zone's host shows why",
+    f"{paths.LAB} status shows which zones respond; docker logs on the zone's host shows why",
 )
 
 

@@ -48,7 +48,7 @@ def read_inventory() -> Lab:
     command = [str(ansible("ansible-inventory")), "-i", str(paths.INVENTORY), "--list"]
     done = subprocess.run(command, capture_output=True, text=True, cwd=paths.ROOT)
     if done.returncode != 0:
-        raise Problem("the lab's inventory cannot be read", "see inventories/lab; git diff shows what changed in it", done.stderr.strip())
+        raise Problem("the lab's inventory cannot be read", "restore inventories/lab; git diff shows the changes", done.stderr.strip())
     data = json.loads(done.stdout)
     variables = data["_meta"]["hostvars"]
     zones = _members(data, "zones")
@@ -111,7 +111,7 @@ def check_owner() -> None:
     if (other := owner()) and other != str(paths.OWNER):
         theirs = f"{other}/bin/lab" if Path(other, "bin/lab").exists() else "holdfast-deploy lab"
         raise Problem(
-            f"another lab is on this machine, made from {other}",
+            f"another lab is on this machine, created from {other}",
             f"use that one, or remove it: {theirs} down (or {LAB} down --any here)",
         )
 
@@ -128,7 +128,7 @@ def make(report: Report, lab: Lab, image: str) -> str:
         keys = list(pool.map(lambda host: _prepare_ssh(lab, host), lab.hosts))
         paths.KNOWN_HOSTS.write_text("".join(keys))
         list(pool.map(lambda host: _wait_until_usable(lab, host), lab.hosts))
-    return f"{made} made" if made else "there"
+    return f"{made} started" if made else "running"
 
 
 def _make_key(report: Report) -> None:
@@ -149,8 +149,8 @@ def _make_network(report: Report, lab: Lab) -> None:
     try:
         report.command(
             ["docker", "network", "create", "--label", LABEL, "--subnet", lab.subnet, NETWORK],
-            cause=f"the address range {lab.subnet} is taken on this machine",
-            cure=f"choose another for the lab: sudo HOLDFAST_LAB_PREFIX=172.30.99 {LAB}",
+            cause=f"the address range {lab.subnet} is already in use on this machine",
+            cure=f"choose another range: sudo HOLDFAST_LAB_PREFIX=172.30.99 {LAB}",
         )
     except Problem:
         (paths.STATE / "address_prefix").unlink(missing_ok=True)  # kept, it would win over the one that the cure names
@@ -164,9 +164,9 @@ def _make_host(report: Report, host: Host, image: str) -> bool:
         report.command(
             ["docker", "create", "--name", host.name, "--hostname", host.name, "--network", NETWORK, "--ip", host.address,
              "--label", f"{LABEL}={paths.OWNER}", *_systemd_options(), image],
-            cause=f"the host {host.name} could not be made", cure=f"{LAB} down, then {LAB}",
+            cause=f"the host {host.name} could not be created", cure=f"{LAB} down, then {LAB}",
         )  # fmt: skip
-    report.command(["docker", "start", host.name], cause=f"the host {host.name} does not start", cure=f"{LAB} down, then {LAB}")
+    report.command(["docker", "start", host.name], cause=f"the host {host.name} did not start", cure=f"{LAB} down, then {LAB}")
     return True
 
 
@@ -196,7 +196,7 @@ def _prepare_ssh(lab: Lab, host: Host) -> str:
             kind, key = done.stdout.split()[:2]
             return f"{host.name},{host.address} {kind} {key}\n"
         time.sleep(1)
-    raise Problem(f"the host {host.name} did not get its SSH server up", f"docker logs {host.name}; or {LAB} down, then {LAB}", done.stderr)
+    raise Problem(f"the host {host.name} did not start its SSH server", f"docker logs {host.name}; or {LAB} down, then {LAB}", done.stderr)
 
 
 def _wait_until_usable(lab: Lab, host: Host) -> None:
@@ -207,7 +207,7 @@ def _wait_until_usable(lab: Lab, host: Host) -> None:
         waiting = docker("exec", host.name, "systemctl", "list-jobs", "--no-pager").stdout
         raise Problem(
             f"the host {host.name} has not started all its services after {BOOT_SECONDS} s",
-            f"docker exec {host.name} systemctl list-jobs shows what it waits for; mend that, then run the same command again",
+            f"docker exec {host.name} systemctl list-jobs shows what it is waiting for; fix that, then run the same command again",
             f"{booted.stderr}{waiting}".strip(),
         )
     *command, target = ssh_command(lab, host)
@@ -216,8 +216,8 @@ def _wait_until_usable(lab: Lab, host: Host) -> None:
     while (answer := subprocess.run(command, capture_output=True, text=True, stdin=subprocess.DEVNULL)).returncode != 0:
         if time.monotonic() > end:
             raise Problem(
-                f"the host {host.name} runs, and does not answer SSH at {host.address} after {SSH_SECONDS} s",
-                f"docker exec {host.name} journalctl -u ssh says why; mend that, then run the same command again",
+                f"the host {host.name} is running but does not answer SSH at {host.address} after {SSH_SECONDS} s",
+                f"docker exec {host.name} journalctl -u ssh shows why; fix that, then run the same command again",
                 answer.stderr.strip(),
             )
         time.sleep(0.5)

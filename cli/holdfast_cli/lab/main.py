@@ -15,7 +15,7 @@ from ..version import version
 from . import drill as drills
 from . import edges, hosts, machine, nodes, rollout, secrets_files
 
-#: Of people on the monitors.
+#: For the dashboards.
 PASSWORD = paths.SECRETS / "monitoring_password"
 
 
@@ -70,7 +70,7 @@ def up(_: argparse.Namespace) -> int:
         serving = any(edges.health(edge, "cp") == "ready" for edge in edges.active(lab)) if paths.CA_FILE.exists() else False
         with report.step("Run playbooks/site.yml") as step:
             step.note = rollout.converge(report, step, lab, first_time=not serving)
-        with report.step("Heal nodes that lost their data") as step:
+        with report.step("Repair nodes that lost their data") as step:
             step.note = nodes.heal(report, lab)
         with report.step("Write and read through every zone") as step:
             step.note = edges.round_trip(lab)
@@ -105,20 +105,20 @@ def _lock() -> None:
     try:
         fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except BlockingIOError:
-        raise Problem(f"another {LAB} is at work", f"wait until it is done; {paths.shown(paths.LOGS)} shows what it does") from None
+        raise Problem(f"another {LAB} is running", f"wait for it to finish; its log is in {paths.shown(paths.LOGS)}") from None
 
 
 def _create(report: Report) -> hosts.Lab:
     environment = ThreadPoolExecutor(1).submit(machine.python_environment, report)  # the next steps do without it
     with report.step("Start the Docker Engine") as step:
         step.note = machine.engine(report)
-    with report.step("Have the Debian base image") as step:
+    with report.step("Prepare the Debian base image") as step:
         step.note = machine.base_image(report)
-    with report.step("Have the image of the hosts") as step:
+    with report.step("Build the host image") as step:
         image, step.note = machine.host_image(report)
-    with report.step(f"Make the Python environment ({paths.shown(paths.VENV)})") as step:
+    with report.step(f"Create the Python environment ({paths.shown(paths.VENV)})") as step:
         step.note = environment.result()
-    with report.step(f"Make secrets and tokens ({paths.shown(paths.STATE)})") as step:
+    with report.step(f"Generate secrets and tokens ({paths.shown(paths.STATE)})") as step:
         step.note = secrets_files.make()
     with report.step("Read inventories/lab") as step:
         lab = hosts.read_inventory()
@@ -162,8 +162,8 @@ def _show(lab: hosts.Lab) -> None:
         node = states.get(host.name, "-")
         print(f"{host.name:<9} {host.address:<14} {host.region:<7} {host.zone:<5} {state:<8} {cp:<12} {ap:<12} {node}")
     if lab.monitors:
-        print(f"\nLook at it: {'  or  '.join(map(_start_page, lab.monitors))}")
-        print(f"            as user holdfast, with the password in {paths.shown(PASSWORD)}")
+        print(f"\nDashboards: {'  or  '.join(map(_start_page, lab.monitors))}")
+        print(f"            user holdfast, password in {paths.shown(PASSWORD)}")
 
 
 def _start_page(monitor: hosts.Host) -> str:
@@ -174,18 +174,19 @@ def _start_page(monitor: hosts.Host) -> str:
 WIDE = max(54, len(f"{LAB} ssh lab-a1 sudo holdfast health") + 2)
 NEXT = f"""
 Try next:
-  {LAB + " ssh lab-a1 sudo holdfast health":<{WIDE}} what is wrong anywhere, if anything is
-  {LAB + " ssh lab-a1 sudo docker ps":<{WIDE}} what runs in a zone
-  {"docker kill lab-b1; " + LAB + " status":<{WIDE}} lose a zone; the others go on
+  {LAB + " ssh lab-a1 sudo holdfast health":<{WIDE}} check the health of every zone
+  {LAB + " ssh lab-a1 sudo docker ps":<{WIDE}} list a zone's containers
+  {"docker kill lab-b1; " + LAB + " status":<{WIDE}} lose a zone; the others keep serving
   {LAB:<{WIDE}} bring it back
   curl --cacert {paths.shown(paths.CA_FILE)} -H "Authorization: Bearer $(cat {paths.shown(paths.TOKENS)}/write)" \\
        -X POST -d hello {{edge}}/write/greeting
-  {LAB + " down":<{WIDE}} remove it all"""
+  {LAB + " drill":<{WIDE}} lose a region, fail over and fail back
+  {LAB + " down":<{WIDE}} remove the lab"""
 
 
 def ssh(given: argparse.Namespace) -> int:
     if not paths.STATE.exists():
-        raise Problem("there is no lab on this machine", f"{LAB} makes one")
+        raise Problem("there is no lab on this machine", f"sudo {LAB} creates one")
     lab = hosts.read_inventory()
     host = next((h for h in lab.hosts if h.name == given.host), None)
     if host is None:
@@ -203,7 +204,7 @@ def drill(_: argparse.Namespace) -> int:
 
 def down(given: argparse.Namespace) -> int:
     if os.geteuid() != 0:
-        raise Problem(f"{LAB} down removes containers, and that needs root", f"sudo {LAB} down")
+        raise Problem(f"{LAB} down removes containers, which needs root", f"sudo {LAB} down")
     _lock()
     report = Report("down", 3)
     try:

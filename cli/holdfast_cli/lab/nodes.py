@@ -38,11 +38,11 @@ def heal(report: Report, lab: hosts.Lab) -> str:
     first = next(host for host in lab.hosts if host.serves and host.region == active)
     output = report.command(
         [*hosts.ssh_command(lab, first), "sudo", "holdfast", "repair", "--all"],
-        cause="a node could not be healed",
-        cure=f"the lines above name it; {LAB} again, or {LAB} down for a lab without data",
+        cause="a node could not be repaired",
+        cure=f"see the error above; run {LAB} again, or {LAB} down to start over without data",
     )
     events = [json.loads(line) for line in output.splitlines() if line.startswith("{")]
     ended = next((event for event in events if event.get("event") == "REPAIR_FINISHED"), None)
     if ended is None:
-        raise Problem("holdfast repair did not say how it ended", f"{LAB} ssh {first.name} sudo docker logs app_cp_1 shows more", output)
+        raise Problem("holdfast repair reported no result", f"{LAB} ssh {first.name} sudo docker logs app_cp_1 shows more", output)
     return f"{', '.join(ended['healed'])} healed" if ended["healed"] else "none"

@@ -44,7 +44,7 @@ def make() -> str:
     # While runbooks/rotate_secrets.yml is at work the list holds the old tokens as well.
     if not (paths.SECRETS / "rotation.json").exists():
         _write(paths.SECRETS / "api_tokens.json", json.dumps(hashed, indent=1))
-    return f"{made} made" if made else "there"
+    return f"{made} created" if made else "unchanged"
 
 
 def _keep_extra_ca() -> None:

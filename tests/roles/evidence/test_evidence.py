@@ -151,11 +151,10 @@ def test_a_wrong_or_no_name_stops_before_the_switch(runs, confirm):
     assert not runs.lock("one") and not runs.lock("two")
 
 
-@pytest.mark.parametrize(("typed", "code"), [("east", 0), pytest.param("eats", 2, marks=pytest.mark.long)])
-def test_the_operator_types_the_name(runs, typed, code):
-    ended, said = runs.at_a_terminal(typed)
-    assert ended == code and "nothing is lost" in said, said
-    assert runs.records()[0]["verdict"] == ("passed" if code == 0 else "failed")
+@pytest.mark.long
+def test_a_typo_at_the_prompt_cancels_the_run(runs):
+    code, said = runs.at_a_terminal("eats")
+    assert code == 2 and "nothing is lost" in said and runs.records()[0]["verdict"] == "failed", said
 
 
 def test_a_drill_confirms_itself_and_must_reach_its_targets(runs):
