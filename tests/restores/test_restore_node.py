@@ -78,7 +78,7 @@ def test_what_is_refused_changes_nothing(restores, faces):
         "node is db_g9; here has db_g1": {"node": "db_g9", "to": "newest"},
         "node is not given; here has db_g1": {"node": "", "to": "newest"},
         "is before the first": {"to": "2020-01-01T00:00:00Z"},
-        "'db_g7' is not 'db_g1', so nothing was changed": {"to": "newest", "confirm": "db_g7"},
+        "'db_g7' is not 'db_g1'": {"to": "newest", "confirm": "db_g7"},
         "reason is ''": {"to": "newest", "reason": ""},
     }.items():
         code, told = restores.runbook(faces, **variables)

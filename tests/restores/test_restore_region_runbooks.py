@@ -76,7 +76,7 @@ def test_a_region_goes_back_and_forth(east: RestoredRegion) -> None:
     assert (code != 0, east.made()) == (True, []), "no copy of the data is left behind"
     (east.place / "no_watch").unlink()
     code, said = east.play("restore_region", to=to, confirm="west")
-    assert "'west' is not 'east', so nothing was changed" in said, said
+    assert "'west' is not 'east'" in said, said
     assert (code != 0, east.region.states(), east.made()) == (True, ["member"] * 3, [])
 
     # Interrupted when the data had been exchanged: the same command goes on, another one is refused.

@@ -101,7 +101,7 @@ def test_the_preview_says_what_would_be_lost_and_another_name_stops_it(lab, mome
     before = region_status(lab, "lab-a1")["nodes"]
     done, _ = runbook("restore_region", to=to, confirm="west")
     told = " ".join(done.stdout.split())
-    assert done.returncode != 0 and "'west' is not 'east', so nothing was changed" in told, told[-3000:]
+    assert done.returncode != 0 and "'west' is not 'east'" in told, told[-3000:]
     assert "db_g1 CP: " in told and "db_g3 AP: " in told and "newest write undone" in told
     assert region_status(lab, "lab-a1")["nodes"]["db_g1"]["incarnation"] == before["db_g1"]["incarnation"]
     assert read(lab, key) == {"second"}
