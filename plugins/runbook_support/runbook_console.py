@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import shutil
@@ -22,6 +23,8 @@ def lines(value: Any) -> list[str]:
 
 
 class Console:
+    """A closed pipe or a lost terminal raises nothing here: the gate and the rollback call these methods."""
+
     def __init__(self, display: Any) -> None:
         self._display = display
         self.log = os.environ.get("HOLDFAST_LOG", "")
@@ -32,7 +35,8 @@ class Console:
     def status(self, text: str = "") -> None:
         """A line that the next output replaces; on a terminal only."""
         if self._live:
-            print(f"\033[K{lines(text)[0][: shutil.get_terminal_size().columns - 1]}", end="\r", flush=True)
+            with contextlib.suppress(OSError):
+                print(f"\033[K{lines(text)[0][: shutil.get_terminal_size().columns - 1]}", end="\r", flush=True)
 
     def progress(self, text: str) -> None:
         if self.log:
@@ -54,5 +58,6 @@ class Console:
 
     def say(self, text: str, color: str | None = None) -> None:
         self.status()
-        self._display.display(text, color=color, stderr=self._stderr)
-        sys.stdout.flush()
+        with contextlib.suppress(OSError):
+            self._display.display(text, color=color, stderr=self._stderr)
+            sys.stdout.flush()

@@ -29,7 +29,7 @@ def without_secrets(held: Any, name: str = "") -> Any:
 def arguments_shown(given: dict[str, Any]) -> dict[str, Any]:
     """Without secrets, also where one is repeated under another name: what is typed to confirm may be the key itself."""
     hidden = {str(value) for name, value in given.items() if SECRET.search(name) and not isinstance(value, bool)}
-    return without_secrets({name: HIDDEN if isinstance(value, str) and value in hidden else value for name, value in given.items()})
+    return dict(without_secrets({name: HIDDEN if isinstance(value, str) and value in hidden else value for name, value in given.items()}))
 
 
 @dataclasses.dataclass

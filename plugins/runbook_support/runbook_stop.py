@@ -43,7 +43,7 @@ class Failure:
         output = str(fields.get("stderr") or fields.get("stdout") or "").strip().split("\n")[-OUTPUT_LINES:]
         parts = lines([fields.get("msg") or fields.get("censored") or "", *map(_readable, output)])
         message = "\n".join(filter(None, parts))
-        return cls(str(result.task_name), message[:LONGEST], is_check, bool(task.run_once))
+        return cls(str(task.name or task.get_name()), message[:LONGEST], is_check, bool(task.run_once))
 
 
 def _readable(line: str) -> Any:
