@@ -20,6 +20,10 @@ from typing import Any
 
 from ansible import context
 from ansible.plugins.callback.default import CallbackModule as Default
+from ansible.utils import display
+
+#: Since ansible-core 2.22, Display redacts known secrets; the log must too.
+mask_secrets = getattr(display, "mask_secrets", str)
 
 
 class CallbackModule(Default):
@@ -47,5 +51,5 @@ def write(log: int, terminal: Any, msg: str, color: str | None = None, stderr: b
     """Replaces Display.display. The terminal's Display still gets warnings, and everything for ANSIBLE_LOG_PATH."""
     if not options.get("screen_only"):  # the recap comes twice, once in color
         with contextlib.suppress(OSError):  # a full disk
-            os.write(log, (msg.removesuffix("\n") + "\n").encode(errors="replace"))
+            os.write(log, (mask_secrets(msg).removesuffix("\n") + "\n").encode(errors="replace"))
     terminal.display(msg, color=color, stderr=stderr, **options | ({} if stderr else {"log_only": True}))
