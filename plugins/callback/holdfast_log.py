@@ -30,6 +30,7 @@ class CallbackModule(Default):
     """HOLDFAST_LOG stays in the environment only if the log is in use: that is how holdfast_evidence knows to show progress."""
 
     CALLBACK_NAME = "holdfast_log"
+    _display: Any
 
     def v2_playbook_on_start(self, playbook: Any) -> None:
         os.environ.pop("ANSIBLE_STDOUT_CALLBACK", None)  # the rollback, a process of its own, has its own log

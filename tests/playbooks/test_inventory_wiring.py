@@ -1,8 +1,11 @@
 """What hosts resolve to: inventories decide, playbooks/group_vars makes the rest of it, and those that were released go on as they are."""
 
+import io
 import json
 import re
 import shutil
+import subprocess
+import tarfile
 from pathlib import Path
 from typing import Any
 
@@ -10,7 +13,10 @@ import pytest
 import yaml
 from loaded_ansible import ROOT, playbook
 
-RELEASED: dict[str, str] = yaml.safe_load((ROOT / "tests/playbooks/released_inventories.yml").read_text())
+#: The first release's inventories, file by file. This needs the Git history: in a shallow clone, run git fetch --unshallow.
+ARCHIVE = subprocess.check_output(["git", "archive", "f06a5c5:inventories", "*/hosts.yml", "*/state.py", "*/group_vars/*"], cwd=ROOT)
+with tarfile.open(fileobj=io.BytesIO(ARCHIVE)) as archive:
+    RELEASED = {file.name: archive.extractfile(file).read().decode() for file in archive if file.isfile()}
 WIRING = {path.stem: yaml.safe_load(path.read_text()) for path in (ROOT / "playbooks/group_vars").glob("*.yml")}
 VAULT = sorted(set(re.findall(r"\bvault_\w+", json.dumps(list(RELEASED.values())))))
 #: Each host's variables as its tasks see them, in one task.

@@ -203,9 +203,7 @@ GOOD = {
     - ansible.builtin.import_role: {name: evidence, tasks_from: close}
 """,
 }
-GOOD["runbooks/open.yml"] = (
-    GOOD["runbooks/close.yml"].replace("run close", "run open").replace("open.yml\n#", "close.yml\n#")
-)
+GOOD["runbooks/open.yml"] = GOOD["runbooks/close.yml"].replace("run close", "run open").replace("open.yml\n#", "close.yml\n#")
 BREAKS: list[Break] = [
     (site_only_imports, "playbooks/site.yml", "zones.yml", "nothing.yml"),
     (site_only_imports, "playbooks/site.yml", "ansible.builtin.import_playbook: zones.yml", "hosts: all"),
