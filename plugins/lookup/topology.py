@@ -103,9 +103,11 @@ class Topology:
 
     @cached_property
     def _hosts(self) -> dict[str, Record]:
-        for group, purpose in (("zones", "one host per zone"), ("operations", "the registry's host, which may also be in zones")):
-            if not self.groups.get(group):
-                raise AnsibleError(f"The inventory has no hosts in the group {group}. Add that group, with {purpose}.")
+        if not any("zone" in self._placement(name) for name in self._members("zones")):
+            # Undefined rather than an error, so that roles can fall back to a default where an inventory has no topology at all.
+            AnsibleUndefined(hint="No host is in the group zones with a zone set. Add one per zone, for example with zone=a.").trip()
+        if not self.groups.get("operations"):
+            raise AnsibleError("The inventory has no group operations. Add it with one host for the registry; a zone's host will do.")
         hosts = {}
         for name in self._members("operations", "zones"):
             in_zone = name in self.groups["zones"]
