@@ -1,21 +1,11 @@
 """What the docs tell people to type can be typed: `holdfast` takes such arguments, and each playbook is there and knows its own."""
 
 import pytest
+from holdfast_cli.dev.lint import project_files
 from runs import ROOT
 from typed_commands import code, problem
 
-PAGES = [
-    *ROOT.glob("docs/alerts/*.md"),
-    *(ROOT / "docs" / f"{page}.md" for page in ("on-call", "backup", "drills", "public-names", "architecture")),
-    *ROOT.glob("roles/*/README.md"),
-    ROOT / "docs/monitoring.md",
-    *(ROOT / f"docs/{page}.md" for page in ("api", "commands", "metrics", "regions", "settings")),
-    ROOT / "app/README.md",
-    ROOT / "CONTRIBUTING.md",
-    ROOT / "runbooks/README.md",
-    ROOT / "README.md",
-    *(ROOT / "docs" / f"{page}.md" for page in ("lab", "deploy", "measured", "limits")),
-]
+PAGES = [file for file in project_files(ROOT) if file.suffix == ".md" and file.name != "CHANGELOG.md"]
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: page.stem)
