@@ -49,7 +49,7 @@ def problem(command: str) -> str:
     paths = re.findall(r"(?:runbooks|playbooks)/[\w.]+", command)
     for run, name in re.findall(r"holdfast-deploy (run )?([a-z_]+) -i ", command):
         paths.append(f"{'runbooks' if run else 'playbooks'}/{name}.yml")
-    missing = [path for path in paths if not (ROOT / path).is_file()]
-    known = "".join(told(ROOT / path) for path in paths if path not in missing) + VARIABLES
+    missing = [path for path in paths if not (ROOT / path).exists()]
+    known = "".join(told(ROOT / path) for path in paths if (ROOT / path).is_file()) + VARIABLES
     unknown = [name for name in re.findall(r" -e '?(\w+)=", command) if paths and not re.search(rf"\b{name}\b", known)]
     return f"not there: {missing}; unknown to {paths}: {unknown}" if missing or unknown else ""
