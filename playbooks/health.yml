@@ -1,26 +1,26 @@
-# What is wrong anywhere, the worst first, each with the command that comes next. Changes nothing; exit code 2 when something is wrong.
-#   ansible-playbook playbooks/health.yml -i inventories/lab
-- name: Every host that answers has said what it sees
+# Reports problems on all hosts, the most severe first, each with the command to run next. Read-only; exits with 2 if there are any.
+#   holdfast-deploy health -i INVENTORY
+- name: Collect the hosts' health reports
   hosts: zones
   gather_facts: false
   become: true
   tags: always
   tasks:
-    - name: Record whom to ask if no host answers
+    - name: Record the monitors to query if no host reports
       ansible.builtin.set_fact:
         health_monitors: "{{ monitoring_readers | combine({'ca_file': monitoring_ca_file}) if monitoring_readers else none }}"
       run_once: true
       no_log: true
 
-    - name: Read what the host sees
+    - name: Run holdfast health
       ansible.builtin.command: holdfast health --json
       register: health_seen
       changed_when: false
-      failed_when: false  # exit codes say how bad it is; a host that says nothing is a finding of its own
+      failed_when: false  # the exit code is the severity; a host without a report becomes a finding
       ignore_unreachable: true
       check_mode: false
 
-- name: It is said what is wrong
+- name: Print the combined health report
   hosts: localhost
   connection: local
   gather_facts: false
@@ -51,13 +51,13 @@
       regions: "{{ dict((groups.zones + health_addresses) | zip(health_regions * 2)) }}"
       monitors: "{{ health_any.health_monitors }}"
   tasks:
-    - name: Create the directory of the page
+    - name: Create the directory for the HTML report
       ansible.builtin.file:
         path: "{{ health_page_file | dirname }}"
         state: directory
         mode: "0755"
 
-    - name: Read it all as one
+    - name: Merge the reports
       ansible.builtin.command:
         argv: ["{{ ansible_playbook_python }}", -m, holdfast, health, --of-hosts, --page, "{{ health_page_file }}"]
         stdin: "{{ health_input | to_json }}"
@@ -68,23 +68,23 @@
       changed_when: false
       failed_when: false  # the next task fails, with the reason that no_log would hide here
       check_mode: false
-      no_log: true  # what it is given has a password
+      no_log: true  # the input contains a password
 
     - name: Assert that the report was produced
       ansible.builtin.assert:
         that: health_report.rc | default(1) in [0, 3, 4]
         fail_msg: >-
-          The hosts' answers could not be combined on this machine:
+          Cannot merge the hosts' reports on the control machine:
           {{ health_report.stderr | default('', true) or health_report.module_stderr | default('', true) or health_report.msg | default('no output') }}
           Ask a host directly: ssh {{ groups.zones | first }} sudo holdfast health
         quiet: true
 
-    - name: Say it
-      ansible.builtin.debug:
-        msg: "{{ health_report.stdout_lines + ['The same as a page: ' ~ health_page_file] }}"
+    - name: Print the report
+      print_text:
+        text: "{{ health_report.stdout }}\n\nHTML report: {{ health_page_file }}"
 
-    - name: Assert that nothing is wrong
+    - name: Assert that there are no problems
       ansible.builtin.assert:
         that: health_report.rc == 0
-        fail_msg: "{{ 'Something cannot wait.' if health_report.rc == 4 else 'Nothing of it wakes anybody.' }} What to do stands above."
+        fail_msg: "{{ 'Critical problems' if health_report.rc == 4 else 'Warnings' }} found. See the report above for the commands to run."
         quiet: true

@@ -26,7 +26,8 @@ def health(place: Path) -> str:
 
 def test_it_shows_why_hosts_do_not_report(tmp_path):
     output = health(tmp_path)
-    assert output.count("CRITICAL RegionUnseen") == 2 and "the engine says {{ 7*7 }}" in output, output
+    assert output.count("\nCRITICAL RegionUnseen\n") == 2 and "the engine says {{ 7*7 }}" in " ".join(output.split()), output
+    assert "\n    ssh lab-a1 sudo holdfast health\n" in output, output
 
 
 def test_it_shows_why_the_report_fails(tmp_path):

@@ -79,7 +79,8 @@ def annotations(inventory) -> dict[tuple[str, str, str], dict[str, str]]:
             if up:
                 series[f'node_voting{{part_of="holdfast", job="service", region="{region}", node="db_g1"}}'] = serves
         inputs = [{"series": name, "values": f"{value}x2"} for name, value in series.items()]
-        tests.append({"input_series": inputs, "alert_rule_test": [{"alertname": one["alert"], "eval_time": "1m"} for one in alerts]})
+        cases = [{"alertname": one["alert"], "eval_time": "1m"} for one in alerts]
+        tests.append({"input_series": inputs, "external_url": "https://m1:9090", "alert_rule_test": cases})
     (inventory.parent / "test.yml").write_text(yaml.safe_dump({"rule_files": ["firing.yml"], "tests": tests}))
     # promtool prints the alerts that a test did not expect, and these expect none.
     shown = program("promtool", "promtool", "test", "rules", inventory.parent / "test.yml").stderr
@@ -125,7 +126,11 @@ def from_health() -> set[str]:
 def from_pages(deployment: Deployment) -> set[str]:
     """A runbook's name alone is a reference; with arguments it is a command."""
     pages = [*ROOT.glob("docs/alerts/*.md"), ROOT / "docs/on-call.md"]
-    commands = {command for page in pages for command in code(page.read_text()) if re.search(r"runbooks/\w+\.yml +-", command)}
+    text = "\n".join(page.read_text() for page in pages)
+    for pattern, folder in ((r"run (\w+)", "runbooks"), (r"(\w+)", "playbooks")):
+        text = re.sub(rf"holdfast-deploy {pattern} -i INVENTORY", rf"ansible-playbook {folder}/\1.yml -i inventories/<env>", text)
+    commands = {command for command in code(text) if re.search(r"books/\w+\.yml +-", command)}
+    assert len(commands) > 15
     return {filled(deployment.complete(command), PLACEHOLDERS) for command in commands}
 
 
@@ -135,7 +140,7 @@ def filled(command: str, values: dict[str, str]) -> str:
 
 def commands_in(advice: str) -> list[str]:
     """Ours, without the words around them."""
-    return re.findall(r"(?:^|[:;] )((?:ansible-playbook|holdfast) .*?)(?=; |, which |$)", advice)
+    return re.findall(r"(?:^|[:;] )((?:ansible-playbook|holdfast) .*?)(?=; |$)", advice)
 
 
 def rejection(command: str, place: Path) -> str:
@@ -176,6 +181,10 @@ def test_control(deployment, tmp_path, arguments):
     assert "[ERROR]" in rejection(
         deployment.complete(f"ansible-playbook runbooks/dr_follow.yml -i inventories/<env> {arguments}"), tmp_path
     )
+
+
+def test_runbook_urls_are_absolute(annotations):
+    assert {texts["runbook_url"].partition("#")[0] for texts in annotations.values()} == {"https://m1:9090/consoles/alerts.html"}
 
 
 def test_a_failover_is_suggested_only_to_a_region_that_can_take_over(annotations):

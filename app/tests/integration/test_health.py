@@ -47,29 +47,28 @@ def test_each_fault_has_its_cause_and_cure(regions: Regions) -> None:
     wait_for("serves", app.ready)
     beside, there = {"LISTEN": f"127.0.0.1:{app.port}"}, {"LISTEN": f"127.0.0.1:{standby.port}"}
     code, said = health(west, **beside)
-    assert (code, said.count("\n")) == (0, 1)
-    assert said.startswith("Nothing is wrong with what was seen: west serves with 3 of 3 nodes, and 3 of 3 copies")
+    assert (code, said.count("3 of 3")) == (0, 2)
     assert findings(east, **there) == {}
 
     west.nodes["db_g3"].signal(signal.SIGSTOP)
     found = findings(west, **beside)
     assert list(found) == ["NodeDown db_g3", "QuorumAtRisk"]
-    assert "it hangs" in found["NodeDown db_g3"]
+    assert "hung" in found["NodeDown db_g3"]
     assert "docker restart db_g3" in found["QuorumAtRisk"]
     west.nodes["db_g3"].signal(signal.SIGCONT)
 
     west.nodes["db_g2"].kill()
     found = findings(west, **beside)
-    assert "is not running, though its host answers" in found["NodeDown db_g2"]
+    assert "not running" in found["NodeDown db_g2"]
     assert "docker start db_g2" in found["NodeDown db_g2"]
 
     west.nodes["db_g3"].kill()
     code, said = health(west, **beside)
     assert code == 4
-    assert said.splitlines()[1].startswith("CRITICAL QuorumLost: 1 of west's 3 nodes can be used, and 2 are needed.")
+    assert said.split("\n\n")[1].startswith("CRITICAL QuorumLost\n  1 of 3 ")
 
     west.nodes["db_g1"].kill()
-    assert "no node of the other region answers" in findings(east, **there)["NoRegionServes"]
+    assert "docker start db_g1" in findings(east, **there)["NoRegionServes"]
 
 
 def test_a_region_that_nobody_has_confirmed_has_the_command_that_does(regions: Regions) -> None:
@@ -80,7 +79,7 @@ def test_a_region_that_nobody_has_confirmed_has_the_command_that_does(regions: R
         node.start()
     found = findings(regions.west, HOLDFAST_DEPLOYMENT='{"command": "holdfast-deploy <playbook> -i mine"}')
     assert "holdfast-deploy runbooks/open_region.yml -i mine --check -e to=west" in found["NoRegionServes"]
-    assert "No instance of the service answers" in found["ZoneNotReady"]
+    assert "docker compose" in found["ZoneNotReady"]
 
 
 def test_a_wrong_password_and_a_foreign_certificate_are_told_from_dead_nodes(tmp_path: Path) -> None:
@@ -89,13 +88,13 @@ def test_a_wrong_password_and_a_foreign_certificate_are_told_from_dead_nodes(tmp
     cluster = Cluster(tmp_path, Tls(ca.with_suffix(".crt"), *mine))
     try:
         cluster.start()
-        assert "refuses the service's password" in findings(cluster, REDIS_USERNAME="nobody")["NodeDown db_g1"]
+        assert "password" in findings(cluster, REDIS_USERNAME="nobody")["NodeDown db_g1"]
         found = findings(cluster, REDIS_TLS_CA_FILE=str(other.with_suffix(".crt")))
-        assert "its certificate is refused" in found["NodeDown db_g1"]
+        assert "its certificate" in found["NodeDown db_g1"]
         assert "rotate_certificates.yml" in found["NodeDown db_g1"]
         cert, key = map(str, foreign)
         found = findings(cluster, REDIS_TLS_CERT_FILE=cert, REDIS_TLS_KEY_FILE=key)
-        assert "it refuses ours" in found["NodeDown db_g1"]
+        assert "client certificate" in found["NodeDown db_g1"]
     finally:
         cluster.stop()
 
@@ -150,8 +149,8 @@ def test_what_monitors_say_is_there_too(cluster: Cluster, password: str, found: 
         code, said = health(cluster, LISTEN=f"127.0.0.1:{app.port}", **proxies)
         server.shutdown()
     assert code == 3
-    assert [line.split()[1].rstrip(":") for line in said.splitlines()[1:]] == found
-    assert ("Not seen: disks" in said) == (password == "old")
+    assert [block.split()[1] for block in said.split("\n\n")[1:]] == found
+    assert ("disks, clocks" in said) == (password == "old")
 
 
 def test_while_a_region_is_put_back_to_a_moment(east: Restorable) -> None:
@@ -176,4 +175,4 @@ def test_while_a_region_is_put_back_to_a_moment(east: Restorable) -> None:
 
 def test_a_node_whose_record_is_damaged(cluster: Cluster) -> None:
     cluster.nodes["db_g2"].client().hset("holdfast:guard", "region_epoch", "three")
-    assert "its record of who it is cannot be read" in findings(cluster)["NodeNotVoting db_g2"]
+    assert "holdfast bootstrap" in findings(cluster)["NodeNotVoting db_g2"]

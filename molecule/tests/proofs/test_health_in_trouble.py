@@ -56,7 +56,7 @@ def test_during_a_failover_and_the_way_back(lab):
         watcher.join()
     taken = [took for took, _ in seen]
     print(f"{len(seen)} answers, half of them within {statistics.median(taken):.1f} s, the slowest after {max(taken):.1f} s")
-    working = {finding["what"].split()[2] for _, said in seen for finding in said["findings"] if finding["code"] == "RunbookAtWork"}
-    assert {"dr_failover,", "dr_failback,"} <= working, working
+    working = {word for _, said in seen for one in said["findings"] if one["code"] == "RunbookAtWork" for word in one["what"].split()}
+    assert {"dr_failover", "dr_failback"} <= working, working
     assert statistics.median(taken) < WITHIN_SEC, "single ones wait for a host that is busy with the runbook"
     until("east serves again", 60, lambda: region_status(lab, "lab-a1")["nodes"]["db_g1"]["state"] == "member")

@@ -67,7 +67,8 @@ def test_a_dead_node_is_one_message_with_its_page_and_is_taken_back(lab, pager):
     try:
         until("the message", 360, lambda: "NodeDown" in pager.of("firing"))
         told = pager.of("firing")["NodeDown"]
-        assert told["labels"]["node"] == "db_g2" and told["annotations"]["first"] and "NodeDown" in told["annotations"]["runbook_url"]
+        assert told["labels"]["node"] == "db_g2" and told["annotations"]["first"]
+        assert re.fullmatch(r"https://[\d.]+:9090/consoles/alerts\.html#NodeDown", told["annotations"]["runbook_url"])
         until("what follows from it is held back", 180, lambda: "CircuitBreakerOpen" in alerts(lab, MONITORS[0], "--inhibited"))
     finally:
         host.check_output("docker start db_g2")

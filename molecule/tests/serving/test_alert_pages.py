@@ -27,7 +27,7 @@ TIMED_OUT = 124
 
 def first_commands() -> dict[str, str]:
     found = {page.stem: re.search(r"^\$ (.*)$", page.read_text(), re.M) for page in ROOT.glob("docs/alerts/*.md")}
-    typed = {name: match[1] for name, match in found.items() if match and not match[1].startswith(("ansible-playbook", "ssh ", "dig "))}
+    typed = {name: match[1] for name, match in found.items() if match and not match[1].startswith(("holdfast-deploy", "ssh ", "dig "))}
     there = {name: command for name, command in typed.items() if not re.search(NOT_HERE, command)}
     return {name: re.sub(r"<([\w ]+)>", lambda label: NAMES[label[1]], command) for name, command in there.items()}
 

@@ -22,13 +22,13 @@ def test_all_hosts_are_asked_at_once(lab):
     page.unlink(missing_ok=True)
     done = play("playbooks/health.yml")
     said = " ".join(done.stdout.split())
-    assert done.returncode in (0, 2) and "east serves with 3 of 3 nodes, and 3 of 3 copies follow." in said, done.stdout[-3000:]
-    assert "Not seen" not in said and "HostDown" not in said
-    assert "east serves with 3 of 3 nodes" in page.read_text()
+    assert done.returncode in (0, 2) and "east is active with 3 of 3 nodes; 3 of 3 standby" in said, done.stdout[-3000:]
+    assert "disks, clocks" not in said and "HostDown" not in said
+    assert "east is active with 3 of 3 nodes" in page.read_text()
 
 
 def test_a_host_without_a_node_says_what_the_monitors_see(lab):
     said = lab.host("lab-ops1").run("holdfast health")
-    assert said.rc in (0, 3, 4) and "It was not seen who serves" in said.stdout, said.stderr
+    assert said.rc in (0, 3, 4) and "active region is unknown" in said.stdout, said.stderr
     refused = lab.host("lab-ops1").run("holdfast repair --all")
     assert refused.rc == 2 and "lab-a1" in refused.stderr

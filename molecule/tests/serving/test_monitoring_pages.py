@@ -58,4 +58,4 @@ def test_a_browser_draws_them(person, start):
     assert re.search(r'class="label">east cp<', drawn), drawn[-3000:]
     alerts = re.search(r'<div id="alerts"><div class="note[^>]*>(.*)', drawn)
     assert alerts, drawn[:5000]
-    assert not alerts[1].startswith("This monitor does not say"), alerts[1]
+    assert 'id="unavailable"' not in alerts[0], alerts[1]

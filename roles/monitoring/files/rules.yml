@@ -1,9 +1,10 @@
-# Alerts of Holdfast. One page each in docs/alerts/, named after the alert; `first` is the command that on-call runs first.
-# What the inventory knows (setting:...) is in settings.yml, which the role writes.
-# Labels: region, zone, instance (the host's name, the same in every job), container (of the service), node (db_g1, ...).
-# Our targets and alerts have part_of="holdfast", and every selector of a scraped metric needs it: a shared Prometheus has other targets too.
-# The role rewrites playbook commands for the deployment (templates/rules.yml.j2), so keep them in double-quoted strings.
-# severity critical wakes somebody, warning waits for the morning. Scrape interval: 5 s for the jobs service and edge, 15 s for others.
+# Holdfast's alerts. This file is the only definition of an alert's severity, impact (`notice`) and first command (`first`).
+# After changing one, run `python cli/holdfast_cli/dev/alert_pages.py`, which updates docs/alerts and `holdfast health`.
+# templates/rules.yml.j2 adapts holdfast-deploy commands to the deployment and makes runbook_url absolute. Keep each command in a
+# double-quoted string, with no line break before `-i INVENTORY`. Inventory values (setting:...) come from settings.yml, which the role writes.
+# Labels: region, zone, instance (the host name, in every job), container (an app instance), node (db_g1, ...).
+# Every selector of a scraped metric needs part_of="holdfast", because a shared Prometheus has other targets too.
+# Scrape interval: 5 s for the jobs service and edge, 15 s for the others.
 groups:
   - name: recorded
     rules:
@@ -53,8 +54,8 @@ groups:
         for: 1m
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "Calls to {{ $labels.node }} in {{ $labels.region }} have failed for a minute, and it is left out."
-          notice: "Little: the other nodes answer. With three nodes, one more that is lost stops the CP face."
+          summary: "The circuit breaker for {{ $labels.node }} in {{ $labels.region }} has been open for a minute."
+          notice: "Minor. The other nodes are serving. With three nodes, one more failure loses quorum and stops CP mode."
           first: "holdfast health"
           runbook_url: docs/alerts/CircuitBreakerOpen.md
       # Only where the region serves: elsewhere nobody reads, and the age of the last look may go on growing.
@@ -66,8 +67,8 @@ groups:
         for: 30s
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "AP reads in zone {{ $labels.zone }} are {{ $value | humanizeDuration }} behind what was written on {{ $labels.node }}."
-          notice: "AP reads in that zone answer with `stale: true` and may lack the newest writes of the other node."
+          summary: "AP replication from {{ $labels.node }} to zone {{ $labels.zone }} lags by {{ $value | humanizeDuration }}."
+          notice: "AP reads in that zone return `stale: true` and may miss the other node's most recent writes."
           first: "docker logs --tail 50 app_replicate"
           runbook_url: docs/alerts/HighStaleness.md
       - alert: HighErrorRate
@@ -77,8 +78,8 @@ groups:
         for: 1m
         labels: {severity: critical, part_of: holdfast}
         annotations:
-          summary: "{{ $value | humanizePercentage }} of the {{ $labels.mode }} requests in {{ $labels.region }} fail."
-          notice: "One request in twenty fails, or more, and through no fault of the client."
+          summary: "{{ $value | humanizePercentage }} of {{ $labels.mode }} requests in {{ $labels.region }} are failing."
+          notice: "More than 5% of requests fail with server errors."
           first: "holdfast health"
           runbook_url: docs/alerts/HighErrorRate.md
       # Below about a hundred requests a minute the 99th percentile is the slowest request, and says nothing.
@@ -91,9 +92,9 @@ groups:
         for: 2m
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "One in a hundred {{ $labels.mode }} {{ $labels.operation }}s in {{ $labels.region }} takes longer than {{ $value | humanizeDuration }}."
-          notice: "One request in a hundred takes longer than half a second."
-          first: "ansible-playbook runbooks/find_slow.yml -i inventories/<env> -e '{reason: SlowRequests fires}'"
+          summary: "p99 latency of {{ $labels.mode }} {{ $labels.operation }} requests in {{ $labels.region }} is {{ $value | humanizeDuration }}."
+          notice: "At least 1% of requests take longer than 500 ms."
+          first: "holdfast-deploy run find_slow -i INVENTORY -e '{reason: SlowRequests fires}'"
           runbook_url: docs/alerts/SlowRequests.md
       # The window is shorter than `for`, so that one short restart, which stays in the window for 20 s, cannot fire.
       - alert: ConnectionFailures
@@ -103,8 +104,8 @@ groups:
         for: 30s
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "{{ $value | humanizePercentage }} of the connections to {{ $labels.node }} in {{ $labels.region }} fail."
-          notice: "Requests take longer, as the node is tried and left out."
+          summary: "{{ $value | humanizePercentage }} of connection attempts to {{ $labels.node }} in {{ $labels.region }} are failing."
+          notice: "Higher latency for requests that try this node."
           first: "holdfast health"
           runbook_url: docs/alerts/ConnectionFailures.md
 
@@ -115,8 +116,8 @@ groups:
         for: 30s
         labels: {severity: critical, part_of: holdfast}
         annotations:
-          summary: "No edge in any region serves {{ $labels.mode }}, as seen from {{ $externalLabels.monitor }}."
-          notice: "Nobody is served on that face, in any region."
+          summary: "The {{ $labels.mode }} health check from {{ $externalLabels.monitor }} fails on every edge in every region."
+          notice: "Outage of that mode in all regions."
           first: "holdfast health"
           runbook_url: docs/alerts/ServiceDown.md
       - alert: ErrorBudgetBurns
@@ -128,16 +129,16 @@ groups:
         for: 5m
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "{{ $value | humanizePercentage }} of the {{ $labels.mode }} requests of six hours failed: six times what 99.9 % a month allows."
-          notice: "A few requests in a thousand fail, for hours. Nobody calls, and the month's 99.9 % is gone in days."
+          summary: "{{ $value | humanizePercentage }} of {{ $labels.mode }} requests failed in the last 6 hours: over 6 times the error budget of a 99.9% SLO."
+          notice: "A low but sustained error rate. It uses up a month's error budget within five days."
           first: "docker logs --since 30m app_cp_1 | grep -v '\"stream\":\"audit\"' | tail -50"
           runbook_url: docs/alerts/ErrorBudgetBurns.md
       - alert: BreakerFlaps
         expr: changes(region_node:breaker_open:bool[15m]) >= 6
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "The breaker of {{ $labels.node }} in {{ $labels.region }} opened and closed three times in a quarter of an hour."
-          notice: "Requests that meet the node are slow now and then."
+          summary: "The circuit breaker for {{ $labels.node }} in {{ $labels.region }} is flapping: it opened and closed at least 3 times in 15 minutes."
+          notice: "Intermittent latency for requests that use this node."
           first: "docker logs --since 15m app_cp_1 | grep BREAKER_CHANGE"
           runbook_url: docs/alerts/BreakerFlaps.md
       # From 1 MiB on a worker begins no request.
@@ -146,8 +147,8 @@ groups:
         for: 30s
         labels: {severity: critical, part_of: holdfast}
         annotations:
-          summary: "{{ $labels.container }} on {{ $labels.instance }} refuses requests, as nobody reads its log."
-          notice: "Instances of that container answer 503 `unavailable`: nothing is done that could not be audited."
+          summary: "{{ $labels.container }} on {{ $labels.instance }} is rejecting requests because its log output is blocked."
+          notice: "That app instance returns 503 `unavailable`, because it cannot write the audit log."
           first: "systemctl status docker; df -h /var/lib/docker"
           runbook_url: docs/alerts/LogBlocked.md
       - alert: ClientsUseClosedRegion
@@ -155,7 +156,7 @@ groups:
         for: 10m
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "Clients still ask {{ $labels.region }}, which is closed: {{ $value | humanize }} {{ $labels.mode }} requests a second."
+          summary: "Clients still send {{ $value | humanize }} {{ $labels.mode }} requests per second to {{ $labels.region }}, which is fenced."
           notice: "Those clients get 503 `fenced`."
           first: "dig @<name server> {{ $labels.mode }}.<domain>"
           runbook_url: docs/alerts/ClientsUseClosedRegion.md
@@ -169,8 +170,8 @@ groups:
         for: 30s
         labels: {severity: critical, part_of: holdfast}
         annotations:
-          summary: "Only {{ $value }} of {{ $labels.region }}'s nodes can be used, which is no majority: the CP face refuses requests."
-          notice: "The CP face refuses all requests with `no_quorum`. The AP face answers."
+          summary: "{{ $labels.region }} has lost quorum (usable nodes: {{ $value }})."
+          notice: "All CP requests fail with `no_quorum`. AP mode keeps serving."
           first: "holdfast health"
           runbook_url: docs/alerts/QuorumLost.md
       # A majority and nothing more. Etcd's users had the same alert as a page, and had it taken back: the service goes on.
@@ -181,8 +182,8 @@ groups:
         for: 10m
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "{{ $labels.region }} has {{ $value }} usable nodes: if one more is lost, the CP face stops."
-          notice: "Nothing yet. If one more node is lost the CP face stops."
+          summary: "{{ $labels.region }} has only just enough nodes for a quorum (usable nodes: {{ $value }})."
+          notice: "None yet. One more node failure loses quorum and stops CP mode."
           first: "holdfast health"
           runbook_url: docs/alerts/QuorumAtRisk.md
       # Early, as it holds back what else is said of the node. Also 0 when the exporter's password is refused. A node that hangs keeps its exporter from
@@ -198,8 +199,8 @@ groups:
         for: 30s
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "{{ $labels.node }} on {{ $labels.instance }} does not answer."
-          notice: "Little: the other nodes answer."
+          summary: "Redis node {{ $labels.node }} on {{ $labels.instance }} is down."
+          notice: "Minor. The other nodes are serving."
           first: "holdfast health"
           runbook_url: docs/alerts/NodeDown.md
       - alert: NodeNotVoting
@@ -209,8 +210,8 @@ groups:
         for: 5m
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "{{ $labels.node }} in {{ $labels.region }} may not vote: its data was lost or is in doubt."
-          notice: "Nothing, as long as the others are a majority."
+          summary: "{{ $labels.node }} in {{ $labels.region }} is excluded from the quorum: its data is lost or cannot be trusted."
+          notice: "None, as long as the other nodes form a quorum."
           first: "holdfast health"
           runbook_url: docs/alerts/NodeNotVoting.md
       - alert: NodeMemoryNearlyFull
@@ -221,8 +222,8 @@ groups:
         for: 10m
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "{{ $labels.node }} uses {{ $value | humanizePercentage }} of its memory. At 100 % it refuses writes."
-          notice: "Nothing yet. At 100 % writes to this node are refused."
+          summary: "{{ $labels.node }} is using {{ $value | humanizePercentage }} of its memory limit."
+          notice: "None below the memory limit. At the limit, the node rejects writes."
           first: "docker exec {{ $labels.node }} redis-cli info memory"
           runbook_url: docs/alerts/NodeMemoryNearlyFull.md
       - alert: NodeDiskWriteFailed
@@ -232,8 +233,8 @@ groups:
         for: 1m
         labels: {severity: critical, part_of: holdfast}
         annotations:
-          summary: "{{ $labels.node }} could not write its append-only file."
-          notice: "The node refuses writes, or will not start again: its append-only file has an end that was not written."
+          summary: "{{ $labels.node }} failed to write its append-only file (AOF)."
+          notice: "The node rejects writes, or cannot restart because its append-only file is incomplete."
           first: "df -h /srv/holdfast; docker logs --tail 50 {{ $labels.node }}"
           runbook_url: docs/alerts/NodeDiskWriteFailed.md
       # A counter that was raised before its process was scraped for the first time has no increase: hence the second half.
@@ -246,8 +247,8 @@ groups:
           ) > 0
         labels: {severity: critical, part_of: holdfast}
         annotations:
-          summary: "Zone {{ $labels.zone }} and {{ $labels.node }} held different content under one version. Something damaged data."
-          notice: "Perhaps a wrong value: two nodes held different content for the same write, and one was taken for all."
+          summary: "Data corruption: zone {{ $labels.zone }} and {{ $labels.node }} held different values for the same version of a key."
+          notice: "A key may have the wrong value: two nodes disagreed about one write, and one of the values replaced the other."
           first: "docker logs --since 2h app_replicate | grep TWO_VALUES_ONE_VERSION"
           runbook_url: docs/alerts/TwoValuesOneVersion.md
       - alert: EntriesOfTheFuture
@@ -255,8 +256,8 @@ groups:
         for: 5m
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "{{ $value }} AP entries in zone {{ $labels.zone }} wait, as their versions are too far in the future."
-          notice: "AP writes of one node are not seen in the other zones."
+          summary: "{{ $value }} replicated AP writes are parked in zone {{ $labels.zone }} because their timestamps are in the future (clock skew)."
+          notice: "One node's AP writes are not visible in the other zones."
           first: "holdfast parked list"
           runbook_url: docs/alerts/EntriesOfTheFuture.md
       - alert: NodeClockWrong
@@ -264,8 +265,8 @@ groups:
         for: 1m
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "The clock of {{ $labels.node }}'s host in {{ $labels.region }} is off, and AP writes keep away from it."
-          notice: "Nothing: that zone's AP writes go to the next zone's node."
+          summary: "Clock skew on the host of {{ $labels.node }} in {{ $labels.region }}: AP writes bypass this node."
+          notice: "None. The zone's AP writes go to the next zone's node."
           first: "chronyc tracking"
           runbook_url: docs/alerts/NodeClockWrong.md
 
@@ -276,8 +277,8 @@ groups:
         for: 1m
         labels: {severity: critical, part_of: holdfast}
         annotations:
-          summary: "Every region is closed: fenced, unconfirmed, or both had served at one epoch."
-          notice: "Nobody is served."
+          summary: "No region is active: each one is a standby, is fenced, or is unconfirmed after a restart."
+          notice: "Total outage."
           first: "holdfast health"
           runbook_url: docs/alerts/NoRegionServes.md
       - alert: TwoRegionsServe
@@ -285,8 +286,8 @@ groups:
         for: 30s
         labels: {severity: critical, part_of: holdfast}
         annotations:
-          summary: "Two regions take writes. What one of them acknowledges will have to be merged by hand."
-          notice: "Clients of each region see only what was written there. Both histories have to be merged by hand."
+          summary: "Split brain: both regions are accepting writes."
+          notice: "Clients see only the writes made in their own region. The diverged data must be merged manually."
           first: "holdfast health"
           runbook_url: docs/alerts/TwoRegionsServe.md
       # Each region saw the other one serve, and at the same epoch.
@@ -294,8 +295,8 @@ groups:
         expr: count_values("epoch", max by (region) (region_peer_epoch{part_of="holdfast", job="service"}) > 0) > 1
         labels: {severity: critical, part_of: holdfast}
         annotations:
-          summary: "Both regions served at epoch {{ $labels.epoch }}, and both are closed until somebody decides whose history stays."
-          notice: "Nobody is served: both regions closed, so that the histories do not drift further apart."
+          summary: "Split brain: both regions were active at epoch {{ $labels.epoch }} and have fenced themselves. Choose whose data to keep."
+          notice: "Total outage. Both regions stay fenced so that their data diverges no further."
           first: "holdfast health"
           runbook_url: docs/alerts/TwoRegionsAtOneEpoch.md
       - alert: RegionNotSettled
@@ -303,8 +304,8 @@ groups:
         for: 30m
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "{{ $labels.region }} was promoted half an hour ago and its nodes still differ: reads of old keys need all of them."
-          notice: "Reads of keys that nobody has written since the promotion need every node: if one is away they are refused."
+          summary: "The nodes of {{ $labels.region }} have not converged 30 minutes after its promotion."
+          notice: "Reads of keys not written since the promotion need every node, and fail while one is down."
           first: "docker logs --tail 20 app_replicate | grep SETTLE_PROGRESS"
           runbook_url: docs/alerts/RegionNotSettled.md
       - alert: StandbyBehind
@@ -314,8 +315,8 @@ groups:
         for: 2m
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "{{ $labels.node }} in {{ $labels.region }} is {{ $value | humanizeDuration }} behind: that much would be lost in a failover."
-          notice: "Nothing. If the region is lost now, so much of what was written is lost with it."
+          summary: "Replica {{ $labels.node }} in {{ $labels.region }} lags by {{ $value | humanizeDuration }}."
+          notice: "None now. A failover would lose the unreplicated writes."
           first: "holdfast health"
           runbook_url: docs/alerts/StandbyBehind.md
       # After a failover nothing stands by until dr_follow.yml was run.
@@ -326,10 +327,10 @@ groups:
         for: 1h
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "No region follows the one that serves. If that is lost, its data is in the backups only."
-          notice: "Nothing. If this region is lost its data is in the backups only."
+          summary: "No standby region is replicating from the active region."
+          notice: "None now. If the active region is lost, its data can be recovered only from backups."
           first: "{{ with query `region:standby:info` -}}
-            ansible-playbook runbooks/dr_follow.yml -i inventories/<env> --check -e to={{ . | first | label `region` }} -e '{reason: NoStandby fires}'
+            holdfast-deploy run dr_follow -i INVENTORY --check -e to={{ . | first | label `region` }} -e '{reason: NoStandby fires}'
             {{- else }}holdfast health{{ end }}"
           runbook_url: docs/alerts/NoStandby.md
       - alert: DrillOverdue
@@ -341,11 +342,11 @@ groups:
         for: 1h
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "No failover drill has passed in the last quarter."
-          notice: "Nothing. That a failover works is a hope again."
+          summary: "No failover drill has passed in the last 92 days."
+          notice: "None. Failover is no longer verified."
           # Without drill=true, which is refused unless the inventory allows drills.
           first: "{{ with query `region:standby:info` -}}
-            ansible-playbook runbooks/dr_failover.yml -i inventories/<env> --check -e to={{ . | first | label `region` }} -e '{reason: DrillOverdue fires}'
+            holdfast-deploy run dr_failover -i INVENTORY --check -e to={{ . | first | label `region` }} -e '{reason: DrillOverdue fires}'
             {{- else }}holdfast health{{ end }}"
           runbook_url: docs/alerts/DrillOverdue.md
 
@@ -356,8 +357,8 @@ groups:
         for: 1m
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "The edge of zone {{ $labels.zone }} does not answer."
-          notice: "Clients that use this zone's address are not served by it. The public names leave it out within seconds."
+          summary: "The edge (load balancer) of zone {{ $labels.zone }} is down."
+          notice: "Requests to this zone's address fail. DNS stops returning that address within seconds."
           first: "docker ps -a --filter name=edge; docker logs --tail 50 edge"
           runbook_url: docs/alerts/EdgeDown.md
       - alert: ZoneNotReady
@@ -367,8 +368,8 @@ groups:
         for: 2m
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "No replica of {{ $labels.proxy }} in zone {{ $labels.zone }} is ready; other zones answer for it."
-          notice: "Nothing but some milliseconds: another zone answers."
+          summary: "No app instance of backend {{ $labels.proxy }} in zone {{ $labels.zone }} is ready."
+          notice: "A few milliseconds of extra latency: other zones serve this zone's requests."
           first: "docker ps -a --filter name=app_"
           runbook_url: docs/alerts/ZoneNotReady.md
       - alert: NameServerDown
@@ -376,8 +377,8 @@ groups:
         for: 1m
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "The name server on {{ $labels.instance }} does not answer for the public names."
-          notice: "Some clients wait for a second before they ask the other name server."
+          summary: "The name server on {{ $labels.instance }} is not answering DNS queries for the service."
+          notice: "Some DNS lookups take about a second longer, until the resolver tries the other name server."
           first: "systemctl status gdnsd holdfast-dns-watch"
           runbook_url: docs/alerts/NameServerDown.md
       - alert: PublicNamesGone
@@ -385,8 +386,8 @@ groups:
         for: 30s
         labels: {severity: critical, part_of: holdfast}
         annotations:
-          summary: "No name server answers for the public names. Clients lose the service within seconds."
-          notice: "New connections fail as soon as clients have forgotten the addresses, which takes seconds."
+          summary: "No name server is answering DNS queries for the service."
+          notice: "New connections fail as soon as cached DNS records expire, which takes seconds."
           first: "systemctl status gdnsd"
           runbook_url: docs/alerts/PublicNamesGone.md
       # The zone's serial is the region epoch.
@@ -395,9 +396,9 @@ groups:
         for: 5m
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "The name servers point clients to different regions."
-          notice: "Some clients are sent to a region that is closed."
-          first: "ansible-playbook playbooks/names.yml -i inventories/<env> --check --diff"
+          summary: "The name servers' DNS records point to different regions."
+          notice: "Some clients are sent to a fenced region."
+          first: "holdfast-deploy names -i INVENTORY --check --diff"
           runbook_url: docs/alerts/NameServersDisagree.md
       # Every site.yml renews what has fewer than 60 days left. certificate="given" is edge_certificate_file, which Holdfast does not renew.
       - alert: CertificateEnds
@@ -405,13 +406,13 @@ groups:
         for: 1h
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "The certificate {{ if $labels.certificate }}for clients (edge_certificate_file) {{ end }}on port {{ $labels.port }}
+          summary: &expiry_summary "The certificate {{ if $labels.certificate }}for clients (edge_certificate_file) {{ end }}on port {{ $labels.port }}
             of {{ $labels.instance }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}."
-          notice: "Nothing yet. When it ends, connections to that port fail at once and everywhere."
-          first: "{{ if $labels.certificate -}}
-            replace edge_certificate_file with a renewed certificate, then: ansible-playbook playbooks/zones.yml -i inventories/<env> --tags edge
+          notice: &expiry_notice "None until the certificate expires. Then all TLS connections to that port fail."
+          first: "{{ if not $labels.certificate -}}
+            holdfast-deploy run rotate_certificates -i INVENTORY --check -e renew=leaves -e '{reason: a certificate expires}'
             {{- else -}}
-            ansible-playbook runbooks/rotate_certificates.yml -i inventories/<env> --check -e renew=leaves -e '{reason: a certificate expires}'
+            after replacing edge_certificate_file with a renewed certificate: holdfast-deploy zones -i INVENTORY --tags edge
             {{- end }}"
           runbook_url: docs/alerts/CertificateEnds.md
       - alert: CertificateEndsThisWeek
@@ -419,13 +420,12 @@ groups:
         for: 10m
         labels: {severity: critical, part_of: holdfast}
         annotations:
-          summary: "The certificate {{ if $labels.certificate }}for clients (edge_certificate_file) {{ end }}on port {{ $labels.port }}
-            of {{ $labels.instance }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}."
-          notice: "Nothing yet. When it ends, connections to that port fail at once and everywhere."
-          first: "{{ if $labels.certificate -}}
-            replace edge_certificate_file with a renewed certificate, then: ansible-playbook playbooks/zones.yml -i inventories/<env> --tags edge
+          summary: *expiry_summary
+          notice: *expiry_notice
+          first: "{{ if not $labels.certificate -}}
+            holdfast-deploy run rotate_certificates -i INVENTORY -e renew=leaves -e '{reason: a certificate expires}'
             {{- else -}}
-            ansible-playbook runbooks/rotate_certificates.yml -i inventories/<env> -e renew=leaves -e '{reason: a certificate expires}'
+            after replacing edge_certificate_file with a renewed certificate: holdfast-deploy zones -i INVENTORY --tags edge
             {{- end }}"
           runbook_url: docs/alerts/CertificateEnds.md
 
@@ -437,22 +437,23 @@ groups:
         for: 20s
         labels: {severity: critical, part_of: holdfast}
         annotations:
-          summary: "No host of {{ $labels.region }} answers {{ $externalLabels.monitor }}: it is lost, or the network between is.
-            {{- if query (printf `region:standby:info{region='%s'}` $labels.region) }} The other region serves, without a standby: do not fail over.
-            When {{ $labels.region }} is back, run runbooks/dr_follow.yml unless it follows by itself.{{ end }}"
-          notice: "{{ if query (printf `region:standby:info{region='%s'}` $labels.region) }}Nothing: the other region serves.
-            {{- else }}An outage, if the region was serving and clients cannot reach it either.{{ end }}"
+          summary: "No host in {{ $labels.region }} is reachable from {{ $externalLabels.monitor }}: a region outage or a network partition.
+            {{- if query (printf `region:standby:info{region='%s'}` $labels.region) }} The other region is active, without a standby: do not fail over.
+            When {{ $labels.region }} is back, run runbooks/dr_follow.yml unless replication resumes by itself.{{ end }}"
+          notice: "{{ if not (query (printf `region:standby:info{region='%s'}` $labels.region)) -}}
+            Outage, if this was the active region and clients cannot reach it either.
+            {{- else }}None while the other region is active.{{ end }}"
           first: "{{ with query (printf `region:failover_target:info{region!='%s'}` $labels.region) -}}
-            ansible-playbook runbooks/dr_failover.yml -i inventories/<env> --check -e to={{ . | first | label `region` }} -e '{reason: RegionUnseen fires}'
-            {{- else }}ansible-playbook playbooks/health.yml -i inventories/<env>{{ end }}"
+            holdfast-deploy run dr_failover -i INVENTORY --check -e to={{ . | first | label `region` }} -e '{reason: RegionUnseen fires}'
+            {{- else }}holdfast-deploy health -i INVENTORY{{ end }}"
           runbook_url: docs/alerts/RegionUnseen.md
       - alert: HostDown
         expr: up{part_of="holdfast", job="host"} == 0
         for: 1m
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "{{ $labels.instance }} does not answer."
-          notice: "Little: the other zones answer."
+          summary: "Host {{ $labels.instance }} is unreachable."
+          notice: "Minor. The other zones are serving."
           first: "ssh {{ $labels.instance }} uptime"
           runbook_url: docs/alerts/HostDown.md
       - alert: TargetDown
@@ -460,8 +461,8 @@ groups:
         for: 5m
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "{{ $value }} sources of metrics of job {{ $labels.job }} on {{ $labels.instance }} do not answer: alerts about them are blind."
-          notice: "Nothing. We are blind there: other alerts of that source cannot fire."
+          summary: "{{ $value }} scrape targets of job {{ $labels.job }} on {{ $labels.instance }} are down."
+          notice: "None for clients. Alerts that depend on these metrics cannot fire."
           first: "docker ps -a; systemctl --failed"
           runbook_url: docs/alerts/TargetDown.md
       - alert: UnitFailed
@@ -469,7 +470,7 @@ groups:
         for: 2m
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "{{ $labels.name }} on {{ $labels.instance }} has failed."
+          summary: "The systemd unit {{ $labels.name }} on {{ $labels.instance }} has failed."
           notice: "Depends on the unit."
           first: "journalctl -u {{ $labels.name }} -n 50"
           runbook_url: docs/alerts/UnitFailed.md
@@ -483,9 +484,9 @@ groups:
         for: 5m
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "Nothing is scraped for job {{ $labels.job }}."
-          notice: "Nothing. We are blind for a whole kind of source."
-          first: "ansible-playbook playbooks/monitoring.yml -i inventories/<env>"
+          summary: "Prometheus has no scrape targets for job {{ $labels.job }}."
+          notice: "None for clients. No alert that depends on this job can fire."
+          first: "holdfast-deploy monitoring -i INVENTORY"
           runbook_url: docs/alerts/JobMissing.md
       - alert: HostClockNotKept
         expr: |
@@ -494,8 +495,8 @@ groups:
         for: 10m
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "Nothing keeps the clock of {{ $labels.instance }} right."
-          notice: "Nothing yet. AP writes are ordered by clocks, and `NodeClockWrong` comes next."
+          summary: "The clock of {{ $labels.instance }} is not synchronized (NTP)."
+          notice: "None yet. AP writes are ordered by timestamp, and clock drift leads to `NodeClockWrong`."
           first: "chronyc sources"
           runbook_url: docs/alerts/HostClockNotKept.md
 
@@ -516,9 +517,10 @@ groups:
         for: 10m
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "{{ $labels.mountpoint }} of {{ $labels.instance }} has {{ $value | humanizePercentage }} left and is full in half a day, if it goes on so."
-          notice: "Nothing yet. A full disk stops the node on it."
-          first: "ansible-playbook playbooks/leftovers.yml -i inventories/<env>"
+          summary: "{{ $labels.mountpoint }} on {{ $labels.instance }} has {{ $value | humanizePercentage }} free and will be full within 12 hours at this
+            rate."
+          notice: "None yet. A full disk stops the node that uses it."
+          first: "holdfast-deploy leftovers -i INVENTORY"
           runbook_url: docs/alerts/DiskFills.md
       # Below 10 % backups are no longer made; a full disk stops the node.
       - alert: DiskNearlyFull
@@ -526,17 +528,17 @@ groups:
         for: 5m
         labels: {severity: critical, part_of: holdfast}
         annotations:
-          summary: "{{ $labels.mountpoint }} of {{ $labels.instance }} has {{ $value | humanizePercentage }} left. A node whose disk is full stops."
-          notice: "Nothing yet. Below 10 % backups are no longer made, and a full disk stops the node."
-          first: "ansible-playbook playbooks/leftovers.yml -i inventories/<env>"
+          summary: "{{ $labels.mountpoint }} on {{ $labels.instance }} has only {{ $value | humanizePercentage }} free."
+          notice: "None yet. Backups stop below 10% free space, and a full disk stops the node."
+          first: "holdfast-deploy leftovers -i INVENTORY"
           runbook_url: docs/alerts/DiskNearlyFull.md
       - alert: OtherDiskNearlyFull
         expr: instance_mountpoint:disk_free:ratio < 0.15 unless on (mountpoint) setting:essential_mountpoint
         for: 5m
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "{{ $labels.mountpoint }} of {{ $labels.instance }} has {{ $value | humanizePercentage }} left."
-          notice: "Nothing: no data directory, log or Docker storage is on this file system."
+          summary: "{{ $labels.mountpoint }} on {{ $labels.instance }} has only {{ $value | humanizePercentage }} free."
+          notice: "None. This file system holds no data directory, logs or Docker storage."
           first: "ssh {{ $labels.instance }} df -h"
           runbook_url: docs/alerts/OtherDiskNearlyFull.md
 
@@ -554,7 +556,7 @@ groups:
         labels: {severity: warning, part_of: holdfast}
         annotations:
           summary: "The last backup of {{ $labels.node }} on {{ $labels.instance }} is {{ $value | humanizeDuration }} old."
-          notice: "Nothing. What is written now could not be restored."
+          notice: "None now. Writes since the last backup cannot be restored."
           first: "journalctl -u holdfast-backup@{{ $labels.node }} -n 50"
           runbook_url: docs/alerts/BackupTooOld.md
       - alert: BackupMissing
@@ -566,8 +568,8 @@ groups:
         for: 1h
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "{{ $labels.node }} on {{ $labels.instance }} has no backup at all."
-          notice: "Nothing. This node has no backup."
+          summary: "{{ $labels.node }} on {{ $labels.instance }} has no backup."
+          notice: "None now. This node cannot be restored from a backup."
           first: "systemctl status holdfast-backup@{{ $labels.node }}.timer"
           runbook_url: docs/alerts/BackupMissing.md
       - alert: RestoreNotVerified
@@ -577,9 +579,9 @@ groups:
         for: 1h
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "No backup of {{ $labels.node }} on {{ $labels.host }} was restored and compared for {{ $value | humanizeDuration }}."
-          notice: "Nothing. Whether the backups can be restored is a hope."
-          first: "ansible-playbook runbooks/restore_drill.yml -i inventories/<env> -e host={{ $labels.host }} -e '{reason: RestoreNotVerified fires}'"
+          summary: "No restore test of {{ $labels.node }} on {{ $labels.host }} has passed for {{ $value | humanizeDuration }}."
+          notice: "None. The backups are no longer known to be restorable."
+          first: "holdfast-deploy run restore_drill -i INVENTORY -e host={{ $labels.host }} -e '{reason: RestoreNotVerified fires}'"
           runbook_url: docs/alerts/RestoreNotVerified.md
       - alert: BackupsNotTended
         expr: |
@@ -588,8 +590,8 @@ groups:
         for: 1h
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "The backups of {{ $labels.host }} were not pruned or not checked for two days."
-          notice: "Nothing. The repository grows, and damage in it would stay unseen."
+          summary: "The backup repository of {{ $labels.host }} has not been pruned or checked for two days."
+          notice: "None now. The repository keeps growing, and corruption would go undetected."
           first: "journalctl -u holdfast-backup-keep -n 50"
           runbook_url: docs/alerts/BackupsNotTended.md
 
@@ -600,8 +602,8 @@ groups:
         expr: vector(1)
         labels: {severity: none, part_of: holdfast}
         annotations:
-          summary: "Alerts get through."
-          notice: "Nothing: this one always fires, and shows that alerts get through."
+          summary: "Heartbeat: the alerting pipeline is working."
+          notice: "None. This alert always fires, to prove that alerts are delivered."
           first: "amtool alert query alertname=Watchdog"
           runbook_url: docs/alerts/Watchdog.md
       - alert: MonitoringBroken
@@ -614,8 +616,8 @@ groups:
         for: 10m
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "{{ $labels.job }} on {{ $labels.instance }}: a bad configuration, a rule or a text file with an error, or alerts that cannot be sent."
-          notice: "Nothing. Alerts may be missing."
+          summary: "{{ $labels.job }} on {{ $labels.instance }} reports a failed configuration reload, rule evaluation, textfile scrape or notification."
+          notice: "None for clients. Alerts may be missed."
           first: "journalctl -u 'prometheus*' -n 50"
           runbook_url: docs/alerts/MonitoringBroken.md
       # Counts only the Alertmanagers that run: one that is down is TargetDown or HostDown.
@@ -626,8 +628,8 @@ groups:
         for: 10m
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "The Alertmanager on {{ $labels.instance }} has lost its peer: notifications arrive twice, and a silence applies to one monitor only."
-          notice: "Nothing. On-call gets duplicate notifications."
+          summary: "The Alertmanager on {{ $labels.instance }} has lost its cluster peer."
+          notice: "None for clients. Notifications arrive twice, and a silence applies to one monitor only."
           first: "ssh {{ $labels.instance }} sudo journalctl -u prometheus-alertmanager -n 50"
           runbook_url: docs/alerts/AlertmanagerClusterSplit.md
       - alert: LogsNotArriving
@@ -637,7 +639,7 @@ groups:
         for: 5m
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: "{{ $labels.host }} has sent no log line for {{ $value | humanizeDuration }}. It keeps them, and sends them later."
-          notice: "Nothing. That host's lines are missing where people search; the host keeps them."
+          summary: "No logs have arrived from {{ $labels.host }} for {{ $value | humanizeDuration }}."
+          notice: "None for clients. The host's logs are missing from the central log; it buffers them and sends them later."
           first: "ssh {{ $labels.host }} sudo journalctl -u rsyslog -u holdfast-logs-send -n 20"
           runbook_url: docs/alerts/LogsNotArriving.md

@@ -1,85 +1,89 @@
 argument_specs:
   files:
-    short_description: For a Prometheus of your own - what to scrape, the rules and the pages for Grafana, as files on the control machine
+    short_description: Exports the scrape configuration, alert rules, runbooks and Grafana dashboards for your own Prometheus
     options:
       monitoring_files_directory:
         type: path
         required: true
-        description: Directory on the control machine that gets the files.
+        description: Output directory on the control machine.
       <<: &watched
         monitoring_monitors:
           type: list
           elements: dict
           required: true
-          description: Who may read the hosts' numbers. On a monitor all monitors, best in different regions, and each tells both Alertmanagers.
+          description: All monitors, ideally in different regions. Each scrapes every host and sends its alerts to every Alertmanager.
           options:
             name: {type: str, required: true, description: Inventory name.}
-            address: {type: str, required: true, description: Its address.}
+            address: {type: str, required: true, description: IP address.}
         monitoring_hosts:
           type: list
           elements: dict
           required: true
-          description: Every host of every region.
+          description: The hosts to scrape, in all regions.
           options:
             name: {type: str, required: true, description: Inventory name.}
-            address: {type: str, required: true, description: Its address.}
-            region: {type: str, description: "Its region; empty for a host that belongs to none."}
-            zone: {type: str, description: Its zone.}
-            containers: {type: list, elements: str, description: Containers of the service on it.}
-            nodes: {type: list, elements: dict, description: "Nodes on it, each with a name."}
+            address: {type: str, required: true, description: IP address.}
+            region: {type: str, description: "Region; empty for a host outside the regions."}
+            zone: {type: str, description: Zone.}
+            containers: {type: list, elements: str, description: The service's containers on the host.}
+            nodes: {type: list, elements: dict, description: "Redis nodes on the host, each with a name."}
         monitoring_tls:
           type: list
           elements: dict
           default: []
-          description: Hosts as above, each with a port whose certificate is watched. With a server_name it is the edge_certificate_file shown for that name.
+          description: TLS endpoints to check for certificate expiry, as hosts with a port. A server_name (SNI) selects edge_certificate_file.
         monitoring_name_servers:
           type: list
           elements: dict
           default: []
-          description: Who answers for the public names.
+          description: The name servers to probe.
           options:
             name: {type: str, required: true, description: Inventory name.}
-            address: {type: str, required: true, description: Its address.}
+            address: {type: str, required: true, description: IP address.}
         monitoring_domain:
           type: str
           required: true
-          description: The domain of the public names.
+          description: The domain of the service's DNS records.
         monitoring_host_port:
           type: int
           default: 9100
-          description: TCP port of the hosts' numbers (exporters_host_port).
+          description: TCP port of the host metrics (exporters_host_port).
         monitoring_containers_port:
           type: int
           default: 9101
-          description: TCP port of the containers' numbers (exporters_containers_port).
+          description: TCP port of the container metrics (exporters_containers_port).
         monitoring_edge_cp_port:
           type: int
           default: 5001
-          description: TCP port of the edges' CP face.
+          description: The edges' TCP port for CP mode.
         monitoring_edge_ap_port:
           type: int
           default: 5002
-          description: TCP port of the edges' AP face.
+          description: The edges' TCP port for AP mode.
         monitoring_max_staleness_ms:
           type: int
           default: 5000
-          description: Replication lag between zones above which there is an alert.
+          description: Threshold of HighStaleness, the AP replication lag between zones, in milliseconds.
         monitoring_rpo_seconds:
           type: int
           default: 300
-          description: What a lost region may cost; the standby region may be a fifth of it behind.
+          description: The RPO target in seconds. StandbyBehind fires at a fifth of it.
         monitoring_backup_seconds:
           type: int
           default: 0
-          description: Time between two backups; 0 where none are made.
+          description: Backup interval in seconds; 0 if backups are disabled.
         monitoring_keeps_time:
           type: bool
           default: true
-          description: Whether each host keeps its own time (baseline_keeps_time).
+          description: Whether the hosts synchronize their own clocks (baseline_keeps_time).
         monitoring_playbook_command:
           type: str
           default: ansible-playbook <playbook> -i inventories/<env>
           description: How operators run a playbook, for the commands in alerts and their pages. Its path replaces <playbook>.
+        monitoring_runbook_base_url:
+          type: str
+          default: ""
+          description: URL of the directory that serves alerts.html, for each alert's runbook_url. If empty, /consoles on the Prometheus that sends the alert.
         monitoring_data_directories:
           type: list
           elements: str
@@ -93,27 +97,27 @@ argument_specs:
       monitoring_bind_address:
         type: str
         default: 127.0.0.1
-        description: Address of this host on which Prometheus (9090) and Alertmanager (9093, 9094) are reached.
+        description: Listen address of Prometheus (9090) and Alertmanager (9093, 9094).
       monitoring_username:
         type: str
         default: holdfast
-        description: Name with which people and the other monitor log in.
+        description: Basic authentication user for operators and the other monitor.
       monitoring_password:
         type: str
         required: true
-        description: Its password.
+        description: That user's password.
       monitoring_readers:
         type: dict
         default: {}
-        description: How hosts read alerts and numbers, for `holdfast health`; empty for not at all.
+        description: Read-only Prometheus access for `holdfast health` on the hosts; empty to disable it.
         options:
           addresses: {type: list, elements: str, description: "Each Prometheus, as https://host:port."}
-          username: {type: str, description: A name of their own.}
-          password: {type: str, description: Its password.}
+          username: {type: str, description: User name.}
+          password: {type: str, description: Password.}
       monitoring_health_image:
         type: str
         default: ""
-        description: The service's image, for the command `holdfast health` on a monitor without a node; empty for no such command.
+        description: The service's image, for `holdfast health` on a monitor without a node; empty to omit the command.
       monitoring_template_files:
         type: list
         elements: path
@@ -122,17 +126,17 @@ argument_specs:
       monitoring_heartbeat_url:
         type: str
         default: ""
-        description: An address outside both regions that is called at least once a minute while alerting works, and pages when the calls stop.
+        description: URL of a dead man's switch outside your regions. It gets a POST at least once a minute while alerting works.
       monitoring_days:
         type: int
         default: 30
-        description: How long numbers are kept, in days.
+        description: Metrics retention in days.
       monitoring_storage_bytes:
         type: int
         default: 10737418240
-        description: What they may take on the disk; the oldest go first.
+        description: Disk limit for metrics in bytes; the oldest are deleted first.
   main:
-    short_description: A monitor - it scrapes, judges and draws what every host shows, and tells people
+    short_description: Runs Prometheus and Alertmanager with Holdfast's alert rules and dashboards
     options:
       <<: *settings
       monitoring_receivers:
@@ -146,26 +150,26 @@ argument_specs:
       monitoring_password: &password
         type: str
         required: true
-        description: The password with which people log in.
+        description: The password of monitoring_username.
   test_alert:
     short_description: Sends a test alert through each receiver, and fails unless all of them accept it
     options:
       monitoring_password: *password
   verify:
-    short_description: Items of the checklist, from what this monitor sees, as `__monitoring_looks`
+    short_description: Registers this monitor's checklist items as `__monitoring_looks`
     options:
       monitoring_password: *password
   silence:
-    short_description: For a while nobody is told of alerts; they go on being judged and shown
+    short_description: Creates a silence. Alerts are still evaluated and displayed, but not sent
     options:
       monitoring_asked: &asked
         type: list
         elements: dict
         required: true
-        description: Monitors, which the control machine reaches. One of them must answer; empty where nobody watches.
+        description: The monitors to call from the control machine. At least one must respond. Empty if there are none.
         options:
           name: {type: str, required: true, description: Inventory name.}
-          address: {type: str, required: true, description: Its address.}
+          address: {type: str, required: true, description: IP address.}
       monitoring_password: *password
       monitoring_ca_file: &ca
         type: path
@@ -175,17 +179,17 @@ argument_specs:
         type: list
         elements: str
         default: [none]
-        description: Regions; `none` stands for the alerts that belong to none. The heartbeat goes on.
+        description: Regions to silence; `none` matches alerts without a region. The heartbeat is never silenced.
       monitoring_silence_seconds:
         type: int
         default: 600
-        description: When it ends by itself.
+        description: Duration of the silence in seconds.
       monitoring_silence_reason: &reason
         type: str
         default: planned work
-        description: Why, for whoever looks.
+        description: The silence's comment.
   unsilence:
-    short_description: The run's record gets the alerts that fired, and people are told again
+    short_description: Expires the silences and adds the alerts that fired to the run's record
     options:
       monitoring_asked: *asked
       monitoring_password: *password
@@ -195,16 +199,16 @@ argument_specs:
       monitoring_since:
         type: str
         required: true
-        description: The moment of the fault, in UTC (ISO 8601).
+        description: The time of the fault, in UTC (ISO 8601).
       monitoring_away:
         type: str
         default: ""
-        description: A region that was taken away, whose loss must have made an alert fire.
+        description: The region that a drill took down. RegionUnseen must have fired for it.
       monitoring_away_seconds:
         type: int
         default: 3600
-        description: For so long nobody is told of that region, unless it is back earlier.
+        description: How long that region stays silenced, in seconds, unless it is failed back earlier.
       monitoring_outage_seconds:
         type: float
         default: 0
-        description: For how long clients were not served. After a minute and a half an alert must have fired.
+        description: Length of the outage in seconds. Above 90, ServiceDown must have fired.

@@ -1,4 +1,7 @@
-# On the control machine: what a company's own Prometheus and Grafana need.
+# Runs on the control machine and exports the files for a user's own Prometheus and Grafana.
+- name: Check the runbook base URL
+  ansible.builtin.import_tasks: base_url.yml
+
 - name: Create the directories
   ansible.builtin.file:
     path: "{{ monitoring_files_directory }}/{{ item }}"
@@ -6,19 +9,15 @@
     mode: "0755"
   loop: [prometheus, grafana]
 
-- name: Write the rules
-  ansible.builtin.template:
-    src: rules.yml.j2
-    dest: "{{ monitoring_files_directory }}/prometheus/rules.yml"
-    mode: "0644"
-
-- name: Write what is scraped and what goes where
+- name: Export the Prometheus configuration and the alert runbooks
   ansible.builtin.template:
     src: "{{ item.src }}.j2"
     dest: "{{ monitoring_files_directory }}/{{ item.dest }}"
     mode: "0644"
   loop:
     - {src: files.md, dest: README.md}
+    - {src: page_alerts.html, dest: prometheus/alerts.html, title: Holdfast alert runbooks, standalone: true}
+    - {src: rules.yml, dest: prometheus/rules.yml}
     - {src: settings.yml, dest: prometheus/settings.yml}
     - {src: scrape.yml, dest: prometheus/scrape.yml}
     - {src: blackbox.yml, dest: prometheus/blackbox.yml}
@@ -26,7 +25,7 @@
   loop_control:
     label: "{{ item.dest }}"
 
-- name: Write the pages for Grafana
+- name: Export the Grafana dashboards
   ansible.builtin.template:
     src: grafana.json.j2
     dest: "{{ monitoring_files_directory }}/grafana/{{ item.name }}.json"

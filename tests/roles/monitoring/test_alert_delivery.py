@@ -11,6 +11,7 @@ from role_modules import load
 daemon = load("monitoring", "monitoring_daemon")
 tester = load("monitoring", "monitoring_test_alert")
 PAGES = "https://127.0.0.1:9090/consoles"
+RUNBOOKS = "https://127.0.0.2:9090/consoles/alerts.html"
 FIRST = "holdfast-deploy run dr_failover -e to=<region>"
 SECRET = "T0-s3cr3t-b9"
 
@@ -54,12 +55,12 @@ def alertmanager(tmp_path_factory, sink, receivers):
             made.systemctl("stop")
 
 
-def fire(alertmanager, *names, **labels):
+def fire(alertmanager, *names, runbooks=RUNBOOKS, **labels):
     """Alerts that have been firing for longer than any group_wait."""
     alerts = [
         {
             "labels": {"alertname": name, "instance": f"host{number}", **labels},
-            "annotations": {"summary": f"Summary of {name}.", "first": FIRST, "runbook_url": f"docs/alerts/{name}.md"},
+            "annotations": {"summary": f"Summary of {name}.", "first": FIRST, "runbook_url": f"{runbooks}#{name}"},
             "startsAt": tester.timestamp(-600 if number == len(names) else 0),
             "endsAt": tester.timestamp(600),
         }
@@ -76,7 +77,7 @@ def test_a_second_critical_alert_opens_an_incident_of_its_own(alertmanager, sink
     assert first["dedup_key"] != second["dedup_key"]
     assert second["payload"]["summary"] == "[FIRING:1] QuorumLost (east): Summary of QuorumLost."
     assert second["client_url"] == f"{PAGES}/start.html"
-    assert FIRST in (details := second["payload"]["custom_details"]["firing"]) and f"{PAGES}/alerts.html#QuorumLost" in details
+    assert FIRST in (details := second["payload"]["custom_details"]["firing"]) and f"{RUNBOOKS}#QuorumLost" in details
 
 
 def test_chat_and_mail_name_each_alert_with_its_summary_command_and_page(alertmanager, sink):
@@ -88,7 +89,15 @@ def test_chat_and_mail_name_each_alert_with_its_summary_command_and_page(alertma
     for text, command in [(chat["text"], escaped), (mail["html"], escaped), (sink.wait_for("/markdown", "west")["text"], f"`{FIRST}`")]:
         assert command in text
         for name in ("NodeDown", "DiskFills"):
-            assert f"Summary of {name}." in text and f"{PAGES}/alerts.html#{name}" in text
+            assert f"Summary of {name}." in text and f"{RUNBOOKS}#{name}" in text
+
+
+def test_two_monitors_links_do_not_make_two_alerts(alertmanager, sink):
+    for runbooks in (f"{PAGES}/alerts.html", RUNBOOKS):
+        fire(alertmanager, "LogBlocked", runbooks=runbooks, severity="critical", region="south")
+    [alert] = alertmanager.api.json("/api/v2/alerts?filter=region%3Dsouth")
+    assert alert["annotations"]["runbook_url"] == f"{RUNBOOKS}#LogBlocked"
+    assert sink.wait_for("/pager", "south")["payload"]["custom_details"]["num_firing"] == "1"
 
 
 def test_emoji_go_templates_and_template_files_arrive_as_written(alertmanager, sink):

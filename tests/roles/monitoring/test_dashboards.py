@@ -5,6 +5,7 @@ import re
 import shutil
 import subprocess
 from collections.abc import Iterator
+from contextlib import nullcontext
 from pathlib import Path
 
 import pytest
@@ -93,14 +94,31 @@ def test_every_page_is_served(monitor):
     assert requests.get(f"{monitor}/consoles/broken.html", timeout=30).status_code == 500
 
 
-def test_every_alert_leads_to_its_page(monitor):
-    rules = yaml.safe_load((ROLE / "files/rules.yml").read_text())["groups"]
-    wanted = {Path(rule["annotations"]["runbook_url"]).stem for group in rules for rule in group["rules"] if "alert" in rule}
-    told = requests.get(f"{monitor}/consoles/alerts.html", timeout=30).text
-    shown = set(re.findall(r'<article id="(\w+)"', told))
-    assert shown == {page.stem for page in (ROOT / "docs/alerts").glob("*.md")}
-    assert wanted <= shown
-    assert "ansible-playbook runbooks/dr_failover.yml -i inventories/lab " in told and "&lt;env&gt;" not in told
+def test_every_alert_leads_to_its_page(monitor, files):
+    rules = yaml.safe_load((files / "prometheus/rules.yml").read_text())["groups"]
+    links = [rule["annotations"]["runbook_url"].split("#") for group in rules for rule in group["rules"] if "alert" in rule]
+    assert {page for page, _ in links} == {"{{ $externalURL }}/consoles/alerts.html"}
+    served = requests.get(f"{monitor}/consoles/alerts.html", timeout=30).text
+    exported = (files / "prometheus/alerts.html").read_text()
+    for page in (served, exported):
+        shown = set(re.findall(r'<article id="(\w+)"', page))
+        assert shown == {path.stem for path in (ROOT / "docs/alerts").glob("*.md")} - {"README"}
+        assert {name for _, name in links} | set(re.findall(r'href="#(\w+)"', page)) <= shown
+        assert not re.search(r"INVENTORY|## |```|\]\(", page)
+    assert " runbooks/dr_failover.yml -i inventories/lab " in served
+    assert "<script" not in exported and "{{" not in exported
+
+
+@pytest.mark.parametrize(("url", "valid"), [("https://[fd00::1]:8443/on-call/", True), ("wiki/holdfast", False), ('https://a/"b', False)])
+def test_runbook_links_can_point_elsewhere(tmp_path, url, valid):
+    tasks = [
+        {"ansible.builtin.import_role": {"name": "monitoring", "tasks_from": "base_url"}},
+        {"ansible.builtin.template": {"src": f"{ROLE}/templates/rules.yml.j2", "dest": f"{tmp_path}/rules.yml"}},
+    ]
+    what = {"hosts": "lab-ops1", "gather_facts": False, "connection": "local", "tasks": tasks}
+    with nullcontext() if valid else pytest.raises(AssertionError, match="monitoring_runbook_base_url"):
+        play(tmp_path, what, ROOT / "inventories/lab", monitoring_runbook_base_url=url)
+    assert not valid or f'runbook_url: "{url}alerts.html#NodeDown"' in (tmp_path / "rules.yml").read_text()
 
 
 def test_prometheus_understands_every_query(monitor):

@@ -6,17 +6,19 @@ import argparse
 from pathlib import Path
 
 EPILOG = """\
-It changes nothing and takes a few seconds, also while hosts are down. docs/alerts has a page for each code.
-exit codes: 0 nothing is wrong, 2 wrong usage or settings, 3 what is wrong can wait for the morning, 4 it cannot
+Read-only. Takes a few seconds, even while hosts are down. Each finding has a page in docs/alerts.
+exit codes: 0 healthy, 2 invalid usage or settings, 3 warnings only, 4 at least one critical finding
 """
 
 
 def add_arguments(health: argparse.ArgumentParser) -> None:
     health.epilog, health.formatter_class = EPILOG, argparse.RawDescriptionHelpFormatter
-    health.add_argument("--json", action="store_true", help="for programs")
+    health.add_argument("--json", action="store_true", help="print the report as JSON")
     health.add_argument(
         "--of-hosts",
         action="store_true",
-        help="put together what hosts said, given on standard input (playbooks/health.yml)",
+        help="merge several hosts' reports from standard input (used by playbooks/health.yml)",
     )
-    health.add_argument("--page", type=Path, metavar="FILE", help="also write a page to look at; -: print only that")
+    health.add_argument(
+        "--page", type=Path, metavar="FILE", help="also write the report as HTML; - prints only the HTML"
+    )

@@ -33,8 +33,10 @@ from .report import Report, together
 LOCK, CONTAINERS, LAST_WORDS = "HOLDFAST_RUNBOOK_LOCK", "HOLDFAST_CONTAINERS", "HOLDFAST_LAST_WORDS"
 #: As --page: on a host the command runs in a container, which cannot write the host's files.
 ONLY_PAGE = Path("-")
-NO_ANSWER = "disks, clocks, certificates and backups, as no monitor answers"
-NO_MONITORS = "disks, clocks, certificates and backups, as there are no monitors (playbooks/verify.yml looks at them)"
+NO_ANSWER = "disks, clocks, certificates and backups, because no monitor is reachable"
+NO_MONITORS = (
+    "disks, clocks, certificates and backups, because there are no monitors (playbooks/verify.yml checks them)"
+)
 
 
 def execute(arguments: Namespace) -> int:
@@ -67,7 +69,7 @@ def _of_hosts() -> Report:
         watching = monitors.Monitors(**given) if given else None
         regions, errors = dict(told.get("regions", {})), dict(told.get("errors", {}))
     except (ValueError, KeyError, TypeError, AttributeError) as problem:
-        raise SettingsError(f"health --of-hosts: standard input is not what hosts said ({problem!r})") from None
+        raise SettingsError(f"health --of-hosts: standard input is not a set of host reports ({problem!r})") from None
     more = Report("", ())
     if not any(hosts.values()):  # else they have asked the monitors, whom this machine may not reach
         with ThreadPoolExecutor(8) as pool:
@@ -145,9 +147,10 @@ def _alerts(
         except (OSError, ValueError, KeyError, http.client.HTTPException) as problem:
             silent[address] = str(problem)
     for address, why in silent.items():
-        what = f"The monitor at {address} does not answer as it should: {why}."
+        what = f"Cannot read alerts from the monitor at {address}: {why}."
         where = urlsplit(address).hostname or ""
-        said.append(found("MonitoringBroken", what, "systemctl status prometheus", address=address, host=where))
+        fix = f"on {where}: systemctl status prometheus"
+        said.append(found("MonitoringBroken", what, fix, address=address, host=where))
     return said, [NO_ANSWER] if len(silent) == len(asked) else []
 
 

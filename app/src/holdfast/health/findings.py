@@ -6,46 +6,9 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from .codes import CODES
+
 CRITICAL, WARNING = "critical", "warning"
-#: What `holdfast health` judges itself: {code: (severity, what clients notice)}. An alert of that name says the same.
-#: The page of each is docs/alerts/<code>.md.
-CODES = {
-    "CircuitBreakerOpen": (
-        WARNING,
-        "Little: the other nodes answer. With three nodes, one more that is lost stops the CP face.",
-    ),
-    "ContainerDown": (WARNING, "Little: another container or zone does its work."),
-    "HostDown": (WARNING, "Little: the other zones answer."),
-    "MonitoringBroken": (WARNING, "Nothing. Alerts may be missing."),
-    "NoRegionServes": (CRITICAL, "Nobody is served."),
-    "NoStandby": (WARNING, "Nothing. If this region is lost its data is in the backups only."),
-    "NodeDiskWriteFailed": (
-        CRITICAL,
-        "The node refuses writes, or will not start again: its append-only file has an end that was not written.",
-    ),
-    "NodeDown": (WARNING, "Little: the other nodes answer."),
-    "NodeMemoryNearlyFull": (WARNING, "Nothing yet. At 100 % writes to this node are refused."),
-    "NodeNotVoting": (WARNING, "Nothing, as long as the others are a majority."),
-    "QuorumAtRisk": (WARNING, "Nothing yet. If one more node is lost the CP face stops."),
-    "QuorumLost": (CRITICAL, "The CP face refuses all requests with `no_quorum`. The AP face answers."),
-    "RegionUnseen": (CRITICAL, "An outage, if the region was serving and clients cannot reach it either."),
-    "RunbookAtWork": (WARNING, "What its runbook says they do."),
-    "StandbyBehind": (WARNING, "Nothing. If the region is lost now, so much of what was written is lost with it."),
-    "TwoRegionsAtOneEpoch": (
-        CRITICAL,
-        "Nobody is served: both regions closed, so that the histories do not drift further apart.",
-    ),
-    "TwoRegionsServe": (
-        CRITICAL,
-        "Clients of each region see only what was written there. Both histories have to be merged by hand.",
-    ),
-    "VersionsDiffer": (WARNING, "Nothing, or what the two versions do differently."),
-    "ZoneNotReady": (WARNING, "Nothing but some milliseconds: another zone answers."),
-}
-
-#: Replaces the notice of RegionUnseen when the lost region is not the active one.
-OTHER_REGION_SERVES = "Nothing: the other region serves."
-
 #: Code -> those that say nothing more of the same node. The deepest cause comes last.
 _FOLLOW_FROM = {
     "NodeDown": ("CircuitBreakerOpen", "ConnectionFailures"),
@@ -59,8 +22,9 @@ _CURED_BY_A_NODE = ("QuorumAtRisk", "QuorumLost")
 class Finding:
     """``labels``: what it is about, as alerts have them. ``since``: seconds since 1970; None: nobody knows.
 
-    ``next``: the command that comes next; ``seen_by``: the hosts that see it, where several were asked. ``sure``: False
-    for an alert that does not fire yet. It says since when, and counts only if somebody else sees the same.
+    ``what``: the summary. ``notice``: the impact. ``next``: the command to run, optionally after a qualifier such as
+    "on HOST: " (see report.block). ``seen_by``: the hosts that report it. ``sure``: False for a pending alert, which
+    supplies ``since`` but counts only if another source confirms it.
     """
 
     code: str
@@ -106,7 +70,7 @@ class Finding:
 
 def found(code: str, what: str, next: str, since: float | None = None, /, **labels: str) -> Finding:
     """One that was seen directly."""
-    severity, notice = CODES[code]
+    severity, notice, *_ = CODES[code]
     return Finding(code, severity, what, notice, next, since, {name: value for name, value in labels.items() if value})
 
 

@@ -14,27 +14,29 @@ from .findings import Finding, found
 from .judge import ZONES
 
 START = "docker compose --project-directory /opt/holdfast up --detach"
+SHOW_LOCK = "cat /etc/holdfast/runbook.lock"
 
 
 def instance(breakers: Mapping[str, Any] | None, nodes: Mapping[str, Status], given: NodeSettings) -> Iterator[Finding]:
     """What the instance does about nodes that answer. ``breakers``: what GET /circuit-breaker said; None: nothing."""
     region = given.region
     if breakers is None:
-        yield found("ZoneNotReady", "No instance of the service answers on this host.", START, region=region)
+        yield found("ZoneNotReady", "No app instance is responding on this host.", START, region=region)
         return
     why = differing((status.guard for status in nodes.values()), given.nodes)
     if why:
-        yield found("ZoneNotReady", f"This host's instances do not serve: {why}.", ZONES, region=region)
+        yield found("ZoneNotReady", f"This host's app instances are not ready: {why}.", ZONES, region=region)
     if given.changing:
-        what = f"{', '.join(sorted(given.changing))} join or leave the region, and that has not come to its end."
-        yield found("RunbookAtWork", what, "if nobody runs runbooks/change_zones.yml, start it again")
+        what = f"The membership change for {', '.join(sorted(given.changing))} is unfinished."
+        advice = "If runbooks/change_zones.yml is not running, start it again."
+        yield found("RunbookAtWork", f"{what} {advice}", "holdfast region status")
     for node, breaker in breakers["nodes"].items():
         if breaker["state"] == "CLOSED" or node not in nodes or not nodes[node].reachable:
             continue
         forced, since = breaker["forced"], breaker["since"]
-        why = f"somebody forced it until {forced['until']}" if forced else f"calls fail ({_reasons(breaker)})"
-        cure = f"holdfast breaker {node} --auto --token-file <admin's>" if forced else "holdfast health"
-        what = f"{node} answers this command, and the service leaves it out: {why}."
+        why = f"it was forced open until {forced['until']}" if forced else f"calls fail ({_reasons(breaker)})"
+        cure = f"holdfast breaker {node} --auto --token-file <admin token file>" if forced else "holdfast health"
+        what = f"{node} is reachable, but its circuit breaker is open: {why}."
         at = datetime.fromisoformat(since).timestamp() if since else None
         yield found("CircuitBreakerOpen", what, cure, at, region=region, node=node)
 
@@ -57,11 +59,11 @@ def lock(text: str, now: float) -> Iterator[Finding]:
         since, heard = datetime.fromisoformat(held["since"]).timestamp(), max(0, round(now - held["heartbeat"]))
         who, runbook = held["holder"], held["runbook"]
     except (ValueError, KeyError, TypeError, OverflowError):
-        yield found("RunbookAtWork", "The lock of runbooks cannot be read.", "cat /etc/holdfast/runbook.lock")
+        yield found("RunbookAtWork", "The runbook lock is unreadable.", SHOW_LOCK)
         return
-    what = f"{who} runs {runbook}, and was last heard of {heard} s ago."
-    cure = f"ask them; if that run is dead, start runbooks/{runbook}.yml again with the same arguments"
-    yield found("RunbookAtWork", what, cure, since, run=str(held.get("run", "")))
+    what = f"{who} is running {runbook} (last heartbeat {heard} s ago)."
+    advice = "Contact them. If the run has died, start the runbook again with the same arguments."
+    yield found("RunbookAtWork", f"{what} {advice}", SHOW_LOCK, since, run=str(held.get("run", "")))
 
 
 def versions(lines: str) -> dict[str, list[str]]:
@@ -87,14 +89,14 @@ def containers(lines: str) -> Iterator[Finding]:
     for name, state, _image in rows(lines):
         if state != "running" and not name.startswith("db_"):  # whose own finding says more
             cure = f"docker logs --tail 20 {name}; docker start {name}"
-            yield found("ContainerDown", f"{name} does not run on this host: it is {state}.", cure, container=name)
+            yield found("ContainerDown", f"Container {name} is not running (state: {state}).", cure, container=name)
     yield from differing_versions(versions(lines), "on this host")
 
 
 def differing_versions(where: Mapping[str, list[str]], place: str) -> Iterator[Finding]:
     if len(where) > 1:
         shown = "; ".join(f"{version} in {', '.join(sorted(names))}" for version, names in where.items())
-        yield found("VersionsDiffer", f"The service has {len(where)} versions {place}: {shown}.", f"{ZONES} --tags app")
+        yield found("VersionsDiffer", f"{len(where)} versions are running {place}: {shown}.", f"{ZONES} --tags app")
 
 
 def last_words(lines: str) -> Iterator[tuple[str, str]]:

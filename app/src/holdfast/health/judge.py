@@ -10,12 +10,12 @@ from dataclasses import dataclass, field, replace
 from ..nodes.guard import FENCED, RECOVERING, VOTING, Guard
 from ..nodes.status import Status, majority
 from ..region.opening import TWO_REGIONS, UNCONFIRMED, history, promotion_begun, why_closed
-from .findings import OTHER_REGION_SERVES, WARNING, Finding, found
+from .codes import CODES
+from .findings import WARNING, Finding, found
 
 #: What a connection to a node's address comes to, besides what is wrong with TLS, which is said in its own words.
 REFUSED, SILENT, HUNG = "refused", "silent", "hung"
 PLAYBOOK = "ansible-playbook {} -i inventories/<env>"
-#: Reasons have no double quotes: playbooks/health.yml would print them with backslashes, which breaks a pasted command.
 LOOK = PLAYBOOK.format("runbooks/{}.yml") + " --check -e to={} -e '{{reason: dry run during an incident}}'"
 ZONES = PLAYBOOK.format("playbooks/zones.yml")
 NEW_CERTIFICATES = PLAYBOOK.format("runbooks/rotate_certificates.yml") + " -e renew=leaves -e '{{reason: {}}}'"
@@ -25,14 +25,14 @@ HERE = "<this host>"
 #: Stands for the inventory name of the host with that address.
 HOST_AT = "<host at {}>"
 RESTORE = PLAYBOOK.format("runbooks/restore_node.yml") + (
-    f" -e host={HERE} -e node={{}} -e to=nothing -e '{{{{reason: the data of the node is unusable}}}}'"
+    f" -e host={HERE} -e node={{}} -e to=nothing -e '{{{{reason: the node data is unusable}}}}'"
 )
 #: What a node that does not start says last, why that is, and the cure, with a place for the node.
 _LAST_WORDS = (
-    (r"AOF write error|No space left on device", "its disk is full, or broken", MAKE_ROOM),
+    (r"AOF write error|No space left on device", "its disk is full or failing", MAKE_ROOM),
     (
         r"is damaged at byte|Bad file format|Unexpected end of file|Unrecoverable error reading|refused to start",
-        "its data is gone, or cannot be loaded",
+        "its data is missing or corrupt",
         RESTORE,
     ),
 )
@@ -95,16 +95,16 @@ def judge(here: Side, there: Side) -> tuple[str, list[Finding]]:
     """(who serves, in words; what is wrong). ``there`` has no nodes where there is one region."""
     serving = [side for side in (here, there) if side.epoch]
     if len(serving) == 2:
-        return "both regions serve", _two(here, there)
+        return "both regions are active", _two(here, there)
     if not serving:
-        return "no region serves", [*_none(here, there), *_down(here), *_down(there)]
+        return "no region is active", [*_none(here, there), *_down(here), *_down(there)]
     [side] = serving
     other = there if side is here else here
     usable = side.usable()
-    words = f"{side} serves with {len(usable)} of {len(side.nodes)} nodes"
+    words = f"{side} is active with {len(usable)} of {len(side.nodes)} nodes"
     if other.nodes:
         follow = [n for n, s in other.nodes.items() if _follows(s)]
-        words += f", and {len(follow)} of {len(other.nodes)} copies follow"
+        words += f"; {len(follow)} of {len(other.nodes)} standby replicas are connected"
     lost = list(_serving(side))
     return words, [*_quorum(side, usable, lost), *lost, *_standby(side, other)]
 
@@ -114,16 +114,17 @@ def _two(here: Side, there: Side) -> list[Finding]:
     if here.epoch == there.epoch:
         return [_one_epoch(here, there, here.epoch)]
     low = min(here, there, key=lambda side: side.epoch)
-    cure = f"on a host of {low}: holdfast region fence --epoch {above} --reason 'two regions serve'"
-    return [found("TwoRegionsServe", f"{here} serves at region epoch {here.epoch}, {there} at {there.epoch}.", cure)]
+    cure = f"on a host of {low}: holdfast region fence --epoch {above} --reason 'split brain'"
+    what = f"Split brain: {here} is active at epoch {here.epoch} and {there} at epoch {there.epoch}. Fence {low}."
+    return [found("TwoRegionsServe", what, cure)]
 
 
 def _one_epoch(here: Side, there: Side, epoch: int) -> Finding:
-    what = f"{here} and {there} both served at region epoch {epoch}."
-    cure = (
-        f"decide whose history stays; {LOOK.format('open_region', '<that region>')}, which shows what each of them has"
+    what = (
+        f"Split brain: {here} and {there} were both active at epoch {epoch}. "
+        "Choose the region whose data to keep; the dry run shows what each one holds."
     )
-    return found("TwoRegionsAtOneEpoch", what, cure, epoch=str(epoch))
+    return found("TwoRegionsAtOneEpoch", what, LOOK.format("open_region", "<that region>"), epoch=str(epoch))
 
 
 def _none(here: Side, there: Side) -> Iterator[Finding]:
@@ -141,20 +142,20 @@ def _none(here: Side, there: Side) -> Iterator[Finding]:
             yield _unseen(other, silent, "")
     elif begun:
         cure = LOOK.format("dr_failover", begun)
-        yield found("NoRegionServes", f"No region serves: a promotion of {begun} was begun and did not end.", cure)
+        yield found("NoRegionServes", f"The promotion of {begun} was interrupted.", cure)
     elif mine.epoch and (why == UNCONFIRMED or not silent):
-        yield found("NoRegionServes", f"No region serves: {words}.", LOOK.format("open_region", mine.region))
+        yield found("NoRegionServes", f"No region is active: {words}.", LOOK.format("open_region", mine.region))
     elif silent:
-        yield found("NoRegionServes", f"No region serves: no node of {silent} answers.", next(_down(silent)).next)
+        yield found("NoRegionServes", f"All nodes in {silent} are down.", next(_down(silent)).next)
     elif not any(status.guard for status in (*here.nodes.values(), *there.nodes.values())):
-        yield found("NoRegionServes", "No region serves: no node has data.", ZONES)
+        yield found("NoRegionServes", "No node has been initialized.", ZONES)
     else:
-        yield found("NoRegionServes", "No region serves: its nodes are closed or copies.", "holdfast region status")
+        yield found("NoRegionServes", "Every node is fenced or a replica.", "holdfast region status")
 
 
 def _unseen(side: Side, other: Side, runbook: str) -> Finding:
     """While no region serves. ``runbook`` makes ``other`` serve, and is suggested only if a node there answers."""
-    what = f"No node of {side} answers here: it is lost, or the network between is."
+    what = f"No node in {side} is reachable from here: a region outage or a network partition."
     if other.nodes and not other.silent:
         return found("RegionUnseen", what, LOOK.format(runbook, other.name or "<the other region>"), region=side.name)
     fix = next(_down(other), None) or _unreachable(side, next(iter(side.nodes)))
@@ -163,22 +164,22 @@ def _unseen(side: Side, other: Side, runbook: str) -> Finding:
 
 def _standby_lost(serving: Side, lost: Side) -> Finding:
     """Replicas resume by themselves; a region that served before a failover needs dr_follow.yml."""
-    what = f"{lost} is down or cut off, so there is no standby. {serving} is the active region: do not fail over."
+    what = f"{lost} is unreachable, so there is no standby. {serving} is the active region: do not fail over."
     follow = LOOK.format("dr_follow", lost.name or "<the other region>")
     finding = found(
-        "RegionUnseen", what, f"when {lost} is back, unless it follows by itself: {follow}", region=lost.name
+        "RegionUnseen", what, f"when {lost} is back, unless replication resumes by itself: {follow}", region=lost.name
     )
-    return replace(finding, severity=WARNING, notice=OTHER_REGION_SERVES)
+    return replace(finding, severity=WARNING, notice=CODES["RegionUnseen"][-1])
 
 
 def _quorum(side: Side, usable: list[str], lost: list[Finding]) -> Iterator[Finding]:
     """The cure is that of the first node that is ``lost``."""
     needed, count = majority(len(side.nodes)), len(side.nodes)
     if len(usable) < needed:
-        what = f"{len(usable)} of {side}'s {count} nodes can be used, and {needed} are needed."
+        what = f"{len(usable)} of {count} nodes in {side} are usable; a quorum needs {needed}."
         yield found("QuorumLost", what, lost[0].next, region=side.name)
     elif len(usable) == needed < count:
-        what = f"{len(usable)} of {side}'s {count} nodes can be used, just a majority."
+        what = f"{len(usable)} of {count} nodes in {side} are usable, the minimum for a quorum."
         yield found("QuorumAtRisk", what, lost[0].next, region=side.name)
 
 
@@ -191,7 +192,7 @@ def _serving(side: Side) -> Iterator[Finding]:
             yield _full(side, node)
         elif node not in voters or status.trouble:
             why, cure = _silent_voter(side, node)
-            yield found("NodeNotVoting", f"{node} of {side} does not vote: {why}.", cure, region=side.name, node=node)
+            yield found("NodeNotVoting", f"{node} in {side} cannot vote: {why}.", cure, region=side.name, node=node)
 
 
 def _down(side: Side) -> Iterator[Finding]:
@@ -205,34 +206,34 @@ def _unreachable(side: Side, node: str) -> Finding:
     at = side.on(node)
     for pattern, why, cure in _LAST_WORDS:
         if re.search(pattern, side.said.get(node, "")):
-            what = f"{node} of {side} does not start: {why}."
+            what = f"{node} in {side} fails to start: {why}."
             return found("NodeDiskWriteFailed", what, cure.format(node), region=side.name, node=node)
     if reason == "auth":
-        why, cure = "refuses the service's password", f"{ZONES} --tags redis_node,app"
+        why, cure = "rejects the service's password", f"{ZONES} --tags redis_node,app"
     elif broken == REFUSED:
-        why, cure = "is not running, though its host answers", f"{at}docker logs --tail 20 {node}; docker start {node}"
+        why, cure = "is not running, but its host is up", f"{at}docker logs --tail 20 {node}; docker start {node}"
     elif broken == SILENT:
-        why = "cannot be reached: its host is off, or the network or a firewall is between"
+        why = "is unreachable: its host is down, or the network or a firewall blocks it"
         cure = f"ssh {side.hosts[node]} uptime"
     elif broken == HUNG:
-        why = "does not answer, though its host does: it hangs, or the host has no time for it"
+        why = "is not responding, but its host is up: the node is hung, or the host is overloaded"
         cure = f"{at}uptime; docker restart {node}"
     elif broken:
-        why = f"cannot be talked to over TLS: {broken}"
-        cure = NEW_CERTIFICATES.format(f"a certificate of {node} is refused")
+        why = f"fails the TLS handshake: {broken}"
+        cure = NEW_CERTIFICATES.format(f"TLS to {node} fails")
     else:
-        why, cure = f"did not answer in time ({reason})", "holdfast health"
-    return found("NodeDown", f"{node} of {side} {why}.", cure, region=side.name, node=node)
+        why, cure = f"did not respond in time ({reason})", "holdfast health"
+    return found("NodeDown", f"{node} in {side} {why}.", cure, region=side.name, node=node)
 
 
 def _full(side: Side, node: str) -> Finding:
     trouble = side.nodes[node].trouble
     if "memory" in trouble:
         code = "NodeMemoryNearlyFull"
-        cure = f"raise redis_node_maxmemory_bytes in the inventory, then {ZONES} --tags redis_node"
+        cure = f"after raising redis_node_maxmemory_bytes in the inventory: {ZONES} --tags redis_node"
     else:
         code, cure = "NodeDiskWriteFailed", MAKE_ROOM
-    return found(code, f"{node} of {side} refuses writes: {trouble}.", cure, region=side.name, node=node)
+    return found(code, f"{node} in {side} rejects writes: {trouble}.", cure, region=side.name, node=node)
 
 
 def _silent_voter(side: Side, node: str) -> tuple[str, str]:
@@ -242,18 +243,18 @@ def _silent_voter(side: Side, node: str) -> tuple[str, str]:
     if status.trouble or status.reason:
         return f"it is {status.trouble or status.reason}", f"{side.on(node)}docker logs --tail 20 {node}"
     if guard is None:
-        return "it has no data, or its record of who it is cannot be read", f"holdfast bootstrap; {repair}"
+        return "it is empty, or its guard is unreadable", f"holdfast bootstrap; {repair}"
     if status.role == "replica" or guard.region != side.name or guard.node != node:
         cure = RESTORE.replace(HERE, HOST_AT.format(side.hosts[node])).format(node)
-        return f"it is a copy of {guard.node} of {guard.region}", cure
+        return f"it is a replica or a clone of {guard.node} in {guard.region}", cure
     if guard.state == RECOVERING:
-        return "it lost data, or its data is in doubt", repair
+        return "its data is lost or cannot be trusted", repair
     if guard.state == FENCED:
-        return f"it was closed at region epoch {guard.region_epoch}", "holdfast region status"
+        return f"it was fenced at region epoch {guard.region_epoch}", "holdfast region status"
     if not status.is_confirmed:
         cure = f"holdfast region confirm --epoch {guard.region_epoch} --confirm {side}"
-        return "it was started and waits until the others confirm it, which takes seconds", f"if it stays so: {cure}"
-    return f"it is at membership epoch {guard.membership_epoch}, and the others have gone on", repair
+        return "it restarted and awaits confirmation, which normally takes seconds", f"if this persists: {cure}"
+    return f"its membership epoch {guard.membership_epoch} is behind that of the other nodes", repair
 
 
 def _follows(status: Status) -> bool:
@@ -267,13 +268,13 @@ def _standby(side: Side, other: Side) -> Iterator[Finding]:
     roles = {status.role for status in other.nodes.values() if status.reachable}
     if roles and "replica" not in roles:
         cure = LOOK.format("dr_follow", other.name or "<the other region>")
-        yield found("NoStandby", f"{other} does not follow {side}.", cure)
+        yield found("NoStandby", f"{other} is not replicating from {side}.", cure)
     for node, status in other.nodes.items():
         if not status.reachable:
             yield _unreachable(other, node)
         elif status.role == "replica" and not _follows(status) and side.nodes[node].reachable:
-            behind = f", {status.lag_seconds:.0f} s behind" if status.lag_seconds is not None else ""
-            why = status.trouble or "the link is down"
-            what = f"{node} of {other} does not follow its namesake in {side}{behind}: {why}."
+            behind = f" ({status.lag_seconds:.0f} s behind)" if status.lag_seconds is not None else ""
+            why = status.trouble or "the replication link is down"
+            what = f"Replica {node} in {other} is not replicating from its primary in {side}{behind}: {why}."
             cure = f"{other.on(node)}docker logs --tail 20 {node}"
             yield found("StandbyBehind", what, cure, region=other.name, node=node)

@@ -42,7 +42,7 @@ def load(directory: str, ca_file: str) -> Monitors | None:
         given = json.loads(path.read_text(encoding="utf-8"))
         return Monitors(tuple(given["addresses"]), given["username"], given["password"], ca_file)
     except (OSError, ValueError, KeyError, TypeError) as problem:
-        raise SettingsError(f"{path} cannot be read ({problem!r}): playbooks/zones.yml writes it") from None
+        raise SettingsError(f"{path} cannot be read ({problem!r}). Run playbooks/zones.yml to rewrite it") from None
 
 
 def ask(address: str, monitors: Monitors) -> list[Finding]:
@@ -55,7 +55,7 @@ def ask(address: str, monitors: Monitors) -> list[Finding]:
     with direct.open(request, timeout=ANSWER_SEC) as answer:
         told = json.load(answer)["data"]["alerts"]
     if not any(alert["labels"]["alertname"] == HEARTBEAT for alert in told):
-        raise ValueError("it has judged no rule yet, or its rules are broken")
+        raise ValueError("it has not evaluated its rules yet, or they are broken")
     return [_finding(alert) for alert in told if alert["labels"]["alertname"] != HEARTBEAT]
 
 

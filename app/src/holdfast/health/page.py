@@ -7,12 +7,12 @@ from ..evidence.markup import Child, Html, page, tag
 from ..evidence.style import STYLE
 from ..evidence.words import moment
 from .findings import CRITICAL, Finding
-from .report import CAN_WAIT, CANNOT_WAIT, FINE, Report, age
+from .report import CAN_WAIT, CANNOT_WAIT, FINE, Report, age, instruction
 
 
 def health_page(report: Report, now: float) -> str:
     worst = {FINE: "passed", CAN_WAIT: "unmeasured", CANNOT_WAIT: "failed"}[report.exit_code]
-    unseen = [tag("li", f"Not seen: {printable(what)}.") for what in report.unseen]
+    unseen = [tag("li", f"Not checked: {printable(what)}.") for what in report.unseen]
     verdict = tag(
         "div",
         tag("strong", report.verdict),
@@ -20,19 +20,19 @@ def health_page(report: Report, now: float) -> str:
         tag("ul", unseen) if unseen else None,
         class_=f"verdict {worst}",
     )
-    body: list[Child] = [tag("h1", "Is all well?"), verdict, *(_finding(finding, now) for finding in report.findings)]
-    return page("Holdfast: is all well?", STYLE, *body, tag("footer", f"As of {moment(now)}."))
+    body: list[Child] = [tag("h1", "Health report"), verdict, *(_finding(finding, now) for finding in report.findings)]
+    return page("Holdfast health report", STYLE, *body, tag("footer", f"As of {moment(now)}."))
 
 
 def _finding(finding: Finding, now: float) -> Html:
     critical = finding.severity == CRITICAL
-    since = age(finding, now)
-    sign = tag("span", "now" if critical else "can wait", class_=f"badge {'failed' if critical else 'unmeasured'}")
+    caption, command = instruction(finding)
+    sign = tag("span", "critical" if critical else "warning", class_=f"badge {'failed' if critical else 'unmeasured'}")
     return tag(
         "section",
-        tag("h2", printable(finding.code), " ", sign),
+        tag("h2", printable(finding.code), age(finding, now), " ", sign),
         tag("p", printable(finding.what)),
-        tag("p", tag("b", "Clients notice: "), printable(finding.notice)),
-        tag("p", since, class_="soft") if since else None,
-        tag("pre", printable(finding.next)),
+        tag("p", tag("b", "Impact: "), printable(finding.notice)),
+        tag("p", tag("b", printable(caption))),
+        tag("pre", printable(command)),
     )

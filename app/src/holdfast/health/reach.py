@@ -31,9 +31,9 @@ def reach(address: Address, access: RedisAccess) -> str:
             with context.wrap_socket(connected, server_hostname=address.host) as secured:
                 return _answers(secured)
         except ssl.SSLCertVerificationError as problem:
-            return f"its certificate is refused ({problem.verify_message})"
+            return f"its certificate is invalid ({problem.verify_message})"
         except ssl.SSLError as problem:
-            return f"it refuses ours, or speaks no TLS ({problem.reason})"
+            return f"it rejects our client certificate, or does not use TLS ({problem.reason})"
         except OSError:
             return HUNG
 

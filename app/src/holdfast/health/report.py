@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import textwrap
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Any
@@ -23,6 +24,9 @@ _OF_ONE_HOST = ("ContainerDown", "VersionsDiffer", "ZoneNotReady")
 _ERROR_CHARACTERS = 300
 #: Such a command is for the control machine, whichever host suggests it.
 _RUNS_A_PLAYBOOK = re.compile(r"\b(playbooks|runbooks)/\w+\.yml")
+#: A command with a qualifier: where or when to run it. Commands themselves may contain ": ".
+_QUALIFIED = re.compile(r"((?:on|if|when|after) .*?): (.*)")
+WIDTH = 100
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,12 +50,12 @@ class Report:
     @property
     def verdict(self) -> str:
         count = len(self.findings)
-        return f"{count} thing{'s are' if count > 1 else ' is'} wrong" if count else "Nothing is wrong"
+        return f"{count} problem{'s' if count > 1 else ''}" if count else "No problems found"
 
     @property
     def who_serves(self) -> str:
         runs = f" Version {', '.join(self.versions)}." if self.versions else ""
-        return f"{self.serves or 'It was not seen who serves'}.{runs}"
+        return f"{self.serves or 'the active region is unknown'}.{runs}"
 
     def as_json(self) -> dict[str, Any]:
         findings = [finding.as_json() for finding in self.findings]
@@ -64,27 +68,41 @@ class Report:
         return Report(told["serves"], findings, tuple(told["unseen"]), tuple(told["versions"]))
 
     def text(self, now: float) -> str:
-        """One line where nothing is wrong; else one more for each finding, the worst first.
-
-        Findings quote lock files, labels and other programs' errors, so control characters are escaped.
-        """
-        unseen = "".join(f" Not seen: {what}." for what in self.unseen)
-        if not self.findings:
-            head = f"{self.verdict}{' with what was seen' if unseen else ''}: {self.who_serves}{unseen}"
-        else:
-            head = f"{self.who_serves} {self.verdict}:{unseen}"
-        return "".join(f"{printable(text)}\n" for text in (head, *(line(finding, now) for finding in self.findings)))
+        """A summary, then a block for each finding, the most severe first."""
+        lines = _wrap(f"{self.verdict}: {self.who_serves}")
+        for what in self.unseen:
+            lines += _wrap(f"Not checked: {what}.")
+        for finding in self.findings:
+            lines += ["", *block(finding, now)]
+        return "\n".join(lines) + "\n"
 
 
 def age(finding: Finding, now: float) -> str:
-    """For how long it has been so; '' if nobody knows."""
-    return "" if finding.since is None else f"For {duration(max(0, round(now - finding.since)))}."
+    """How long the finding has lasted, as a suffix for its title; '' if unknown."""
+    return "" if finding.since is None else f" (for {duration(max(0, round(now - finding.since)))})"
 
 
-def line(finding: Finding, now: float) -> str:
-    since = f"{age(finding, now)} ".lstrip()
-    sign = "CRITICAL" if finding.severity == CRITICAL else "WARNING "
-    return f"{sign} {finding.code}: {finding.what} Clients notice: {finding.notice} {since}Next: {finding.next}"
+def instruction(finding: Finding) -> tuple[str, str]:
+    """Split ``next`` into a caption, such as "Run on a1:", and the bare command."""
+    match = _QUALIFIED.fullmatch(finding.next)
+    return (f"Run {match[1]}:", match[2]) if match else ("Run:", finding.next)
+
+
+def block(finding: Finding, now: float) -> list[str]:
+    """The command is never wrapped, so that it can be pasted."""
+    caption, command = instruction(finding)
+    lines = _wrap(f"{'CRITICAL' if finding.severity == CRITICAL else 'WARNING'} {finding.code}{age(finding, now)}")
+    lines += _wrap(finding.what, "  ")
+    if finding.notice:  # a user's own alert rule may have neither an impact nor a command
+        lines += _wrap(f"Impact: {finding.notice}", "  ")
+    if command:
+        lines += [*_wrap(caption, "  "), f"    {printable(command)}"]
+    return lines
+
+
+def _wrap(prose: str, indent: str = "") -> list[str]:
+    """Findings quote lock files, labels and other programs' errors, so control characters are escaped."""
+    return textwrap.wrap(printable(prose), WIDTH, initial_indent=indent, subsequent_indent="  ", break_on_hyphens=False)
 
 
 def _seen_by(host: str, finding: Finding) -> Finding:
@@ -108,13 +126,13 @@ def _silent_hosts(
         if report is not None:
             continue
         error = " ".join(errors.get(host, "").split())[-_ERROR_CHARACTERS:]
-        why, fix = error or "it is off, or holdfast health fails there.", f"ssh {host} sudo holdfast health"
+        why, fix = error or "it is down, or holdfast health fails there.", f"ssh {host} sudo holdfast health"
         if all_lost:
             region = regions.get(host, "")
-            what = f"No host of {region or 'the inventory'} reports, nor does any other. {host}: {why}"
+            what = f"No host reported, in {region or 'this region'} or anywhere else. {host}: {why}"
             yield found("RegionUnseen", what, fix, region=region)
         else:
-            yield found("HostDown", f"{host} does not say what it sees: {why}", fix, instance=host)
+            yield found("HostDown", f"{host} did not report: {why}", fix, instance=host)
 
 
 def together(
@@ -138,13 +156,13 @@ def together(
             versions.setdefault(version, []).append(host)
         for version in report.versions if len(report.versions) == 1 else ():  # else the host has a finding of its own
             images.setdefault(image_of(version), []).append(host)
-    looks += differing_versions(images, "in the zones")
+    looks += differing_versions(images, "across the zones")
     runs = [f"{version} on {', '.join(hosts)}" if len(versions) > 1 else version for version, hosts in versions.items()]
     findings = []
     alive = {regions.get(host, "") for host in answered}
     for finding in merged(without_symptoms([*looks, *more.findings], regions, alive)):
         if finding.code in _SEEN_FROM and 0 < len(finding.seen_by) < len(answered):
-            only = f" Only seen from {', '.join(finding.seen_by)}: look at the network between."
+            only = f" Reported only by {', '.join(finding.seen_by)}: check the network path from there."
             finding = replace(finding, what=finding.what + only)
         findings.append(finding)
     views: dict[str, list[str]] = {}
