@@ -1,7 +1,6 @@
-# Who watches, and what they read, where the inventory has a group monitors (or exporters_monitors, for a Prometheus of your own). Last in site.yml: no zone
-# waits for it.
-#   ansible-playbook playbooks/monitoring.yml -i inventories/lab
-- name: Every host can be read by the monitors, and the monitors watch, where there are any
+# Deploys the exporters and monitors, if the inventory has a group monitors (or exporters_monitors, for your own Prometheus). Runs last in site.yml.
+#   holdfast-deploy monitoring -i INVENTORY
+- name: Deploy exporters and monitors
   hosts: zones:operations
   gather_facts: false
   become: true
@@ -15,13 +14,13 @@
         apply: {tags: [monitoring]}
       when: inventory_hostname in monitors_there and not preflight_passed | default(false) | bool
 
-    - name: Show them to the monitors
+    - name: Deploy the exporters
       ansible.builtin.include_role:
         name: exporters
         apply: {tags: [exporters]}
       when: exporters_monitors | length > 0
 
-    - name: Watch all of them from here
+    - name: Deploy Prometheus and Alertmanager
       ansible.builtin.include_role:
         name: monitoring
         apply: {tags: [monitoring]}
@@ -29,7 +28,7 @@
         preflight_passed: true  # noqa: var-naming[no-role-prefix] - shared by all roles
       when: inventory_hostname in monitors_there
 
-- name: A Prometheus of your own finds its files on the control machine, where one is named
+- name: Export files for an external Prometheus and Grafana
   hosts: zones:operations
   connection: local
   gather_facts: false
@@ -40,6 +39,6 @@
     ansible_become: false
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
   tasks:
-    - name: Write them
+    - name: Write the files on the control machine
       ansible.builtin.include_role: {name: monitoring, tasks_from: files, apply: {run_once: true}}
       when: monitoring_files_directory | length > 0

@@ -1,5 +1,5 @@
 # Each monitor sends a test alert through each receiver. This pages whoever is on call. Exit code 2 unless every receiver accepts it.
-#   holdfast-deploy test_alert -i inventories/lab [--limit MONITOR]
+#   holdfast-deploy test_alert -i INVENTORY [--limit MONITOR]
 - name: Send a test alert through each receiver
   hosts: zones:operations
   gather_facts: false

@@ -1,37 +1,37 @@
 argument_specs:
   main: &main
-    short_description: The numbers of a host, its service, edge and nodes can be read by the monitors over mutual TLS, and by nobody else
+    short_description: Exposes host, service, edge and Redis metrics to the monitors only, over mutual TLS
     options:
       exporters_monitors:
         type: list
         elements: dict
         required: true
-        description: Who may read. Each needs a certificate of the private CA with this name in it, and `monitoring.<name>` as its common name.
+        description: The allowed scrapers. Each needs a certificate from the private CA with its name as a SAN and `monitoring.<name>` as its common name.
         options:
           name: {type: str, required: true, description: Name in the certificate.}
-          address: {type: str, required: true, description: "Address from which it comes, for the firewall."}
+          address: {type: str, required: true, description: "Source address, for the firewall."}
       exporters_bind_address:
         type: str
         default: 127.0.0.1
-        description: Address of the host on which both ports are open.
+        description: Listen address of both ports.
       exporters_host_port:
         type: int
         default: 9100
-        description: TCP port (TLS) of the host's own numbers.
+        description: TCP port (TLS) for host metrics.
       exporters_containers_port:
         type: int
         default: 9101
-        description: TCP port (TLS) of the numbers of its containers.
+        description: TCP port (TLS) for container metrics.
       exporters_containers:
         type: list
         elements: str
         default: []
-        description: Names of the service's containers. Empty on a host without any, which shows its own numbers only.
+        description: Names of the service's containers. If empty, only host metrics are exposed.
       exporters_nodes:
         type: list
         elements: dict
         default: []
-        description: The nodes of this host.
+        description: The Redis nodes on this host.
         options:
           name: {type: str, required: true, description: Name of the node.}
           host: {type: str, required: true, description: Inventory name of the host.}
@@ -40,18 +40,18 @@ argument_specs:
       exporters_image:
         type: str
         default: ""
-        description: The edge's image by digest, as playbooks/images.yml recorded it; HAProxy is the way to the containers' numbers.
+        description: The edge's image by digest, as recorded by playbooks/images.yml. Its HAProxy proxies the container metrics.
       exporters_nodes_image:
         type: str
         default: ""
-        description: The nodes' image by digest; it has the exporter that reads their counters.
+        description: The nodes' image by digest; it contains redis_exporter.
       exporters_redis_password:
         type: str
         default: ""
-        description: Password of the Redis user `metrics`, which reads counters and no key (redis_node_metrics_password).
+        description: Password of the Redis user `metrics`, which can read statistics but no keys (redis_node_metrics_password).
       exporters_units:
         type: list
         elements: str
         default: [auditd, chrony, docker, docker-registry, gdnsd, holdfast-.+, nftables, restic-rest-server, rsyslog, ssh]
-        description: Services of systemd whose state is shown, as regular expressions.
+        description: The systemd units whose state is exported, as regular expressions.
   preflight: *main

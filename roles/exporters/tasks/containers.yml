@@ -1,11 +1,11 @@
-- name: Assert that the images are known
+- name: Assert that the images are pinned by digest
   ansible.builtin.assert:
     that: exporters_image is search('@sha256:') and exporters_nodes_image is search('@sha256:')
-    fail_msg: exporters_image or exporters_nodes_image names no digest. Run playbooks/images.yml, which builds the images and records their digests.
+    fail_msg: exporters_image or exporters_nodes_image has no digest. Run playbooks/images.yml, which builds the images and records their digests.
     quiet: true
   when: not ansible_check_mode
 
-- name: Write the password with which the nodes' counters are read
+- name: Write the Redis exporter's password
   ansible.builtin.copy:
     content: "{{ __exporters_passwords | to_json }}"
     dest: /etc/holdfast/exporters/nodes/passwords.json
@@ -15,7 +15,7 @@
   diff: false
   no_log: true
 
-- name: Write the Compose file of the exporters
+- name: Write the exporters' Compose file
   ansible.builtin.template:
     src: exporters.yaml.j2
     dest: /opt/holdfast/exporters.yaml
@@ -24,7 +24,7 @@
     mode: "0644"
   when: not ansible_check_mode or exporters_image != ''
 
-- name: Write which container is read under which path, after HAProxy has checked it
+- name: Validate and write the metrics proxy's configuration
   ansible.builtin.template:
     src: haproxy.cfg.j2
     dest: /etc/holdfast/exporters/containers/haproxy.cfg
@@ -38,7 +38,7 @@
   when: not ansible_check_mode or exporters_image != ''
   notify: Reload the containers exporter
 
-- name: Start them and wait until they are healthy
+- name: Start the exporter containers and wait until they are healthy
   community.docker.docker_compose_v2:
     project_src: /opt/holdfast
     check_files_existing: false

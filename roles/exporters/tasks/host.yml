@@ -1,5 +1,5 @@
 # An interrupted run may have written its settings and not restarted it: then it would go on without TLS.
-- name: Read whether the exporter of the host is installed, and started before its settings were written
+- name: Check whether the node exporter is installed and running with its current settings
   ansible.builtin.shell:
     cmd: |
       dpkg-query --show --showformat='${db:Status-Status}\n' prometheus-node-exporter || exit 0
@@ -9,7 +9,7 @@
   failed_when: __exporters_found.rc not in [0, 1]  # 1: its settings are not written yet
   check_mode: false
 
-- name: Install the exporter of the host
+- name: Install the node exporter
   ansible.builtin.apt:
     name: prometheus-node-exporter
     state: present
@@ -18,7 +18,7 @@
   register: __exporters_packages
   when: __exporters_found.stdout_lines | first | default('') != 'installed'
 
-- name: Create the directories of the exporters
+- name: Create the configuration directories
   ansible.builtin.file:
     path: "/etc/holdfast/exporters{{ item }}"
     state: directory
@@ -40,7 +40,7 @@
   when: not (ansible_check_mode and __exporters_packages is changed)
   notify: "{{ 'Reload the containers exporter' if exporters_containers else [] }}"
 
-- name: Write who may read, and what is shown
+- name: Configure the node exporter's collectors and allowed clients
   ansible.builtin.template:
     src: "{{ item.src }}"
     dest: "{{ item.dest }}"
@@ -54,7 +54,7 @@
     label: "{{ item.dest }}"
   notify: Restart the host exporter
 
-- name: Start the exporter of the host
+- name: Start the node exporter
   ansible.builtin.systemd_service:
     name: prometheus-node-exporter
     state: "{{ 'restarted' if __exporters_found.stdout_lines | length > 1 else 'started' }}"

@@ -1,13 +1,13 @@
-- name: Assert what the role needs
+- name: Run preflight checks
   ansible.builtin.include_tasks: preflight.yml
   when: not preflight_passed | default(false) | bool
 
-- name: Have the host's numbers read over TLS
+- name: Export host metrics
   ansible.builtin.import_tasks: host.yml
 
-- name: Have the numbers of its containers read over TLS
+- name: Export container metrics
   ansible.builtin.import_tasks: containers.yml
   when: exporters_containers | length > 0
 
-- name: Reload or restart them now if something changed
+- name: Apply configuration changes
   ansible.builtin.meta: flush_handlers

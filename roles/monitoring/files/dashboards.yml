@@ -1,96 +1,96 @@
-# What people see: the pages that Prometheus serves and the files for Grafana are made of this list. Each panel asks a question.
-# unit: s, ms, B, B/s, /s, ratio (shown as per cent) or nothing. limit: a line, behind which an alert stands; a number, or the name of one of the settings.
+# The dashboards. Prometheus's console pages and the Grafana export are both generated from this list; `name` is the page's URL and Grafana uid.
+# unit: s, ms, B, B/s, /s, ratio (shown as a percentage) or none. limit: the threshold line, as a number or the name of a setting.
 # Every selector of a scraped metric has part_of="holdfast", so that a shared Prometheus shows none of its other targets here.
 # In a legend [[x]] is the label x.
 - name: service
-  title: Are clients served?
+  title: Service
   panels:
-    - title: "Requests: how many?"
+    - title: "Request rate"
       unit: /s
       queries:
         "[[region]] [[mode]]": region_mode:requests:rate30s
-    - title: "Failed: what share, through our fault?"
+    - title: "Server error rate (threshold 5%)"
       unit: ratio
       limit: 0.05
       queries:
         "[[region]] [[mode]]": region_mode:errors:rate30s / region_mode:requests:rate30s
-    - title: "Slowest in a hundred: longer than half a second?"
+    - title: "p99 latency (threshold 500 ms)"
       unit: s
       limit: 0.5
       queries:
         "[[mode]] [[operation]]": histogram_quantile(0.99, sum by (mode, operation, le) (rate(app_request_latency_seconds_bucket{part_of="holdfast"}[1m])))
-    - title: "Turned away: who, and why?"
+    - title: "Rejected requests by status"
       unit: /s
       queries:
         "[[status]]": sum by (status) (rate(app_requests_total{part_of="holdfast", status=~"rate_limited|unauthorized|forbidden|fenced|too_large"}[1m]))
-    - title: "Ready replicas: has each zone something to answer with?"
+    - title: "Ready app instances per zone"
       queries:
         "[[zone]] [[proxy]]": haproxy_backend_active_servers{part_of="holdfast", proxy=~"cp_zone|ap_zone"}
-    - title: "Log that waits: does anybody read it?"
+    - title: "Unread log buffer (threshold 1 MiB)"
       unit: B
       limit: 1048576
       queries:
         "[[instance]]": max by (instance) (log_bytes_waiting{part_of="holdfast"})
 
 - name: nodes
-  title: Do the nodes agree and answer?
+  title: Nodes
   panels:
-    - title: "Usable nodes: how many more may be lost?"
+    - title: "Usable nodes and quorum"
       queries:
         "[[region]]": region:nodes_usable:max
-        "majority of [[region]]": floor(region:nodes:count / 2) + 1
-    - title: "Breakers: which node is left out?"
+        "[[region]] quorum": floor(region:nodes:count / 2) + 1
+    - title: "Circuit breaker state (0 = closed)"
       queries:
         "[[region]] [[node]]": max by (region, node) (circuit_breaker_state{part_of="holdfast"})
-    - title: "Staleness: how far is a zone behind another's writes?"
+    - title: "AP replication lag between zones"
       unit: ms
       limit: max_staleness_ms
       queries:
         "[[zone]] behind [[node]]": max by (zone, node) (data_staleness_ms{part_of="holdfast"})
-    - title: "Failed connections: which node is not reached?"
+    - title: "Connection failures per node"
       unit: /s
       queries:
         "[[region]] [[node]]": sum by (region, node) (rate(db_connection_failures_total{part_of="holdfast"}[1m]))
-    - title: "Replicated: do AP writes reach the other zones?"
+    - title: "AP replication throughput"
       unit: /s
       queries:
         "[[zone]] from [[node]]": sum by (zone, node) (rate(ap_replication_applied_total{part_of="holdfast"}[1m]))
-    - title: "Waiting: what piles up?"
+    - title: "Backlogs: parked writes, outbox, tombstones"
       queries:
         "[[zone]] parked": max by (zone) (ap_parked_entries{part_of="holdfast"})
         "[[zone]] outbox": max by (zone) (ap_outbox_entries{part_of="holdfast"})
-        "[[zone]] deletes": max by (zone) (tombstones_waiting{part_of="holdfast"})
-    - title: "Clocks: whose is off?"
+        "[[zone]] tombstones": max by (zone) (tombstones_waiting{part_of="holdfast"})
+    - title: "Clock offset (threshold 500 ms)"
       unit: ms
       limit: 500
       queries:
         "[[region]] [[node]]": max by (region, node) (abs(node_clock_offset_ms{part_of="holdfast"}))
-    - title: "Memory: when are writes refused?"
+    - title: "Redis memory usage (threshold 85%)"
       unit: ratio
       limit: 0.85
       queries:
         "[[region]] [[node]]": max by (region, node) (redis_memory_used_bytes{part_of="holdfast"} / (redis_memory_max_bytes{part_of="holdfast"} > 0))
 
 - name: regions
-  title: Could we lose a region?
+  title: Disaster recovery
   panels:
-    - title: "Serving: which region?"
+    - title: "Active region (1 = active)"
       queries:
         "[[region]]": region:serving:bool
-    - title: "The standby's lag: what would be lost now?"
+    - title: "Standby replication lag (threshold at the RPO)"
       unit: s
       limit: region_rpo_seconds
       queries:
         "[[region]] [[node]]": max by (region, node) (region_replication_lag_seconds{part_of="holdfast"})
-    - title: "Settled: is a promotion finished?"
+    - title: "Convergence after promotion (1 = complete)"
       queries:
         "[[region]]": min by (region) (region_settled{part_of="holdfast"})
-    - title: "Drills: how long were we gone, how much was lost?"
+    - title: "Drill RTO and RPO"
       unit: s
       queries:
         "RTO of [[runbook]]": max by (runbook) (holdfast_drill_rto_seconds{part_of="holdfast"})
         "RPO of [[runbook]]": max by (runbook) (holdfast_drill_rpo_seconds{part_of="holdfast"})
-    - title: "Proofs: how old are drill, backup and verified restore?"
+    - title: "Time since last drill, backup and restore test"
       unit: s
       queries:
         "drill of [[runbook]]": time() - max by (runbook) (holdfast_drill_last_success_timestamp_seconds{part_of="holdfast"})
@@ -98,33 +98,33 @@
         "restore of [[host]] [[node]]": time() - max by (host, node) (holdfast_backup_verified_restore_last_success_timestamp_seconds{part_of="holdfast"})
 
 - name: hosts
-  title: Are the machines well?
+  title: Hosts
   panels:
-    - title: "Processor: who is busy?"
+    - title: "CPU usage"
       unit: ratio
       queries:
         "[[instance]]": 1 - avg by (instance) (rate(node_cpu_seconds_total{part_of="holdfast", mode="idle"}[1m]))
-    - title: "Memory: who runs out?"
+    - title: "Memory usage"
       unit: ratio
       queries:
         "[[instance]]": 1 - node_memory_MemAvailable_bytes{part_of="holdfast"} / node_memory_MemTotal_bytes{part_of="holdfast"}
-    - title: "Free disk: who fills up?"
+    - title: "Free disk space (threshold 15%)"
       unit: ratio
       limit: 0.15
       queries:
         "[[instance]] [[mountpoint]]": instance_mountpoint:disk_free:ratio
-    - title: "Waiting for disks: whose are slow?"
+    - title: "I/O wait"
       unit: ratio
       queries:
         "[[instance]]": avg by (instance) (rate(node_cpu_seconds_total{part_of="holdfast", mode="iowait"}[1m]))
-    - title: "Network: who sends how much?"
+    - title: "Network traffic sent"
       unit: B/s
       queries:
         "[[instance]]": sum by (instance) (rate(node_network_transmit_bytes_total{part_of="holdfast", device!~"lo|veth.*|br-.*|docker.*"}[1m]))
-    - title: "Certificates: which ends next?"
+    - title: "Time until certificate expiry"
       unit: s
       queries:
         "[[instance]] [[port]] [[certificate]]": min by (instance, port, certificate) (probe_ssl_earliest_cert_expiry{part_of="holdfast"}) - time()
-    - title: "Silent sources: what are we blind to?"
+    - title: "Scrape targets down"
       queries:
         "[[instance]] [[job]]": count by (instance, job) (up{part_of="holdfast"} == 0) or vector(0)

@@ -124,7 +124,7 @@ def main() -> None:
         for region in given["unsilence"]:
             each(alertmanagers, partial(unsilence, region=region))
     except (OSError, ValueError) as why:
-        module.fail_json(msg=f"No monitor answers this machine as it should ({why}). playbooks/verify.yml says what is wrong with them.")
+        module.fail_json(msg=f"Cannot query any monitor from the control machine ({why}). Run playbooks/verify.yml to check them.")
     module.exit_json(**result)
 
 

@@ -21,7 +21,7 @@ options:
 """
 
 LABELS = {"alertname": "NodeDown", "severity": "warning", "region": "east", "instance": "a1"}
-ANNOTATIONS = {"summary": "A node is down.", "notice": "None.", "first": "holdfast health", "runbook_url": "docs/alerts/NodeDown.md"}
+ANNOTATIONS = {"summary": "A node is down.", "notice": "None.", "first": "holdfast health", "runbook_url": "https://monitor/alerts.html"}
 #: The notification for which templates are rendered.
 SAMPLE = {
     "status": "firing",

@@ -42,45 +42,45 @@ def scrapes(monitor: Monitor) -> Look:
         if target["health"] == "down" and target["labels"] in gone:
             labels = target["labels"]
             silent.setdefault(f"{labels['instance']} ({labels['job']})", target["lastError"].rpartition(": ")[2][:100])
-    return [f"no numbers from {where}: {why}" for where, why in sorted(silent.items())], "every source answers"
+    return [f"cannot scrape {where}: {why}" for where, why in sorted(silent.items())], "all targets are up"
 
 
 def judges(monitor: Monitor) -> Look:
     wrong = []
     if not monitor.ask('ALERTS{alertname="Watchdog", alertstate="firing"}'):
-        wrong.append("they are not: journalctl -u prometheus")
+        wrong.append("Watchdog is not firing: see journalctl -u prometheus")
     disk = shutil.disk_usage(DATA)
     if disk.free < disk.total / 20:
-        wrong.append(f"{DATA} has {disk.free / disk.total:.0%} left, and without room nothing is judged")
-    return wrong, "one that always fires does"
+        wrong.append(f"{DATA} has {disk.free / disk.total:.0%} free; rule evaluation stops when it is full")
+    return wrong, "Watchdog is firing"
 
 
 def delivers(monitor: Monitor, tells: bool) -> Look:
-    wrong = [] if tells else ["nobody is told: set monitoring_receivers"]
+    wrong = [] if tells else ["nobody is notified: set monitoring_receivers"]
     failed = monitor.ask("sum by (instance, integration) (increase(alertmanager_notifications_failed_total[1h])) > 0")
     wrong += [
-        f"a receiver ({labels['integration']}) refused alerts of {labels['instance']} within the hour: "
-        "journalctl -u prometheus-alertmanager there"
+        f"a receiver ({labels['integration']}) rejected notifications from {labels['instance']} in the last hour: "
+        "see journalctl -u prometheus-alertmanager there"
         for labels, _ in failed
     ]
-    return wrong, "no receiver refused an alert within the hour"
+    return wrong, "no notification failed in the last hour"
 
 
 def logs(monitor: Monitor, hosts: list[str]) -> Look:
     ages = {labels["host"]: age for labels, age in monitor.ask("time() - max by (host) (holdfast_logs_last_line_timestamp_seconds)")}
-    late = {host: f"sent its last line {ages[host] / 60:.0f} min ago" if host in ages else "sent none" for host in hosts}
+    late = {host: f"sent its last line {ages[host] / 60:.0f} min ago" if host in ages else "sent no logs" for host in hosts}
     late = {host: said for host, said in late.items() if ages.get(host, LOG_SECONDS) >= LOG_SECONDS}
     return [
         f"{host} {said}: journalctl -u holdfast-logs-send there" for host, said in late.items()
-    ], "each host sent lines within ten minutes"
+    ], "every host sent logs in the last 10 minutes"
 
 
 def clocks(monitor: Monitor) -> Look:
     """The least of some looks, as the time in which a busy host answers is in each."""
     apart = 'abs(node_time_seconds{job="host"} - timestamp(node_time_seconds{job="host"}))'
     off = monitor.ask(f"min_over_time({apart}[{WINDOW}:5s]) > {CLOCK_SECONDS}")
-    wrong = [f"the clock of {labels['instance']} is {seconds:.0f} s off that of this monitor" for labels, seconds in off]
-    return wrong, f"none is more than {CLOCK_SECONDS} s off"
+    wrong = [f"the clock of {labels['instance']} is {seconds:.0f} s off from this monitor's" for labels, seconds in off]
+    return wrong, f"no clock is more than {CLOCK_SECONDS} s off"
 
 
 def pages(monitor: Monitor, names: list[str]) -> Look:
@@ -95,12 +95,16 @@ def pages(monitor: Monitor, names: list[str]) -> Look:
 
 def meets(monitor: Monitor, name: str, monitors: int) -> Look:
     seen = [int(number) for _, number in monitor.ask(f'alertmanager_cluster_members{{instance="{name}"}}')] or [0]
-    wrong = [] if seen[0] >= monitors else [f"{seen[0]} of {monitors} are together: both tell until they meet again (port 9094)"]
-    return wrong, f"{monitors} are together"
+    wrong = (
+        []
+        if seen[0] >= monitors
+        else [f"{seen[0]} of {monitors} Alertmanagers are clustered, so notifications arrive twice: check port 9094"]
+    )
+    return wrong, f"cluster size is {monitors}"
 
 
 def outside(heartbeat: bool) -> Look:
-    wrong = [] if heartbeat else ["monitoring_heartbeat_url is empty: if both monitors are gone nobody notices"]
+    wrong = [] if heartbeat else ["monitoring_heartbeat_url is empty: a failure of all monitors would go unnoticed"]
     return wrong, "monitoring_heartbeat_url is called at least once a minute"
 
 
@@ -121,7 +125,7 @@ def items(given: dict[str, Any]) -> list[dict[str, Any]]:
         try:
             wrong, well = look()
         except (OSError, ValueError, KeyError) as why:  # it does not answer, or not as Prometheus does
-            wrong, well = [f"{given['url']} does not answer as it should: {why}"], ""
+            wrong, well = [f"cannot query {given['url']}: {why}"], ""
         found.append({"section": section, "item": name, "passed": not wrong, "evidence": "; ".join(wrong) or well})
     return found
 

@@ -2,7 +2,7 @@
 - name: Verify the alert receivers
   ansible.builtin.import_tasks: receivers.yml
 
-- name: Create the directories of the monitor
+- name: Create the configuration directories
   ansible.builtin.file:
     path: "/etc/holdfast/monitoring{{ item }}"
     state: directory
@@ -11,7 +11,7 @@
     mode: "0755"
   loop: ["", /rules, /consoles, /templates]
 
-- name: Write the password with which the monitors read each other
+- name: Write the password for requests between monitors
   ansible.builtin.copy:
     content: "{{ monitoring_password }}"
     dest: /etc/holdfast/monitoring/password
@@ -25,7 +25,7 @@
 # A hash differs each time it is made: so it is made only when it does not fit.
 - name: Write the password hashes, or show why htpasswd refuses
   block:
-    - name: Write the same password, and that of the hosts, hashed
+    - name: Hash the operator and host passwords
       ansible.builtin.shell:
         cmd: |
           set -e
@@ -47,7 +47,7 @@
           Correct the value, then run this again.
 
 # Hosts may read what is seen and what fires. Only people silence it. `users` counts the hashes to include, so no item holds one.
-- name: Write who may look
+- name: Configure TLS and basic authentication
   ansible.builtin.template:
     src: web.yml.j2
     dest: "/etc/holdfast/monitoring/{{ item.dest }}"
@@ -65,7 +65,7 @@
   diff: false
   when: not ansible_check_mode
 
-- name: Write the rules
+- name: Write the alert rules
   ansible.builtin.template:
     src: rules.yml.j2
     dest: /etc/holdfast/monitoring/rules/rules.yml
@@ -74,7 +74,7 @@
     mode: "0644"
     validate: "{{ omit if ansible_check_mode else 'promtool check rules %s' }}"
 
-- name: Write the configuration, each file after its checker
+- name: Validate and write the configuration files
   ansible.builtin.template:
     src: "{{ item.src }}.j2"
     dest: "{{ item.dest | default('/etc/holdfast/monitoring/' ~ item.src) }}"
@@ -93,7 +93,7 @@
   loop_control:
     label: "{{ item.src }}"
 
-- name: Write the message templates
+- name: Write the notification templates
   ansible.builtin.copy:
     content: "{{ __monitoring_templates[item] }}"
     dest: "/etc/holdfast/monitoring/templates/{{ item }}"
@@ -105,7 +105,7 @@
   when: not (ansible_check_mode and __monitoring_packages is changed)
 
 # No no_log, which would hide amtool's message. Everything secret in this file has passed amtool in the first task.
-- name: Write whom Alertmanager tells
+- name: Configure Alertmanager's routes and receivers
   ansible.builtin.template:
     src: alertmanager.yml.j2
     dest: /etc/holdfast/monitoring/alertmanager.yml
@@ -116,7 +116,7 @@
   diff: false
   when: not (ansible_check_mode and __monitoring_packages is changed)
 
-- name: Write whom the command for people asks
+- name: Write the list of monitors for holdfast health
   ansible.builtin.copy:
     content: "{{ {'hosts': {}, 'monitors': monitoring_readers | combine({'ca_file': '/ca.pem'})} | to_json }}"
     dest: /etc/holdfast/monitoring/readers.json
@@ -127,7 +127,7 @@
   no_log: true
   when: monitoring_health_image | length > 0
 
-- name: Write the command for people
+- name: Install the holdfast health command
   ansible.builtin.template:
     src: holdfast.j2
     dest: /usr/local/sbin/holdfast
@@ -136,7 +136,7 @@
     mode: "0755"
   when: monitoring_health_image | length > 0
 
-- name: Write how the programs are started
+- name: Write the daemons' command-line options
   ansible.builtin.template:
     src: "{{ item.src }}.env.j2"
     dest: "/etc/default/{{ item.dest }}"

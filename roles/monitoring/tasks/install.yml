@@ -1,4 +1,4 @@
-- name: Read which of the monitor's packages are installed
+- name: Check for the monitoring packages
   ansible.builtin.command:
     argv: "{{ ['dpkg-query', '--show', '--showformat=${db:Status-Status} '] + __monitoring_wanted_packages }}"
   register: __monitoring_found_packages
@@ -6,7 +6,7 @@
   failed_when: __monitoring_found_packages.rc not in [0, 1]
   check_mode: false
 
-- name: Install the monitor's packages
+- name: Install the monitoring packages
   ansible.builtin.apt:
     name: "{{ __monitoring_wanted_packages }}"
     state: present

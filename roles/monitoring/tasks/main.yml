@@ -1,15 +1,15 @@
-- name: Assert what the role needs
+- name: Run preflight checks
   ansible.builtin.include_tasks: preflight.yml
   when: not preflight_passed | default(false) | bool
 
-- name: Install Prometheus and its companions
+- name: Install Prometheus, Alertmanager and the blackbox exporter
   ansible.builtin.import_tasks: install.yml
 
-- name: Write what is watched, judged and told
+- name: Configure scraping, alert rules and notifications
   ansible.builtin.import_tasks: configure.yml
 
-- name: Write the pages that people look at
+- name: Install the dashboards
   ansible.builtin.import_tasks: pages.yml
 
-- name: Start the monitor
+- name: Start the daemons
   ansible.builtin.import_tasks: run.yml

@@ -1,5 +1,5 @@
-# Prometheus reads them anew each time somebody looks.
-- name: Write the pages that people look at
+# Prometheus reads these on every request, so no reload is needed.
+- name: Write the dashboards and alert runbooks
   ansible.builtin.template:
     src: "{{ item.template | default('page_panels') }}.html.j2"
     dest: "/etc/holdfast/monitoring/consoles/{{ item.name }}.html"
@@ -7,13 +7,13 @@
     group: root
     mode: "0644"
   loop:
-    "{{ [{'name': 'start', 'title': 'Is all well?', 'template': 'page_start'},
-         {'name': 'alerts', 'title': 'What to do about each alert', 'template': 'page_alerts'}] + __monitoring_pages }}"
+    "{{ [{'name': 'start', 'title': 'Overview', 'template': 'page_start'},
+         {'name': 'alerts', 'title': 'Alert runbooks', 'template': 'page_alerts'}] + __monitoring_pages }}"
   loop_control:
     label: "{{ item.name }}"
 
-# Where there is a page of that name, Prometheus' own menu leads to it.
-- name: Create the way there from Prometheus' menu
+# Prometheus's menu links to index.html if it exists.
+- name: Link the overview from Prometheus's menu
   ansible.builtin.file:
     path: /etc/holdfast/monitoring/consoles/index.html
     src: start.html

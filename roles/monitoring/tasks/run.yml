@@ -1,4 +1,4 @@
-- name: Start Prometheus, Alertmanager and the checks as a client
+- name: Start Prometheus, Alertmanager and the blackbox exporter
   ansible.builtin.systemd_service:
     name: "{{ item }}"
     state: started
@@ -7,7 +7,7 @@
   when: not (ansible_check_mode and __monitoring_packages | default({}) is changed)
 
 # One monitor at a time, so that the other one keeps alerting.
-- name: Restart or reload what has changed, and wait until it is ready
+- name: Restart or reload changed daemons and wait until they are ready
   monitoring_daemon:
     unit: "{{ item.unit }}"
     startup_files: "{{ item.startup }}"

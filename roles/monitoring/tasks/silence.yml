@@ -1,5 +1,5 @@
 # From the control machine, as one of the monitors may be what is lost.
-- name: Have nobody told for a while
+- name: Create a silence
   monitoring_alerts:
     monitors: "{{ monitoring_asked | map(attribute='address') | list }}"
     username: "{{ monitoring_username }}"

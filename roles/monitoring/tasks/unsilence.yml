@@ -1,4 +1,4 @@
-- name: Read which alerts fired, then have people told again, but for a region that a drill took away
+- name: Collect the fired alerts and expire the silences, except for a region that the drill took down
   monitoring_alerts:
     monitors: "{{ monitoring_asked | map(attribute='address') | list }}"
     username: "{{ monitoring_username }}"
@@ -22,12 +22,12 @@
   run_once: true
   when: *asked
 
-- name: Assert that somebody would have been woken
+- name: Assert that the fault would have paged on-call
   ansible.builtin.assert:
     that: __monitoring_told.missed | length == 0
     fail_msg: >-
-      {{ __monitoring_told.missed | join(' and ') }} did not fire, so this fault would have woken nobody. Fired: {{ __monitoring_told.fired }}.
-      playbooks/verify.yml says what is wrong with the monitors.
+      {{ __monitoring_told.missed | join(' and ') }} did not fire, so this fault would not have paged anyone. Alerts that fired: {{ __monitoring_told.fired }}.
+      To check the monitors, run holdfast-deploy verify -i {{ inventory_dir | quote }}
     quiet: true
   run_once: true
   when: *asked

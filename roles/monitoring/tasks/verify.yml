@@ -1,5 +1,5 @@
 # On a monitor, for the checklist.
-- name: Read what the monitor sees, and whether it can tell
+- name: Check scraping, rule evaluation and alert delivery
   monitoring_looks:
     url: "https://{{ monitoring_bind_address }}:{{ __monitoring_ports.prometheus }}"
     username: "{{ monitoring_username }}"

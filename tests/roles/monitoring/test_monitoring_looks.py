@@ -111,13 +111,13 @@ def once(look):
 
 def test_a_source_that_answers_nonsense_is_named(monitor):
     [wrong], _ = looks.scrapes(monitor)
-    assert wrong.startswith("no numbers from confused (host): "), wrong
+    assert "confused (host): " in wrong, wrong
 
 
 def test_hosts_whose_logs_do_not_come_are_named(monitor):
     assert looks.logs(monitor, ["lab-a1"])[0] == []
     late, never = looks.logs(monitor, ["lab-a1", "lab-b1", "lab-c1"])[0]
-    assert late.startswith("lab-b1 sent its last line 60 min ago") and never.startswith("lab-c1 sent none")
+    assert late.startswith("lab-b1 sent its last line 60 min ago") and never.startswith("lab-c1 sent no")
 
 
 def test_a_clock_that_is_off_is_named(monitor):
@@ -127,20 +127,20 @@ def test_a_clock_that_is_off_is_named(monitor):
 
 def test_monitors_that_do_not_see_each_other_are_named(monitor):
     assert looks.meets(monitor, "well", 2)[0] == []
-    assert looks.meets(monitor, "ill", 2)[0] == ["1 of 2 are together: both tell until they meet again (port 9094)"]
+    assert looks.meets(monitor, "ill", 2)[0][0].startswith("1 of 2 ")
 
 
 def test_rules_are_judged_and_nobody_is_told(monitor, tmp_path, monkeypatch):
     monkeypatch.setattr(looks, "DATA", str(tmp_path))
     assert looks.judges(monitor)[0] == []
     assert looks.delivers(monitor, True)[0] == []
-    assert looks.delivers(monitor, False)[0] == ["nobody is told: set monitoring_receivers"]
+    assert "monitoring_receivers" in looks.delivers(monitor, False)[0][0]
 
 
 def test_a_receiver_that_refuses_is_named(monitor):
     SHOWN["/well"] = SHOWN["/well"].replace('"webhook"} 0', '"webhook"} 7')
     wrong = once(lambda: looks.delivers(monitor, True)[0])
-    assert wrong[0].startswith("a receiver (webhook) refused alerts of well"), wrong
+    assert "(webhook)" in wrong[0] and " well " in wrong[0], wrong
 
 
 def test_pages_that_are_not_there_are_named(monitor):
