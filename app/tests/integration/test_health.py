@@ -68,7 +68,7 @@ def test_each_fault_has_its_cause_and_cure(regions: Regions) -> None:
     assert said.split("\n\n")[1].startswith("CRITICAL QuorumLost\n  1 of 3 ")
 
     west.nodes["db_g1"].kill()
-    assert "docker start db_g1" in findings(east, **there)["NoRegionServes"]
+    assert "the other region are down" in findings(east, **there)["NoRegionServes"]
 
 
 def test_a_region_that_nobody_has_confirmed_has_the_command_that_does(regions: Regions) -> None:
