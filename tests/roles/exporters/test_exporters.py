@@ -43,7 +43,7 @@ class Host:
 
     def __init__(self, place: Path) -> None:
         self.place, self.processes = place, []
-        openssl(place, "req", *NEW, "-subj", "/CN=ca", "-keyout", "ca.key", "-out", "ca.pem")
+        openssl(place, "req", *NEW, "-subj", "/CN=ca", "-addext", "keyUsage=critical,keyCertSign", "-keyout", "ca.key", "-out", "ca.pem")
         self.clients = {name: certificate(place, name) for name in (MONITOR, SERVICE)}
         self.clients[""] = ssl.create_default_context(cafile=str(place / "ca.pem"))
         self.service = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Service)

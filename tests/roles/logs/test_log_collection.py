@@ -73,7 +73,7 @@ class Chain:
         self.log = place / "log/audit.jsonl"
         for name in ("log/hosts", "state", "send", "collect"):
             (place / name).mkdir(parents=True)
-        openssl(place, "req", *NEW, "-subj", "/CN=ca", "-keyout", "ca.key", "-out", "ca.pem")
+        openssl(place, "req", *NEW, "-subj", "/CN=ca", "-addext", "keyUsage=critical,keyCertSign", "-keyout", "ca.key", "-out", "ca.pem")
         for name in ("monitoring.a1", "monitoring.ops1", "registry.ops1", "registry.a1"):
             certificate(place, name)
         for name in ("send", "collect"):
