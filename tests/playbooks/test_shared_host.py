@@ -55,7 +55,7 @@ def test_the_directory_above_the_data_lets_others_through(tmp_path, before):
     above = tmp_path / "holdfast"
     if before:
         above.mkdir(before)
-    opened, made = (task("data_directory", name) for name in ("Have the directory above", "Create the node's directories"))
+    opened, made = (task("data_directory", name) for name in ("Make the parent", "Create the node's directories"))
     made["loop"] = made["loop"][:1]  # the others are of the machine
     made["loop"][0]["owner"] = str(os.getuid())
     given = {"redis_node_data_directory": str(above / "redis"), "node": {"name": "db_g1"}}
@@ -67,4 +67,4 @@ def test_the_directory_above_the_data_lets_others_through(tmp_path, before):
 
 def test_the_role_opens_it_before_it_makes_the_nodes_own():
     names = [each["name"] for each in yaml.safe_load((ROOT / "roles/redis_node/tasks/data_directory.yml").read_text())]
-    assert names.index("Have the directory above the data let others through") < names.index("Create the node's directories")
+    assert names.index("Make the parent of the data directory traversable") < names.index("Create the node's directories")

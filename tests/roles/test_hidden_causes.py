@@ -55,7 +55,7 @@ def test_a_node_that_still_takes_the_old_password_is_named(tmp_path, node):
 
 
 def test_why_a_node_refuses_the_replicas_password_is_shown(tmp_path, node):
-    listed = tasks("roles/redis_node/tasks/users.yml", "Give the running nodes the replica's")
+    listed = tasks("roles/redis_node/tasks/users.yml", "Set the replication password")
     given = {"port": redis_tasks.port_of(node), "redis_node_nodes": [{"name": "db_g1"}, {"name": "off"}]}
     given |= {"redis_node_replica_password": "{{ lookup('env', 'NEW') }}", "__redis_node_live": {"results": [{"rc": 0}, {"rc": 1}]}}
     given |= {
@@ -69,7 +69,7 @@ def test_why_a_node_refuses_the_replicas_password_is_shown(tmp_path, node):
 
 
 def test_why_htpasswd_fails_is_shown(tmp_path):
-    listed = tasks("roles/registry/tasks/configure.yml", "Write the registry's password")
+    listed = tasks("roles/registry/tasks/configure.yml", "Write the password hash")
     given = {"registry_username": "holdfast", "registry_password": "{{ lookup('env', 'NEW') }}"}
     code, said = run(tmp_path, listed, **given, __registry_known={})
     assert code == 2 and "cannot create file" in said, said

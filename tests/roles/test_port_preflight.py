@@ -30,11 +30,7 @@ def listener(place: Path, name: str) -> Iterator[int]:
 
 def preflight(place: Path, role: str, **variables: object) -> subprocess.CompletedProcess[str]:
     """The role's look at its ports."""
-    tasks = [
-        task
-        for task in yaml.safe_load((ROOT / f"roles/{role}/tasks/preflight.yml").read_text())
-        if "listens on" in task["name"] or "or Docker's" in task["name"]
-    ]
+    tasks = [task for task in yaml.safe_load((ROOT / f"roles/{role}/tasks/preflight.yml").read_text()) if "_listeners" in str(task)]
     assert len(tasks) == 2
     (place / "play.yml").write_text(yaml.safe_dump([{"hosts": "all", "gather_facts": False, "vars": variables, "tasks": tasks}]))
     return playbook(place / "play.yml", "-i", "here,", "-c", "local")
@@ -51,4 +47,4 @@ def test_ports_may_be_the_engines_own_or_docker_proxys_and_nobody_elses(tmp_path
         done = look(engine, proxy)
         assert done.returncode == 0, done.stdout
         done = look(engine, other)
-        assert done.returncode != 0 and f"Port {other} of here is taken" in " ".join(done.stdout.split()), done.stdout
+        assert done.returncode != 0 and f"Port {other} of here " in " ".join(done.stdout.split()), done.stdout

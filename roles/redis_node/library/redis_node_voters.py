@@ -14,16 +14,16 @@ from ansible.module_utils.basic import AnsibleModule
 
 DOCUMENTATION = """
 module: redis_node_voters
-short_description: Waits until the other nodes are a majority of voters, and fails when they do not become one
+short_description: Wait until the other nodes have quorum without this one, or fail
 description:
-  - A node votes when its guard says so (member or promoted), under the region epoch and the membership epoch of the others, and was
-    confirmed since its last start. One that was restarted just before is often not confirmed yet; that takes seconds and is waited for.
-  - Where no majority votes anyhow (new nodes, a region that is fenced), a restart takes nothing away. Then the others must answer, no more.
-  - Changes nothing. The nodes are asked from within the container of the one that is to be restarted, all at once.
+  - A node votes if its guard state is member or promoted, its region and membership epochs match the others', and it has been
+    confirmed since its last start. Confirmation takes a few seconds after a restart, so the module waits.
+  - Where there is no quorum anyway (new nodes, a fenced region), a restart costs nothing and the others only have to be reachable.
+  - Read-only. All nodes are queried in parallel from the container of the node to be restarted.
 options:
   node: {type: str, required: true, description: The node to be restarted.}
   others: {type: list, elements: dict, required: true, description: "The region's other nodes: name, address, port."}
-  confirmed: {type: bool, required: true, description: "Whether a node that was started must be confirmed: where there is another region."}
+  confirmed: {type: bool, required: true, description: Whether restarted nodes need confirmation (true with two regions).}
   seconds: {type: float, default: 30, description: How long to wait.}
 author: Holdfast
 """
@@ -34,7 +34,7 @@ EXAMPLES = """
     confirmed: true
 """
 RETURN = """
-voting: {type: list, returned: success, description: Those of the others that vote; empty where no majority votes anyhow.}
+voting: {type: list, returned: success, description: The other nodes that vote; empty if there is no quorum anyway.}
 """
 
 VOTING = ("member", "promoted")
@@ -79,7 +79,7 @@ def judge(node: str, said: Mapping[str, Said | None], confirmed: bool) -> Verdic
     if count < needed or over:  # no majority votes with this node either
         silent = [name for name, one in said.items() if one is None and name != node]
         enough = len(said) - 1 - len(silent) >= needed
-        return Verdict("" if enough else "; ".join(f"{name} does not answer" for name in silent), [])
+        return Verdict("" if enough else "; ".join(f"{name} is unreachable" for name in silent), [])
     able = {n: one for n, one in votes.items() if n != node and (one.region, one.region_epoch) == top}
     able = {n: one for n, one in able.items() if not confirmed or one.confirmed in (one.run_id, "")}
     # While the membership epoch is being raised, nobody votes until it is the same on a majority.
@@ -96,18 +96,18 @@ def _number(text: str) -> int:
 
 def _why_not(name: str, said: Said | None, top: tuple[str, str], able: bool) -> str:
     if said is None:
-        return f"{name} does not answer"
+        return f"{name} is unreachable"
     if not said.state:
         return f"{name} has no guard"
     if said.node != name or said.region != top[0]:
-        return f"{name} says that it is {said.node} of region {said.region}"
+        return f"{name} identifies as {said.node} of region {said.region}"
     if said.state not in VOTING:
         return f"{name} does not vote: it is {said.state}"
     if said.region_epoch != top[1]:
         return f"{name} is at region epoch {said.region_epoch}, the others at {top[1]}"
     if able:
-        return f"{name} is at membership epoch {said.membership_epoch}, the others are not"
-    return f"{name} was started and nobody has confirmed it yet"
+        return f"{name} is at membership epoch {said.membership_epoch}, unlike the others"
+    return f"{name} has restarted and is not confirmed yet"
 
 
 def ask(through: str, where: list[str]) -> Said | None:
@@ -142,9 +142,9 @@ def main() -> None:
         time.sleep(1)
     if verdict.why:
         module.fail_json(
-            msg=f"{p['node']} was not restarted: without it the region has no majority that votes. {verdict.why}. Bring them up first: "
-            "`holdfast region status` on a host shows what each says, `holdfast repair --all` heals those that are recovering, "
-            "and an instance of the service that runs confirms those that were started."
+            msg=f"{p['node']} was not restarted because the region would lose quorum: {verdict.why}. Recover those nodes first: "
+            "`holdfast region status` on a host shows each node's state, `holdfast repair --all` repairs recovering nodes, "
+            "and any running app instance confirms restarted nodes."
         )
     module.exit_json(changed=False, voting=verdict.voting)
 

@@ -1,11 +1,11 @@
 argument_specs:
   main: &main
-    short_description: The Redis nodes of a host, with a data directory that is never silently empty
+    short_description: Run a host's Redis nodes, and never start one on a data directory that is unexpectedly empty
     options:
       redis_node_image:
         type: str
         required: true
-        description: Image by digest, as playbooks/images.yml recorded it.
+        description: Image reference with digest, as recorded by playbooks/images.yml.
       redis_node_nodes:
         type: list
         elements: dict
@@ -20,7 +20,7 @@ argument_specs:
         type: list
         elements: dict
         required: true
-        description: The region's other nodes, asked whether a majority stays when this one restarts. Same form as redis_node_nodes.
+        description: The region's other nodes, for the quorum check before a restart. Same format as redis_node_nodes.
       redis_node_bind_address:
         type: str
         default: 127.0.0.1
@@ -32,11 +32,11 @@ argument_specs:
       redis_node_maxmemory_bytes:
         type: int
         default: 1073741824
-        description: Data a node may hold; beyond it writes are refused, never evicted.
+        description: Maximum data per node. Above it, writes are rejected; keys are never evicted.
       redis_node_memory_limit_bytes:
         type: int
         default: "{{ redis_node_maxmemory_bytes | int * 2 }}"
-        description: Memory limit of the container, without the memory for followers; twice the data, because a rewrite of the AOF copies pages.
+        description: Container memory limit, excluding the replication backlog. Twice the data by default, because an AOF rewrite copies pages.
       redis_node_cpus:
         type: str
         default: "1.0"
@@ -44,83 +44,85 @@ argument_specs:
       redis_node_maxclients:
         type: int
         default: 10000
-        description: Connections a node accepts; the limit of open files is set to match.
+        description: Maximum client connections per node. The open file limit is set to match.
       redis_node_start_timeout_seconds:
         type: int
         default: 120
-        description: How long a start may take, loading the AOF included.
+        description: Startup timeout, including loading the AOF.
       redis_node_sync_timeout_seconds:
         type: int
         default: 3600
-        description: How long a node that begins to follow may take to be sent everything.
+        description: Timeout for a replica's full resync.
       redis_node_service_password:
         type: str
         required: true
-        description: Password of the Redis user of the service.
+        description: Password of the Redis user `service`.
       redis_node_metrics_password:
         type: str
         default: ""
-        description: Password of a Redis user that reads counters and no key; empty means that there is no such user.
+        description: Password of the Redis user `metrics`, which can read statistics but no keys. Empty disables the user.
       redis_node_backup_password:
         type: str
         default: ""
-        description: Password of a Redis user that reads every key and writes none; empty means that there is no such user.
+        description: Password of the read-only Redis user `backup`. Empty disables the user.
       redis_node_service_password_previous:
         type: str
         default: ""
-        description: Another password of that user, accepted too while redis_node_service_password is rotated; empty when no rotation is under way.
+        description: Second password accepted while redis_node_service_password is rotated; otherwise empty.
       redis_node_operator_password:
         type: str
         required: true
-        description: Password of the Redis user behind `docker exec NODE redis-cli`.
+        description: Password of the Redis user `operator`, used by `docker exec NODE redis-cli`.
       redis_node_operator_password_previous:
         type: str
         default: ""
-        description: Another password of that user, accepted too while redis_node_operator_password is rotated; empty when no rotation is under way.
+        description: Second password accepted while redis_node_operator_password is rotated; otherwise empty.
       redis_node_replica_password:
         type: str
         required: true
-        description: Password of the Redis user with which the other region's nodes follow these.
+        description: Password of the Redis user `replica`, used for cross-region replication.
       redis_node_replica_password_previous:
         type: str
         default: ""
-        description: Another password of that user, accepted too while redis_node_replica_password is rotated; empty when no rotation is under way.
+        description: Second password accepted while redis_node_replica_password is rotated; otherwise empty.
       redis_node_other_region:
         type: list
         elements: dict
         default: []
-        description: The other region's nodes, each to be followed by its namesake here. Same form as redis_node_nodes; empty when there is one region.
+        description: The other region's nodes; replication pairs nodes by name. Same format as redis_node_nodes. Empty with a single region.
       redis_node_follows_at_first:
         type: bool
         default: false
-        description: Whether a node that is new on its host follows its namesake. Of a node that has run, the play never changes which part it plays.
+        description: Whether a new node starts as a replica of the other region. A deployment never changes the replication role of an existing node.
       redis_node_write_bytes_per_second:
         type: int
         default: 65536
-        description: What clients write on a node in a second, in bytes of the replication stream; sizes the memory from which a follower catches up.
+        description: Expected write rate per node, in bytes of the replication stream. Sizes the replication backlog.
       redis_node_tolerated_outage_seconds:
         type: int
         default: 600
-        description: How long a follower may be away and still catch up from memory. Times redis_node_write_bytes_per_second it is memory beside that for data.
+        description: >-
+          Longest replica outage that needs no full resync. Multiplied by redis_node_write_bytes_per_second, it gives the backlog, which is added to the memory
+          limits.
       redis_node_replace_lost:
         type: list
         elements: str
         default: []
-        description: Names of nodes whose data is lost for good and that may start empty. They do not vote until they are repaired.
+        description: Nodes whose data is permanently lost and that may start empty. They do not vote until repaired.
       redis_node_planned:
         type: bool
         default: false
-        description: Of promote. Whether the namesakes run, closed to clients, and shall follow the nodes without copying everything anew.
+        description: For promote. True in a switchover, where the old primaries are running but fenced and should become replicas without a full resync.
       redis_node_without:
         type: list
         elements: str
         default: "{{ [without | default([])] | flatten | map('split', ',') | flatten }}"
-        description: Of promote. Nodes that are gone for good, which need not run; the operator's -e without=[...].
+        description: For promote. Permanently lost nodes to skip, from the operator's -e without=[...].
       redis_node_only:
         type: list
         elements: str
         default: []
-        description: Of leave. Names of the nodes that stop.
+        description: For leave. Names of the nodes to stop.
   preflight: *main
   observe: *main
   promote: *main

@@ -1,4 +1,4 @@
-- name: Read whether the nodes' directory is there
+- name: Check whether the configuration directory exists
   ansible.builtin.stat:
     path: /etc/holdfast/redis
   register: __redis_node_directory
@@ -15,20 +15,20 @@
     label: "{{ item.name }}"
   when: not ansible_check_mode or __redis_node_directory.stat.exists
 
-- name: Write which part the nodes play
+- name: Record the replication roles
   ansible.builtin.import_tasks: record.yml
   when: not ansible_check_mode or __redis_node_directory.stat.exists
 
-- name: Write the nodes' users
+- name: Configure ACL users
   ansible.builtin.import_tasks: users.yml
   when: not ansible_check_mode or __redis_node_directory.stat.exists
 
-- name: Have the nodes use their certificate
+- name: Load the certificate
   ansible.builtin.import_tasks: certificate.yml
   when: not ansible_check_mode or __redis_node_directory.stat.exists
 
-# Compose would replace a container for other limits, and a node would restart. So they stay there as it was made, and limits.yml gives it what is wanted.
-- name: Read with which limits the nodes' containers were made
+# Changing limits in the Compose file would recreate the container. Keep the original ones there; limits.yml applies the current ones.
+- name: Read the containers' original resource limits
   ansible.builtin.command: cat /opt/holdfast/redis_node.yaml
   register: __redis_node_compose
   changed_when: false

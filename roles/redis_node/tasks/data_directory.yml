@@ -1,29 +1,29 @@
 # A node that has run on this host is recorded outside its data directory. If the record is there and the data is
 # not, something is wrong (a disk not mounted, a directory removed), and a node that starts empty would forget
 # acknowledged writes. So nothing is made up here; the operator decides.
-- name: Read the record of the node
+- name: Check whether the node has run on this host
   ansible.builtin.stat:
     path: "/etc/holdfast/redis/{{ node.name }}/recorded"
   register: __redis_node_record
 
-- name: Read what is in the node's data directory
+- name: Inspect the node's data directory
   ansible.builtin.stat:
     path: "{{ redis_node_data_directory }}/{{ node.name }}/{{ item }}"
   loop: [appendonlydir/appendonly.aof.manifest, .node-new]
   register: __redis_node_data
 
-- name: Assert that the node's data did not vanish
+- name: Assert that the node's data is still present
   ansible.builtin.assert:
     that: >-
       __redis_node_data.results | selectattr('stat.exists') | length > 0
       or not __redis_node_record.stat.exists or node.name in [redis_node_replace_lost] | flatten | map('split', ',') | flatten
     fail_msg: >-
-      {{ node.name }} has run on {{ inventory_hostname }}, but {{ redis_node_data_directory }}/{{ node.name }} has no append-only file now.
-      Mount or bring back the directory. If it is lost for good: -e '{"redis_node_replace_lost": ["{{ node.name }}"]}'.
+      {{ node.name }} has run on {{ inventory_hostname }} before, but {{ redis_node_data_directory }}/{{ node.name }} has no append-only file. Mount or restore
+      the directory. If the data is permanently lost, rerun with -e '{"redis_node_replace_lost": ["{{ node.name }}"]}'.
     quiet: true
 
-# Others live in it too: the host's backups, and the server of backups on an operations host. Made with the node's directories it would be closed to them.
-- name: Have the directory above the data let others through
+# Backups and the backup server also live here. Created implicitly with the node's mode, the directory would lock them out.
+- name: Make the parent of the data directory traversable
   ansible.builtin.file:
     path: "{{ redis_node_data_directory | dirname }}"
     state: directory
@@ -44,7 +44,7 @@
   loop_control:
     label: "{{ item.path }}"
 
-- name: Create the marks of a new node
+- name: Create the marker files of a new node
   ansible.builtin.copy:
     content: "{{ item.content }}"
     dest: "{{ item.dest }}"

@@ -1,5 +1,5 @@
-# Makes this host's nodes followers of their namesakes in the other region. What they hold is REPLACED: export first what only they have.
-- name: Read which part the namesakes play
+# Makes this host's nodes replicas of the same-named nodes in the other region. Their data is REPLACED: export unreplicated writes first.
+- name: Check that the other region's nodes are primaries
   ansible.builtin.command: >-
     docker exec {{ item.name }} redis-cli -h {{ __redis_node_namesakes[item.name].address }} -p {{ __redis_node_namesakes[item.name].port }} --raw role
   loop: "{{ redis_node_nodes }}"
@@ -9,17 +9,16 @@
   changed_when: false
   failed_when: (__redis_node_namesake_parts.stdout_lines | default([]) + ['']) | first != 'master'
 
-- name: Record that the nodes are replicas from now on
+- name: Set the replication role to replica
   ansible.builtin.set_fact:
     __redis_node_roles: "{{ dict(redis_node_nodes | map(attribute='name') | product(['replica'])) }}"
 
-- name: Write the record before the change
+- name: Persist the role before changing it
   ansible.builtin.import_tasks: record.yml
 
-# One node of all hosts at a time: its namesake is busy with the copy meanwhile, and the others of the region that serves are a majority that is not.
-# Until the rewrite that follows a full copy is done, the append-only file is the one from before the copy: a node that loses its power
-# comes back with that, whatever it acknowledged since. The rewrite also takes the disk and a core that a switch needs.
-- name: Switch the nodes to their namesakes, and wait for each to have caught up, in memory and in its files
+# One node at a time across all hosts: a full resync loads its primary, and the active region needs a quorum of unloaded nodes.
+# Wait for the AOF rewrite too: until it ends, a power failure brings back the old data, and it uses disk and CPU that a failover needs.
+- name: Start replication and wait for the sync and AOF rewrite
   ansible.builtin.command:
     argv:
       - docker

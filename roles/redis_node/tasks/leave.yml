@@ -1,5 +1,5 @@
 # The nodes that are named stop, and stay stopped across a reboot, until `docker start`. Their data stays. Not while the others are no majority without them.
-- name: Assert that a majority of nodes stays
+- name: Check quorum without each node
   ansible.builtin.include_tasks: majority.yml
   loop: "{{ redis_node_nodes | selectattr('name', 'in', redis_node_only) }}"
   loop_control:

@@ -1,5 +1,5 @@
 # What a node may hold and its container may use changes while it runs.
-- name: Read how much the nodes may hold
+- name: Read maxmemory
   ansible.builtin.command: docker exec {{ item.name }} redis-cli -e --raw config get maxmemory
   loop: "{{ redis_node_nodes }}"
   loop_control:
@@ -7,14 +7,14 @@
   register: __redis_node_holds
   changed_when: false
 
-- name: Write how much they may hold
+- name: Set maxmemory
   ansible.builtin.command: docker exec {{ item.item.name }} redis-cli -e config set maxmemory {{ __redis_node_data_bytes }}
   loop: "{{ __redis_node_holds.results | rejectattr('stdout_lines.1', 'eq', __redis_node_data_bytes | string) }}"
   loop_control:
     label: "{{ item.item.name }}"
   changed_when: true
 
-- name: Read what their containers may use
+- name: Read the containers' resource limits
   ansible.builtin.command: docker inspect --format {% raw %}'{{.HostConfig.NanoCpus}} {{.HostConfig.Memory}}'{% endraw %} {{ item.name }}
   loop: "{{ redis_node_nodes }}"
   loop_control:
@@ -23,7 +23,7 @@
   changed_when: false
 
 # With the memory goes that for swap, of which Docker gives as much again.
-- name: Give their containers what they may use
+- name: Update the containers' resource limits
   ansible.builtin.command: >-
     docker update --cpus {{ redis_node_cpus }} --memory {{ __redis_node_container_bytes }} --memory-swap {{ __redis_node_container_bytes | int * 2 }}
     {{ item.item.name }}

@@ -1,4 +1,4 @@
-- name: Assert what the role needs
+- name: Run preflight checks
   ansible.builtin.include_tasks: preflight.yml
   when: not preflight_passed | default(false) | bool
 
@@ -12,7 +12,7 @@
     loop_var: node
     label: "{{ node.name }}"
 
-- name: Read which part each node plays
+- name: Detect the replication roles
   ansible.builtin.import_tasks: observe.yml
 
 - name: Write the nodes' configuration
@@ -21,10 +21,10 @@
 - name: Start the nodes
   ansible.builtin.import_tasks: run.yml
 
-- name: Give the nodes their limits
+- name: Apply resource limits
   ansible.builtin.import_tasks: limits.yml
   when: not ansible_check_mode
 
-- name: Have followers find their namesakes
+- name: Repoint replicas whose primary has moved
   ansible.builtin.include_tasks: moved.yml
   when: __redis_node_moved | length > 0

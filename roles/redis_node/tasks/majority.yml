@@ -1,10 +1,10 @@
-- name: Read whether the node runs
+- name: Check whether the node is running
   ansible.builtin.command: docker ps --quiet --filter status=running --filter name=^{{ node.name }}$
   register: __redis_node_running
   changed_when: false
 
-# An open port is no vote: a node that is being healed, is fenced, or was started and not confirmed since answers nobody.
-- name: Wait for the other nodes to be a majority that votes
+# An open port is not enough: a recovering, fenced or unconfirmed node does not vote.
+- name: Wait for quorum among the other nodes
   redis_node_voters:
     node: "{{ node.name }}"
     others: "{{ __redis_node_others }}"

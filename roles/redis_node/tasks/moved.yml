@@ -1,5 +1,5 @@
-# A follower reads whom it follows at its start only. It gives up its copy for the new place only if the node there votes: an empty one would empty it.
-- name: Have followers follow a namesake that has another address now
+# A replica reads its primary's address only at startup. Repoint it only if the new primary votes: an empty one would wipe the replica.
+- name: Point replicas at their primary's new address
   ansible.builtin.shell:
     cmd: |
       set -eu

@@ -1,7 +1,7 @@
 # Who is primary is what the nodes say. Where a node does not run, its record says it; where there is none yet, the inventory.
 # Gives the facts __redis_node_roles: {node: primary|replica}, __redis_node_serving: [{epoch, region}], the regions that the nodes' guards know to serve,
 # __redis_node_voting, the host's nodes that say that they vote, and __redis_node_unused: whether nobody relies on them yet.
-- name: Read which part the nodes play
+- name: Read the live replication roles
   ansible.builtin.command: docker exec {{ item.name }} redis-cli --raw role
   loop: "{{ redis_node_nodes }}"
   loop_control:
@@ -12,7 +12,7 @@
   failed_when: __redis_node_live.rc not in [0, 1, 2]
   check_mode: false
 
-- name: Read which part is recorded for them
+- name: Read the recorded replication roles
   ansible.builtin.command: cat /etc/holdfast/redis/{{ item.name }}/role
   loop: "{{ redis_node_nodes }}"
   loop_control:
@@ -22,11 +22,11 @@
   failed_when: __redis_node_recorded.rc not in [0, 1]
   check_mode: false
 
-- name: Record which part each node plays
+- name: Determine each node's replication role
   ansible.builtin.set_fact:
     __redis_node_roles: "{{ dict(redis_node_nodes | map(attribute='name') | zip(__redis_node_parts)) }}"
 
-- name: Read which region the nodes know to serve
+- name: Read the nodes' guards
   ansible.builtin.command: docker exec {{ item.name }} redis-cli --raw hmget holdfast:guard region_epoch region state
   loop: "{{ redis_node_nodes }}"
   loop_control:
@@ -37,7 +37,7 @@
   failed_when: __redis_node_guards.rc not in [0, 1, 2]
   check_mode: false
 
-- name: Record which region the nodes know to serve
+- name: Record the active region and the voting nodes
   ansible.builtin.set_fact:
     __redis_node_serving: "{{ __redis_node_known }}"
     __redis_node_voting: "{{ __redis_node_voters }}"

@@ -1,5 +1,5 @@
-# Before a node leaves for good: what was written to it on the AP face has come to every other node that answers. Its zone takes no writes any more.
-- name: Read whether the other nodes have the AP writes of these, until they do
+# Before a node is removed, its AP writes must have reached every reachable node. Its zone is already drained.
+- name: Wait for AP writes to reach the other nodes
   ansible.builtin.shell:
     cmd: |
       set -eu
@@ -8,7 +8,7 @@
       record=$(docker exec {{ item.0.name | quote }} timeout 3 redis-cli -e -h {{ item.1.address | quote }} -p {{ item.1.port }} \
         --raw hget holdfast:peers {{ item.0.name | quote }}) || exit 0
       set -- $record
-      echo "{{ item.1.name }} has ${2:-nothing} of ${last:-0} writes"
+      echo "{{ item.1.name }} has ${2:-none} of ${last:-0} writes"
       test "${2:-0}" -ge "${last:-0}"
   loop: "{{ redis_node_nodes | selectattr('name', 'in', __redis_node_writable) | product(redis_node_peers) }}"
   loop_control:
@@ -21,12 +21,12 @@
   failed_when: false  # the next task says who lacks what
   when: not ansible_check_mode
 
-- name: Assert that they do
+- name: Assert that no AP write is unreplicated
   ansible.builtin.assert:
     that: __redis_node_behind | length == 0
     fail_msg: >-
-      {{ __redis_node_behind | join(', ') }} of {{ inventory_hostname }}, which would be lost with it. It still runs, and its zone takes no writes.
-      `sudo holdfast health` on a host that lacks them says why; mend that, and run this again.
+      Removing {{ inventory_hostname }} would lose unreplicated AP writes: {{ __redis_node_behind | join(', ') }}. Its node is still running and its zone
+      accepts no writes. Run `sudo holdfast health` on a lagging host, fix the cause, and rerun this command.
     quiet: true
   vars:
     __redis_node_behind: >-

@@ -1,8 +1,8 @@
 # Makes this host's nodes primaries. What they may then answer is decided by their guards: see `holdfast region promote`.
-- name: Write the record before the change, so that no restart undoes it
+- name: Persist the role first, so that a restart cannot undo it
   ansible.builtin.import_tasks: primaries.yml
 
-- name: Switch the nodes to primaries, and verify that they are
+- name: Promote the nodes and verify their role
   ansible.builtin.command:
     argv: "{{ ['docker', 'exec', item.name, 'sh', '-c', __redis_node_promote, 'promote'] + (__redis_node_closed if redis_node_planned | bool else []) }}"
   loop: "{{ redis_node_nodes | rejectattr('name', 'in', redis_node_without) }}"

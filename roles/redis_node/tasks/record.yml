@@ -1,4 +1,4 @@
-- name: Write which part the nodes play
+- name: Write the role files
   ansible.builtin.copy:
     content: "{{ __redis_node_roles[item.name] }}\n"
     dest: "/etc/holdfast/redis/{{ item.name }}/role"
@@ -9,7 +9,7 @@
   loop_control:
     label: "{{ item.name }}: {{ __redis_node_roles[item.name] }}"
 
-- name: Write whom the nodes follow
+- name: Write the replication configuration
   ansible.builtin.template:
     src: replication.conf.j2
     dest: "/etc/holdfast/redis/{{ item.name }}/replication.conf"

@@ -1,4 +1,4 @@
-- name: Find out whether a node would be started or replaced
+- name: Check whether any node needs to be started or recreated
   community.docker.docker_compose_v2:
     project_src: /opt/holdfast
     check_files_existing: false
@@ -10,11 +10,11 @@
   when: not ansible_check_mode or __redis_node_directory.stat.exists
   changed_when: __redis_node_plan is changed and ansible_check_mode
 
-- name: Have nothing of an interrupted run in the way
+- name: Clean up after an interrupted run
   ansible.builtin.include_role: {name: docker_engine, tasks_from: settled}
   when: __redis_node_plan.actions | default([]) | length > 0 and not ansible_check_mode
 
-- name: Start one node after the other
+- name: Start the nodes one at a time
   ansible.builtin.include_tasks: start.yml
   loop: "{{ redis_node_nodes }}"
   loop_control:

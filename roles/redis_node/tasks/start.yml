@@ -1,4 +1,4 @@
-- name: Assert that a majority of nodes stays while this one restarts
+- name: Check quorum before restarting the node
   ansible.builtin.import_tasks: majority.yml
   # A follower serves nobody, and a node goes on running while another one is started beside it.
   when: __redis_node_roles[node.name] == 'primary' and node.name in __redis_node_plan.actions | to_json

@@ -1,6 +1,6 @@
-# The closed namesakes of this host's nodes, which were promoted as planned, follow them at once where that needs no copy: where they wrote nothing since.
-# The others stay as they are: `follow` fills them anew, one after the other, and says what is wrong with a node. So this ends well whatever Docker says.
-- name: Switch the closed namesakes to followers, where that needs no copy
+# After a planned promotion, the fenced former primaries become replicas at once if they have written nothing since, which needs no full resync.
+# `follow` resyncs the others and reports their errors, so Docker errors are tolerated here.
+- name: Demote the old primaries that need no full resync
   ansible.builtin.command:
     argv:
       - docker
@@ -22,7 +22,7 @@
   failed_when: __redis_node_swapped.rc not in [0, 1, 126, 137]
 
 # At once, as the run may end before `follow`: a node that started as a primary then would hold the other region's data and follow nobody.
-- name: Write whom they follow
+- name: Write the demoted nodes' replication configuration
   ansible.builtin.lineinfile:
     path: "/etc/holdfast/redis/{{ item.item.name }}/replication.conf"
     regexp: "^replicaof "
@@ -33,7 +33,7 @@
     label: "{{ item.item.name }}"
   diff: false
 
-- name: Write which part they play
+- name: Write the demoted nodes' role files
   ansible.builtin.copy:
     content: "replica\n"
     dest: "/etc/holdfast/redis/{{ item.item.name }}/role"

@@ -1,5 +1,5 @@
 # Passwords change without a restart: a running node loads its users anew, and whoever is connected stays so.
-- name: Write the nodes' users
+- name: Write the ACL files
   ansible.builtin.template:
     src: users.acl.j2
     dest: "/etc/holdfast/redis/{{ item.name }}/users.acl"
@@ -12,7 +12,7 @@
   diff: false
   no_log: true
 
-- name: Read the checksums of the nodes' users
+- name: Checksum the ACL files
   ansible.builtin.stat:
     path: "/etc/holdfast/redis/{{ item.name }}/users.acl"
   loop: "{{ redis_node_nodes }}"
@@ -20,7 +20,7 @@
     label: "{{ item.name }}"
   register: __redis_node_users
 
-- name: Read which users the nodes have loaded
+- name: Read the checksums of the loaded ACLs
   ansible.builtin.command: cat /etc/holdfast/redis/{{ item.name }}/users.loaded
   loop: "{{ redis_node_nodes }}"
   loop_control:
@@ -32,7 +32,7 @@
 
 # Always, as somebody may have changed them in the node itself. Before the operator's password, which redis-cli reads, becomes the new one; after it, should
 # an earlier run have been interrupted in between.
-- name: Give the running nodes their users
+- name: Reload the ACLs on running nodes
   ansible.builtin.command:
     argv: [docker, exec, "{{ item.0.name }}", sh, -c, "{{ __redis_node_load_users }}"]
   loop: "{{ redis_node_nodes | zip(__redis_node_live.results) }}"
@@ -56,7 +56,7 @@
   diff: false
   no_log: true
 
-- name: Give their users to nodes that knew the new password only
+- name: Reload the ACLs on nodes that accept only the new password
   ansible.builtin.command: docker exec {{ item.item.0.name }} redis-cli -e acl load
   loop: "{{ __redis_node_users_given.results | selectattr('rc', 'defined') | rejectattr('rc', 'eq', 0) }}"
   loop_control:
@@ -64,7 +64,7 @@
   changed_when: true
 
 # What it will follow with next time; a link that is up stays up. By standard input (-x): arguments can be seen, and would be taken apart.
-- name: Give the running nodes the replica's password
+- name: Set the replication password on running nodes
   ansible.builtin.command:
     cmd: docker exec --interactive {{ item.0.name }} redis-cli -x config set masterauth
     stdin: "{{ redis_node_replica_password }}"
@@ -78,16 +78,16 @@
   no_log: true
   when: not ansible_check_mode and item.3.rc == 0 and item.1.stat.checksum != item.2.stdout
 
-- name: Report a node that did not take the replica's password
+- name: Report a node that rejected the replication password
   ansible.builtin.fail:
     msg: >-
-      {{ __redis_node_refusals[0].item[0].name }} did not take the replica's password:
+      {{ __redis_node_refusals[0].item[0].name }} rejected the replication password:
       {{ (__redis_node_refusals[0].stdout ~ ' ' ~ __redis_node_refusals[0].stderr) | regex_replace(', with args.*') | split | join(' ') }}
   vars:
     __redis_node_refusals: "{{ __redis_node_masterauth.results | selectattr('rc', 'defined') | rejectattr('stdout', 'search', '(?m)^OK$') | list }}"
   when: __redis_node_refusals | length > 0
 
-- name: Record which users the nodes have
+- name: Record the loaded ACLs
   ansible.builtin.copy:
     content: "{{ item.stat.checksum }}"
     dest: "/etc/holdfast/redis/{{ item.item.name }}/users.loaded"

@@ -48,7 +48,7 @@ def follow(follower, place: Path, master_port: int = 0) -> subprocess.CompletedP
     master = {"address": "127.0.0.1", "port": master_port or client.info("replication")["master_port"]}
     hosts = {"one": {"follower": port_of(client)}, "two": {"other": port_of(client)}}
     given = {"redis_node_sync_timeout_seconds": 2 if master_port else 60, "__redis_node_namesakes": {"follower": master, "other": master}}
-    return run(place, [task("follow", "Switch the nodes to their namesakes")], hosts, **given)
+    return run(place, [task("follow", "Start replication")], hosts, **given)
 
 
 def test_a_follower_has_caught_up_when_its_file_has_too(follower, tmp_path):

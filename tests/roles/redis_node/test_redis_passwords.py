@@ -18,7 +18,7 @@ PASSWORDS = {
     "letters": "süße Grüße, naïve Façade, 東京の夜",
     "lines": "the first line\nthe second\r\n\tthe third",
 }
-COMMAND = redis_tasks.task("users", "Give the running nodes the replica's password")["ansible.builtin.command"]
+COMMAND = redis_tasks.task("users", "Set the replication password")["ansible.builtin.command"]
 
 
 @pytest.fixture(scope="module")

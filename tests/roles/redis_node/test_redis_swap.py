@@ -8,7 +8,7 @@ import redis
 from redis_tasks import node, port_of, run, task
 
 KEYS = 300
-PROMOTE, SWAP = task("promote", "Switch the nodes to primaries"), task("swap", "Switch the closed namesakes")
+PROMOTE, SWAP = task("promote", "Promote the nodes"), task("swap", "Demote the old primaries")
 #: As while the region's new guards are written; keys expire meanwhile.
 BETWEEN = {"ansible.builtin.pause": {"seconds": 1}}
 

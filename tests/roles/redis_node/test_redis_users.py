@@ -187,7 +187,7 @@ def test_a_running_follower_is_given_its_new_password(follower, given):
     port, primary, acl = follower
     assert linked(port, primary, 60)
     tasks = yaml.safe_load((ROOT / "roles/redis_node/tasks/users.yml").read_text())
-    task = next(task for task in tasks if task["name"] == "Give the running nodes the replica's password")
+    task = next(task for task in tasks if task["name"] == "Set the replication password on running nodes")
     password = jinja2.Template(task["ansible.builtin.command"]["stdin"]).render(redis_node_replica_password=NEW)
     tool = task["ansible.builtin.command"]["cmd"].partition("}} ")[2].split()
     assert tool[:2] == ["redis-cli", "-x"]

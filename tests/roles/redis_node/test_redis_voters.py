@@ -38,14 +38,14 @@ def test_two_confirmed_members_of_three_are_enough():
 @pytest.mark.parametrize(
     ("other", "why"),
     [
-        (None, "db_g2 does not answer"),
+        (None, "db_g2 is unreachable"),
         ({"state": "recovering"}, "db_g2 does not vote: it is recovering"),
-        ({"confirmed": "earlier"}, "db_g2 was started and nobody has confirmed it yet"),
+        ({"confirmed": "earlier"}, "db_g2 has restarted and is not confirmed yet"),
         ({"epoch": 0, "state": "fenced"}, "db_g2 does not vote: it is fenced"),
         ({"epoch": 0}, "db_g2 is at region epoch 0, the others at 1"),
-        ({"membership": 2}, "db_g2 is at membership epoch 2, the others are not"),
-        ({"region": "west"}, "db_g2 says that it is db_g2 of region west"),
-        (MODULE.Said("member", "east", "db_g9", "1", "1", "run", "run"), "db_g2 says that it is db_g9 of region east"),
+        ({"membership": 2}, "db_g2 is at membership epoch 2, unlike the others"),
+        ({"region": "west"}, "db_g2 identifies as db_g2 of region west"),
+        (MODULE.Said("member", "east", "db_g9", "1", "1", "run", "run"), "db_g2 identifies as db_g9 of region east"),
         (MODULE.Said("", "", "", "", "", "", "run"), "db_g2 has no guard"),
     ],
 )
@@ -61,7 +61,7 @@ def test_a_restart_of_the_one_that_does_not_vote_takes_nothing_away():
 
 def test_the_last_confirmed_one_is_kept_though_no_majority_is_confirmed_at_this_moment():
     started = {"confirmed": "earlier"}
-    assert "db_g2 was started" in judge("db_g1", db_g2=started, db_g3=started).why
+    assert "db_g2 has restarted" in judge("db_g1", db_g2=started, db_g3=started).why
 
 
 def test_where_nobody_confirms_a_start_counts_at_once():
@@ -88,14 +88,14 @@ def test_promoted_nodes_vote():
 )
 def test_where_no_majority_votes_anyhow_the_others_must_answer_and_no_more(all_alike):
     assert judge(**all_alike) == ("", [])
-    assert judge(**all_alike | {"db_g2": None}).why == "db_g2 does not answer"
+    assert judge(**all_alike | {"db_g2": None}).why == "db_g2 is unreachable"
 
 
 def test_of_five_two_may_be_away():
     five = (*NODES, "db_g4", "db_g5")
     assert judge(nodes=five, db_g5={"state": "recovering"}).why == ""
     said = judge(nodes=five, db_g5={"state": "recovering"}, db_g4=None).why
-    assert said == "db_g4 does not answer; db_g5 does not vote: it is recovering"
+    assert said == "db_g4 is unreachable; db_g5 does not vote: it is recovering"
 
 
 DOCKER = """#!/bin/sh
@@ -167,11 +167,11 @@ def test_real_nodes_are_asked_through_the_one_that_is_restarted(nodes):
     client = nodes["db_g2"][0]
     client.hset("holdfast:guard", "confirmed", EARLIER)
     failed = run(nodes)
-    assert failed["failed"] and "db_g1 was not restarted" in failed["msg"] and "db_g2 was started and nobody" in failed["msg"]
+    assert failed["failed"] and "db_g1 was not restarted" in failed["msg"] and "not confirmed" in failed["msg"]
     client.delete("holdfast:guard")
     assert "db_g2 has no guard" in run(nodes)["msg"]
     client.shutdown(nosave=True)
-    assert "db_g2 does not answer" in run(nodes)["msg"]
+    assert "db_g2 is unreachable" in run(nodes)["msg"]
 
 
 def test_it_waits_for_one_that_is_confirmed_a_moment_later(nodes):
