@@ -80,7 +80,7 @@ def test_nothing_is_dropped_that_was_not_replaced(old):
 def test_new_secrets_are_used_and_old_ones_accepted(lab, old):
     """The first run is killed while it rolls out, the second one goes on with the same values."""
     with load(lab):
-        killed("rotate_secrets", at="Start one container of each face at a time, healthy before the next", stage="use", confirm="use")
+        killed("rotate_secrets", at="Start one container per mode at a time", stage="use", confirm="use")
         begun = json.loads((Path(lab.data["token_files"]["read"]).parents[1] / "secrets/rotation.json").read_text())
         assert begun["rotation"]["stage"] == "accept" and old.said() == BOTH
         runbook("rotate_secrets", stage="use", confirm="use")

@@ -1,11 +1,11 @@
 argument_specs:
   main: &main
-    short_description: The service's containers of a zone - replicas of both faces and the replicator
+    short_description: Run a zone's CP and AP app instances and its replicator
     options:
       app_image:
         type: str
         required: true
-        description: Image by digest, as playbooks/images.yml recorded it.
+        description: Image reference with digest, as recorded by playbooks/images.yml.
       app_region:
         type: str
         required: true
@@ -28,16 +28,16 @@ argument_specs:
         type: list
         elements: dict
         default: []
-        description: All nodes of the other region, in the form of app_nodes; empty for none. From them this region learns that it is no longer active.
+        description: The other region's nodes, in the format of app_nodes; empty with a single region. They tell this region when it has been superseded.
       app_changing_nodes:
         type: list
         elements: str
         default: []
-        description: Names of those of app_nodes that are joining or leaving. runbooks/change_zones.yml sets it, and no inventory should.
+        description: Names in app_nodes that are joining or leaving. Set by runbooks/change_zones.yml; do not set it in an inventory.
       app_peer_region:
         type: str
         default: ""
-        description: Name of the other region, for what people are told; empty for none.
+        description: Name of the other region, used in messages; empty with a single region.
       app_local_nodes:
         type: list
         elements: str
@@ -46,11 +46,11 @@ argument_specs:
       app_replicas:
         type: int
         default: 2
-        description: Containers of each mode in the zone. With one, a deploy interrupts the zone.
+        description: App instances per mode in the zone. With 1, a deployment interrupts the zone.
       app_redis_password:
         type: str
         required: true
-        description: Password of the Redis user of the service.
+        description: Password of the Redis user `service`.
       app_secret_key:
         type: str
         required: true
@@ -58,7 +58,7 @@ argument_specs:
       app_secret_key_previous:
         type: str
         default: ""
-        description: Another key whose signatures are accepted as well, while app_secret_key is rotated; empty for none.
+        description: Second key whose signatures are accepted while app_secret_key is rotated; otherwise empty.
       app_api_tokens:
         type: list
         elements: dict
@@ -68,19 +68,19 @@ argument_specs:
           name: {type: str, required: true, description: "Name of the client, for limits and the audit log."}
           role: {type: str, required: true, choices: [read, write, admin], description: What the token may do.}
           sha256: {type: str, required: true, description: "SHA-256 of the token, in hexadecimal."}
-          rate_limit: {type: str, description: "Limit of this token in place of app_rate_limits, or `unlimited`."}
+          rate_limit: {type: str, description: Overrides app_rate_limits for this token; may be `unlimited`.}
       app_network_timeout_seconds:
         type: float
         default: 1.0
-        description: Deadline of a request towards the nodes; several times the slowest round trip between zones.
+        description: Deadline for requests to the nodes. Use several times the slowest round trip between zones.
       app_max_staleness_ms:
         type: int
         default: 5000
-        description: Replication lag above which an AP answer says stale.
+        description: Replication lag above which an AP response is marked stale.
       app_outbox_max_bytes:
         type: int
         default: 268435456
-        description: Most memory that AP writes take on a node while another zone is away; at most a quarter of the node's maxmemory.
+        description: Maximum memory per node for AP writes queued for an unavailable zone. At most a quarter of the node's maxmemory.
       app_max_value_bytes:
         type: int
         default: 1048576
@@ -93,23 +93,23 @@ argument_specs:
         type: str
         default: INFO
         choices: [DEBUG, INFO, WARNING, ERROR]
-        description: Least severity of the operational log. The audit log is always on.
+        description: Minimum level of the operational log. The audit log is always on.
       app_rate_limits:
         type: str
         default: 1000 per hour;100 per minute
-        description: Limits of each client without a limit of its own.
+        description: Default rate limits per client.
       app_drain_seconds:
         type: int
         default: 5
-        description: How long a stopping instance goes on serving after it has said that it is not ready.
+        description: How long a stopping instance keeps serving after it starts failing its readiness check.
       app_circuit_breaker_threshold:
         type: int
         default: 5
-        description: Failed calls to a node that open its breaker, if they are half of all in the window.
+        description: Failed calls that open a node's circuit breaker, provided they are at least half of the calls in the window.
       app_circuit_breaker_window_seconds:
         type: int
         default: 10
-        description: The breaker's window.
+        description: Window over which the circuit breaker counts failures.
       app_audit_pseudonymise:
         type: bool
         default: true
@@ -117,10 +117,10 @@ argument_specs:
       app_monitors:
         type: dict
         default: {}
-        description: Whom `holdfast health` asks for alerts, besides the nodes; empty for nobody.
+        description: Prometheus servers that `holdfast health` queries for alerts; empty for none.
         options:
           addresses: {type: list, elements: str, description: "Each Prometheus, as https://host:port."}
-          username: {type: str, description: A name that may read and change nothing.}
+          username: {type: str, description: A read-only user.}
           password: {type: str, description: Its password.}
       app_playbook_command:
         type: str
@@ -138,7 +138,7 @@ argument_specs:
         type: list
         elements: str
         default: []
-        description: Of main, ready, drain and start. Which of the zone's containers; empty for all.
+        description: For main, ready, drain and start. The containers to act on; empty for all.
   preflight: *main
   bootstrap: *main
   join: *main

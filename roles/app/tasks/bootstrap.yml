@@ -1,10 +1,10 @@
 # Gives the nodes of a new region their identity, once. A blank node beside others becomes one that does not vote.
 # The other hosts get the image in their turn: writing it holds up a node's disk, which must not happen to a majority at once.
-- name: Choose the first host of the region that is here
+- name: Choose the region's first available host
   ansible.builtin.set_fact:
     __app_bootstraps: "{{ inventory_hostname == app_nodes | map(attribute='host') | select('in', ansible_play_hosts) | first }}"
 
-- name: Have that host do it
+- name: Bootstrap from that host
   when: __app_bootstraps
   block:
     - name: Install the image
@@ -13,7 +13,7 @@
     - name: Write the service's configuration
       ansible.builtin.import_tasks: configure.yml
 
-    - name: Give new nodes their identity
+    - name: Assign identities to new nodes
       ansible.builtin.command:
         cmd: docker compose run --rm --no-deps --no-TTY --entrypoint holdfast app_cp_1 bootstrap
         chdir: /opt/holdfast

@@ -1,4 +1,4 @@
-- name: Create the directory of the secrets
+- name: Create the secrets directory
   ansible.builtin.file:
     path: /etc/holdfast/app/secrets
     state: directory
@@ -19,7 +19,7 @@
   diff: false
   no_log: true
 
-- name: Remove what is not given any more
+- name: Remove secrets that are no longer set
   ansible.builtin.file:
     path: "/etc/holdfast/app/secrets/{{ item.name }}"
     state: absent
@@ -27,7 +27,7 @@
   loop_control:
     label: "{{ item.name }}"
 
-- name: Write the command `holdfast` for whoever is on the host
+- name: Install the `holdfast` command
   ansible.builtin.copy:
     src: holdfast
     dest: /usr/local/sbin/holdfast

@@ -1,48 +1,47 @@
-- name: Assert that the zone's own nodes are the region's
+- name: Assert that the zone's nodes belong to the region
   ansible.builtin.assert:
     that:
       - app_local_nodes | length > 0
       - app_local_nodes | difference(app_nodes | map(attribute='name')) | length == 0
     fail_msg: >-
-      app_local_nodes is '{{ app_local_nodes | join(', ') }}'. Name one or more of the region's nodes
-      ({{ app_nodes | map(attribute='name') | join(', ') }}): those of this host.
+      app_local_nodes is '{{ app_local_nodes | join(', ') }}'. It must list this host's nodes, one or more of {{ app_nodes | map(attribute='name') | join(', ')
+      }}.
     quiet: true
 
-- name: Assert that the other region is another one and has the same nodes
+- name: Assert that both regions have the same node names on different hosts
   ansible.builtin.assert:
     that:
       - app_peer_nodes | map(attribute='name') | sort == app_nodes | map(attribute='name') | sort
       - app_peer_nodes | map(attribute='address') | intersect(app_nodes | map(attribute='address')) | length == 0
     fail_msg: >-
-      app_peer_nodes has {{ app_peer_nodes | map(attribute='name') | sort | join(', ') }},
-      app_nodes {{ app_nodes | map(attribute='name') | sort | join(', ') }}. Each node of a region needs its namesake in the other one, on another
-      host. Correct regions in the inventory.
+      app_peer_nodes has {{ app_peer_nodes | map(attribute='name') | sort | join(', ') }} and app_nodes has {{ app_nodes | map(attribute='name') | sort |
+      join(', ') }}. Each node needs a same-named node in the other region, on a different host. Fix `regions` in the inventory.
     quiet: true
   when: app_peer_nodes | length > 0
 
 - name: Assert that the region has an odd number of nodes, three or more
   ansible.builtin.assert:
     that: app_nodes | length >= 3 and app_nodes | length is not divisibleby 2
-    fail_msg: "The region has {{ app_nodes | length }} nodes. Name 3, 5 or 7: fewer survive no loss, an even number survives no more than one less."
+    fail_msg: "The region has {{ app_nodes | length }} nodes. Use 3, 5 or 7: fewer than 3 tolerate no failure, and an even number adds no fault tolerance."
     quiet: true
 
-- name: Assert that region and zone are names
+- name: Validate the region and zone names
   ansible.builtin.assert:
     that: app_region is string and (app_zone is string or app_zone is number) and app_zone is not boolean
     fail_msg: >-
-      The region is {{ app_region }} and the zone {{ app_zone }}: YAML makes something else than a name of yes, no, on, off and null, and a number of 1.
-      Put the region's name, and a zone's that is one of those words, in quotes wherever the inventory has it.
+      The region ({{ app_region }}) or zone ({{ app_zone }}) is not a string. YAML reads yes, no, on, off and null as other types, and 1 as a number. Put the
+      name in quotes wherever it appears in the inventory.
     quiet: true
 
-- name: Assert that the limits of a container are such
+- name: Validate the container resource limits
   ansible.builtin.assert:
     that:
       - app_cpus | string is match('^[0-9]+([.][0-9]+)?$')
       - app_memory_limit | string is match('(?i)^[0-9]+([.][0-9]+)? ?([kmgt]i?)?b?$')
-    fail_msg: "app_cpus is {{ app_cpus }} and app_memory_limit {{ app_memory_limit }}. Write cores as 1.5 and memory as 256M or 1G."
+    fail_msg: app_cpus is {{ app_cpus }} and app_memory_limit is {{ app_memory_limit }}. Use a number of cores such as 1.5 and a size such as 256M or 1G.
     quiet: true
 
-- name: Read what the service would refuse at its start
+- name: Validate the settings with the service's own code
   ansible.builtin.command:
     argv: [env, "PYTHONPATH={{ role_path }}/../../app/src", "{{ ansible_playbook_python }}", "{{ role_path }}/files/refused.py"]
     stdin: "{{ {'settings': __app_settings | from_yaml, 'tokens': app_api_tokens} | to_json }}"
@@ -54,13 +53,13 @@
   delegate_to: localhost
   become: false
 
-- name: Assert that the service takes its settings
+- name: Assert that the service accepts its settings
   ansible.builtin.assert:
     that: __app_refused.stdout == ''
     fail_msg: "{{ __app_refused.stdout }}."
     quiet: true
 
-- name: Assert that no run went back from these settings
+- name: Assert that these settings were not rolled back
   ansible.builtin.include_role: {name: versions, tasks_from: agreed}
   when: versions_known | default([]) | selectattr('left', 'defined') | length > 0
 
@@ -71,11 +70,11 @@
       - app_redis_password | length >= 32
       - "[app_secret_key, app_secret_key_previous, app_redis_password] | select('match', '^(<.*>|x+[0-9!]*)$') | length == 0"
     fail_msg: >-
-      app_secret_key and app_redis_password need 32 characters or more, and no <...> or xxx of a form that was not filled in. Set vault_app_secret_key and
-      vault_redis_node_service_password.
+      app_secret_key and app_redis_password need 32 characters or more and must not be placeholders such as <...> or xxx. Set vault_app_secret_key and
+      vault_redis_node_service_password in the inventory's vault.
     quiet: true
 
-- name: Assert that the other key of a rotation is strong and another one
+- name: Assert that the previous secret key is strong and distinct
   ansible.builtin.assert:
     that: app_secret_key_previous == '' or (app_secret_key_previous | length >= 32 and app_secret_key_previous != app_secret_key)
     fail_msg: app_secret_key_previous needs 32 characters or more and must differ from app_secret_key; leave it empty when no rotation is under way.

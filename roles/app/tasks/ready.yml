@@ -1,6 +1,6 @@
 # A container may be healthy while its instance refuses clients, and the edge passes over it: so each is asked itself.
 # Where the region stands by, that is right.
-- name: Read whether each instance is ready, until it is
+- name: Wait for each instance to be ready
   ansible.builtin.command:
     argv:
       - docker
@@ -20,13 +20,13 @@
 - name: Assert that each instance is ready
   ansible.builtin.assert:
     that: __app_silent | length == 0
-    fail_msg: "On {{ inventory_hostname }} {{ __app_silent | join('; ') }}."
+    fail_msg: "Readiness check failed on {{ inventory_hostname }}: {{ __app_silent | join('; ') }}."
     quiet: true
   vars:
     __app_silent: >-
       {%- set silent = [] -%}
       {%- for one in __app_ready.results if one.stdout | default('') is not search(__app_well) -%}
       {%- set answer = one.stdout_lines | default([]) | last | default('nothing', true) | truncate(200) -%}
-      {%- set _ = silent.append(one.item ~ ' runs and is not ready, it answers: ' ~ answer) -%}
+      {%- set _ = silent.append(one.item ~ ' is running but not ready and returned: ' ~ answer) -%}
       {%- endfor -%}
       {{ silent }}

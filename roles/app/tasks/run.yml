@@ -1,4 +1,4 @@
-- name: Find out which containers would be started or replaced
+- name: Check which containers need to be started or recreated
   community.docker.docker_compose_v2:
     project_src: /opt/holdfast
     check_files_existing: false
@@ -10,14 +10,14 @@
   changed_when: __app_plan is changed and ansible_check_mode
   when: not ansible_check_mode or app_image != ''
 
-- name: Have nothing of an interrupted run in the way
+- name: Clean up after an interrupted run
   ansible.builtin.include_role: {name: docker_engine, tasks_from: settled}
   when: __app_plan.actions | default([]) | length > 0 and not ansible_check_mode
 
-- name: Start what is new
+- name: Roll out the changed containers
   when: __app_plan.actions | default([]) | length > 0 and not ansible_check_mode
   block:
-    - name: Start one container of each face at a time, healthy before the next
+    - name: Start one container per mode at a time and wait until it is healthy
       community.docker.docker_compose_v2:
         project_src: /opt/holdfast
         check_files_existing: false
@@ -32,7 +32,7 @@
         label: "{{ item | join(', ') }}"
 
   rescue:
-    - name: Read what the containers said last that did not start
+    - name: Read the last log line of each unhealthy container
       ansible.builtin.shell:
         executable: /bin/bash
         cmd: >-
@@ -41,14 +41,14 @@
       register: __app_said
       changed_when: false
 
-    - name: Assert that every container has started
+    - name: Report the containers that failed to start
       ansible.builtin.fail:
         msg: >-
-          On {{ inventory_hostname }} the service does not start. {{ __app_said.stdout_lines | join('. ') or ansible_failed_result.msg | default('') }}.
-          The other instances go on. `docker logs` of the container has more.
+          The service failed to start on {{ inventory_hostname }}. {{ __app_said.stdout_lines | join('. ') or ansible_failed_result.msg | default('') }}.
+          The other instances keep running. See `docker logs CONTAINER` on the host.
 
-# Fewer replicas than before. Each is passed over by the edge before it stops, as when it is replaced.
-- name: Read which replicas are there
+# After app_replicas is lowered. Each surplus instance drains before it stops.
+- name: List the app containers
   ansible.builtin.command: >-
     docker ps --all --format {% raw %}{{.Names}}{% endraw %} --filter label=com.docker.compose.project=holdfast
     --filter label=com.docker.compose.oneoff=False --filter name=^app_
@@ -56,13 +56,13 @@
   changed_when: false
   when: not ansible_check_mode
 
-- name: Stop the replicas that are too many
+- name: Stop surplus instances
   ansible.builtin.command:
     argv: "{{ ['docker', 'stop'] + __app_surplus }}"
   changed_when: true
   when: not ansible_check_mode and __app_surplus | length > 0
 
-- name: Remove them
+- name: Remove surplus instances
   ansible.builtin.command:
     argv: "{{ ['docker', 'rm'] + __app_surplus }}"
   changed_when: true

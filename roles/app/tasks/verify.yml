@@ -1,11 +1,11 @@
 # What runs is what was meant, is healthy, has logged no error since it was started, and counts the requests that it answers.
-- name: Read how the containers are
+- name: Read the containers' versions and status
   ansible.builtin.command: docker ps --all --filter name=^app_ --format {% raw %}'{{.Names}} {{.Label "io.holdfast.version"}} {{.Status}}'{% endraw %}
   register: __app_containers
   changed_when: false
   check_mode: false
 
-- name: Read what they have logged as an error
+- name: Search the containers' logs for errors
   ansible.builtin.shell:
     executable: /bin/bash
     cmd: >-
@@ -16,7 +16,7 @@
   changed_when: false
   check_mode: false
 
-- name: Read what each instance counts
+- name: Read each instance's metrics
   ansible.builtin.command:
     argv:
       - docker
@@ -30,10 +30,10 @@
   changed_when: false
   check_mode: false
 
-- name: Assert that all is as it should be
+- name: Assert that the instances are healthy and on the expected version
   ansible.builtin.assert:
     that: __app_faults | length == 0
-    fail_msg: "On {{ inventory_hostname }} {{ __app_faults | join('; ') }}."
+    fail_msg: "Verification failed on {{ inventory_hostname }}: {{ __app_faults | join('; ') }}."
     quiet: true
   vars:
     __app_faults: >-
@@ -41,10 +41,10 @@
       {%- for name in __app_services -%}
       {%- set seen = __app_containers.stdout_lines | select('match', name ~ ' ') | first | default('') -%}
       {%- if seen is not match(name ~ ' ' ~ __app_version.wanted.version ~ ' Up .*[(]healthy[)]') -%}
-      {%- set _ = faults.append(name ~ ' is no healthy container of ' ~ __app_version.wanted.version ~ ': ' ~ (seen or 'it is not there')) -%}
+      {%- set _ = faults.append(name ~ ' is not a healthy container of version ' ~ __app_version.wanted.version ~ ': ' ~ (seen or 'not found')) -%}
       {%- endif -%}
       {%- endfor -%}
-      {%- for line in __app_errors.stdout_lines -%}{%- set _ = faults.append('an error is logged by ' ~ line) -%}{%- endfor -%}
+      {%- for line in __app_errors.stdout_lines -%}{%- set _ = faults.append('error logged by ' ~ line) -%}{%- endfor -%}
       {%- for one in __app_counted.results if one.stdout is not search('app_requests_total[{]') -%}
       {%- set _ = faults.append(one.item ~ ' has no metric app_requests_total') -%}
       {%- endfor -%}

@@ -1,11 +1,11 @@
 # Gives the fact __app_version: {given, wanted}, which version this host was given, and which one its variables come to. Changes nothing.
-- name: Read what the host was given
+- name: Read the deployed Compose file
   ansible.builtin.command: cat /opt/holdfast/app.yaml
   register: __app_given
   changed_when: false
   failed_when: __app_given.rc not in [0, 1]  # 1: nothing yet
   check_mode: false
 
-- name: Record which version that is, and which one it is to have
+- name: Record the deployed and the desired version
   ansible.builtin.set_fact:
     __app_version: "{{ {'given': __app_given.stdout | app_version, 'wanted': lookup('ansible.builtin.template', 'app.yaml.j2') | app_version} }}"

@@ -121,5 +121,5 @@ def test_the_container_that_can_do_it(tmp_path, running, words, asked):
 
 def test_backups_of_no_node_are_refused_with_those_there_are(tmp_path):
     code, said = ask(tmp_path, ALL, "backup", "list")
-    assert code == 2 and said.endswith("--store: db_g1 db_g2")
-    assert ask(tmp_path, ["app_cp_1"], "backup", "list")[1].endswith("there is none")
+    assert code == 2 and said.endswith(": db_g1 db_g2")
+    assert ask(tmp_path, ["app_cp_1"], "backup", "list")[1].endswith(": none")
