@@ -156,8 +156,8 @@ def test_what_is_something_else_is_called_by_its_name(held, tmp_path, text, half
 
 # Each task that hands a certificate on: its role, file and name, and the variable that names the user's file.
 HANDED_ON = [
-    ("edge", "given_certificate", "Write the given certificate", "edge_certificate_file"),
-    ("edge", "given_certificate", "Write the given certificate's key", "edge_key_file"),
+    ("edge", "given_certificate", "Write the custom certificate", "edge_certificate_file"),
+    ("edge", "given_certificate", "Write the custom certificate's key", "edge_key_file"),
     ("baseline", "configure", "Write the extra CA certificates", "baseline_extra_ca_certificates"),
     ("images", "build", "Write the extra CA certificates for the build", "images_extra_ca_certificates"),
     ("docker_engine", "configure", "Write the registry's CA certificate", "docker_engine_registry_ca_file"),

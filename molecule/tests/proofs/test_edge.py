@@ -20,7 +20,7 @@ def test_an_edge_is_replaced_and_nobody_is_refused(lab):
         assert play("playbooks/site.yml", "--tags", "edge").returncode == 0
 
 
-@pytest.mark.parametrize("cause", ["Docker does not start the new edge", "The new edge does not get healthy"])
+@pytest.mark.parametrize("cause", ["Docker failed to start", "failed its health check"])
 def test_one_that_does_not_start_leaves_the_old_one_alone(lab, cause):
     """With less memory than it reserves, and with an image that is no edge."""
     host, client, url = lab.host("lab-a1"), lab.client(), f"{lab.edges[0]['cp']}/read/nothing"
@@ -30,7 +30,7 @@ def test_one_that_does_not_start_leaves_the_old_one_alone(lab, cause):
     try:
         for _ in range(2):  # the second run finds the Compose file written, as after one that was killed
             done = play(*ONE_EDGE, variables=wrong)
-            assert done.returncode != 0 and cause in done.stdout and "The old one goes on" in done.stdout, done.stdout[-4000:]
+            assert done.returncode != 0 and cause in done.stdout and "still running" in done.stdout, done.stdout[-4000:]
             assert client.get(url, timeout=5).status_code == 404
         assert host.check_output("docker ps -aq --filter name=edge_stand_in") == "", "it is removed"
     finally:

@@ -116,7 +116,7 @@ def test_a_wrong_one_is_refused_before_anything_changes(lab, tmp_path):
     held.write("key", pem(Authority("x").key))
     before = lab.host(zone).check_output("sha256sum /etc/holdfast/edge/haproxy.cfg")
     done = play("playbooks/site.yml", "--limit", zone, variables=held.variables)
-    assert done.returncode == 2 and "is the key of another certificate" in done.stdout, done.stdout[-3000:]
+    assert done.returncode == 2 and "does not match edge_certificate_file" in done.stdout, done.stdout[-3000:]
     assert "changed=0" in done.stdout.split("PLAY RECAP")[1]
     assert lab.host(zone).check_output("sha256sum /etc/holdfast/edge/haproxy.cfg") == before
 
@@ -136,6 +136,6 @@ def test_a_ca_that_the_hosts_do_not_trust_is_refused_before_anything_changes(lab
     }
     before = lab.host(zone).check_output("sha256sum /etc/holdfast/tls/*/*")
     done = play("playbooks/site.yml", "--limit", zone, variables=variables)
-    assert done.returncode == 2 and f"{zone} trusts another CA than pki_ca_file" in done.stdout, done.stdout[-3000:]
+    assert done.returncode == 2 and f"{zone} trusts a different CA" in done.stdout, done.stdout[-3000:]
     assert "changed=0" in done.stdout.split("PLAY RECAP")[1] and not list(tmp_path.glob("certificates"))
     assert lab.host(zone).check_output("sha256sum /etc/holdfast/tls/*/*") == before

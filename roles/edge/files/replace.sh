@@ -14,7 +14,7 @@ remove_stand_in() {
 }
 
 give_up() {
-    echo "$1 The old one goes on. Correct the edge's variables, and run the same command again." >&2
+    echo "$1 The old edge is still running. Fix the edge's variables and rerun the command." >&2
     exit 1
 }
 
@@ -27,7 +27,7 @@ trap remove_stand_in EXIT
 
 # Ports on the loopback address: Docker then lets connections to them through to the container.
 docker compose run --detach --no-deps --name "$stand_in" --publish 127.0.0.1::5001 --publish 127.0.0.1::5002 edge > /dev/null ||
-    give_up "Docker does not start the new edge."
+    give_up "Docker failed to start the new edge."
 for _ in {1..60}; do
     read -r health address < <(docker inspect --format '{{.State.Health.Status}} {{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}' "$stand_in")
     [ "$health" != healthy ] || break
@@ -35,7 +35,7 @@ for _ in {1..60}; do
 done
 if [ "$health" != healthy ]; then
     docker logs --tail 5 "$stand_in" >&2
-    give_up "The new edge does not get healthy: $health."
+    give_up "The new edge failed its health check: $health."
 fi
 
 # New connections only, and before Docker's own translation (priority -100).

@@ -1,11 +1,11 @@
 argument_specs:
   main: &main
-    short_description: The HAProxy of a zone - TLS, health checks, session affinity, and the other zones as fallback
+    short_description: Run a zone's HAProxy load balancer, with TLS, health checks, session affinity and fallback to other zones
     options:
       edge_image:
         type: str
         required: true
-        description: Image by digest, as playbooks/images.yml recorded it.
+        description: Image reference with digest, as recorded by playbooks/images.yml.
       edge_zone:
         type: str
         required: true
@@ -13,15 +13,15 @@ argument_specs:
       edge_bind_address:
         type: str
         default: 127.0.0.1
-        description: Address of the host on which both faces are published.
+        description: Host address on which the CP and AP ports are published.
       edge_cp_port:
         type: int
         default: 5001
-        description: TCP port of the CP face.
+        description: TCP port for CP mode.
       edge_ap_port:
         type: int
         default: 5002
-        description: TCP port of the AP face.
+        description: TCP port for AP mode.
       edge_replicas:
         type: int
         default: 2
@@ -39,31 +39,30 @@ argument_specs:
         type: path
         default: ""
         description: >-
-          PEM file on the control machine with a given certificate for clients and its intermediates; empty for the private CA's. Edges
-          among themselves always use the private CA's.
+          PEM file on the control machine with your own client-facing certificate and its intermediates; empty to use the private CA. Edge-to-edge traffic
+          always uses the private CA.
       edge_key_file:
         type: path
         default: ""
         description: >-
-          PEM file on the control machine with the given certificate's key, without a passphrase. May be the same file, and encrypted with
-          ansible-vault.
+          PEM file on the control machine with that certificate's key, without a passphrase. May be the same file, and may be encrypted with ansible-vault.
       edge_trust_file:
         type: path
         default: ""
-        description: PEM file on the control machine with the roots that clients trust, against which the given certificate is checked.
+        description: PEM file on the control machine with the root CAs that clients trust. Your certificate is verified against it.
       edge_server_names:
         type: list
         elements: str
         default: []
-        description: Names by which clients reach the service; the given certificate must have all of them.
+        description: Host names that clients use. Your certificate must cover all of them.
       edge_maxconn:
         type: int
         default: 4000
-        description: Connections the edge accepts at a time.
+        description: Maximum concurrent connections.
       edge_server_timeout_seconds:
         type: int
         default: 15
-        description: How long the edge waits for an answer of the service.
+        description: Timeout for a response from the service.
       edge_cpus:
         type: str
         default: "1.0"

@@ -1,4 +1,4 @@
-- name: Create the directory of the configuration
+- name: Create the configuration directory
   ansible.builtin.file:
     path: /etc/holdfast/edge/tls
     state: directory
@@ -15,17 +15,17 @@
     mode: "0644"
   when: not ansible_check_mode or edge_image != ''
 
-- name: Read the checksums of the certificate and of what the edge trusts
+- name: Checksum the certificate and CA bundle
   ansible.builtin.command: sha256sum /etc/holdfast/tls/edge/tls.crt /etc/holdfast/tls/edge/ca.pem
   register: __edge_certificate
   changed_when: false
   failed_when: __edge_certificate.rc not in [0, 1]
   check_mode: false
 
-- name: Write the given certificate and its key
+- name: Install the custom certificate and key
   ansible.builtin.import_tasks: given_certificate.yml
 
-- name: Write HAProxy's configuration after HAProxy has checked it
+- name: Validate and write HAProxy's configuration
   ansible.builtin.template:
     src: haproxy.cfg.j2
     dest: /etc/holdfast/edge/haproxy.cfg

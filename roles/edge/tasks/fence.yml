@@ -1,11 +1,11 @@
 # Nobody gets in any more, and who is in is cut off; it stays so across a reboot, until unfence.
-- name: Stop the edge, which cuts its connections
+- name: Stop the edge and drop its connections
   ansible.builtin.command:
     cmd: timeout 20 docker compose stop --timeout 0 edge
     chdir: /opt/holdfast
   changed_when: true
 
-- name: Verify that nothing listens
+- name: Verify that the edge's ports are closed
   ansible.builtin.wait_for:
     host: "{{ edge_bind_address }}"
     port: "{{ item }}"

@@ -1,6 +1,6 @@
 # Clients get the given certificate. The other edges ask for this host's name and get the private CA's, which they trust.
 # Only the certificates of its file land where others may read, whatever else is in it.
-- name: Create the directory of the given certificate
+- name: Create the custom certificate's directory
   ansible.builtin.file:
     path: /etc/holdfast/edge/given
     state: directory
@@ -9,7 +9,7 @@
     mode: "0755"
   when: edge_certificate_file != ''
 
-- name: Write the given certificate
+- name: Write the custom certificate
   ansible.builtin.copy:
     content: "{{ __edge_given_certificates }}"
     dest: /etc/holdfast/edge/given/tls.crt
@@ -19,7 +19,7 @@
   when: edge_certificate_file != ''
   notify: Reload the edge
 
-- name: Write the given certificate's key
+- name: Write the custom certificate's key
   ansible.builtin.copy:
     content: "{{ lookup('given_pem', edge_key_file, want='key', beside=edge_certificate_file) }}"
     dest: /etc/holdfast/edge/given/tls.key
@@ -31,7 +31,7 @@
   when: edge_certificate_file != ''
   notify: Reload the edge
 
-- name: Write which certificate who gets
+- name: Write the SNI certificate list
   ansible.builtin.template:
     src: certificates.list.j2
     dest: /etc/holdfast/edge/certificates.list
@@ -41,7 +41,7 @@
   when: edge_certificate_file != ''
   notify: Reload the edge
 
-- name: Remove a given certificate that is given no more
+- name: Remove a custom certificate that is no longer configured
   ansible.builtin.file:
     path: "/etc/holdfast/edge/{{ item }}"
     state: absent

@@ -1,5 +1,5 @@
 # On the control machine, where the files are: what clients would refuse is refused here, before anything changes.
-- name: Assert that what belongs to a given certificate is given
+- name: Assert that the key, trust file and server names are set
   ansible.builtin.assert:
     that: edge_key_file != '' and edge_trust_file != '' and edge_server_names | length > 0
     fail_msg: >-
@@ -7,7 +7,7 @@
       /etc/ssl/certs/ca-certificates.crt) and edge_server_names (the names clients use).
     quiet: true
 
-- name: Assert that the files hold what they are named for
+- name: Assert that the PEM files have the expected contents
   ansible.builtin.assert:
     that: __edge_fault == ''
     fail_msg: "{{ item.name }} names {{ item.path }}, which {{ __edge_fault }}."
@@ -21,15 +21,15 @@
   vars:
     __edge_fault: "{{ lookup('given_pem', item.path, want='faults', beside=item.half) }}"
 
-- name: Assert that clients do not use the name by which the other edges know this one
+- name: Assert that the inventory name is not a server name
   ansible.builtin.assert:
     that: inventory_hostname not in edge_server_names
     fail_msg: >-
-      edge_server_names holds {{ inventory_hostname }}: under that name the other edges and the checks get the private CA's certificate. Take
-      it out, and give clients another name.
+      edge_server_names contains {{ inventory_hostname }}, which is reserved: other edges and health checks use that name to get the private CA's certificate.
+      Remove it and give clients a different name.
     quiet: true
 
-- name: Read the given certificate
+- name: Read the custom certificate
   community.crypto.x509_certificate_info:
     content: "{{ lookup('given_pem', edge_certificate_file, want='leaf', beside=edge_key_file) }}"
     valid_at: {now: "+0s", soon: "+{{ __edge_least_days }}d"}
@@ -37,7 +37,7 @@
   delegate_to: localhost
   become: false
 
-- name: Read the given certificate's key
+- name: Read the custom certificate's key
   community.crypto.openssl_privatekey_info:
     content: "{{ lookup('given_pem', edge_key_file, want='key', beside=edge_certificate_file) }}"
   register: __edge_given_key
@@ -45,33 +45,33 @@
   delegate_to: localhost
   become: false
 
-- name: Assert that the key is the given certificate's
+- name: Assert that the key matches the certificate
   ansible.builtin.assert:
     that: __edge_given_key.public_key_fingerprints.sha256 == __edge_given.public_key_fingerprints.sha256
     fail_msg: >-
-      edge_key_file ({{ edge_key_file }}) is the key of another certificate. Name the key with which the certificate in edge_certificate_file
-      ({{ edge_certificate_file }}) was requested.
+      edge_key_file ({{ edge_key_file }}) does not match edge_certificate_file ({{ edge_certificate_file }}). Use the key that the certificate was requested
+      with.
     quiet: true
 
-- name: Assert that the given certificate is strong
+- name: Assert that the certificate's key is strong
   ansible.builtin.assert:
     that: __edge_given.public_key_type in ['ECC', 'Ed25519', 'Ed448'] or __edge_given.public_key_data.size | default(0) >= 2048
     fail_msg: >-
       edge_certificate_file has a key of type {{ __edge_given.public_key_type }} and {{ __edge_given.public_key_data.size | default('unknown') }} bits,
-      which clients refuse. Request a certificate with an ECDSA key, or RSA of 2048 bits or more.
+      which clients reject. Request a certificate with an ECDSA key, or RSA of 2048 bits or more.
     quiet: true
 
-- name: Assert that the given certificate is in time
+- name: Check the certificate's validity period
   ansible.builtin.assert:
     that: not __edge_given.expired and __edge_given.valid_at.now and __edge_given.valid_at.soon
     fail_msg: >-
-      edge_certificate_file ({{ edge_certificate_file }}) {{ 'has ended' if __edge_given.expired else 'has not begun' if not __edge_given.valid_at.now
-      else 'ends within ' ~ __edge_least_days ~ ' days' }} (valid from {{ __edge_given.not_before }} to {{ __edge_given.not_after }}, UTC).
-      {{ 'Renew it' if __edge_given.expired or __edge_given.valid_at.now else 'Wait for that day, or look at the clock of the control machine' }},
-      then run this again.
+      edge_certificate_file ({{ edge_certificate_file }}) {{ 'has expired' if __edge_given.expired else 'is not yet valid' if not __edge_given.valid_at.now
+      else 'expires within ' ~ __edge_least_days ~ ' days' }} (valid from {{ __edge_given.not_before }} to {{ __edge_given.not_after }}, UTC).
+      {{ 'Renew it' if __edge_given.expired or __edge_given.valid_at.now else 'Wait until then or fix the clock of the control machine' }},
+      then rerun this command.
     quiet: true
 
-- name: Assert that the given certificate is a server's
+- name: Assert that the certificate is a server certificate
   ansible.builtin.assert:
     that:
       - "'CA:TRUE' not in __edge_given.basic_constraints | default([], true)"
@@ -80,21 +80,21 @@
         __edge_given.extended_key_usage | intersect(['TLS Web Server Authentication', 'Any Extended Key Usage']) | length > 0
     fail_msg: >-
       edge_certificate_file ({{ edge_certificate_file }}) is
-      {{ "a CA's own certificate" if 'CA:TRUE' in __edge_given.basic_constraints | default([], true)
-      else 'for ' ~ __edge_given.extended_key_usage | join(', ') ~ ' only' }}, which clients refuse from a server. Request a certificate for a server:
+      {{ "a CA certificate" if 'CA:TRUE' in __edge_given.basic_constraints | default([], true)
+      else 'for ' ~ __edge_given.extended_key_usage | join(', ') ~ ' only' }}, which clients reject from a server. Request a server certificate:
       basicConstraints CA:FALSE, extendedKeyUsage serverAuth.
     quiet: true
 
-- name: Assert that the given certificate has names that clients look at
+- name: Assert that the certificate has a subject alternative name
   ansible.builtin.assert:
     that: __edge_given.subject_alt_name | default([], true) | length > 0
     fail_msg: >-
       edge_certificate_file ({{ edge_certificate_file }}) has a common name ({{ __edge_given.subject.commonName | default('none') }}) but no subject
-      alternative name, and clients look at nothing else. Request a certificate with
+      alternative name, which clients require. Request a certificate with
       subjectAltName={{ edge_server_names | map('regex_replace', '^', 'DNS:') | join(',') }}.
     quiet: true
 
-- name: Read whether the given certificate has each name
+- name: Match the certificate against each server name
   ansible.builtin.command:
     argv: [openssl, x509, -noout, "{{ '-checkip' if item is match('[0-9.]+$|.*:') else '-checkhost' }}", "{{ item }}"]
     stdin: "{{ lookup('given_pem', edge_certificate_file, want='leaf', beside=edge_key_file) }}"
@@ -106,7 +106,7 @@
   delegate_to: localhost
   become: false
 
-- name: Assert that the given certificate has each name
+- name: Assert that the certificate covers each server name
   ansible.builtin.assert:
     that: "'does match' in item.stdout"
     fail_msg: >-
@@ -117,7 +117,7 @@
   loop_control:
     label: "{{ item.item }}"
 
-- name: Read whether clients would trust the given certificate, now and as long as it must last
+- name: Verify the certificate chain, now and at the minimum lifetime
   ansible.builtin.shell:
     cmd: >-
       openssl verify -x509_strict -auth_level 2 -purpose sslserver -attime {{ now().timestamp() | int + item * 86400 }}
@@ -134,13 +134,13 @@
   delegate_to: localhost
   become: false
 
-- name: Assert that clients would trust the given certificate
+- name: Assert that the certificate chains to a trusted root
   ansible.builtin.assert:
     that: item.rc == 0
     fail_msg: >-
-      edge_certificate_file ({{ edge_certificate_file }}) does not lead to a root of edge_trust_file ({{ edge_trust_file }}):
+      edge_certificate_file ({{ edge_certificate_file }}) does not chain to a root in edge_trust_file ({{ edge_trust_file }}):
       {{ item.stderr_lines | select('search', '^error [0-9]') | join('; ') }}. Append the intermediates to edge_certificate_file;
-      if the certificate is of another CA, name that CA's root.
+      if another CA issued the certificate, put its root in edge_trust_file.
     quiet: true
   loop: "{{ __edge_given_chain.results }}"
   loop_control:

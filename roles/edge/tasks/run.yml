@@ -1,4 +1,4 @@
-- name: Start a new edge without refusing a connection, if the one that runs is of another kind
+- name: Replace an outdated edge without refusing connections
   ansible.builtin.script: replace.sh {{ edge_bind_address }} {{ edge_cp_port | int }} {{ edge_ap_port | int }}
   register: __edge_replaced
   changed_when: "'The edge is replaced' in __edge_replaced.stdout"
