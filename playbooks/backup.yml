@@ -1,39 +1,39 @@
-# Backups, where the inventory says backup_wanted: the operations hosts prune, check and (with rest:) hold the repositories, every node is backed up every
-# few minutes, and every host's audit log is archived. Part of site.yml, which prepares certificates, the server's port and the Redis user for it; alone for a
-# change of the backups themselves.
-#   ansible-playbook playbooks/backup.yml -i inventories/lab
-- name: The operations hosts look after the repositories of backups, where wanted
+# With backup_wanted: backs up every node every few minutes and archives every host's audit log. The operations hosts prune and check the
+# repositories and, with rest:, store them. Part of site.yml, which prepares the certificates, firewall port and Redis user.
+# Run it alone to change only backup settings:
+#   holdfast-deploy backup -i INVENTORY
+- name: Set up the backup repositories
   hosts: operations
   gather_facts: false
   become: true
   tags: [backup]
   tasks:
-    - name: Set up the repositories' keeper
+    - name: Set up repository storage and maintenance
       ansible.builtin.include_role:
         name: backup
         tasks_from: server
         apply: {tags: [backup]}
       when: backup_wanted | bool
 
-- name: Every node is backed up, where wanted
+- name: Set up node backups
   hosts: zones
   gather_facts: false
   become: true
   tags: [backup]
   tasks:
-    - name: Back every node up
+    - name: Schedule each node's backups
       ansible.builtin.include_role:
         name: backup
         apply: {tags: [backup]}
       when: backup_wanted | bool
 
-- name: Every host's audit log is archived, where backups are wanted
+- name: Set up audit log archiving
   hosts: zones:operations
   gather_facts: false
   become: true
   tags: [backup, logs]
   tasks:
-    - name: Archive it here
+    - name: Schedule the audit log archive
       ansible.builtin.include_role:
         name: logs
         tasks_from: archive

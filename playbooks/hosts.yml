@@ -1,4 +1,4 @@
-- name: The private CA exists on the control machine
+- name: Create the private CA
   hosts: zones:operations
   connection: local
   gather_facts: false
@@ -13,7 +13,7 @@
       ansible.builtin.import_role: {name: pki, tasks_from: ca}
       run_once: true
 
-- name: Every host has its settings, its certificates and the Docker Engine
+- name: Configure the hosts, certificates and Docker
   hosts: zones:operations
   gather_facts: false
   become: true
@@ -26,13 +26,13 @@
     - {role: logs, tags: [logs]}
     - {role: audit, tags: [audit]}
 
-- name: Audit logs of all hosts are collected on monitors, where there are any
+- name: Set up audit log collection
   hosts: zones:operations
   gather_facts: false
   become: true
   tags: [logs]
   tasks:
-    - name: Collect them here
+    - name: Install the log collector on monitors
       ansible.builtin.include_role:
         name: logs
         tasks_from: collect

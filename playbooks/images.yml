@@ -1,4 +1,4 @@
-- name: The registry runs and holds the images
+- name: Start the registry and build the images
   hosts: operations
   gather_facts: false
   become: true

@@ -1,15 +1,15 @@
-# What lies on the hosts and belongs to no node any more, with size and age. Removes nothing but what is named, exactly as it is listed:
-#   ansible-playbook playbooks/leftovers.yml -i inventories/lab
-#   ansible-playbook playbooks/leftovers.yml -i inventories/lab -e '{"remove": ["lab-a1 directory /srv/holdfast/redis/db_g1.before-..."]}'
-- name: Every leftover is known, and those that were named are gone
+# Lists leftovers on the hosts that no longer belong to a node, with size and age. Removes only the entries you name, exactly as listed:
+#   holdfast-deploy leftovers -i INVENTORY
+#   holdfast-deploy leftovers -i INVENTORY -e '{"remove": ["lab-a1 directory /srv/holdfast/redis/db_g1.before-..."]}'
+- name: List and remove leftovers
   hosts: zones
   gather_facts: false
   become: true
   any_errors_fatal: true
   tags: always
   tasks:
-    - name: Assert that no runbook is at work
+    - name: Assert that no runbook is running
       ansible.builtin.import_role: {name: evidence, tasks_from: idle}
 
-    - name: List what belongs to no node, and remove what was named
+    - name: List leftovers and remove the named ones
       ansible.builtin.import_role: {name: leftovers}

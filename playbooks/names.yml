@@ -1,25 +1,25 @@
-# The public names. Which region they name is what the name servers hold; only a runbook changes that. A server that was away
-# meanwhile, or is new, takes over what the others hold. With --limit only the servers that are left count.
-- name: It is known what the name servers answer, from the control machine
+# Deploys the name servers. Only a runbook changes which region the DNS records point to; a new or returning server adopts the records of the others. With
+# --limit, only the selected servers are consulted.
+- name: Read the current DNS records
   hosts: name_servers
   gather_facts: false
   become: true
   tags: [dns_failover]
   tasks:
-    - name: Read what each answers
+    - name: Query each name server from the control machine
       ansible.builtin.import_role: {name: dns_failover, tasks_from: observe}
 
-    - name: Ask on the server itself where this machine gets no answer, as behind a jump host
+    - name: Query locally on servers that the control machine cannot reach
       ansible.builtin.include_role: {name: dns_failover, tasks_from: observe_there}
       when: not __dns_failover_observed.answers
 
-    - name: Record what is known
+    - name: Record the answers
       ansible.builtin.set_fact:
         dns_failover_known: "{{ names_answers | selectattr('epoch', 'ge', 0) | list }}"
       vars:
         names_answers: "{{ ansible_play_hosts | map('extract', hostvars, '__dns_failover_observed') | list }}"
 
-- name: Every name server answers for the public names
+- name: Deploy the name servers
   hosts: name_servers
   gather_facts: false
   become: true

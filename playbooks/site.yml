@@ -1,22 +1,22 @@
-# Everything, in boot order. Safe to run at any time: a second run changes nothing.
-#   ansible-playbook playbooks/site.yml -i inventories/lab [--check --diff] [--limit HOST] [--tags ROLE]
-- name: Import the checks that come before any change
+# Deploy everything, in dependency order. Idempotent: a second run changes nothing.
+#   holdfast-deploy site -i INVENTORY [--check --diff] [--limit HOST] [--tags ROLE]
+- name: Run preflight checks
   ansible.builtin.import_playbook: preflight.yml
 
-- name: Import the hosts
+- name: Prepare the hosts
   ansible.builtin.import_playbook: hosts.yml
 
-- name: Import the images
+- name: Build the images
   ansible.builtin.import_playbook: images.yml
 
-- name: Import the zones
+- name: Deploy the zones
   ansible.builtin.import_playbook: zones.yml
 
-- name: Import the public names
+- name: Configure DNS
   ansible.builtin.import_playbook: names.yml
 
-- name: Import the backups, where they are wanted
+- name: Configure backups
   ansible.builtin.import_playbook: backup.yml
 
-- name: Import what monitors read, where there are any
+- name: Configure monitoring
   ansible.builtin.import_playbook: monitoring.yml

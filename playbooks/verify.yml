@@ -1,6 +1,6 @@
-# The pre-deployment checklist: each item is a check of the running system. Changes nothing; exit code 2 when an item fails.
-#   ansible-playbook playbooks/verify.yml -i inventories/lab
-- name: Every host is looked at, from inside and from another host
+# Runs the pre-deployment checklist against the live system. Read-only; exits with 2 if an item fails.
+#   holdfast-deploy verify -i INVENTORY
+- name: Check each host locally and over the network
   hosts: zones:operations
   gather_facts: false
   become: true
@@ -19,17 +19,17 @@
       check_mode: false
       when: inventory_hostname in monitors_there
 
-    - name: Look at what it sees, if it is a monitor
+    - name: Check monitoring
       ansible.builtin.include_role: {name: monitoring, tasks_from: verify}
       when: inventory_hostname in monitors_there
 
-    - name: Look at the host
+    - name: Check the host
       ansible.builtin.import_role: {name: verify}
       vars:
         verify_from: "{{ verify_looked_at[(verify_looked_at.index(inventory_hostname) + 1) % (verify_looked_at | length)] }}"
         verify_more_items: "{{ __monitoring_looks['items'] | default([]) }}"
 
-- name: The checklist has a verdict
+- name: Report the checklist's results
   hosts: localhost
   connection: local
   gather_facts: false
@@ -37,7 +37,7 @@
   vars:
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
   tasks:
-    - name: Report what was found
+    - name: Write the report
       ansible.builtin.import_role: {name: verify, tasks_from: report}
       vars:
         verify_hosts: "{{ (groups.zones + groups.operations) | unique }}"

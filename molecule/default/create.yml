@@ -1,10 +1,10 @@
 ---
-- name: The lab's hosts are there
+- name: Create the lab's hosts
   hosts: localhost
   connection: local
   gather_facts: false
   tasks:
-    - name: Read whether a lab is there already
+    - name: Check whether a lab already exists
       ansible.builtin.command: {argv: ["{{ project }}/bin/lab", status, --json]}
       register: before
       changed_when: false
@@ -14,7 +14,7 @@
       ansible.builtin.command: {argv: ["{{ project }}/bin/lab", create]}
       changed_when: before.rc == 1
 
-    - name: Record that the lab is the tests' own, so that they remove it
+    - name: Mark the lab for removal after the tests
       ansible.builtin.copy:
         content: ""
         dest: "{{ project }}/.lab/made_by_tests"

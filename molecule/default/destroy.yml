@@ -1,5 +1,5 @@
 ---
-- name: A lab that the tests made is gone; one that was there before is kept
+- name: Remove the lab if the tests created it
   hosts: localhost
   connection: local
   gather_facts: false

@@ -1,10 +1,10 @@
 ---
-- name: Check mode works where nothing is installed yet
+- name: Test check mode on empty hosts
   hosts: localhost
   connection: local
   gather_facts: false
   tasks:
-    - name: Run the deployment in check mode on one zone and the operations host, which is every role
+    - name: Run site.yml in check mode on one zone and the operations host
       ansible.builtin.command:
         argv:
           - "{{ ansible_playbook_python | dirname }}/ansible-playbook"

@@ -1,10 +1,10 @@
 ---
-- name: The quick try runs on the operations host
+- name: Run the Compose quick start on the operations host
   hosts: operations
   gather_facts: false
   become: true
   tasks:
-    - name: Install what the README's commands use
+    - name: Install curl for the README's commands
       ansible.builtin.apt:
         name: curl
         install_recommends: false
@@ -15,7 +15,7 @@
         state: directory
         mode: "0755"
 
-    - name: Write what the try needs of the repository
+    - name: Copy the required source files
       ansible.builtin.unarchive:
         src: "{{ lookup('ansible.builtin.pipe', pack) }}"
         dest: /srv/try
@@ -64,7 +64,7 @@
         chdir: /srv/try/app
       changed_when: true
 
-    - name: Start the try
+    - name: Start the containers
       ansible.builtin.command: docker compose up --detach --no-build --wait --wait-timeout 120
       args:
         chdir: /srv/try/app

@@ -9,7 +9,7 @@ from loaded_ansible import playbook
 from runs import ROOT
 
 PLAYS = {play["name"]: play for play in yaml.safe_load((ROOT / "playbooks/zones.yml").read_text())}
-NODES, SERVICE = (PLAYS[name] for name in ("Every serving zone has its node", "Every serving zone answers on both faces"))
+NODES, SERVICE = (PLAYS[name] for name in ("Deploy the Redis nodes", "Deploy the app instances and edges"))
 #: Programs of a host, which say what the test wants.
 DOCKER = """#!/bin/sh
 [ "$GUARD" = "does not run" ] && exit 1

@@ -1,10 +1,10 @@
 # --limit NAME -e verb=isolate|rejoin
-- name: The host is cut off, or back again
+- name: Isolate or rejoin the host
   hosts: zones
   gather_facts: false
   become: true
   tasks:
-    - name: Run the role's verb
+    - name: Run the firewall entry point
       ansible.builtin.include_role:
         name: firewall
         tasks_from: "{{ verb | default('rejoin') }}"

@@ -18,7 +18,7 @@ def test_from_empty_servers_to_a_service(user):
     said = user.types(*SITE)
     assert "no standby" in said and "18 reads ok" in said, said
     for log in (user.kept / "log").iterdir():  # all zones at once, as nothing served
-        assert log.read_text().count("PLAY [Every serving zone answers on both faces]") == 1
+        assert log.read_text().count("PLAY [Deploy the app instances and edges]") == 1
     client = user.client()
     for url in (edge[face] for edge in user.edges for face in ("cp", "ap")):
         written = client.post(f"{url}/write/greeting", data=f"from {url}", timeout=10)
