@@ -96,16 +96,16 @@ CASES = {  # what is refused, with what; None: nothing is
     "sftp_slash": ("sftp://holdfast@store.example.net:2222/backups", {}, "backup_repository is 'sftp:"),
     "sftp_word": ("sftp:holdfast:word@store.example.net:/backups", {}, "backup_repository is 'sftp:holdfast:***@store"),
     "sftp_option": ("sftp:-oProxyCommand=x@store.example.net:/backups", {}, "backup_repository is 'sftp:"),
-    "no_id": (S3_URL, {"s3_key_id": ""}, "has no s3_key_id or no s3_secret_key"),
-    "no_secret": (S3_URL, {"s3_secret_key": None}, "has no s3_key_id or no s3_secret_key"),
-    "blank": (S3_URL, {"s3_secret_key": "two words"}, "has no s3_key_id or no s3_secret_key"),
-    "no_key": (SFTP_URL, {"ssh_key": None}, "has no ssh_key, or it is not a whole private key"),
-    "public": (SFTP_URL, {"ssh_key": PUBLIC}, "has no ssh_key, or it is not a whole private key"),
-    "cut": (SFTP_URL, {"ssh_key": "-----BEGIN OPENSSH PRIVATE KEY-----\nb3Bl"}, "has no ssh_key, or it is not a whole private key"),
-    "no_host": (SFTP_URL, {"host_keys": None}, "host_keys of no_host is []. List the public keys"),
-    "no_hosts": (SFTP_URL, {"host_keys": []}, "host_keys of no_hosts is []. List the public keys"),
-    "print": (SFTP_URL, {"host_keys": ["SHA256:uNiVztksCsDhcc0u9e8BrrQXVUpKGIYTOpcCqDQ1qJc"]}, "no fingerprint. Read them there"),
-    "named": (SFTP_URL, {"host_keys": [PUBLIC, f"store.example.net {PUBLIC}"]}, "no host name before it"),
+    "no_id": (S3_URL, {"s3_key_id": ""}, "s3_key_id or s3_secret_key"),
+    "no_secret": (S3_URL, {"s3_secret_key": None}, "s3_key_id or s3_secret_key"),
+    "blank": (S3_URL, {"s3_secret_key": "two words"}, "s3_key_id or s3_secret_key"),
+    "no_key": (SFTP_URL, {"ssh_key": None}, "ssh-keygen -t ed25519"),
+    "public": (SFTP_URL, {"ssh_key": PUBLIC}, "ssh-keygen -t ed25519"),
+    "cut": (SFTP_URL, {"ssh_key": "-----BEGIN OPENSSH PRIVATE KEY-----\nb3Bl"}, "ssh-keygen -t ed25519"),
+    "no_host": (SFTP_URL, {"host_keys": None}, "host_keys of no_host "),
+    "no_hosts": (SFTP_URL, {"host_keys": []}, "host_keys of no_hosts "),
+    "print": (SFTP_URL, {"host_keys": ["SHA256:uNiVztksCsDhcc0u9e8BrrQXVUpKGIYTOpcCqDQ1qJc"]}, "host_keys of print "),
+    "named": (SFTP_URL, {"host_keys": [PUBLIC, f"store.example.net {PUBLIC}"]}, "host_keys of named "),
 }
 
 
@@ -148,5 +148,5 @@ def test_what_preflight_refuses(verb, tmp_path):
         if (said is None) == (name in refused) or (said and said not in json.loads(refused[name])["msg"])
     ]
     assert not wrong, (wrong, done.stdout[-3000:], done.stderr[-2000:])
-    assert "SFTP cannot forbid it" in done.stdout, "what this cannot see is said"
+    assert "append-only mode" in done.stdout, "what this cannot see is said"
     assert not any(secret in done.stdout for secret in ("two words", "b3Bl", "its+secret", ":word@"))

@@ -128,7 +128,7 @@ def test_the_operations_host_prunes_and_checks_what_the_hosts_have_copied(host, 
     assert program.main(["retain"]) == 1
     kept, trouble = lines(capsys)
     assert kept["event"] == "REPOSITORY_KEPT" and kept["host"] == "a1"
-    assert trouble["host"] == "b1" and "b1 has no repository, which would be s" in trouble["why"]
+    assert trouble["host"] == "b1" and "b1 has no repository at s" in trouble["why"]
     assert len(host.snapshots()) == len(before) - 1, "the old one is gone, the young ones are there"
     [pack, *_] = [path for path in (server.repositories / "a1/data").rglob("*") if path.is_file() and path.stat().st_size > 100_000]
     whole = pack.read_bytes()

@@ -1,11 +1,11 @@
 argument_specs:
   main: &main
-    short_description: A serving host's nodes are backed up to any second, and copied off the host every few minutes
+    short_description: Back up a host's nodes for point-in-time restore, and upload the backups every few minutes
     options:
       backup_image: &image
         type: str
         required: true
-        description: The service's image by digest, as playbooks/images.yml recorded it; it has `holdfast backup`.
+        description: The service's image with digest, as recorded by playbooks/images.yml. It provides `holdfast backup`.
       backup_region:
         type: str
         required: true
@@ -23,42 +23,42 @@ argument_specs:
       backup_redis_password:
         type: str
         required: true
-        description: Password of the Redis user `backup`, which reads keys and writes none (redis_node_backup_password).
+        description: Password of the read-only Redis user `backup` (redis_node_backup_password).
       backup_repository: &repository
         type: str
         required: true
         description: >-
-          Where restic copies to, without password - `rest:https://host:port/` (the server that entry point `server` sets up), `s3:https://host/bucket/prefix`,
-          `sftp:user@host:/path` or `sftp://user@host:port//path`. Each host has a repository of its own below it.
+          Base URL of the restic repositories, without a password: `rest:https://host:port/` (set up by entry point `server`), `s3:https://host/bucket/prefix`,
+          `sftp:user@host:/path` or `sftp://user@host:port//path`. Each host has its own repository below it.
       backup_access: &access
         type: dict
         default: {}
         description: >-
-          How this host reaches a repository of s3: or sftp:, from the vault. The operations hosts have their own, which may remove what the others' may not.
+          This host's credentials for an s3: or sftp: repository, from the vault. Operations hosts have separate credentials with permission to delete.
         options:
-          s3_key_id: {type: str, description: "For s3:, the name of the access key."}
-          s3_secret_key: {type: str, description: "For s3:, the access key's secret."}
+          s3_key_id: {type: str, description: "For s3:, the access key ID."}
+          s3_secret_key: {type: str, description: "For s3:, the secret access key."}
           ssh_key: {type: str, description: "For sftp:, the text of a private SSH key without a passphrase."}
           host_keys:
             type: list
             elements: str
-            description: "For sftp:, the server's public host keys, as in its /etc/ssh/ssh_host_*_key.pub. A server with another key is not talked to."
+            description: For sftp:, the server's public host keys, as in its /etc/ssh/ssh_host_*_key.pub. Any other key is rejected.
       backup_repository_password: &repository_password
         type: str
         required: true
-        description: Password with which restic encrypts. Without it no backup can be read, so keep a copy outside both regions.
+        description: restic's encryption password. Backups are unreadable without it, so keep a copy outside both regions.
       backup_server_secret: &server_secret
         type: str
         required: true
-        description: With `rest:`, each host's password at the server is derived from it; a host never gets it.
+        description: With `rest:`, the secret from which each host's server password is derived. It is never sent to a host.
       backup_ca_file: &ca_file
         type: path
         required: true
-        description: The CA of the server's certificate, on the control machine (PEM). Empty for the host's own CAs alone.
+        description: PEM file on the control machine with the CA of the server's certificate. Empty to use only the system CAs.
       backup_trusts_system_cas: &system_cas
         type: bool
         default: false
-        description: Whether the host's own CAs, such as the public ones, are trusted beside backup_ca_file.
+        description: Whether to trust the system CAs in addition to backup_ca_file.
       backup_data_directory:
         type: path
         default: /srv/holdfast/redis
@@ -70,26 +70,26 @@ argument_specs:
       backup_aof_minutes:
         type: int
         default: 4
-        description: Longest time between two backups, in minutes; what a deleted key space or a burnt disk may cost. 1 to 5.
+        description: Maximum interval between backups, in minutes (1 to 5). This is the RPO when a disk or the key space is lost.
       backup_census_hours:
         type: int
         default: 20
-        description: Longest time between two notes of every key's version and checksum, in hours. 1 to 23, or a restore cannot be verified.
+        description: Maximum interval between censuses, which record every key's version and checksum to verify restores, in hours (1 to 23).
       backup_local_hours:
         type: int
         default: 72
-        description: Moments so far back stay restorable from the host itself, in hours. 48 or more, for of older days the server keeps one copy a day.
+        description: Retention of the local store, in hours. At least 48, because the server thins out older snapshots.
       backup_memory_limit_bytes:
         type: int
         default: 268435456
-        description: Memory limit of each node's watch with the backup in it, and of restic beside it.
+        description: Memory limit of each node's backup container and, separately, of restic.
       backup_metrics_directory: &metrics_directory
         type: path
         default: /var/lib/prometheus/node-exporter
-        description: Directory of node_exporter's textfile collector; made when it is not there.
+        description: Directory of node_exporter's textfile collector; created if missing.
   preflight: *main
   server: &server
-    short_description: The repositories are pruned, checked and restored from here; with `rest:` they are here too, append-only for the hosts
+    short_description: Prune, check and test-restore the repositories; with `rest:`, also serve them append-only
     options:
       backup_image: *image
       backup_repository: *repository
@@ -103,11 +103,11 @@ argument_specs:
         type: list
         elements: str
         required: true
-        description: Inventory names of the hosts that copy their backups here; each reads and appends to its own repository only.
+        description: Inventory names of the hosts that upload backups. Each can only read and append to its own repository.
       backup_server_port:
         type: int
         default: 8100
-        description: TCP port (TLS) of the server of `rest:`.
+        description: TCP port (TLS) of the `rest:` server.
       backup_server_directory:
         type: path
         default: /srv/holdfast/restic
@@ -115,32 +115,32 @@ argument_specs:
       backup_server_keep_days:
         type: int
         default: 35
-        description: How long a moment stays restorable, in days; 0 keeps everything.
+        description: Backup retention, in days; 0 keeps everything.
       backup_server_nodes:
         type: list
         elements: str
         default: []
-        description: Names of the nodes whose copies are to be new, and are restored in drills. Empty for all that the repositories hold.
+        description: Nodes that must have recent backups and are restored in drills. Empty for all nodes in the repositories.
       backup_server_log_hosts:
         type: list
         elements: str
         default: []
-        description: Inventory names of the hosts whose audit logs are archived here, each in a repository within its own (role logs, entry point `archive`).
+        description: Inventory names of the hosts whose audit logs are archived, each in a repository nested in its own (role logs, entry point `archive`).
       backup_server_log_days:
         type: int
         default: 400
-        description: How long an archived log is kept, in days.
+        description: Retention of archived logs, in days.
       backup_server_check_parts:
         type: int
         default: 7
-        description: Each day one of so many parts of every repository is read whole and compared with its checksums.
+        description: The daily integrity check reads 1/N of each repository and verifies its checksums.
       backup_server_drill_max_age_minutes:
         type: int
         default: 30
-        description: A restore drill of the newest backup fails when it is older, in minutes. Several times backup_aof_minutes.
+        description: A drill of the newest backup fails if that backup is older than this, in minutes. Use several times backup_aof_minutes.
   server_preflight: *server
   log_repository:
-    short_description: A repository for the host's audit log, within that of its nodes
+    short_description: Create the repository for the host's audit log, nested in its backup repository
     options:
       backup_repository: *repository
       backup_access: *access
@@ -149,7 +149,7 @@ argument_specs:
       backup_repository_password: *repository_password
       backup_server_secret: *server_secret
   drill: &drill
-    short_description: Backups from the repository are restored into a scratch directory, started three times and compared key by key
+    short_description: Restore backups into a scratch directory, start them three times and compare every key
     options:
       backup_drill_host:
         type: str
@@ -162,5 +162,5 @@ argument_specs:
       backup_drill_to:
         type: str
         required: true
-        description: The moment, as 2026-05-01T10:14:59Z; `newest` for the newest backup, which must be young then.
+        description: Point in time such as 2026-05-01T10:14:59Z, or `newest` for the newest backup, which must then be recent.
   drill_preflight: *drill

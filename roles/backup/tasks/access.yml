@@ -1,5 +1,5 @@
 # What holdfast-restic needs to reach the repository, in __backup_access_directory, beside the files __backup_access_more.
-- name: Create the directory of what restic needs to know
+- name: Create the directory for restic's credentials
   ansible.builtin.file:
     path: "{{ __backup_access_directory }}"
     state: directory
@@ -7,7 +7,7 @@
     group: root
     mode: "0700"
 
-- name: Write what restic needs to know
+- name: Write restic's credentials
   ansible.builtin.copy:
     content: "{{ item.content }}"
     dest: "{{ __backup_access_directory }}/{{ item.name }}"
@@ -20,13 +20,13 @@
   diff: false
   no_log: true
 
-- name: Remove what another kind of repository needed
+- name: Remove credentials for other repository types
   ansible.builtin.file:
     path: "{{ __backup_access_directory }}/{{ item }}"
     state: absent
   loop: "{{ ['ca.pem', 'system_cas', 's3_credentials', 'ssh_config', 'ssh_key', 'known_hosts'] | difference(__backup_access_files | map(attribute='name')) }}"
 
-- name: Write the program that starts restic with it
+- name: Install the restic wrapper
   ansible.builtin.copy:
     src: holdfast-restic
     dest: "{{ __backup_programs }}/holdfast-restic"

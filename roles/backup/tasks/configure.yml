@@ -1,14 +1,14 @@
-- name: Read whether the backup has its certificate
+- name: Check whether the backup certificate exists
   ansible.builtin.stat:
     path: /etc/holdfast/tls/backup/tls.crt
   register: __backup_certificate
 
-- name: Assert that the backup has its certificate
+- name: Assert that the backup certificate exists
   ansible.builtin.assert:
     that: __backup_certificate.stat.exists or ansible_check_mode
     fail_msg: >-
-      {{ inventory_hostname }} has no /etc/holdfast/tls/backup/tls.crt. Set backup_wanted to true in the inventory's group_vars/all/backup.yml, run
-      playbooks/site.yml.
+      {{ inventory_hostname }} has no /etc/holdfast/tls/backup/tls.crt. Set backup_wanted to true in the inventory's group_vars/all/backup.yml and run
+      `holdfast-deploy site -i INVENTORY`.
     quiet: true
 
 - name: Create the directories
@@ -37,7 +37,7 @@
   loop_control:
     label: "{{ item.name }}"
 
-- name: Write the password of the backups' Redis user
+- name: Write the password of the Redis backup user
   ansible.builtin.copy:
     content: "{{ backup_redis_password }}"
     dest: /etc/holdfast/backup/secrets/redis_password
@@ -47,10 +47,10 @@
   diff: false
   no_log: true
 
-- name: Write how restic reaches the host's repository
+- name: Configure access to the repository
   ansible.builtin.import_tasks: access.yml
 
-- name: Write the settings of the backups
+- name: Write the backup settings
   ansible.builtin.copy:
     content: "{{ __backup_settings | to_nice_json }}\n"
     dest: /etc/holdfast/backup/settings.json
@@ -58,7 +58,7 @@
     group: root
     mode: "0644"
 
-- name: Write the program that runs a backup
+- name: Install the backup script
   ansible.builtin.copy:
     src: holdfast-backup
     dest: /usr/local/lib/holdfast/holdfast-backup
@@ -67,7 +67,7 @@
     mode: "0755"
   when: not ansible_check_mode or backup_image != ''
 
-- name: Write when and how systemd runs it
+- name: Write the backup service and timer
   ansible.builtin.template:
     src: "{{ item }}.j2"
     dest: "/etc/systemd/system/{{ item }}"
@@ -77,7 +77,7 @@
   loop: [holdfast-backup@.service, holdfast-backup@.timer]
   register: __backup_units
 
-- name: Write the Compose file of the watches
+- name: Write the backup containers' Compose file
   ansible.builtin.template:
     src: backup.yaml.j2
     dest: /opt/holdfast/backup.yaml

@@ -2,13 +2,13 @@
 - name: Install restic
   ansible.builtin.import_tasks: restic.yml
 
-- name: Have the repository
+- name: Set up the audit log repository
   vars:
     __backup_repository_within: /logs
     __backup_access_directory: /etc/holdfast/logs/archive
   block:
-    - name: Write how restic reaches it
+    - name: Configure access to the repository
       ansible.builtin.import_tasks: access.yml
 
-    - name: Create it
+    - name: Create the repository
       ansible.builtin.import_tasks: repository.yml

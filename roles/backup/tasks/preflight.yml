@@ -1,13 +1,13 @@
 - name: Assert that this host has a node
   ansible.builtin.assert:
     that: backup_nodes | length > 0
-    fail_msg: "No node of the region has host: {{ inventory_hostname }}. Add the zone's node to regions in the inventory's group_vars/all/regions.yml."
+    fail_msg: "No node in the region has host: {{ inventory_hostname }}. Add the zone's node to `regions` in the inventory's group_vars/all/regions.yml."
     quiet: true
 
-- name: Assert that the repository can be reached
+- name: Validate the repository settings
   ansible.builtin.import_tasks: access_preflight.yml
 
-- name: Assert that the secrets are strong and differ
+- name: Assert that the secrets are strong and distinct
   ansible.builtin.assert:
     that:
       - backup_redis_password | length >= 32
@@ -16,10 +16,10 @@
       - backup_repository_password != backup_server_secret
     fail_msg: >-
       backup_redis_password, backup_repository_password and backup_server_secret need 32 characters or more, and the last two must differ. Set
-      vault_redis_node_backup_password, vault_backup_repository_password and vault_backup_server_secret (playbooks/secrets.yml makes them).
+      vault_redis_node_backup_password, vault_backup_repository_password and vault_backup_server_secret (playbooks/secrets.yml generates them).
     quiet: true
 
-- name: Assert that the times fit each other
+- name: Validate the backup intervals
   ansible.builtin.assert:
     that:
       - backup_aof_minutes | int >= 1 and backup_aof_minutes | int <= 5
@@ -30,7 +30,7 @@
       ({{ backup_local_hours }}) 48 or more.
     quiet: true
 
-- name: Read on which mounts data and store are
+- name: Find the mounts of the data and store directories
   ansible.builtin.shell: >-
     place={{ item | quote }}; while ! test -e "$place"; do place=$(dirname "$place"); done; stat --format=%m "$place"
   loop: ["{{ backup_data_directory }}", "{{ backup_store_directory }}", "{{ __backup_mount }}"]
@@ -44,7 +44,7 @@
       - __backup_mount != '/'
       - __backup_mounts.results | map(attribute='stdout') | unique | length == 1
     fail_msg: >-
-      backup_store_directory ({{ backup_store_directory }}) and backup_data_directory ({{ backup_data_directory }}) must be on one file system and the
-      same mount, below a directory that is not /: hard links need it. If the data has a disk of its own, set backup_store_directory to
+      backup_store_directory ({{ backup_store_directory }}) and backup_data_directory ({{ backup_data_directory }}) must be on the same mount and share a
+      parent directory other than /, because backups use hard links. If the data has its own disk, set backup_store_directory to
       {{ backup_data_directory }}/.backup.
     quiet: true

@@ -1,6 +1,6 @@
 # 10: there is none yet. Any other failure (a wrong password, no answer) is one. Left alone, restic asks for a quarter of an hour. Without a lock of its own
 # it also answers while the operations host prunes, and leaves nothing there in check mode.
-- name: Read whether the repository can be opened
+- name: Check whether the repository can be opened
   ansible.builtin.command:
     argv: "{{ ['timeout', __backup_open_seconds | string] + __backup_restic + ['--no-lock', 'cat', 'config'] }}"
   register: __backup_repository

@@ -1,4 +1,4 @@
-- name: Start the watches and wait until they are healthy
+- name: Start the backup containers and wait until they are healthy
   community.docker.docker_compose_v2:
     project_src: /opt/holdfast
     check_files_existing: false

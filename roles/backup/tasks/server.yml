@@ -1,5 +1,5 @@
 # The operations host's part.
-- name: Assert what the repositories need
+- name: Run preflight checks
   ansible.builtin.include_tasks: server_preflight.yml
   when: not preflight_passed | default(false) | bool
 
@@ -14,7 +14,7 @@
   ansible.builtin.import_tasks: server_users.yml
   when: __backup_kind == 'rest'
 
-- name: Write the settings of retention and drills
+- name: Configure retention and restore drills
   ansible.builtin.import_tasks: server_configure.yml
 
 - name: Start the repository server and its timers

@@ -13,14 +13,14 @@
     label: "{{ item.path }}"
   when: not (ansible_check_mode and __backup_server_packages is changed)
 
-- name: Write how restic reaches repositories elsewhere
+- name: Configure access to remote repositories
   ansible.builtin.import_tasks: access.yml
   vars:
     __backup_access_directory: /etc/holdfast/backup_server/restic
     __backup_access_more: []
   when: __backup_kind != 'rest' and not (ansible_check_mode and __backup_server_packages is changed)
 
-- name: Write the repositories' password
+- name: Write the repository password
   ansible.builtin.copy:
     content: "{{ backup_repository_password }}"
     dest: /etc/holdfast/backup_server/repository_password
@@ -31,7 +31,7 @@
   no_log: true
   when: not (ansible_check_mode and __backup_server_packages is changed)
 
-- name: Write the settings of retention and drills
+- name: Write the retention and drill settings
   ansible.builtin.copy:
     content: "{{ __backup_server_settings | to_nice_json }}\n"
     dest: /etc/holdfast/backup_server/settings.json
@@ -40,7 +40,7 @@
     mode: "0644"
   when: not (ansible_check_mode and __backup_server_packages is changed)
 
-- name: Write the program that prunes, checks and drills
+- name: Install the maintenance script
   ansible.builtin.copy:
     src: holdfast-backup-keep
     dest: /usr/local/lib/holdfast/holdfast-backup-keep
@@ -49,7 +49,7 @@
     mode: "0755"
   when: not (ansible_check_mode and __backup_server_packages is changed)
 
-- name: Write when and how systemd runs it
+- name: Write the maintenance services and timers
   ansible.builtin.copy:
     src: "{{ item }}"
     dest: "/etc/systemd/system/{{ item }}"

@@ -6,7 +6,7 @@
     lock_timeout: 900
   register: __backup_server_packages
 
-- name: Create the directories of the image for restore drills
+- name: Create the restore image's build directory
   ansible.builtin.file:
     path: /opt/holdfast-restore
     state: directory
@@ -14,7 +14,7 @@
     group: root
     mode: "0755"
 
-- name: Write how the image for restore drills is made
+- name: Write the restore image's Dockerfile
   ansible.builtin.copy:
     src: image/Dockerfile
     dest: /opt/holdfast-restore/Dockerfile
@@ -23,10 +23,10 @@
     mode: "0644"
   when: not ansible_check_mode or backup_image != ''
 
-- name: Assert that the image is known
+- name: Assert that the image has a digest
   ansible.builtin.assert:
     that: backup_image is search('@sha256:')
-    fail_msg: backup_image names no digest. Run playbooks/images.yml, which builds the images and records their digests.
+    fail_msg: backup_image has no digest. Build the images and record their digests with `holdfast-deploy images -i INVENTORY`.
     quiet: true
   when: not ansible_check_mode
 

@@ -1,5 +1,5 @@
 # restic's own server, where it is the repository.
-- name: Read whether the repository server has its certificate
+- name: Check whether the repository server has its certificate
   ansible.builtin.stat:
     path: /etc/holdfast/tls/backup/tls.crt
   register: __backup_certificate
@@ -8,8 +8,8 @@
   ansible.builtin.assert:
     that: __backup_certificate.stat.exists or ansible_check_mode
     fail_msg: >-
-      {{ inventory_hostname }} has no /etc/holdfast/tls/backup/tls.crt. Set backup_wanted to true in the inventory's group_vars/all/backup.yml, run
-      playbooks/site.yml.
+      {{ inventory_hostname }} has no /etc/holdfast/tls/backup/tls.crt. Set backup_wanted to true in the inventory's group_vars/all/backup.yml and run
+      `holdfast-deploy site -i INVENTORY`.
     quiet: true
 
 - name: Create the directories of the repository server

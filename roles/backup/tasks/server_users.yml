@@ -1,6 +1,6 @@
 # Who may write to which repository. If it does not find the user, htpasswd ends without having read the password, and whoever hands it over would meet a
 # broken pipe: cat reads it then.
-- name: Read which passwords the server knows
+- name: Verify each host's password on the server
   ansible.builtin.shell:
     cmd: htpasswd -v -i /etc/restic-rest-server/users.htpasswd {{ item | quote }}; known=$?; cat > /dev/null; exit $known
     stdin: "{{ (backup_server_secret ~ '/' ~ item) | hash('sha256') }}"
@@ -12,7 +12,7 @@
   no_log: true
   when: not (ansible_check_mode and __backup_server_packages is changed)
 
-- name: Write the passwords it does not know, hashed
+- name: Write new and changed password hashes
   ansible.builtin.command: htpasswd -B -i /etc/restic-rest-server/users.htpasswd {{ item.item | quote }}
   args:
     stdin: "{{ (backup_server_secret ~ '/' ~ item.item) | hash('sha256') }}"
@@ -21,20 +21,20 @@
   no_log: true
   notify: Restart the repository server
 
-- name: Read whom the server knows
+- name: List the server's users
   ansible.builtin.command: cut -d":" -f1 /etc/restic-rest-server/users.htpasswd
   register: __backup_found_users
   changed_when: false
   check_mode: false
   when: not (ansible_check_mode and __backup_server_packages is changed)
 
-- name: Remove users that are no host any more
+- name: Remove the users of former hosts
   ansible.builtin.command: htpasswd -D /etc/restic-rest-server/users.htpasswd {{ item | quote }}
   loop: "{{ __backup_found_users.stdout_lines | default([]) | reject('match', '^(#|$)') | difference(backup_server_users + backup_server_log_hosts) }}"
   changed_when: true
   notify: Restart the repository server
 
-- name: Write the owner of the hashed passwords
+- name: Set the password file's permissions
   ansible.builtin.file:
     path: /etc/restic-rest-server/users.htpasswd
     owner: root

@@ -48,11 +48,11 @@ __backup_access_kinds:
 
 __backup_unchecked:
   s3: >-
-    Whether a host that is taken over can delete or overwrite its copies is up to the bucket: this role cannot see it. docs/backup.md says what the
-    bucket must have.
+    This role cannot check whether the bucket stops a compromised host from deleting or overwriting its backups. See docs/backup.md for the
+    required bucket settings.
   sftp: >-
-    A host that is taken over can delete and overwrite its copies: SFTP cannot forbid it. Only snapshots on the server, which its SSH users cannot touch, keep
-    them: docs/backup.md.
+    A compromised host can delete or overwrite its backups, because SFTP has no append-only mode. Protect them with server-side snapshots that
+    the SSH users cannot modify; see docs/backup.md.
 
 # One mount in the container holds both directories: hard links do not cross mounts.
 __backup_mount: "{{ [backup_data_directory, backup_store_directory] | commonpath }}"
