@@ -64,8 +64,8 @@ def test_it_notices_what_was_broken(broken):
     assert done.returncode == 2
     seen = items["Open ports are the declared ones"]["evidence"]
     assert set(seen) == {zone, standby}
-    assert "open but not declared [8899]" in seen[standby]
-    assert "declared but closed [5001, 5002]" in seen[zone]
+    assert "open but not declared: 8899;" in seen[standby]
+    assert "declared but closed: 5001, 5002" in seen[zone]
     assert list(items["Secrets are files of one user, shown nowhere"]["evidence"]) == [zone]
     assert list(items["The zone's edge is ready on both faces"]["evidence"]) == [zone]
     # Not so the refused tokens: those of the look before are recent enough to count.

@@ -9,6 +9,36 @@ from typing import Any
 
 SECTIONS = ("Security", "Configuration", "Monitoring", "Data persistence", "High availability")
 INCIDENT = re.compile(r"^\| (.+?) \| `(\w+\.yml)`", re.MULTILINE)
+#: An item's ID is its original title, which inventories (verify_accepted) and readers of the JSON report rely on. ID -> displayed title.
+TITLES = {
+    "No Redis user without a password": "Every Redis user has a password",
+    "Secrets are files of one user, shown nowhere": "Secret files are private and not exposed by docker inspect",
+    "Containers have no privileges": "Containers run unprivileged",
+    "SSH takes keys only, not root's": "SSH is key-only and root login is restricted",
+    "Security updates install themselves": "Automatic security updates are enabled",
+    "Docker runs with its updates": "Docker has been restarted since its last upgrade",
+    "Certificates are in time": "Certificates are valid for at least 7 days",
+    "Refused tokens reach the host's audit log": "Authentication failures reach the host's audit log",
+    "The kernel records changes of rights and settings": "auditd records permission and configuration changes",
+    "Open ports are the declared ones": "Open ports match the firewall's declared openings",
+    "The edge refuses who has no token": "The edge requires a valid token",
+    "The registry refuses who has no password": "The registry requires a valid password",
+    "NETWORK_TIMEOUT_SEC fits the network": "NETWORK_TIMEOUT_SEC allows for the network's latency",
+    "MAX_STALENESS_MS is decided": "MAX_STALENESS_MS is set",
+    "Containers have limits": "Containers have resource limits",
+    "The clock is kept": "The clock is synchronized",
+    "Accepted items are items": "verify_accepted names only known items",
+    "Alerts are judged": "Alert rules are evaluated",
+    "Nodes flush before they answer (AOF)": "Nodes fsync the AOF before replying",
+    "Backups are made and recent": "Backups are recent",
+    "A restore was proven within a week": "A restore drill passed within a week",
+    "A failover was proven within 90 days": "A failover drill passed within 90 days",
+    "Every host answers": "Every host is reachable",
+    "Every node votes, or follows one that does": "Every node is a voting member or a connected replica",
+    "The zone's edge is ready on both faces": "The zone's edge is ready in CP and AP mode",
+    "Health is watched from outside": "An external heartbeat monitors alerting",
+    "Runbooks for common incidents are there": "Runbooks exist for common incidents",
+}
 
 
 def verdicts(
@@ -16,10 +46,12 @@ def verdicts(
 ) -> list[dict[str, Any]]:
     """`looks`: {host, items}, items with section, item, passed, evidence. An item passes when it passes for every host that has it.
 
-    `accepted`: item -> why this inventory lives without it. It is looked at all the same, and what is no item is refused.
+    `accepted`: item ID or title -> why this inventory waives it. A waived item is still checked; an unknown name fails.
 
     An item is pending when it is not set up or not due yet: it says so itself, or `pending` names it. Unless `strict`, it only warns.
     """
+    ids = {title: item for item, title in TITLES.items()}
+    accepted = {ids.get(name, name): reason for name, reason in accepted.items()}
     merged: dict[tuple[str, str], list[tuple[str, dict[str, Any]]]] = {}
     for look in [*looks, *more]:
         for entry in look["items"]:
@@ -37,9 +69,10 @@ def verdicts(
             }
         )
     if unknown := sorted(set(accepted) - {row["item"] for row in rows}):
-        evidence = {"inventory": f"verify_accepted names what is no item: {', '.join(unknown)}"}
+        evidence = {"inventory": f"verify_accepted names unknown items: {', '.join(unknown)}"}
         rows.append({"section": "Configuration", "item": "Accepted items are items", "verdict": "FAIL", "evidence": evidence})
-    return sorted(rows, key=lambda row: SECTIONS.index(row["section"]))
+    titled = [row | {"title": TITLES.get(row["item"], row["item"])} for row in rows]
+    return sorted(titled, key=lambda row: SECTIONS.index(row["section"]))
 
 
 def _evidence(entries: list[tuple[str, dict[str, Any]]]) -> dict[str, str]:
@@ -56,7 +89,7 @@ def verdict_table(rows: list[dict[str, Any]], width: int = 100) -> list[str]:
     for number, row in enumerate(rows):
         if number == 0 or rows[number - 1]["section"] != row["section"]:
             lines += ["", row["section"]]
-        lines.append(f"  {row['verdict']}  {row['item']}")
+        lines.append(f"  {row['verdict']}  {row['title']}")
         said: dict[str, list[str]] = {}
         for host, evidence in row["evidence"].items():
             said.setdefault(evidence, []).append(host)
@@ -72,7 +105,7 @@ def verdict_table(rows: list[dict[str, Any]], width: int = 100) -> list[str]:
 
 def host_look(variables: dict[str, Any]) -> dict[str, Any]:
     """What the role recorded on a host, as a look; a host that was not reached fails one item."""
-    unreached = {"section": "High availability", "item": "Every host answers", "passed": False, "evidence": "not reached"}
+    unreached = {"section": "High availability", "item": "Every host answers", "passed": False, "evidence": "unreachable"}
     return {"host": variables["inventory_hostname"], "items": variables.get("__verify_items", [unreached])}
 
 
@@ -103,7 +136,7 @@ def drill_item(evidence: str, now: float, has_standby: bool, days: int = 90) -> 
     said = (
         f"{newest['started']}: RTO {newest['rto_seconds']} s, RPO {newest['rpo_seconds']} s, {newest['lost_acked_writes']} writes lost"
         if newest
-        else "no drill has passed: docs/drills.md says how to run one"
+        else "no drill has passed: see docs/drills.md to run one"
         if has_standby
         else "there is no standby region to fail over to: losing the region means a restore"
     )
@@ -121,12 +154,12 @@ def runbooks_item(directory: str, taken: dict[str, Any]) -> dict[str, Any]:
     readme = Path(directory) / "README.md"
     incidents = INCIDENT.findall(readme.read_text()) if readme.is_file() else []
     there = {path.name for path in Path(directory).glob("*.yml")}
-    wrong = [] if incidents else [f"{readme} names no incident"]
-    wrong += [f"{runbook} is not there, for: {incident}" for incident, runbook in incidents if runbook not in there]
-    wrong += [f"{runbook} is for no incident of {readme}" for runbook in sorted(there - {runbook for _, runbook in incidents})]
+    wrong = [] if incidents else [f"{readme} lists no incidents"]
+    wrong += [f"{runbook} is missing, but listed for: {incident}" for incident, runbook in incidents if runbook not in there]
+    wrong += [f"{runbook} is not listed in {readme}" for runbook in sorted(there - {runbook for _, runbook in incidents})]
     if taken.get("rc") != 0:
         why = (taken.get("stderr") or taken.get("msg") or "").rpartition("[ERROR]: ")[2]
-        wrong.append(f"Ansible does not take them: {' '.join(why.split())}")
+        wrong.append(f"syntax check failed: {' '.join(why.split())}")
     return {
         "section": "High availability",
         "item": "Runbooks for common incidents are there",

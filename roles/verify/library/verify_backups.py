@@ -9,11 +9,11 @@ from ansible.module_utils.basic import AnsibleModule
 
 DOCUMENTATION = """
 module: verify_backups
-short_description: Items of the checklist about backups
+short_description: Checklist items for backups and restore drills
 options:
-  directory: {type: path, required: true, description: Where jobs leave metrics for the node exporter to read.}
-  nodes: {type: list, elements: str, required: true, description: Names of the host's nodes that are to be backed up.}
-  proves: {type: bool, required: true, description: Whether restores are proven on this host.}
+  directory: {type: path, required: true, description: Directory of node_exporter's textfile collector.}
+  nodes: {type: list, elements: str, required: true, description: Names of the host's nodes that must be backed up.}
+  proves: {type: bool, required: true, description: Whether restore drills run on this host.}
 """
 
 SAMPLE = re.compile(r"^(\w+)\{([^}]*)\} (\S+)$", re.M)
@@ -60,7 +60,7 @@ def restores(held: dict[str, dict[str, float]], now: float) -> dict[str, Any]:
     proven = held.get(RESTORE, {})
     late = [labels for labels, when in proven.items() if now - when > RESTORE_SECONDS]
     told = (
-        "; ".join(f"{labels}: {(now - proven[labels]) / 86400:.1f} days ago" for labels in late or proven) or "no restore was ever proven"
+        "; ".join(f"{labels}: {(now - proven[labels]) / 86400:.1f} days ago" for labels in late or proven) or "no restore drill has passed"
     )
     pending = not proven and not held.get(RESTORE_RAN) and enabled_within("holdfast-restore-drill", RESTORE_SECONDS, now)
     return {
@@ -68,7 +68,7 @@ def restores(held: dict[str, dict[str, float]], now: float) -> dict[str, Any]:
         "item": "A restore was proven within a week",
         "passed": bool(proven) and not late,
         "pending": pending,
-        "evidence": told + ("; the first weekly drill is not due yet, and runbooks/restore_drill.yml runs one now" if pending else ""),
+        "evidence": told + ("; the first weekly drill is not due yet; to run one now, use runbooks/restore_drill.yml" if pending else ""),
     }
 
 

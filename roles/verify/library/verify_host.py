@@ -19,8 +19,8 @@ from ansible.module_utils.basic import AnsibleModule
 
 DOCUMENTATION = """
 module: verify_host
-short_description: What the checklist asks of a host, seen from inside
-description: Changes nothing but a line in the audit log. A check that cannot be made fails, with the reason as evidence.
+short_description: Checklist items that are checked on the host itself
+description: Read-only except for one audit log line. A check that cannot run fails, with the reason as evidence.
 options:
   keeps_time: {type: bool, required: true, description: Whether the host sets its own clock.}
   owns_kernel: {type: bool, required: true, description: Whether the host has a kernel of its own.}
@@ -89,27 +89,27 @@ class Host:
                 fault
                 for fault, there in {
                     "runs as root": user in ("", "0", "root"),
-                    "may write its root": not given["ReadonlyRootfs"],
+                    "has a writable root file system": not given["ReadonlyRootfs"],
                     "keeps capabilities": "ALL" not in (given["CapDrop"] or []),
                     "may gain privileges": not any(option.startswith("no-new-privileges") for option in given["SecurityOpt"] or []),
                     "is privileged": given["Privileged"],
-                    "holds the Docker socket": any("docker.sock" in mount["Source"] for mount in container["Mounts"]),
+                    "mounts the Docker socket": any("docker.sock" in mount["Source"] for mount in container["Mounts"]),
                 }.items()
                 if there
             ]
 
-        return self._each(self._faults(find), "own users, read-only, no capabilities, no socket")
+        return self._each(self._faults(find), "non-root, read-only, no capabilities, no socket")
 
     def limits(self) -> tuple[bool | None, str]:
         def find(container: dict[str, Any]) -> list[str]:
             given = container["HostConfig"]
             return [
-                f"no limit of {name}"
+                f"no {name} limit"
                 for name, key in {"memory": "Memory", "cpu": "NanoCpus", "processes": "PidsLimit"}.items()
                 if not given[key]
             ]
 
-        return self._each(self._faults(find), "each with limits of memory, cpu and processes")
+        return self._each(self._faults(find), "each with memory, CPU and process limits")
 
     def secrets_hidden(self) -> tuple[bool | None, str]:
         values = {path: path.read_text().strip() for pattern in SECRETS for path in Path("/").glob(pattern[1:])}
@@ -118,7 +118,7 @@ class Host:
         open_to_others = [str(path) for path in values if path.stat().st_mode & 0o077]
         shown = [str(path) for path, value in values.items() if len(value) >= 8 and json.dumps(value)[1:-1] in self.inspected]
         if open_to_others or shown:
-            return False, f"readable by others: {open_to_others or 'none'}; shown by docker inspect: {shown or 'none'}"
+            return False, f"readable by others: {', '.join(open_to_others) or 'none'}; in docker inspect: {', '.join(shown) or 'none'}"
         return True, f"{len(values)} files, readable by one user each, none in docker inspect"
 
     def secret_key(self) -> tuple[bool | None, str]:
@@ -127,7 +127,7 @@ class Host:
             return None, "no service"
         value = path.read_text().strip()
         if len(value) < 32 or len(set(value)) < 10 or PLACEHOLDER.search(value):
-            return False, f"{path} is short, monotonous or a placeholder"
+            return False, f"{path} is too short, too repetitive or a placeholder"
         return True, f"{len(value)} characters, no placeholder"
 
     def _setting(self, name: str) -> str | None:
@@ -180,15 +180,15 @@ class Host:
             for key, value in wanted.items():
                 answer = output("docker", "exec", name, "redis-cli", "config", "get", key).split()
                 if answer != [key, value]:
-                    return False, f"{name}: {key} is {answer[-1:] or 'unknown'}, not {value}"
-        return (True, "AOF on, flushed before each answer") if nodes else (None, "no node")
+                    return False, f"{name}: {key} is {answer[-1] if answer else 'unknown'}, not {value}"
+        return (True, "AOF on, fsynced before each reply") if nodes else (None, "no node")
 
     def volumes(self) -> tuple[bool | None, str]:
         nodes = self._nodes()
         for node in nodes:
             mounts = [mount for mount in node["Mounts"] if mount["Destination"] == "/data"]
             if not mounts or mounts[0]["Type"] != "bind" or not any(Path(mounts[0]["Source"]).glob("appendonlydir/*")):
-                return False, f"{node['Name'].lstrip('/')}: no AOF in a directory of the host"
+                return False, f"{node['Name'].lstrip('/')}: no AOF in a bind-mounted host directory"
         return (
             (True, ", ".join(m["Source"] for n in nodes for m in n["Mounts"] if m["Destination"] == "/data"))
             if nodes
@@ -214,16 +214,16 @@ class Host:
             name = node["Name"].lstrip("/")
             part, *rest = output("docker", "exec", name, "redis-cli", "--raw", "role").split()
             if part == "slave":
-                states[name] = "a follower" if "connected" in rest else "a follower that hears nothing"
+                states[name] = "a replica" if "connected" in rest else "a disconnected replica"
             else:
                 states[name] = output("docker", "exec", name, "redis-cli", "hget", "holdfast:guard", "state").strip() or "blank"
         said = ", ".join(f"{name} is {state}" for name, state in states.items())
-        return (set(states.values()) <= {"member", "a follower"}, said) if nodes else (None, "no node")
+        return (set(states.values()) <= {"member", "a replica"}, said) if nodes else (None, "no node")
 
     def firewall(self) -> tuple[bool | None, str]:
         rules = output("nft", "list", "table", "inet", "holdfast")
         if "policy drop" not in rules:
-            return False, "the table has no default of drop"
+            return False, "the table's default policy is not drop"
         hash_ = re.search(r'comment "(\S+)"', rules)
         return True, f"table inet holdfast drops by default, rules {hash_[1][:12] if hash_ else 'without a hash'}"
 
@@ -237,14 +237,14 @@ class Host:
         wanted = {"passwordauthentication": "no", "permitrootlogin": root, "kbdinteractiveauthentication": "no"}
         wrong = [f"{name} {settings.get(name)}" for name, value in wanted.items() if settings.get(name) != value]
         return not wrong, "; ".join(wrong) or (
-            "keys only, not as root" if root == "no" else "keys only; root is exempt (baseline_root_login)"
+            "keys only, no root login" if root == "no" else "keys only; root is exempt (baseline_root_login)"
         )
 
     def updates(self) -> tuple[bool | None, str]:
         for timer in ("apt-daily.timer", "apt-daily-upgrade.timer"):
             if output("systemctl", "is-enabled", timer).strip() != "enabled":
                 return False, f"{timer} is off"
-        return True, "security updates install themselves"
+        return True, "unattended upgrades are enabled"
 
     def engine_current(self) -> tuple[bool | None, str]:
         """Debian replaces the program and leaves the running one alone. Versions do not tell: the engine's stays, only Debian's changes."""
@@ -252,8 +252,8 @@ class Host:
             return None, "no engine runs"
         program = os.readlink(f"/proc/{int(ENGINE_PID.read_text())}/exe")
         if program.endswith(" (deleted)"):
-            return False, f"Docker was upgraded and runs as it was before. Restart it, host after host: {RESTART_ENGINES}"
-        return True, f"{program} is the installed one"
+            return False, f"Docker was upgraded but the old binary is still running. Restart it one host at a time: {RESTART_ENGINES}"
+        return True, f"{program} is the installed version"
 
     def time_kept(self) -> tuple[bool | None, str]:
         if not self.keeps_time:
@@ -261,7 +261,7 @@ class Host:
         tracking = output("chronyc", "-n", "tracking")
         found = re.search(r"System time\s*: ([\d.]+) seconds", tracking)
         if not found or re.search(r"Leap status\s*: Not synchronised", tracking):  # then it says that it is off by nothing
-            return False, "chrony follows no source: chronyc sources says which it tries"
+            return False, "chrony is not synchronized; run chronyc sources"
         return float(found[1]) < 0.1, f"off by {found[1]} s"
 
     def certificates(self) -> tuple[bool | None, str]:
@@ -272,7 +272,9 @@ class Host:
         if not found:
             return None, "no certificates"
         path, days = min(found.items(), key=lambda entry: entry[1])
-        fix = "; renew edge_certificate_file, then run playbooks/zones.yml" if days < 7 and path.parent.name == "given" else ""
+        fix = (
+            "; renew edge_certificate_file, then run holdfast-deploy zones -i INVENTORY" if days < 7 and path.parent.name == "given" else ""
+        )
         return days >= 7, f"{path} expires first, in {days} days{fix}"
 
     def audit_log(self) -> tuple[bool | None, str]:
@@ -299,19 +301,19 @@ class Host:
                 if '"AUTHENTICATION_FAILURE"' in line:
                     age = datetime.now(UTC) - datetime.fromisoformat(json.loads(line)["ts"])
                     if age.total_seconds() < RECENT_SEC:
-                        return True, f"a refused token is in {AUDIT_LOG}, {age.total_seconds():.0f} s old"
+                        return True, f"an authentication failure is in {AUDIT_LOG}, {age.total_seconds():.0f} s old"
                     break
             time.sleep(0.5)
-        return False, f"no token refused within {RECENT_SEC} s is in {AUDIT_LOG}"
+        return False, f"{AUDIT_LOG} has no authentication failure from the last {RECENT_SEC} s"
 
     def kernel_audit(self) -> tuple[bool | None, str]:
         wanted = [line for line in AUDIT_RULES.read_text().splitlines() if line.startswith("-a ")]
         if not self.owns_kernel:
-            return False, f"nothing is recorded: the kernel is another system's; {len(wanted)} rules are written, none is loaded"
+            return False, f"nothing is recorded: the host shares another system's kernel, so none of its {len(wanted)} rules is loaded"
         loaded = [line for line in output("auditctl", "-l").splitlines() if "holdfast_" in line]
         if output("systemctl", "is-active", "auditd").strip() != "active" or "enabled 0" in output("auditctl", "-s"):
-            return False, "auditd does not run"
-        return len(loaded) == len(wanted), f"{len(loaded)} of {len(wanted)} rules are in the kernel"
+            return False, "auditd is not running"
+        return len(loaded) == len(wanted), f"{len(loaded)} of {len(wanted)} rules are loaded"
 
 
 def _tail(path: Path) -> list[str]:
@@ -364,7 +366,7 @@ def main() -> None:
     try:
         host = Host(*(module.params[name] for name in flags))
     except (Unknown, ValueError) as problem:
-        module.fail_json(msg=f"the host's containers cannot be read: {problem}")
+        module.fail_json(msg=f"Cannot inspect the host's containers: {problem}")
         return
     module.exit_json(changed=False, items=run(host))
 

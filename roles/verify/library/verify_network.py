@@ -21,17 +21,17 @@ from ansible.module_utils.basic import AnsibleModule
 
 DOCUMENTATION = """
 module: verify_network
-short_description: What the checklist asks of a host, seen from another host
-description: Changes nothing. Tries every TCP port once, and those that should be open again before it calls them closed.
+short_description: Checklist items that are checked from another host
+description: Read-only. Scans every TCP port once, and retries declared ports before reporting them closed.
 options:
-  address: {type: str, required: true, description: The host to look at.}
+  address: {type: str, required: true, description: The host to check.}
   openings: {type: list, elements: dict, required: true, description: "Its firewall's openings: name, ports, from."}
-  admin_networks: {type: list, elements: str, required: true, description: From where it takes SSH.}
+  admin_networks: {type: list, elements: str, required: true, description: Networks that may connect over SSH.}
   ssh_port: {type: int, required: true, description: Its SSH port.}
   edge_ports: {type: list, elements: int, required: true, description: Ports of its edge; empty where it has none.}
   registry_port: {type: int, required: true, description: Port of its image registry; 0 where it has none.}
   server_name: {type: str, required: true, description: Name in the edge's certificate.}
-  ca_file: {type: str, required: true, description: "The CA's certificate, on the host that looks."}
+  ca_file: {type: str, required: true, description: Path of the CA certificate on the scanning host.}
 author: Holdfast
 """
 EXAMPLES = """
@@ -101,6 +101,10 @@ def lets_in(sources: list[str], address: str) -> bool:
     )
 
 
+def listed(ports: list[int]) -> str:
+    return ", ".join(map(str, ports)) or "none"
+
+
 def exposure(given: dict[str, Any]) -> tuple[bool, str]:
     own, address = own_address(given["address"]), given["address"]
     declared = {int(port) for opening in given["openings"] if lets_in(opening["from"], own) for port in opening["ports"]}
@@ -111,9 +115,9 @@ def exposure(given: dict[str, Any]) -> tuple[bool, str]:
     found = scan(address, list(range(1, 65536)))
     closed = [port for port in sorted(declared - found) if not is_open(address, port, 3.0)]
     surplus = sorted(found - declared)
-    said = f"from {own}: open {sorted(declared) or 'nothing'}, as declared; all 65535 ports tried"
+    said = f"from {own}: all 65535 ports scanned; open as declared: {listed(sorted(declared))}"
     if surplus or closed:
-        said = f"from {own}: open but not declared {surplus or 'none'}; declared but closed {closed or 'none'}"
+        said = f"from {own}: open but not declared: {listed(surplus)}; declared but closed: {listed(closed)}"
     return not surplus and not closed, said
 
 
@@ -147,8 +151,8 @@ def tls(given: dict[str, Any], ports: list[int]) -> tuple[bool, str]:
         for name, context in bad.items():
             with contextlib.suppress(OSError):
                 handshake(given["address"], port, context, given["server_name"])
-                accepted.append(f"{port} takes {name}")
-    return not accepted, "; ".join(accepted) or f"{version}, verified; refuses {', '.join(bad)}"
+                accepted.append(f"{port} accepts {name}")
+    return not accepted, "; ".join(accepted) or f"{version}, verified; rejects {', '.join(bad)}"
 
 
 def edge_tls(given: dict[str, Any]) -> tuple[bool, str]:
@@ -163,7 +167,7 @@ def registry_password(given: dict[str, Any]) -> tuple[bool, str]:
     made_up = {"Authorization": "Basic " + base64.b64encode(b"holdfast:0123456789abcdef").decode()}
     statuses = {
         kind: ask(given, given["registry_port"], "/v2/_catalog", headers)
-        for kind, headers in {"without a password": {}, "with a made-up password": made_up}.items()
+        for kind, headers in {"without a password": {}, "with a wrong password": made_up}.items()
     }
     return set(statuses.values()) == {401}, ", ".join(f"{what}: {status}" for what, status in statuses.items())
 
@@ -192,7 +196,7 @@ def edge_tokens(given: dict[str, Any]) -> tuple[bool, str]:
         for port in given["edge_ports"]
         for kind, headers in {
             "without a token": {},
-            "with a made-up token": {"Authorization": "Bearer 0123456789abcdef0123456789abcdef"},
+            "with an invalid token": {"Authorization": "Bearer 0123456789abcdef0123456789abcdef"},
         }.items()
     }
     return set(statuses.values()) == {401}, ", ".join(f"{what}: {status}" for what, status in statuses.items())

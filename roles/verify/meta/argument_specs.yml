@@ -1,15 +1,15 @@
 argument_specs:
   main: &main
-    short_description: The pre-deployment checklist, each item a check of the running system
+    short_description: Run the pre-deployment checklist against the live system
     options:
       verify_address:
         type: str
         required: true
-        description: Address of the host that is looked at.
+        description: Address of the host to check.
       verify_from:
         type: str
         required: true
-        description: Another host of the inventory, from which the network is tried.
+        description: Another inventory host, from which the network checks run.
       verify_openings:
         type: list
         elements: dict
@@ -19,7 +19,7 @@ argument_specs:
         type: list
         elements: str
         required: true
-        description: Networks from which the host takes SSH.
+        description: Networks that may connect over SSH.
       verify_ssh_port:
         type: int
         required: true
@@ -27,7 +27,7 @@ argument_specs:
       verify_ca_file:
         type: path
         required: true
-        description: The CA's certificate, on the host that looks.
+        description: Path of the CA certificate on verify_from.
       verify_edge_ports:
         type: list
         elements: int
@@ -40,7 +40,7 @@ argument_specs:
       verify_owns_kernel:
         type: bool
         default: true
-        description: Whether the host has a kernel of its own, which records for it.
+        description: Whether the host has its own kernel, and so its own auditd rules.
       verify_keeps_time:
         type: bool
         default: true
@@ -48,16 +48,16 @@ argument_specs:
       verify_images:
         type: dict
         default: {}
-        description: Images to ask Debian about on this host, by name; empty where none are held.
+        description: Images on this host to check for Debian security updates, by name; empty for none.
       verify_metrics_directory:
         type: path
         default: /var/lib/prometheus/node-exporter
-        description: Where the host's jobs leave metrics for the node exporter to read.
+        description: Directory of node_exporter's textfile collector.
       verify_backup_nodes:
         type: list
         elements: str
         default: []
-        description: Names of the host's nodes, each of which is to be backed up; empty where it has none.
+        description: Names of the host's nodes that must be backed up; empty for none.
       verify_proves_restores:
         type: bool
         default: false
@@ -68,13 +68,13 @@ argument_specs:
         default: []
         description: Items that another role found on this host, each with section, item, passed and evidence.
   report:
-    short_description: The table, the JSON file and the verdict over all hosts
+    short_description: Print the results of all hosts, write the JSON report, and fail if an item failed
     options:
       verify_hosts:
         type: list
         elements: str
         required: true
-        description: The hosts that were looked at.
+        description: The hosts that were checked.
       verify_node_zones:
         type: list
         elements: str
@@ -84,11 +84,11 @@ argument_specs:
         type: list
         elements: str
         default: []
-        description: The hosts that watch all others.
+        description: The monitoring hosts.
       verify_accepted:
         type: dict
         default: {}
-        description: Items that this inventory lives without, each with the reason. They are looked at and shown, and do not fail the checklist.
+        description: Waived items, as title (or ID) and reason. They are still checked and shown, but do not fail the checklist.
       verify_strict:
         type: bool
         default: true
@@ -105,7 +105,7 @@ argument_specs:
       verify_runbooks_directory:
         type: path
         required: true
-        description: Directory of the runbooks on the control machine, with a README.md that says for which incident each of them is.
+        description: Directory of the runbooks on the control machine. Its README.md maps incidents to runbooks.
       verify_report_file:
         type: path
         required: true

@@ -1,8 +1,8 @@
-- name: Assert what the role needs
+- name: Run preflight checks
   ansible.builtin.include_tasks: preflight.yml
   when: not preflight_passed | default(false) | bool
 
-- name: Read what another host sees of it
+- name: Run the network checks from another host
   verify_network:
     address: "{{ verify_address }}"
     openings: "{{ verify_openings }}"
@@ -15,7 +15,7 @@
   register: __verify_outside
   delegate_to: "{{ verify_from }}"
 
-- name: Read whether this machine reaches the host's services, as runbooks do when they look as clients
+- name: Check that the control machine can reach the service ports
   ansible.builtin.wait_for:
     host: "{{ verify_address }}"
     port: "{{ item }}"
@@ -27,20 +27,20 @@
   failed_when: false  # a port that is not reached fails its item
 
 # After the look from outside, whose made-up tokens must be in the audit log.
-- name: Read what the host says of itself
+- name: Run the local checks
   verify_host:
     keeps_time: "{{ verify_keeps_time | bool }}"
     owns_kernel: "{{ verify_owns_kernel | bool }}"
   register: __verify_inside
 
-- name: Read how old backups and the proofs of them are
+- name: Check the age of backups and restore drills
   verify_backups:
     directory: "{{ verify_metrics_directory }}"
     nodes: "{{ verify_backup_nodes }}"
     proves: "{{ verify_proves_restores | bool }}"
   register: __verify_backups
 
-- name: Read what Debian would update in the images
+- name: Check the images for pending security updates
   ansible.builtin.command:
     argv: [docker, run, --rm, --interactive, --user, "0", --network, host, --cpus=1, --memory=1g, --pids-limit=128,
            --security-opt=no-new-privileges, --entrypoint, sh, "{{ item.value }}", -s]

@@ -1,4 +1,4 @@
-- name: Read whether Ansible takes the runbooks
+- name: Check the runbooks' syntax
   ansible.builtin.command:
     argv: >-
       {{ [ansible_playbook_python, '-m', 'ansible', 'playbook', '--syntax-check', '--inventory', 'localhost,']
@@ -25,20 +25,20 @@
       passed: "{{ verify_node_zones | unique | length >= 3 and verify_node_zones | unique | length == verify_node_zones | length }}"
       evidence: "{{ verify_node_zones | length }} nodes in the zones {{ verify_node_zones | join(', ') }}"
 
-- name: Create the directory of the report
+- name: Create the report directory
   ansible.builtin.file:
     path: "{{ verify_report_file | dirname }}"
     state: directory
     mode: "0755"
 
-- name: Write the verdicts
+- name: Write the JSON report
   ansible.builtin.copy:
     content: "{{ {'time': now(utc=true).strftime('%Y-%m-%dT%H:%M:%SZ'), 'hosts': verify_hosts, 'items': __verify_verdicts} | to_nice_json }}\n"
     dest: "{{ verify_report_file }}"
     mode: "0644"
   changed_when: false
 
-- name: Read the table
+- name: Show the results
   ansible.builtin.debug:
     msg: "{{ __verify_verdicts | verdict_table }}"
 
@@ -47,6 +47,6 @@
     that: __verify_verdicts | selectattr('verdict', 'eq', 'FAIL') | length == 0
     fail_msg: >-
       {{ __verify_verdicts | selectattr('verdict', 'eq', 'FAIL') | length }} of {{ __verify_verdicts | length }} items failed:
-      {{ __verify_verdicts | selectattr('verdict', 'eq', 'FAIL') | map(attribute='item') | join('; ') }}. The table above has the evidence,
-      {{ verify_report_file }} all of it.
+      {{ __verify_verdicts | selectattr('verdict', 'eq', 'FAIL') | map(attribute='title') | join('; ') }}. See the table above, or
+      {{ verify_report_file }} for the full evidence.
     quiet: true

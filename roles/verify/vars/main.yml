@@ -7,8 +7,8 @@ __verify_client_item:
   passed: "{{ __verify_client_silent | length == 0 }}"
   evidence: >-
     {{ 'ports ' ~ __verify_client_ports | join(', ') if not __verify_client_silent
-       else 'no way to ' ~ verify_address ~ ', port ' ~ __verify_client_silent | join(', ') ~ ': runbooks would fail when they look as clients. '
-            ~ 'Let this machine through, or run them from one that gets there; a jump host is for SSH alone' }}
+       else 'cannot reach ' ~ verify_address ~ ', port ' ~ __verify_client_silent | join(', ') ~ ': the client checks of runbooks would fail. '
+            ~ 'Allow the control machine through, or run them from a machine with access; a jump host only carries SSH' }}
 __verify_client_silent: "{{ __verify_client.results | rejectattr('state', 'defined') | map(attribute='item') }}"
 # The same items as role monitoring finds on a monitor.
 __verify_unwatched: "{{ __verify_watched | map('combine', {'passed': false, 'evidence': __verify_nobody}) | list }}"

@@ -44,7 +44,7 @@ def test_age_of_backups(look, tmp_path, ages, passed, said):
     [
         ({"n1_restore": 7 * 86400, "n2_restore": 3600}, True, "7.0 days ago"),
         ({"n1_restore": 9 * 86400, "n2_restore": 3600}, False, 'host="a",node="n1": 9.0 days ago'),
-        ({"n1": 60}, False, "no restore was ever proven"),
+        ({"n1": 60}, False, "no restore"),
     ],
 )
 def test_age_of_proofs(look, tmp_path, ages, passed, said):

@@ -25,7 +25,7 @@ DOCKERFILES = {
 COMPOSE = sorted(ROOT.glob("roles/*/templates/*.yaml.j2"))
 #: Containers that run for seconds, and the rules that they cannot meet.
 ROOT_READS = {"runs as root"}  # files that only root may read
-APT = {"runs as root", "may write its root", "keeps capabilities"}  # apt-get update
+APT = {"runs as root", "has a writable root file system", "keeps capabilities"}  # apt-get update
 EXEMPT = {
     "edge/tasks/configure.yml": ROOT_READS,
     "exporters/tasks/containers.yml": ROOT_READS,
@@ -159,6 +159,17 @@ def test_a_real_failure_is_no_warning(tmp_path):
     item = {"section": "Security", "item": "x", "passed": False, "evidence": ""}
     looks = [{"host": "a", "items": [item | {"pending": True}, FILTERS.drill_item(str(tmp_path), 0, True)]}, {"host": "b", "items": [item]}]
     assert [row["verdict"] for row in FILTERS.verdicts(looks, {}, strict=False)] == ["FAIL", "FAIL"]
+
+
+@pytest.mark.parametrize(
+    ("name", "verdicts"),
+    [("The clock is kept", ["ACCEPTED"]), ("The clock is synchronized", ["ACCEPTED"]), ("The clock", ["FAIL", "FAIL"])],
+    ids=["released ID", "title", "unknown"],
+)
+def test_an_item_is_waived_by_its_id_or_its_title(name, verdicts):
+    looks = [{"host": "a", "items": [{"section": "Configuration", "item": "The clock is kept", "passed": False, "evidence": ""}]}]
+    rows = FILTERS.verdicts(looks, {name: "no NTP here"})
+    assert [row["verdict"] for row in rows] == verdicts and rows[0]["item"] == "The clock is kept"
 
 
 def test_the_given_certificate_is_checked_for_expiry(tmp_path, monkeypatch):

@@ -18,9 +18,9 @@ def test_a_program_that_was_replaced_while_it_runs_is_noticed(tmp_path, monkeypa
     with subprocess.Popen([program, "infinity"]) as engine:
         try:
             (tmp_path / "docker.pid").write_text(str(engine.pid))
-            assert host.engine_current() == (True, f"{program} is the installed one")
+            assert host.engine_current() == (True, f"{program} is the installed version")
             update.rename(program)  # as dpkg does
             passed, said = host.engine_current()
-            assert passed is False and "host after host: ansible " in said
+            assert passed is False and "systemctl restart docker" in said
         finally:
             engine.kill()

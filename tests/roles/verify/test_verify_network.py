@@ -67,7 +67,7 @@ def test_it_names_what_a_server_takes(serve, lowest, ciphers, accepted):
     given = serve(lowest, ciphers)
     passed, said = look().tls(given, [given["port"]])
     assert passed is not bool(accepted)
-    assert [kind for kind in ("TLS 1.0", "TLS 1.1", "CBC ciphers") if f"takes {kind}" in said] == accepted, said
+    assert [kind for kind in ("TLS 1.0", "TLS 1.1", "CBC ciphers") if f"accepts {kind}" in said] == accepted, said
 
 
 def test_a_server_with_a_foreign_certificate_is_an_error(serve, tmp_path):

@@ -22,12 +22,12 @@ def filters():
     ("table", "there", "taken", "passed", "said"),
     [
         (FIRE + FLOOD, "fire flood", TAKEN, True, "fire.yml: it burns; flood.yml: it rains, or drips"),
-        (FIRE + FLOOD, "fire", TAKEN, False, "flood.yml is not there, for: it rains, or drips"),
-        (FIRE, "fire flood", TAKEN, False, "flood.yml is for no incident of "),
-        ("| 1 Open | checks `fire.yml` |\n", "", TAKEN, False, "README.md names no incident"),
-        (None, "fire", TAKEN, False, "README.md names no incident"),
-        (FIRE, "fire", REFUSED, False, "Ansible does not take them: the role 'pump' was not found"),
-        (FIRE, "fire", {"msg": "no such command"}, False, "Ansible does not take them: no such command"),
+        (FIRE + FLOOD, "fire", TAKEN, False, "flood.yml is missing, but listed for: it rains, or drips"),
+        (FIRE, "fire flood", TAKEN, False, "flood.yml is not listed"),
+        ("| 1 Open | checks `fire.yml` |\n", "", TAKEN, False, "README.md lists no incident"),
+        (None, "fire", TAKEN, False, "README.md lists no incident"),
+        (FIRE, "fire", REFUSED, False, "the role 'pump' was not found"),
+        (FIRE, "fire", {"msg": "no such command"}, False, "no such command"),
     ],
 )
 def test_incidents_and_runbooks_belong_together(filters, tmp_path, table, there, taken, passed, said):

@@ -40,7 +40,7 @@ def test_a_clock_that_follows_nobody_fails_and_one_that_follows_a_server_passes(
         pass
     assert "System time     : 0.000000000 seconds" in tracking.stdout
     passed, said = json.loads(host.run(sys.executable, "-c", LOOK).stdout)
-    assert not passed and "follows no source" in said, said
+    assert not passed and "chronyc sources" in said, said
 
     start(
         "server",
