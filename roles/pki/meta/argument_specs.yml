@@ -17,7 +17,7 @@ argument_specs:
       pki_ca_days:
         type: int
         default: 1825
-        description: Life of a new CA, in days.
+        description: Lifetime of a new CA, in days.
       pki_subject_alternative_names:
         type: list
         elements: str
@@ -36,11 +36,11 @@ argument_specs:
           owner:
             type: int
             required: true
-            description: Numeric user that alone may read the key.
+            description: UID of the only user that may read the key.
       pki_certificate_days:
         type: int
         default: 90
-        description: Life of a certificate, in days.
+        description: Lifetime of a certificate, in days.
       pki_renew_before_days:
         type: int
         default: "{{ [60, [pki_certificate_days | int * 2 // 3, 30 if pki_certificate_days | int > 30 else 0] | max] | min }}"
@@ -50,11 +50,11 @@ argument_specs:
       pki_accepts_new_ca:
         type: bool
         default: false
-        description: Whether a host that trusts another CA may be moved to this one; for one run, on all hosts at once.
+        description: Allow a host that trusts a different CA to switch to this one. Set it for a single run on all hosts.
       pki_ca_stage:
         type: str
         default: "{{ stage | default('') }}"
-        description: The stage to which ca_stage takes the rotation of the CA, accept, use or drop.
+        description: For ca_stage. The target stage of the CA rotation (accept, use or drop).
       pki_roles:
         type: list
         elements: dict
@@ -72,7 +72,7 @@ argument_specs:
         type: list
         elements: dict
         default: []
-        description: Where the host's services show their certificates.
+        description: TLS endpoints of the host's services.
         options:
           name:
             type: str
@@ -89,7 +89,7 @@ argument_specs:
       pki_seen_from:
         type: str
         default: ""
-        description: The host from which served looks at the endpoints.
+        description: For served. The host that connects to the endpoints.
   preflight: *main
   ca_stage: *main
   ca_stage_preflight: *main

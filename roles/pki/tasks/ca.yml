@@ -3,7 +3,7 @@
   delegate_to: localhost  # a play's `connection: local` would lose against ansible_connection in the inventory
   become: false
   block:
-    - name: Create the directory of the CA
+    - name: Create the CA's directory
       ansible.builtin.file:
         path: "{{ __pki_made_key_file | dirname }}/certificates"
         state: directory

@@ -1,13 +1,13 @@
 # Rotates the CA, on the control machine. pki_ca_file holds the CA that signs, and then the one that is trusted beside it:
 #   accept: the old CA signs, the new one is trusted too; use: the new one signs, the old one is trusted too; drop: the new one alone.
-- name: Assert that this stage comes next
+- name: Check the order of the stages
   ansible.builtin.import_tasks: ca_stage_preflight.yml
 
-- name: Take the CA to the stage
+- name: Advance the CA rotation
   delegate_to: localhost
   become: false
   block:
-    - name: Create the directory of the other CA
+    - name: Create the rotation directory
       ansible.builtin.file:
         path: "{{ __pki_rotation }}"
         state: directory

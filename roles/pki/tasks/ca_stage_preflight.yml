@@ -1,9 +1,9 @@
-- name: Assert that a stage is named
+- name: Validate the stage
   ansible.builtin.assert:
     that: pki_ca_stage in ['accept', 'use', 'drop']
     fail_msg: >-
-      stage is '{{ pki_ca_stage }}'. Name one: -e stage=accept (old and new CA are trusted), when every client trusts both -e stage=use (the new one signs),
-      and at last -e stage=drop (the old one is trusted no more).
+      stage is '{{ pki_ca_stage }}'. Run the stages in order: -e stage=accept (trust both CAs), then, once every client trusts both, -e stage=use (sign with the
+      new CA), and finally -e stage=drop (stop trusting the old CA).
     quiet: true
 
 - name: Assert that this stage comes next
@@ -11,6 +11,6 @@
     that: >-
       pki_ca_stage in {'': ['accept'], 'accept': ['accept', 'use'], 'use': ['use', 'drop']}[__pki_stage_reached]
     fail_msg: >-
-      The rotation of the CA {{ 'has not begun' if __pki_stage_reached == '' else 'is at the stage ' ~ __pki_stage_reached }}, so
-      stage={{ pki_ca_stage }} cannot come now. Next comes -e stage={{ {'': 'accept', 'accept': 'use', 'use': 'drop'}[__pki_stage_reached] }}.
+      The CA rotation {{ 'has not started' if __pki_stage_reached == '' else 'is at stage ' ~ __pki_stage_reached }}, so
+      stage={{ pki_ca_stage }} is out of order. Continue with -e stage={{ {'': 'accept', 'accept': 'use', 'use': 'drop'}[__pki_stage_reached] }}.
     quiet: true

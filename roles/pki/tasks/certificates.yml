@@ -1,4 +1,4 @@
-- name: Create the directories of keys and certificates
+- name: Create the TLS directories
   ansible.builtin.file:
     path: "/etc/holdfast/tls/{{ item.name }}"
     state: directory
@@ -9,7 +9,7 @@
   loop_control:
     label: "{{ item.name }}"
 
-- name: Write what each service trusts
+- name: Distribute the CA bundle
   ansible.builtin.import_tasks: trust.yml
 
 - name: Create the services' keys
@@ -62,7 +62,7 @@
   delegate_to: localhost
   become: false
 
-- name: Read how long the certificates still live
+- name: Check the certificates' remaining lifetime
   community.crypto.x509_certificate_info:
     path: "{{ pki_ca_key_file | dirname }}/certificates/{{ inventory_hostname }}.{{ item.item.name }}.pem"
     valid_at:
@@ -75,7 +75,7 @@
   become: false
   when: not ansible_check_mode
 
-- name: Sign the certificates again that end soon
+- name: Renew certificates that expire soon
   community.crypto.x509_certificate:
     path: "{{ pki_ca_key_file | dirname }}/certificates/{{ inventory_hostname }}.{{ item.item.item.name }}.pem"
     csr_content: "{{ item.item.csr }}"

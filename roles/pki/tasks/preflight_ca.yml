@@ -1,9 +1,8 @@
 # The CA on the control machine, if there is one yet, and the one that the host trusts.
-- name: Assert that the CA's certificate and key are both there, or neither
+- name: Assert that the CA has both a certificate and a key, or neither
   ansible.builtin.assert:
     that: (pki_ca_file is file) == (pki_ca_key_file is file)
-    fail_msg: >-
-      Of pki_ca_file ({{ pki_ca_file }}) and pki_ca_key_file ({{ pki_ca_key_file }}) one is missing. Bring the CA's directory back from its backup.
+    fail_msg: Either pki_ca_file ({{ pki_ca_file }}) or pki_ca_key_file ({{ pki_ca_key_file }}) is missing. Restore the CA's directory from a backup.
     quiet: true
 
 - name: Read the CA's certificate
@@ -30,20 +29,20 @@
   ansible.builtin.assert:
     that: __pki_ca_key.public_key_fingerprints.sha256 | default('no key') == __pki_ca.public_key_fingerprints.sha256 | default('no certificate')
     fail_msg: >-
-      {{ 'pki_ca_file (' ~ pki_ca_file ~ ') holds no certificate' if __pki_ca.public_key_fingerprints is undefined
-      else 'pki_ca_key_file (' ~ pki_ca_key_file ~ ') is the key of another CA than pki_ca_file' if __pki_ca_key.public_key_fingerprints is defined
-      else 'pki_ca_key_file (' ~ pki_ca_key_file ~ ') cannot be opened with pki_ca_passphrase' }}
+      {{ 'pki_ca_file (' ~ pki_ca_file ~ ') contains no certificate' if __pki_ca.public_key_fingerprints is undefined
+      else 'pki_ca_key_file (' ~ pki_ca_key_file ~ ') does not match pki_ca_file' if __pki_ca_key.public_key_fingerprints is defined
+      else 'pki_ca_key_file (' ~ pki_ca_key_file ~ ') cannot be decrypted with pki_ca_passphrase' }}
       ({{ __pki_ca.msg | default(__pki_ca_key.msg) | default('their public keys differ') }}).
-      Bring the CA's directory back from its backup, or correct vault_pki_ca_passphrase.
+      Restore the CA's directory from a backup, or fix vault_pki_ca_passphrase.
     quiet: true
   when: pki_ca_file is file
 
-- name: Assert that the CA is in time
+- name: Assert that the CA has not expired
   ansible.builtin.assert:
     that: not __pki_ca.expired
     fail_msg: >-
-      pki_ca_file ({{ pki_ca_file }}) has ended on {{ __pki_ca.not_after }} (UTC): nothing that it signs would be trusted. Make a new CA,
-      as roles/pki/README.md says under "Lost passphrase or key".
+      pki_ca_file ({{ pki_ca_file }}) expired on {{ __pki_ca.not_after }} (UTC), so nothing it signs would be trusted. Create a new CA as described under "Lost
+      passphrase or key" in roles/pki/README.md.
     quiet: true
   when: pki_ca_file is file
 
@@ -60,8 +59,8 @@
       or __pki_trusted.stdout | regex_findall(__pki_certificate) | map('regex_replace', '[^A-Za-z0-9+/=]', '')
       | intersect(__pki_ours | regex_findall(__pki_certificate) | map('regex_replace', '[^A-Za-z0-9+/=]', '')) | length > 0
     fail_msg: >-
-      {{ inventory_hostname }} trusts another CA than pki_ca_file ({{ pki_ca_file }}), so its certificates would be replaced by ones that the other hosts
-      refuse. Use the control machine (or the backup) that has the CA; to begin anew with this one on all hosts at once: -e pki_accepts_new_ca=true.
+      {{ inventory_hostname }} trusts a different CA than pki_ca_file ({{ pki_ca_file }}), so the other hosts would reject its new certificates. Use the control
+      machine or backup that has the original CA. To switch all hosts to this CA at once, add -e pki_accepts_new_ca=true.
     quiet: true
   vars:
     __pki_ours: "{{ lookup('ansible.builtin.file', pki_ca_file) if pki_ca_file is file else '' }}"

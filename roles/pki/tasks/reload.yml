@@ -1,4 +1,4 @@
-- name: Have the host's services use what was written
+- name: Reload the host's services
   ansible.builtin.include_role:
     name: "{{ __pki_role.role }}"
     tasks_from: "{{ __pki_role.tasks_from | default('main') }}"

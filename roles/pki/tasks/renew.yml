@@ -1,12 +1,12 @@
 # New keys and certificates for every service of the host, whatever the old ones' age. Key and certificate change together, in one step.
-- name: Assert what the role needs
+- name: Run preflight checks
   ansible.builtin.include_tasks: preflight.yml
   when: not preflight_passed | default(false) | bool
 
-- name: Write what the host trusts
+- name: Distribute the CA bundle
   ansible.builtin.import_tasks: trust.yml
 
-- name: Create new keys beside those in use
+- name: Stage new keys
   community.crypto.openssl_privatekey:
     path: "/etc/holdfast/tls/{{ item.name }}/new.key"
     type: ECC
@@ -54,7 +54,7 @@
   delegate_to: localhost
   become: false
 
-- name: Write the new certificates beside those in use
+- name: Stage the new certificates
   ansible.builtin.copy:
     src: "{{ pki_ca_key_file | dirname }}/certificates/{{ inventory_hostname }}.{{ item.name }}.pem"
     dest: "/etc/holdfast/tls/{{ item.name }}/new.crt"

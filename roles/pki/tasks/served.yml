@@ -1,6 +1,6 @@
 # What a client is shown, asked from another host: a file that was replaced and a service that still holds the old one look alike from inside. The
 # certificate must be the one that was signed last, and the CA that signs now must be enough to trust it.
-- name: Verify that another host is shown the newest certificates
+- name: Verify the served certificates from another host
   ansible.builtin.command:
     cmd: bash -euo pipefail
     stdin: |
