@@ -18,23 +18,23 @@ from ansible.module_utils.basic import AnsibleModule
 
 DOCUMENTATION = """
 module: rotation_store
-short_description: Moves secrets from one stage of their rotation to the next
+short_description: Advance secrets to the next stage of their rotation
 description:
-  - The store is an encrypted vault file, or a directory with a file for each secret. What a stage needs is in it before any host is
-    touched, so a run that was interrupted goes on with the same values.
+  - The store is an encrypted vault file or a directory with one file per secret. It is updated before any host, so an
+    interrupted run resumes with the same values.
 options:
   path: {type: path, required: true, description: The vault file, or the directory.}
-  names: {type: dict, required: true, description: "What each variable is called in the store: a vault's variable, or a file's name."}
+  names: {type: dict, required: true, description: Each variable's name in the store (a vault variable or a file name).}
   state:
     type: str
     choices: [read, accept, use, drop, reached, over]
     required: true
-    description: Look; go to a stage; record that all hosts have reached it; forget what is old.
-  wanted: {type: str, default: "", description: "For C(read): the stage that the operator asks for."}
-  kinds: {type: list, elements: str, default: [], description: "Of a new rotation: redis, secret_key, tokens, registry."}
-  tokens_directory: {type: path, required: true, description: "Where the clients' new tokens are written for handing out."}
-  password_file: {type: path, default: "", description: "Of the vault; not needed for a directory."}
-  ansible_vault: {type: path, default: ansible-vault, description: The program.}
+    description: Read the state, advance to a stage, mark it complete (reached), or delete the old values (over).
+  wanted: {type: str, default: "", description: "For C(read): the requested stage."}
+  kinds: {type: list, elements: str, default: [], description: "For a new rotation: redis, secret_key, tokens, registry."}
+  tokens_directory: {type: path, required: true, description: Where new client tokens are written for distribution.}
+  password_file: {type: path, default: "", description: The vault's password file; not needed for a directory.}
+  ansible_vault: {type: path, default: ansible-vault, description: Path of ansible-vault.}
 author: Holdfast
 """
 EXAMPLES = "- rotation_store: {path: vault.yml, state: read, names: {registry_password: vault_registry_password}, tokens_directory: tokens}"
@@ -42,7 +42,7 @@ RETURN = """
 stage: {type: str, returned: always, description: "accept, use or drop; empty when no rotation is under way."}
 reached: {type: bool, returned: always, description: Whether all hosts have reached it.}
 steps: {type: list, returned: read, description: The stages to go through for the wanted one.}
-wrong: {type: str, returned: read, description: "Why the wanted stage cannot come now, and the cure; empty if it can."}
+wrong: {type: str, returned: read, description: "Why the requested stage is not allowed, and the fix; otherwise empty."}
 given: {type: dict, returned: always, description: The variables of all hosts at this stage.}
 retired: {type: dict, returned: always, description: The old values by variable and the old tokens; to be tried later.}
 tokens: {type: dict, returned: always, description: The new tokens by client.}
@@ -72,10 +72,10 @@ def steps(rotation: Store, wanted: str) -> tuple[list[str], str]:
     at = STAGES.index(stage) if stage else -1
     first, last = at + (1 if reached or not stage else 0), STAGES.index(wanted)
     if wanted == "drop" and first < last:
-        return [], "There is nothing to drop: the new values are not in use everywhere. Run it with -e stage=use first."
+        return [], "There is nothing to drop: the new values are not in use on all hosts yet. Run with -e stage=use first."
     if first > last:
         following = STAGES[min(first, 2)]
-        return [], f"The stage {wanted} is behind us: this rotation has reached {stage}. Next comes -e stage={following}."
+        return [], f"Stage {wanted} is already complete: this rotation has reached {stage}. Continue with -e stage={following}."
     return STAGES[first : last + 1], ""
 
 
@@ -194,10 +194,10 @@ def act(store: Vault | Directory, state: str, wanted: str, kinds: list[str], tok
     if state == "read":
         result["steps"], result["wrong"] = steps(rotation, wanted)
         if not result["wrong"] and rotation and kinds and sorted(kinds) != sorted(rotation["kinds"]):
-            result["wrong"] = f"A rotation of {', '.join(rotation['kinds'])} is under way. Finish it first, without -e only."
+            result["wrong"] = f"A rotation of {', '.join(rotation['kinds'])} is in progress. Finish it first, without -e only."
         by_hand = [f"{name}_previous" for name in OVERLAPPING if held.get(f"{name}_previous") and not rotation]
         if by_hand:
-            result["wrong"] = f"Somebody rotates by hand: {', '.join(by_hand)} is set. Finish that, or empty it, and run this again."
+            result["wrong"] = f"A manual rotation is in progress: {', '.join(by_hand)} is set. Finish it or clear that value, then rerun."
     elif state == "accept":
         held = held if rotation else accept(held, kinds or [*KINDS, "tokens"], tokens_directory)
     elif state == "use":
@@ -250,10 +250,10 @@ def main() -> None:
         result = act(store, given["state"], given["wanted"], given["kinds"], Path(given["tokens_directory"]), module.check_mode)
     except yaml.YAMLError:
         module.fail_json(
-            msg=f"{path} was written by hand in a form that cannot be rotated. Run playbooks/secrets.yml once, which keeps what is in it."
+            msg=f"{path} has a hand-written format that cannot be rotated. Run playbooks/secrets.yml once; it keeps the existing values."
         )
     except (OSError, ValueError, KeyError) as error:
-        module.fail_json(msg=f"The store of secrets {path} cannot be used: {error!r}. Nothing was changed.")
+        module.fail_json(msg=f"Cannot use the secret store {path}: {error!r}. Nothing was changed.")
     module.exit_json(**result)
 
 

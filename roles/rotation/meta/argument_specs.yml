@@ -1,6 +1,6 @@
 argument_specs:
   main: &main
-    short_description: The stages in which secrets get new values, and the proof that the old ones are refused
+    short_description: Rotate secrets in stages and verify that the old values are rejected
     options:
       rotation_store:
         type: path
@@ -9,7 +9,7 @@ argument_specs:
       rotation_names:
         type: dict
         required: true
-        description: What each variable is called in the store.
+        description: Each variable's name in the store.
       rotation_handout_directory:
         type: path
         required: true
@@ -25,12 +25,12 @@ argument_specs:
       rotation_stage:
         type: str
         default: "{{ stage | default('') }}"
-        description: The stage that the operator asks for, accept, use or drop.
+        description: The requested stage (accept, use or drop).
       rotation_kinds:
         type: list
         elements: str
         default: "{{ (only | default('', true)).split(',') | map('trim') | select | list }}"
-        description: Which secrets a new rotation is about, of redis, secret_key, tokens and registry; empty for all.
+        description: Secrets that a new rotation covers, out of redis, secret_key, tokens and registry; empty for all.
       rotation_step:
         type: str
         default: ""
@@ -38,7 +38,7 @@ argument_specs:
       rotation_ansible_vault:
         type: path
         default: "{{ ansible_playbook_python | dirname }}/ansible-vault"
-        description: The program ansible-vault on the control machine.
+        description: Path of ansible-vault on the control machine.
       rotation_password_file:
         type: str
         default: "{{ lookup('ansible.builtin.config', 'DEFAULT_VAULT_PASSWORD_FILE') | default('', true) }}"
@@ -47,7 +47,7 @@ argument_specs:
         type: list
         elements: str
         default: []
-        description: The roles to which the runbook hands the host's secrets, in this order.
+        description: Roles that apply the secrets on this host, in order.
       rotation_nodes:
         type: list
         elements: str
@@ -57,7 +57,7 @@ argument_specs:
         type: list
         elements: str
         default: []
-        description: The faces of the host's edge.
+        description: CP and AP URLs of the host's edge.
       rotation_registry_address:
         type: str
         default: ""

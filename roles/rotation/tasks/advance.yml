@@ -1,3 +1,3 @@
-- name: Write the values of the stage into the store
+- name: Store the stage's values
   ansible.builtin.import_tasks: store.yml
   vars: {__rotation_state: "{{ rotation_step }}"}

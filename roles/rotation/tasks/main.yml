@@ -1,2 +1,2 @@
-- name: Read where the rotation stands, and assert that the stage comes next
+- name: Run preflight checks
   ansible.builtin.import_tasks: preflight.yml

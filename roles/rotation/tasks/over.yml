@@ -1,3 +1,3 @@
-- name: Remove the old values from the store, after it was seen that they are refused
+- name: Remove the old values from the store
   ansible.builtin.import_tasks: store.yml
   vars: {__rotation_state: over}

@@ -1,3 +1,3 @@
-- name: Record that every host has reached the stage
+- name: Mark the stage as complete
   ansible.builtin.import_tasks: store.yml
   vars: {__rotation_state: reached}

@@ -13,16 +13,16 @@
   failed_when: __rotation_passwords.stdout is not defined  # the next task checks the replies, which no_log would hide
   no_log: true
 
-- name: Report a node that takes the old password or refuses the new one
+- name: Report a node that accepts the old password or rejects the new one
   ansible.builtin.fail:
     msg: >-
       {{ __rotation_wrong[0].item[0] }} should answer WRONGPASS to the old password of user {{ __rotation_wrong[0].item[1].name }} and OK to the new one.
-      It said: {{ (__rotation_wrong[0].stdout ~ ' ' ~ __rotation_wrong[0].stderr) | regex_replace(', with args.*') | split | join(' ') }}
+      It replied: {{ (__rotation_wrong[0].stdout ~ ' ' ~ __rotation_wrong[0].stderr) | regex_replace(', with args.*') | split | join(' ') }}
   vars:
     __rotation_wrong: "{{ __rotation_passwords.results | rejectattr('stdout', 'match', '(?s)WRONGPASS .*\nOK\\s*$') | list }}"
   when: __rotation_wrong | length > 0
 
-- name: Verify that the edges refuse the old tokens and take the new ones
+- name: Verify that the edges reject the old tokens and accept the new ones
   ansible.builtin.uri:
     url: "{{ item.0 }}/read/rotation"
     headers: {Authorization: "Bearer {{ item.1.value }}"}
@@ -40,13 +40,13 @@
   delegate_to: localhost
   become: false
 
-- name: Read which containers of the service run
+- name: List the running app containers
   ansible.builtin.command: docker ps --format {% raw %}'{{.Names}}'{% endraw %} --filter name=^app_
   register: __rotation_containers
   changed_when: false
   when: rotation_urls | length > 0
 
-- name: Verify that the containers know the new SECRET_KEY and no other
+- name: Verify that the containers have only the new SECRET_KEY
   ansible.builtin.command:
     cmd: docker exec {{ item }} sh -c 'sha256sum < /run/secrets/secret_key; ls /run/secrets'
   loop: "{{ __rotation_containers.stdout_lines | default([]) }}"
@@ -58,7 +58,7 @@
   when: "'app_secret_key' in __rotation_store.retired and rotation_urls | length > 0"
 
 # On a host: the control machine need not be one of those that pull images.
-- name: Verify that the registry refuses the old password and takes the new one
+- name: Verify that the registry rejects the old password and accepts the new one
   ansible.builtin.uri:
     url: "https://{{ rotation_registry_address }}/v2/"
     url_username: "{{ rotation_registry_username }}"

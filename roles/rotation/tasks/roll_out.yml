@@ -1,4 +1,4 @@
-- name: Give the host's roles their values
+- name: Apply the secrets to the host
   ansible.builtin.include_role:
     name: "{{ __rotation_role }}"
   loop: "{{ rotation_roles }}"

@@ -1,5 +1,5 @@
 # Into the store first, then to the hosts: a run that is interrupted in between goes on with the same values.
-- name: Switch the store to the stage
+- name: Read or update the secret store
   rotation_store:
     path: "{{ rotation_store }}"
     names: "{{ rotation_names }}"
