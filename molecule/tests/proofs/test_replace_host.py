@@ -56,7 +56,7 @@ def test_the_last_majority_is_not_touched(lab):
     try:
         done, record = runbook("replace_host", host=HOST, confirm=HOST)
         assert done.returncode != 0 and record["failed_phase"] == "phase 2 Preflight", done.stdout[-3000:]
-        assert "no majority of the region's nodes can vote" in " ".join(done.stdout.split()), done.stdout[-3000:]
+        assert f"quorum without {NODE}" in " ".join(done.stdout.split()), done.stdout[-3000:]
         assert region_status(lab, OTHER)["nodes"][NODE]["state"] == "member"
     finally:
         subprocess.run(["docker", "start", "lab-c1"], check=True, capture_output=True)

@@ -31,7 +31,7 @@ def test_every_host_is_restarted_and_no_request_fails(lab, tmp_path):
 
 
 def test_a_run_that_was_killed_goes_on_where_it_was(lab):
-    killed("update_hosts", "Restart it from the control machine", confirm="update", reboot="true")
+    killed("update_hosts", "Reboot the host from the control machine", confirm="update", reboot="true")
     before = started(lab)
     done, record = runbook("update_hosts", confirm="update", reboot=True)
     assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-5000:]

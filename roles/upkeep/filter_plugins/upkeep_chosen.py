@@ -14,12 +14,12 @@ def _line(host: str, todo: dict[str, Any], reboot: str) -> str:
         more = ", ..." if len(packages) > NAMED else ""
         parts.append(f"install {len(packages)} updates ({', '.join(packages[:NAMED])}{more})")
     if reboot == "true":
-        parts.append("restart it")
+        parts.append("reboot")
     elif todo["restart"] and reboot != "false":
-        parts.append(f"restart it, as {todo['restart']}")
+        parts.append(f"reboot ({todo['restart']})")
     elif packages and not reboot:
-        parts.append("restart it if they need that")
-    return f"{host}: {'; '.join(parts) or 'take it in again, where an earlier run stopped'}"
+        parts.append("reboot if needed")
+    return f"{host}: {'; '.join(parts) or 'return to service after an interrupted run'}"
 
 
 def upkeep_chosen(todo: dict[str, dict[str, Any]], reboot: str) -> dict[str, Any]:
@@ -33,9 +33,9 @@ def upkeep_chosen(todo: dict[str, dict[str, Any]], reboot: str) -> dict[str, Any
     hosts = begun or needs
     lines = [_line(host, todo[host], reboot) for host in hosts]
     if hosts:
-        lines.append("one after the other: each leaves the service, and is back before the next one goes")
+        lines.append("one host at a time: each is drained, and back in service before the next")
     rest = [host for host in todo if host not in hosts]
-    done = f"{', '.join(rest)}: {'not part of the run that goes on' if begun else 'nothing to do'}." if rest else ""
+    done = f"{', '.join(rest)}: {'not part of the resumed run' if begun else 'nothing to do'}." if rest else ""
     return {"hosts": hosts, "lines": lines, "there": list(todo), "goes_on": bool(begun), "rest": done}
 
 

@@ -12,8 +12,8 @@ def _not_this_host(host: str, address: str, region: str, nodes: list[str], look:
     others = sorted(set(look["recorded"]) - set(nodes))
     if not others and look["region"] in ("", region):
         return ""
-    whose = f"has had {', '.join(others)}" if others else f"serves region {look['region']}"
-    return f"{address}, the address of {host} in the inventory, leads to another host: that {whose}. Correct ansible_host of {host}"
+    whose = f"has run {', '.join(others)}" if others else f"belongs to region {look['region']}"
+    return f"The inventory address of {host}, {address}, leads to a different host, which {whose}. Fix ansible_host of {host}"
 
 
 def upkeep_replacement(
@@ -44,18 +44,18 @@ def upkeep_replacement(
 
     refusal = ""
     if twins:
-        refusal = f"{host} and {', '.join(twins)} have one address in the inventory, {address}. Give {host} its own as ansible_host"
+        refusal = f"{host} and {', '.join(twins)} share the address {address} in the inventory. Give {host} its own ansible_host"
     elif nodes and any(node["address"] != address for node in nodes):
         refusal = (
-            f"regions has the nodes of {host} at {nodes[0]['address']}, and its ansible_host is {address}. "
-            "Write the new address at both places, and at its edge"
+            f"regions has the nodes of {host} at {nodes[0]['address']}, but its ansible_host is {address}. "
+            "Set the new address in both places and for its edge"
         )
     elif wrong := _not_this_host(host, address, region, names, look):
         refusal = wrong
     elif nodes and not serving:
-        refusal = "No region serves, so nobody could fill its node. Let one serve first: runbooks/open_region.yml"
+        refusal = "No region is active, so its node could not be repopulated. Activate one first with runbooks/open_region.yml"
     elif region and region == serving and not asked:
-        refusal = f"No other host of {region}, which serves, answers: nobody could fill its nodes. Bring one up first"
+        refusal = f"No other host of the active region {region} is reachable, so its nodes could not be repopulated. Start one first"
     return {
         "host": host,
         "region": region,

@@ -12,19 +12,19 @@ from ansible.module_utils.basic import AnsibleModule
 
 DOCUMENTATION = """
 module: upkeep_look
-short_description: Reads what a host has been so far
-description: Changes nothing. An empty host has nothing of all this.
+short_description: Read a host's deployment state
+description: Read-only. All results are empty on a new host.
 options:
-  mark: {type: path, required: true, description: "File that says which work on this host was begun: replace or update."}
+  mark: {type: path, required: true, description: "Marker file for maintenance in progress: replace or update."}
   control: {type: str, default: "", description: The identity of the control machine.}
-  top: {type: path, default: /, description: Where the host's files begin.}
+  top: {type: path, default: /, description: Root of the host's file system.}
 author: Holdfast
 """
 EXAMPLES = "- upkeep_look: {mark: /etc/holdfast/upkeep}"
 RETURN = """
 deployed: {type: bool, returned: success, description: Whether anything of Holdfast was installed.}
 work: {type: str, returned: success, description: "What the mark says; empty without one."}
-restart: {type: str, returned: success, description: "Why the host should start anew, as something older runs than is installed; or empty."}
+restart: {type: str, returned: success, description: Why the host needs a reboot; otherwise empty.}
 control: {type: bool, returned: success, description: Whether it is the control machine.}
 recorded: {type: list, returned: success, description: The nodes that have had data on this host.}
 region: {type: str, returned: success, description: "The region that its service is for; empty where there is none."}
@@ -48,7 +48,7 @@ def text_of(path: Path) -> str:
 def restart(top: Path, running: str) -> str:
     """Why the host needs a reboot: Debian asks for one, a newer kernel is installed, or processes run replaced code."""
     if (top / "run/reboot-required").exists():
-        return ", ".join(sorted(set(text_of(top / "run/reboot-required.pkgs").split()))) or "Debian asks for it"
+        return ", ".join(sorted(set(text_of(top / "run/reboot-required.pkgs").split()))) or "requested by Debian"
     kernels = [path.name.removeprefix("vmlinuz-") for path in (top / "boot").glob("vmlinuz-*")]
     if kernels and running in kernels and running != max(kernels, key=numbers):
         return f"the kernel {running} is older than {max(kernels, key=numbers)}"

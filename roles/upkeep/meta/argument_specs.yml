@@ -1,11 +1,11 @@
 argument_specs:
   main: &main
-    short_description: A host leaves the service and comes back, or an empty one takes its place, and no request fails
+    short_description: Drain, update, reboot or replace a host without failing a request
     options:
       upkeep_host:
         type: str
         default: "{{ host | default('') }}"
-        description: Name of the host that is replaced; the operator's -e host=...
+        description: Name of the host to replace, from the operator's -e host=...
       upkeep_regions:
         type: dict
         required: true
@@ -18,7 +18,7 @@ argument_specs:
         type: list
         elements: str
         default: []
-        description: What is on this host alone, for people.
+        description: Descriptions of data that exists only on this host, shown in the plan.
       upkeep_region:
         type: str
         default: ""
@@ -31,38 +31,38 @@ argument_specs:
       upkeep_zone:
         type: str
         default: ""
-        description: The zone that the host's edge answers for.
+        description: The zone of the host's edge.
       upkeep_urls:
         type: list
         elements: str
         default: []
-        description: Where the host's edge answers.
+        description: URLs of the host's edge.
       upkeep_names_seconds:
         type: int
         default: 10
-        description: How long clients may go on coming to an edge after its replicas were stopped.
+        description: How long clients may keep using an edge after its app instances have stopped.
       upkeep_ready_seconds:
         type: int
         default: 120
-        description: How long nodes and edge may take until they do their part again.
+        description: Timeout for the nodes and edge to return to service.
       upkeep_work:
         type: str
         default: update
         choices: [update, replace]
-        description: Of begin. What is being done on the host.
+        description: For begin. The kind of maintenance.
       upkeep_reboot:
         type: str
         default: "{{ reboot | default('') | string | lower }}"
         choices: ["", "true", "false"]
-        description: Whether hosts are restarted, whatever was installed; the operator's -e reboot=... Empty to restart those that need it.
+        description: Always (true) or never (false) reboot, from the operator's -e reboot=... Empty reboots only the hosts that need it.
       upkeep_restart_command:
         type: str
         default: ""
-        description: Command of the control machine that restarts a host, whose name follows. Empty for machines that can do so by themselves.
+        description: Command on the control machine that reboots a host; the host's name is appended. Empty for hosts that can reboot themselves.
       upkeep_boot_seconds:
         type: int
         default: 900
-        description: How long a host may take until it is back after its restart.
+        description: Timeout for a host to come back after a reboot.
   preflight: *main
   updates: *main
   chosen: *main

@@ -1,5 +1,5 @@
 # The host does its part: its nodes vote, or follow where their region stands by, and its edge answers with its own zone.
-- name: Read whether the host's nodes vote, or follow, until they do
+- name: Wait for the host's nodes to vote or replicate
   ansible.builtin.command: holdfast region status
   register: __upkeep_status
   changed_when: false
@@ -9,16 +9,17 @@
   delay: 1
   failed_when: false  # the next task says which node it is, and the cure
 
-- name: Assert that they do
+- name: Assert that the host's nodes are back in service
   ansible.builtin.assert:
     that: __upkeep_status.rc == 0 and __upkeep_nodes_wrong | length == 0
     fail_msg: >-
-      {{ inventory_hostname }} is not back: {{ __upkeep_nodes_wrong | join(', ') or __upkeep_status.stderr_lines | last | default('holdfast fails there') }}.
-      The others serve meanwhile. `sudo holdfast health` on {{ inventory_hostname }} says why and what comes next; then run this again.
+      {{ inventory_hostname }} is not back in service:
+      {{ __upkeep_nodes_wrong | join(', ') or __upkeep_status.stderr_lines | last | default('holdfast region status failed') }}.
+      The other hosts are still serving. Run `sudo holdfast health` on {{ inventory_hostname }}, fix the cause, and rerun this command.
     quiet: true
 
 # Asked by its address, under which it may show a given certificate: who answers is known, as it is this host.
-- name: Wait for the edge to answer with its own zone
+- name: Wait for the edge to serve from its own zone
   ansible.builtin.uri:
     url: "{{ item }}/health"
     validate_certs: false

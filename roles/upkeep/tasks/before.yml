@@ -1,12 +1,12 @@
 # Of a host that gets a new address: whether its old one, at the old address, still runs nodes. Another host of the region is asked, which still looks there.
 # Gives the fact __upkeep_before_runs. Changes nothing.
-- name: Read whether the nodes answer at the old address
+- name: Check whether the nodes still run at the old address
   ansible.builtin.command: holdfast region status
   register: __upkeep_status
   changed_when: false
   check_mode: false
 
-- name: Record it
+- name: Record whether the old host is running
   ansible.builtin.set_fact:
     __upkeep_before_runs: "{{ __upkeep_found | selectattr('value.reachable') | list | length > 0 }}"
   vars:

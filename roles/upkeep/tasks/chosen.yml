@@ -1,15 +1,15 @@
 # Which hosts are updated, one after the other: the fact __upkeep_chosen, with `hosts`, the `lines` of the plan, and who is `there`. Needs updates.yml.
-- name: Record which hosts are updated
+- name: Select the hosts to update
   ansible.builtin.set_fact:
     __upkeep_chosen: "{{ __upkeep_all_todo | upkeep_chosen(upkeep_reboot) }}"
 
-- name: Write where nothing is to be done
+- name: Show the hosts that are skipped
   ansible.builtin.debug:
     msg: "{{ __upkeep_chosen.rest }}"
   run_once: true
   when: __upkeep_chosen.rest != ''
 
-- name: Assert that the region serves without each of them
+- name: Check quorum without each selected host
   ansible.builtin.include_tasks: others.yml
   when:
     - inventory_hostname in __upkeep_chosen.hosts and not __upkeep_chosen.goes_on

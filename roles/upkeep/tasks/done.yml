@@ -1,4 +1,4 @@
-- name: Remove the mark of work that has begun
+- name: Remove the maintenance marker
   ansible.builtin.file:
     path: "{{ __upkeep_mark }}"
     state: absent

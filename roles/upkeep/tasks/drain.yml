@@ -1,25 +1,25 @@
 # The zone's host leaves the service without a failed request, and stays out until its containers are started again: its replicas first, then its edge, when
 # no name leads there any more, and its nodes at last. Refuses where the others would be no majority without them. Needs redis_node_only: all nodes of the host.
-- name: Read which part the host's nodes play
+- name: Detect the replication roles
   ansible.builtin.include_role: {name: redis_node, tasks_from: observe}
 
-- name: Assert that the region serves without the host's nodes
+- name: Check quorum without the host's nodes
   ansible.builtin.include_tasks: others.yml
   when: __redis_node_roles.values() | select('eq', 'primary') | length > 0 and __redis_node_serving | selectattr('region', 'eq', upkeep_region) | length > 0
 
-- name: Stop the replicas, while the edge hands requests to other zones
+- name: Drain the app instances
   ansible.builtin.include_role: {name: app, tasks_from: drain}
 
-- name: Wait for the public names to leave the zone out, and for clients to ask for them again
+- name: Wait for DNS to drop the zone and for client caches to expire
   ansible.builtin.wait_for:
     timeout: "{{ upkeep_names_seconds | int }}"
   when: not ansible_check_mode
 
-- name: Stop the edge, which ends what it has begun
+- name: Drain the edge
   ansible.builtin.include_role: {name: edge, tasks_from: drain}
 
-- name: Wait for the other nodes to have what only these have
+- name: Wait for AP writes to replicate
   ansible.builtin.include_role: {name: redis_node, tasks_from: passed_on}
 
-- name: Stop the nodes, while the others are a majority
+- name: Stop the nodes if quorum holds
   ansible.builtin.include_role: {name: redis_node, tasks_from: leave}

@@ -1,5 +1,5 @@
 # Gives the fact __upkeep_look. Changes nothing.
-- name: Read what the host has been so far
+- name: Read the host's deployment state
   upkeep_look:
     mark: "{{ __upkeep_mark }}"
     control: "{{ lookup('ansible.builtin.file', '/etc/machine-id', errors='ignore') | default('', true) }}"

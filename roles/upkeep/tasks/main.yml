@@ -1,5 +1,5 @@
-- name: Assert what the role needs
+- name: Run preflight checks
   ansible.builtin.import_tasks: preflight.yml
 
-- name: Read what the host has been so far
+- name: Read the host's deployment state
   ansible.builtin.import_tasks: look.yml

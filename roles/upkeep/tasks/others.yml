@@ -1,5 +1,5 @@
 # The region that serves does so without upkeep_nodes: the others can vote and are a majority. Changes nothing. Any host of the region may be asked.
-- name: Read whether the other nodes are a majority that can vote
+- name: Check quorum among the other nodes
   ansible.builtin.command:
     argv: "{{ ['holdfast', 'repair'] + upkeep_nodes + ['--suspect', '--check'] }}"
   register: __upkeep_others
@@ -7,14 +7,14 @@
   failed_when: false  # the next task says what it means, and the cure
   check_mode: false
 
-- name: Assert that the region serves without them
+- name: Assert that the other nodes have quorum
   ansible.builtin.assert:
     that: __upkeep_others.rc == 0 and (__upkeep_others_said | first | default({})).majority_can_vote | default(false)
     fail_msg: >-
-      Without {{ upkeep_nodes | join(', ') }} no majority of the region's nodes can vote, so nothing was changed.
+      The region would have no quorum without {{ upkeep_nodes | join(', ') }}, so nothing was changed.
       {{ (__upkeep_others_said | selectattr('why', 'defined') | last | default({})).why
          | default(__upkeep_others.stderr | default('') | trim, true) | default('', true) }}
-      Bring the others up, or wait until they are healed: `sudo holdfast health` on {{ inventory_hostname }} names them and what comes next.
+      Start the other nodes or wait for their repair to finish. `sudo holdfast health` on {{ inventory_hostname }} names them and the next step.
     quiet: true
   vars:
     __upkeep_others_said: "{{ __upkeep_others.stdout_lines | default([]) | select('match', '{') | map('from_json') | list }}"

@@ -1,10 +1,10 @@
 # What replacing upkeep_host comes to, from what all hosts that answer say: the facts __upkeep_plan, and __upkeep_steps for whoever confirms it.
 # Changes nothing, refuses with a cure.
 # Needs the fact __redis_node_serving of the zones (role redis_node, observe).
-- name: Read what each host has been so far
+- name: Read each host's deployment state
   ansible.builtin.import_tasks: look.yml
 
-- name: Record what replacing the host comes to
+- name: Plan the replacement
   ansible.builtin.set_fact:
     __upkeep_plan: "{{ __upkeep_told | upkeep_replacement(upkeep_host, upkeep_addresses, upkeep_regions, __upkeep_serving) }}"
 
@@ -15,6 +15,6 @@
     quiet: true
   run_once: true
 
-- name: Record it in words
+- name: Describe the plan
   ansible.builtin.set_fact:
     __upkeep_steps: "{{ __upkeep_words }}"

@@ -1,10 +1,10 @@
 # Installs what Debian has, and restarts the host where that is wanted, or needed for it to count. Needs updates.yml.
-- name: Assert that the host is not the control machine, which would end this run with itself
+- name: Assert that the host is not the control machine
   ansible.builtin.assert:
     that: not __upkeep_look.control or upkeep_reboot == 'false'
     fail_msg: >-
-      {{ inventory_hostname }} is the machine on which you run this, so it is not restarted. Nothing was changed there. Run this from another machine, or give
-      -e reboot=false and restart it by hand.
+      {{ inventory_hostname }} is the control machine, and rebooting it would end this run. Nothing was changed there. Run this from another machine, or add -e
+      reboot=false and reboot it manually.
     quiet: true
 
 - name: Install Debian's updates
@@ -17,9 +17,9 @@
   retries: 1
   delay: 10
 
-- name: Read what has to start anew now
+- name: Check whether a reboot is needed
   ansible.builtin.import_tasks: look.yml
 
-- name: Restart the host
+- name: Reboot the host
   ansible.builtin.include_tasks: restart.yml
   when: upkeep_reboot == 'true' or (upkeep_reboot == '' and __upkeep_look.restart != '')

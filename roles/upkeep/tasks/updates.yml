@@ -1,5 +1,5 @@
 # What is to be done on the host: the fact __upkeep_todo, with `packages`, `restart` (why) and `begun`, for a run that was interrupted there. Installs nothing.
-- name: Read what Debian has
+- name: Update the package lists
   ansible.builtin.apt:
     update_cache: true
     lock_timeout: 900
@@ -10,16 +10,16 @@
   delay: 5
 
 # The module does not name the packages.
-- name: Read what would be installed  # noqa: command-instead-of-module
+- name: List pending updates  # noqa: command-instead-of-module
   ansible.builtin.command: apt-get --simulate --quiet dist-upgrade
   register: __upkeep_upgrade
   changed_when: false
   check_mode: false
 
-- name: Read what the host has been so far
+- name: Read the host's deployment state
   ansible.builtin.import_tasks: look.yml
 
-- name: Record what is to be done
+- name: Record the pending work
   ansible.builtin.set_fact:
     __upkeep_todo:
       packages: "{{ __upkeep_upgrade.stdout_lines | select('match', 'Inst ') | map('split') | map(attribute=1) | list }}"

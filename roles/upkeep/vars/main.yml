@@ -14,8 +14,8 @@ __upkeep_nodes_wrong: >-
   {%- set seen = __upkeep_status.stdout | from_json if __upkeep_status.stdout | default('') is match('{') else {'nodes': {}} -%}
   {%- for node in upkeep_nodes -%}
   {%- set said = seen.nodes[node] | default({}) -%}
-  {%- if not said.reachable | default(false) -%}{%- set _ = wrong.append(node ~ ' does not answer') -%}
-  {%- elif said.role == 'replica' and said.link != 'up' -%}{%- set _ = wrong.append(node ~ ' is still being filled by its namesake') -%}
+  {%- if not said.reachable | default(false) -%}{%- set _ = wrong.append(node ~ ' is unreachable') -%}
+  {%- elif said.role == 'replica' and said.link != 'up' -%}{%- set _ = wrong.append(node ~ ' is still syncing from its primary') -%}
   {%- elif said.role != 'replica' and seen.serving_epoch | default(0) > 0 and (said.state not in ['member', 'promoted'] or not said.confirmed) -%}
   {%- set _ = wrong.append(node ~ ' does not vote yet') -%}
   {%- endif -%}
@@ -27,21 +27,21 @@ __upkeep_words: >-
   {%- set steps = [] -%}
   {%- set who = __upkeep_plan.nodes | join(', ') -%}
   {%- if __upkeep_plan.lives -%}
-  {%- set _ = steps.append(upkeep_host ~ ' is the old machine still, and runs: '
-                           ~ ('take its service, its edge and ' ~ who ~ ' out without a failed request, and end' if who else
-                              'nothing there is touched; switch it off, and put the empty one in its place')) -%}
+  {%- set _ = steps.append(upkeep_host ~ ' is still the old machine, and running: '
+                           ~ ('drain its app instances, its edge and ' ~ who ~ ', then stop' if who else
+                              'it is left unchanged; power it off and put the empty host in its place')) -%}
   {%- else -%}
   {%- if __upkeep_plan.before -%}
   {%- set _ = steps.append('take the old ' ~ upkeep_host ~ ' out of service, if it still runs at ' ~ __upkeep_plan.before) -%}
   {%- endif -%}
-  {%- set _ = steps.append('make ' ~ upkeep_host ~ ' of the empty host at ' ~ upkeep_addresses[upkeep_host] ~ ', and have all others know it') -%}
+  {%- set _ = steps.append('deploy ' ~ upkeep_host ~ ' on the empty host at ' ~ upkeep_addresses[upkeep_host] ~ ' and update the other hosts') -%}
   {%- endif -%}
   {%- if __upkeep_plan.votes -%}
   {%- set _ = steps.append('until ' ~ who ~ ' votes again, ' ~ __upkeep_plan.others | map(attribute='name') | join(', ')
-                           ~ ' serve without it; if one more fails, the CP face may stop') -%}
+                           ~ ' serve without it; if one more fails, CP mode may lose quorum') -%}
   {%- endif -%}
   {%- for what in upkeep_only_here -%}
-  {%- set _ = steps.append(('lost with the old machine, unless you copy it away first: ' if __upkeep_plan.lives else 'gone with the old machine: ') ~ what) -%}
+  {%- set _ = steps.append(('lost with the old machine unless you copy it first: ' if __upkeep_plan.lives else 'gone with the old machine: ') ~ what) -%}
   {%- endfor -%}
   {{ steps }}
 

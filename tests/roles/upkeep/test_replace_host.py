@@ -64,11 +64,11 @@ def test_the_standby_and_the_host_for_operations_need_no_votes():
 @pytest.mark.parametrize(
     ("given", "says"),
     [
-        ({"moved": {"b1": "192.0.2.13"}, "b1": deployed("c1")}, "b1 and c1 have one address"),
-        ({"b1": deployed("c1")}, "leads to another host: that has had db_g3"),
-        ({"b1": deployed("b1") | {"region": "west"}}, "leads to another host: that serves region west"),
+        ({"moved": {"b1": "192.0.2.13"}, "b1": deployed("c1")}, "b1 and c1 share"),
+        ({"b1": deployed("c1")}, "db_g3. Fix ansible_host"),
+        ({"b1": deployed("b1") | {"region": "west"}}, "region west. Fix ansible_host"),
         ({"serving": "", "b1": EMPTY}, "runbooks/open_region.yml"),
-        ({"a1": None, "c1": None, "b1": EMPTY}, "nobody could fill its nodes"),
+        ({"a1": None, "c1": None, "b1": EMPTY}, "No other host"),
     ],
 )
 def test_what_cannot_be_is_refused_with_its_cure(given, says):
