@@ -1,11 +1,11 @@
 argument_specs:
   main: &main
-    short_description: The kernel records what changes who may do what on the host (auditd)
+    short_description: Record permission and configuration changes with auditd
     options:
       audit_owns_kernel:
         type: bool
         default: true
         description: >-
-          Whether the host has a kernel of its own. Where it shares one with another system (a container), rules cannot be loaded: they are
-          written only, auditd stays off, and the checklist says so.
+          Whether the host has its own kernel. A container cannot load rules: they are only written, auditd stays off, and the checklist
+          reports it.
   preflight: *main

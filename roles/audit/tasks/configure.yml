@@ -1,5 +1,5 @@
 # A rule for a directory that is not there would stop the loading of all that follow.
-- name: Create the directories that have rules
+- name: Create the watched directories
   ansible.builtin.file:
     path: "{{ item.path }}"
     state: directory

@@ -1,5 +1,5 @@
 # Before the package, which starts the service: on a kernel of somebody else that would only leave a failed unit.
-- name: Stop auditd from starting on a kernel that is not the host's own
+- name: Mask auditd on hosts that share a kernel
   ansible.builtin.file:
     src: /dev/null
     dest: "/etc/systemd/system/{{ item }}"
@@ -8,7 +8,7 @@
   loop: [auditd.service, audit-rules.service]
   when: not audit_owns_kernel | bool
 
-- name: Read whether auditd is installed
+- name: Check whether auditd is installed
   ansible.builtin.command:
     argv: [dpkg-query, --show, "--showformat=${db:Status-Status} ", auditd]
   register: __audit_found_packages

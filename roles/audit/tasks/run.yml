@@ -4,7 +4,7 @@
     state: started
     enabled: true
 
-- name: Read the rules in the kernel
+- name: List the loaded rules
   ansible.builtin.command: auditctl -l
   register: __audit_loaded
   changed_when: false
@@ -17,7 +17,7 @@
     not ansible_check_mode
     and (__audit_rules is changed or __audit_loaded.stdout_lines | select('search', 'holdfast_') | length != __audit_rules_wanted | length)
 
-- name: Read the rules in the kernel again
+- name: List the loaded rules again
   ansible.builtin.command: auditctl -l
   register: __audit_reloaded
   changed_when: false
@@ -28,6 +28,6 @@
     that: __audit_reloaded.stdout_lines | select('search', 'holdfast_') | length == __audit_rules_wanted | length
     fail_msg: >-
       The kernel has {{ __audit_reloaded.stdout_lines | select('search', 'holdfast_') | length }} of {{ __audit_rules_wanted | length }} rules.
-      `augenrules --load` on the host names the one it refuses; with `-e 2` in a file of /etc/audit/rules.d rules change only after a reboot.
+      Run `augenrules --load` on the host to see the rejected rule. If a file in /etc/audit/rules.d contains `-e 2`, rules only change after a reboot.
     quiet: true
   when: not ansible_check_mode
