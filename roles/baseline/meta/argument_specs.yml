@@ -1,29 +1,29 @@
 argument_specs:
   main: &main
-    short_description: What every host has, whatever runs on it
+    short_description: Base packages, kernel settings, SSH hardening, security updates and time synchronization
     options:
       baseline_admin_networks:
         type: list
         elements: str
         default: "{{ firewall_admin_networks | default([]) }}"
-        description: Networks (CIDR or address) that the SSH server never shuts out for failed logins; unless given, those from which SSH is open.
+        description: Networks (CIDR or address) that sshd never penalizes for failed logins. Defaults to the networks that the firewall allows to use SSH.
       baseline_extra_ca_certificates:
         type: path
         default: ""
-        description: PEM file on the control machine with private CAs that the host shall trust; empty for none.
+        description: PEM file on the control machine with private CAs for the host to trust; empty for none.
       baseline_journal_max_bytes:
         type: int
         default: 1073741824
-        description: Most room the host's journal takes on disk; what is older is removed.
+        description: Maximum disk space for the journal.
       baseline_keeps_time:
         type: bool
         default: true
-        description: Whether this host sets its own clock (chrony). Only for hosts that share a clock with another system, such as containers, it is false.
+        description: Whether the host runs chrony. Set to false only for hosts that share another system's clock, such as containers.
       baseline_ntp_servers:
         type: list
         elements: str
         default: []
-        description: Time servers; empty for Debian's pool. AP writes are ordered by clocks, so all hosts need the same time.
+        description: NTP servers; empty for Debian's pool. AP writes are ordered by timestamp, so clocks must agree.
       baseline_root_login:
         type: str
         default: auto
@@ -38,8 +38,8 @@ argument_specs:
       baseline_sysctl:
         type: dict
         description: >-
-          Kernel settings, by name; `*` stands for every network interface, those to come as well. Redis needs vm.overcommit_memory 1 to write its
-          AOF base under load. net.ipv4.ip_nonlocal_bind and its twin for IPv6 are 1 unless they are 0 here.
+          Kernel settings by name; `*` matches every network interface, including future ones. Redis needs vm.overcommit_memory 1 to rewrite its
+          AOF under load. The IPv4 and IPv6 ip_nonlocal_bind settings are 1 unless set to 0 here.
         default:
           vm.overcommit_memory: 1
           net.core.somaxconn: 4096

@@ -8,7 +8,7 @@
   when: baseline_extra_ca_certificates != ''
   notify: Reload the CA certificates
 
-- name: Read the kernel settings in force
+- name: Read the current kernel settings
   ansible.builtin.command:
     argv: [sysctl, --all, --pattern, "^({{ __baseline_kernel | map('regex_escape') | map('replace', '\\*', '[^.]+') | join('|') }})$"]
   register: __baseline_kernel_in_force

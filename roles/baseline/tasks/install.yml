@@ -1,4 +1,4 @@
-- name: Read which of the base packages are installed
+- name: Check which base packages are installed
   ansible.builtin.command:
     argv: "{{ ['dpkg-query', '--show', '--showformat=${db:Status-Status} '] + __baseline_wanted_packages }}"
   register: __baseline_found_packages
@@ -6,7 +6,7 @@
   failed_when: __baseline_found_packages.rc not in [0, 1]
   check_mode: false
 
-- name: Install the base packages and what keeps the host up to date and in time
+- name: Install the base packages
   ansible.builtin.apt:
     name: "{{ __baseline_wanted_packages }}"
     state: present

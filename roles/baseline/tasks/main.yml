@@ -1,15 +1,15 @@
-- name: Assert that the host is what the roles are written for
+- name: Run preflight checks
   ansible.builtin.include_tasks: preflight.yml
   when: not preflight_passed | default(false) | bool
 
-- name: Install what every role needs
+- name: Install packages
   ansible.builtin.import_tasks: install.yml
 
-- name: Write the host's settings
+- name: Configure CAs and kernel settings
   ansible.builtin.import_tasks: configure.yml
 
-- name: Write who may log in, and how
+- name: Configure SSH
   ansible.builtin.import_tasks: ssh.yml
 
-- name: Write how the host keeps itself up to date and in time
+- name: Configure updates, the journal and NTP
   ansible.builtin.import_tasks: upkeep.yml

@@ -14,7 +14,7 @@
 - name: Assert that the extra CA certificates can be read on the control machine
   ansible.builtin.assert:
     that: __baseline_fault == ''
-    fail_msg: "baseline_extra_ca_certificates names {{ baseline_extra_ca_certificates }}, which {{ __baseline_fault }}. Or write '' for none."
+    fail_msg: "baseline_extra_ca_certificates names {{ baseline_extra_ca_certificates }}, which {{ __baseline_fault }}. Fix the file, or set '' for none."
     quiet: true
   vars:
     __baseline_fault: >-

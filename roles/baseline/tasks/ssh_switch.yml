@@ -61,7 +61,7 @@
 - name: Reload the connection
   ansible.builtin.meta: reset_connection
 
-- name: Switch the rollback off
+- name: Confirm the login settings
   when: not ansible_check_mode
   block:
     - name: Stop the rollback timer, over a new connection
@@ -75,6 +75,6 @@
           {{ ansible_failed_result.stderr | default('', true) or ansible_failed_result.msg }}
           If sudo asks for root's password there, set baseline_root_login: keep.
 
-- name: Read whether another file overrides the new settings
+- name: Check whether another file overrides the new settings
   baseline_sshd:
     user: "{{ __baseline_login.user }}"

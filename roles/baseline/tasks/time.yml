@@ -9,14 +9,14 @@
   when: baseline_ntp_servers | length > 0
   notify: Restart the time service
 
-- name: Remove time servers that are given no more
+- name: Remove time servers that are no longer configured
   ansible.builtin.file:
     path: /etc/chrony/sources.d/holdfast.sources
     state: absent
   when: baseline_ntp_servers | length == 0
   notify: Restart the time service
 
-- name: Write whether Debian's pool counts
+- name: Enable or disable Debian's NTP pool
   ansible.builtin.replace:
     path: /etc/chrony/chrony.conf
     regexp: "{{ '^(pool .*debian.*)$' if baseline_ntp_servers else '^' ~ __baseline_instead ~ '(pool .*)$' }}"

@@ -1,4 +1,4 @@
-- name: Write the rules of automatic security updates
+- name: Configure automatic security updates
   ansible.builtin.copy:
     src: unattended-upgrades.conf
     dest: /etc/apt/apt.conf.d/60holdfast-unattended-upgrades
@@ -7,14 +7,14 @@
     mode: "0644"
     validate: env APT_CONFIG=%s apt-config dump
 
-- name: Start the timers of automatic security updates
+- name: Enable the update timers
   ansible.builtin.systemd_service:
     name: "{{ item }}"
     state: started
     enabled: true
   loop: [apt-daily.timer, apt-daily-upgrade.timer]
 
-- name: Create the directory of the journal's settings
+- name: Create the journald drop-in directory
   ansible.builtin.file:
     path: /etc/systemd/journald.conf.d
     state: directory
@@ -31,7 +31,7 @@
     mode: "0644"
   notify: Restart the journal
 
-- name: Write whom the time service follows
+- name: Configure the NTP servers
   ansible.builtin.import_tasks: time.yml
   when: baseline_keeps_time | bool and not (ansible_check_mode and __baseline_packages is changed)
 
