@@ -19,20 +19,19 @@ from ansible.module_utils.basic import AnsibleModule
 
 DOCUMENTATION = """
 module: docker_engine_networks
-short_description: What Docker's networks hide from the host
+short_description: Find addresses that overlap Docker's networks
 description:
-  - Changes nothing, and needs no Docker. Networks that are there are read from the host's routes; those to come are chosen as the engine
-    chooses them.
-  - The engine keeps away from networks that the host has a direct route to, and from its name servers, but not from what lies behind a
-    gateway.
+  - Read-only; Docker need not be installed. Existing networks are read from the routing table, and future ones are predicted
+    with the engine's own algorithm.
+  - The engine avoids directly routed networks and the host's name servers, but not networks behind a gateway.
 options:
-  settings: {type: dict, required: true, description: "What daemon.json is going to hold, beside what it holds."}
-  networks: {type: int, required: true, description: How many networks the host has beside Docker's own bridge.}
+  settings: {type: dict, required: true, description: Settings that will be merged into daemon.json.}
+  networks: {type: int, required: true, description: Number of networks besides Docker's default bridge.}
   reached:
     type: list
     elements: dict
     required: true
-    description: "Addresses, networks and names (networks), where they are from (name), and whether the system cannot do without (needed)."
+    description: "Addresses, networks or names (networks), their origin (name), and whether Holdfast depends on them (needed)."
 author: Holdfast
 """
 EXAMPLES = "- docker_engine_networks: {settings: {}, networks: 1, reached: [{name: regions, networks: [192.0.2.11]}]}"
@@ -41,9 +40,9 @@ refused:
   type: list
   returned: always
   description: >-
-    What would be hidden by networks to come, or is already and would be again if they were made anew, though the system needs it.
-    For each: address, name, network (Docker's).
-already: {type: list, returned: always, description: What is hidden now. The same.}
+    Addresses that a future network would shadow, and needed ones that recreated networks would shadow again.
+    Each has address, name and network (Docker's).
+already: {type: list, returned: always, description: "Addresses that are already shadowed, in the same format."}
 """
 
 Network = ipaddress.IPv4Network | ipaddress.IPv6Network
@@ -68,9 +67,9 @@ def configured(path: Path) -> dict[str, Any]:
     except FileNotFoundError:
         return {}
     except ValueError as problem:
-        raise Wrong(f"{path} is no JSON ({problem}). Docker does not start with it: mend it, or remove it.") from None
+        raise Wrong(f"{path} is not valid JSON ({problem}), so Docker will not start. Fix or remove the file.") from None
     if not isinstance(found, dict):
-        raise Wrong(f"{path} holds no settings by name. Docker does not start with it: mend it, or remove it.")
+        raise Wrong(f"{path} is not a JSON object, so Docker will not start. Fix or remove the file.")
     return found
 
 
@@ -183,7 +182,7 @@ def main() -> None:
     }
     module = AnsibleModule(argument_spec=options, supports_check_mode=True)
     given = module.params
-    reached = [*given["reached"], {"name": "the connection of this run", "networks": ssh_client()}]
+    reached = [*given["reached"], {"name": "this SSH connection", "networks": ssh_client()}]
     try:
         settings = configured(CONFIGURATION) | given["settings"]
         there, direct = routes()

@@ -40,8 +40,8 @@ argument_specs:
         elements: dict
         default: []
         description: >-
-          Ranges of which containers' networks are made; empty for Docker's own choice (172.17.0.0/16 to 172.31.0.0/16, then 192.168.0.0/16). Who
-          lives in a network that Docker takes does not reach the host any more. Networks that are there keep theirs.
+          Address ranges for container networks; empty for Docker's default (172.17.0.0/16 to 172.31.0.0/16, then 192.168.0.0/16). Machines
+          in a range that Docker uses cannot reach the host. Existing networks are not changed.
         options:
           base: {type: str, required: true, description: The range (CIDR).}
           size: {type: int, required: true, description: "Length of each network's prefix, such as 24."}
@@ -53,17 +53,17 @@ argument_specs:
         type: int
         default: 0
         description: >-
-          Largest packet of containers' networks, in bytes, where that of the hosts' network is below 1500; 0 for Docker's 1500. Networks that are
-          there keep theirs.
+          MTU of container networks, in bytes; 0 for Docker's default of 1500. Set it if the hosts' network has a smaller MTU. Existing networks are not
+          changed.
       docker_engine_reached:
         type: list
         elements: dict
         default: []
-        description: What the host must go on reaching, so that Docker does not take its network; the playbooks give what the inventory knows.
+        description: Addresses that Docker's networks must not overlap. The playbooks fill this in from the inventory.
         options:
-          name: {type: str, required: true, description: Where the addresses are from.}
+          name: {type: str, required: true, description: Where the addresses come from.}
           networks: {type: list, elements: str, required: true, description: "Addresses, networks and names."}
-          needed: {type: bool, default: false, description: Whether the system cannot do without them.}
+          needed: {type: bool, default: false, description: Whether Holdfast depends on them.}
   preflight: *main
   settled:
-    short_description: Waits for the Compose of an interrupted run, and removes the containers that it left without their name
+    short_description: Wait for an interrupted run's Compose process and remove the temporary containers it left

@@ -1,6 +1,6 @@
 # One Compose project per host, at a fixed place, so that `cd /opt/holdfast && docker compose ps` shows everything.
 # The roles own their files; until one has written its own, an empty one keeps the project readable.
-- name: Create the directory of the Compose project
+- name: Create the Compose project directory
   ansible.builtin.file:
     path: /opt/holdfast
     state: directory
@@ -18,7 +18,7 @@
     mode: "0644"
   when: docker_engine_compose_files | length > 0
 
-- name: Write empty Compose files for services yet to come
+- name: Create placeholder Compose files
   ansible.builtin.copy:
     content: "services: {}\n"
     dest: "/opt/holdfast/{{ item }}"

@@ -1,7 +1,7 @@
-- name: Write what the engine reads when it starts
+- name: Configure the Docker daemon
   ansible.builtin.import_tasks: daemon.yml
 
-- name: Create the directories of the registry's CA and credentials
+- name: Create the directories for the registry's CA and credentials
   ansible.builtin.file:
     path: "{{ item.path }}"
     state: directory

@@ -1,4 +1,4 @@
-- name: Create the directory of the engine's configuration
+- name: Create the engine's configuration directory
   ansible.builtin.file:
     path: /etc/docker
     state: directory
@@ -8,7 +8,7 @@
 
 # Without docker-proxy, which ends with the engine, containers reach the ports of their own host also while the engine is down. Where somebody has turned this
 # off in the kernel (it is on by default), only docker-proxy lets them reach any.
-- name: Read whether the kernel translates what containers of one network send each other
+- name: Check whether bridged traffic passes through iptables
   ansible.builtin.command: cat /proc/sys/net/bridge/bridge-nf-call-iptables
   register: __docker_engine_bridged
   changed_when: false
@@ -35,7 +35,7 @@
   when: __docker_engine_wanted != __docker_engine_configured
   notify: Restart the engine
 
-- name: Write what was replaced of the host's own settings
+- name: Report overridden daemon settings
   ansible.builtin.debug:
-    msg: "/etc/docker/daemon.json had {{ __docker_engine_replaced | to_json }}; Holdfast sets these itself. The file as it was lies beside it."
+    msg: Holdfast overrode {{ __docker_engine_replaced | to_json }} in /etc/docker/daemon.json. A backup of the file is in the same directory.
   when: __docker_engine_replaced | length > 0

@@ -1,4 +1,4 @@
-- name: Read which of the engine's packages are installed
+- name: Check which Docker packages are installed
   ansible.builtin.command:
     argv: "{{ ['dpkg-query', '--show', '--showformat=${db:Status-Status} '] + __docker_engine_wanted_packages }}"
   register: __docker_engine_found_packages

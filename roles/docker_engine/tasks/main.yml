@@ -1,4 +1,4 @@
-- name: Assert what the role needs
+- name: Run preflight checks
   ansible.builtin.include_tasks: preflight.yml
   when: not preflight_passed | default(false) | bool
 
@@ -8,5 +8,5 @@
 - name: Write the engine's configuration
   ansible.builtin.import_tasks: configure.yml
 
-- name: Write the Compose project's frame
+- name: Create the Compose project
   ansible.builtin.import_tasks: compose_project.yml

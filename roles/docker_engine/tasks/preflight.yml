@@ -12,7 +12,7 @@
     fail_msg: docker_engine_registry_password is empty or shorter than 16 characters. Set vault_registry_password in the inventory's vault.
     quiet: true
 
-- name: Find what Docker's networks hide from the host
+- name: Find addresses that overlap Docker's networks
   docker_engine_networks:
     settings: "{{ __docker_engine_networks }}"
     networks: "{{ 1 if docker_engine_compose_files else 0 }}"
@@ -20,18 +20,18 @@
   register: __docker_engine_hidden
   check_mode: false
 
-- name: Assert that Docker takes no network that somebody lives in
+- name: Assert that Docker's networks overlap no known address
   ansible.builtin.assert:
     that: __docker_engine_hidden.refused | length == 0
     fail_msg: >-
-      Docker takes networks for its containers in which others live: {% for one in __docker_engine_hidden.refused %}{{ one.network }} holds {{ one.address }}
-      ({{ one.name }}); {% endfor %}{{ inventory_hostname }} would not reach them any more, nor they it. Set docker_engine_address_pools and docker_engine_bip
-      (group_vars/all/docker_engine.yml) to ranges that nobody uses, such as [{base: 10.201.0.0/16, size: 24}] and 10.201.0.1/24.
+      Docker's networks would overlap addresses in use: {% for one in __docker_engine_hidden.refused %}{{ one.network }} contains {{ one.address }}
+      ({{ one.name }}); {% endfor %}{{ inventory_hostname }} would be cut off from them. Set docker_engine_address_pools and docker_engine_bip
+      (group_vars/all/docker_engine.yml) to unused ranges, such as [{base: 10.201.0.0/16, size: 24}] and 10.201.0.1/24.
     quiet: true
 
-- name: Write what Docker's networks hide already
+- name: Warn about existing overlaps
   ansible.builtin.debug:
     msg: >-
-      {% for one in __docker_engine_hidden.already %}{{ one.address }} ({{ one.name }}) lies in Docker's network {{ one.network }}; {% endfor %}
-      {{ inventory_hostname }} does not reach them. The README of role docker_engine says how its networks are made anew.
+      {% for one in __docker_engine_hidden.already %}{{ one.address }} ({{ one.name }}) is inside Docker's network {{ one.network }}; {% endfor %}
+      {{ inventory_hostname }} cannot reach them. See roles/docker_engine/README.md to recreate the networks.
   when: __docker_engine_hidden.already | length > 0

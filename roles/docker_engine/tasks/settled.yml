@@ -1,6 +1,6 @@
 # For roles that replace containers. A run that was killed may leave its Compose at work, and a new container that has not got its name yet
 # (<12 hexadecimal digits>_<name>), at which the next Compose fails. It never ran: the one that it was to replace is still there, or is made anew.
-- name: Wait for the Compose of an interrupted run
+- name: Wait for an interrupted run's Compose process
   ansible.builtin.command: pgrep --full 'docker-compose compose .* up '
   register: __docker_engine_at_work
   changed_when: false
@@ -9,12 +9,12 @@
   retries: 90
   delay: 1
 
-- name: Read which containers an interrupted run has left
+- name: List temporary containers left by an interrupted run
   ansible.builtin.command: docker ps --all --quiet --filter status=created --filter label=com.docker.compose.project=holdfast --filter name=^[0-9a-f]{12}_
   register: __docker_engine_left
   changed_when: false
 
-- name: Remove what was left
+- name: Remove the temporary containers
   ansible.builtin.command: docker rm {{ __docker_engine_left.stdout_lines | join(' ') }}
   changed_when: true
   when: __docker_engine_left.stdout != ''

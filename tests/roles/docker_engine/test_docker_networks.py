@@ -51,7 +51,7 @@ def test_preflight_refuses_what_would_cut_somebody_off(host):
     ]
     done = host.play("docker_engine", "preflight", **given)
     said = " ".join(done.stdout.split())
-    assert done.returncode != 0 and "172.18.0.0/16 holds 172.18.20.12 (regions)" in said, said
+    assert done.returncode != 0 and "172.18.0.0/16 contains 172.18.20.12 (regions)" in said, said
     assert "172.16.0.0/12" not in said and "Set docker_engine_address_pools and docker_engine_bip" in said, said
     given["docker_engine_address_pools"] = [{"base": "10.201.0.0/16", "size": 24}]
     done = host.play("docker_engine", "preflight", **given)
@@ -97,5 +97,5 @@ def test_the_hosts_own_settings_stay(host, there, more, wanted, changed):
     assert {name: found.get(name) for name in wanted} == wanted
     assert ("changed=0 " not in done.stdout) == changed
     if "journald" in (there or ""):
-        assert 'had {"log-driver": "journald"}' in done.stdout.replace("\\", "")
+        assert 'overrode {"log-driver": "journald"}' in done.stdout.replace("\\", "")
         assert [copy.read_text() for copy in path.parent.glob("daemon.json.*~")] == [there]
