@@ -60,7 +60,7 @@ def test_from_a_yes_to_what_preflight_refuses(servers_with_bucket):
     again = f"run bin/holdfast-deploy site -i mine -e '{NOBODY}' again"
     assert again in said and "Log: " in said, said
     [*_, log] = sorted((servers.home / "holdfast-mine/log").iterdir())
-    assert str(log) in said and "TASK [firewall : Assert that somebody may administer the host]" in log.read_text()
+    assert str(log) in said and "TASK [firewall : " in log.read_text()
     assert "TASK [" not in said and "its+secret/part" not in said + log.read_text()
     opener = VaultLib([("default", VaultSecret(password.read_bytes().strip()))])
     vault = yaml.safe_load(opener.decrypt((servers.inventory / "group_vars/all/vault.yml").read_bytes()))

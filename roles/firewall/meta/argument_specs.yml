@@ -26,7 +26,7 @@ argument_specs:
       firewall_revert_seconds:
         type: int
         default: 120
-        description: After so many seconds a changed rule set that nobody confirmed from outside takes itself back.
+        description: Time after which a rule change is rolled back unless a new connection has confirmed it.
   preflight: *main
   isolate: *main
   rejoin: *main

@@ -1,4 +1,4 @@
-- name: Create the directory of the rules
+- name: Create the rules directory
   ansible.builtin.file:
     path: /etc/holdfast/firewall
     state: directory
@@ -6,7 +6,7 @@
     group: root
     mode: "0700"
 
-- name: Write the rules after nft has checked them
+- name: Validate and write the rules
   ansible.builtin.copy:
     content: "{{ lookup('ansible.builtin.template', 'rules.nft.j2') | replace('@hash@', __firewall_hash) }}"
     dest: /etc/holdfast/firewall/candidate.nft
@@ -17,7 +17,7 @@
   register: __firewall_candidate
   when: not (ansible_check_mode and __firewall_packages is changed)
 
-- name: Write the unit that loads the rules before the network is up
+- name: Install the firewall's systemd unit
   ansible.builtin.copy:
     src: holdfast-firewall.service
     dest: /etc/systemd/system/holdfast-firewall.service
@@ -26,14 +26,14 @@
     mode: "0644"
   register: __firewall_unit
 
-- name: Start the unit at every boot
+- name: Enable the firewall at boot
   ansible.builtin.systemd_service:
     name: holdfast-firewall.service
     enabled: true
     daemon_reload: "{{ __firewall_unit is changed }}"
   when: not (ansible_check_mode and __firewall_unit is changed)
 
-- name: Read which rules are loaded
+- name: Read the loaded rules
   ansible.builtin.command: nft list table inet holdfast
   register: __firewall_loaded
   changed_when: false

@@ -1,4 +1,4 @@
-- name: Read whether nftables is installed
+- name: Check whether nftables is installed
   ansible.builtin.command:
     argv: "{{ ['dpkg-query', '--show', '--showformat=${db:Status-Status} '] + ['nftables'] }}"
   register: __firewall_found_packages
@@ -16,7 +16,7 @@
   when: __firewall_found_packages.stdout != 'installed '
 
 # Debian's own unit begins with `flush ruleset`, which would delete Docker's rules.
-- name: Stop Debian's unit, which would delete Docker's rules
+- name: Mask nftables.service, which would flush Docker's rules
   ansible.builtin.systemd_service:
     name: nftables.service
     enabled: false

@@ -2,7 +2,7 @@
 - name: Read the SSH port, which must stay open even if firewall_ssh_port is wrong
   ansible.builtin.import_tasks: ssh_port.yml
 
-- name: Write the isolation after nft has checked it
+- name: Validate and write the isolation rules
   ansible.builtin.template:
     src: isolation.nft.j2
     dest: /etc/holdfast/firewall/isolation.nft
@@ -11,12 +11,12 @@
     mode: "0600"
     validate: nft --check --file %s
 
-- name: Switch the isolation on
+- name: Isolate the host
   ansible.builtin.command: nft --file /etc/holdfast/firewall/isolation.nft
   changed_when: true
   when: not ansible_check_mode
 
-- name: Verify that the isolation is on
+- name: Verify that the host is isolated
   ansible.builtin.command: nft list table inet holdfast_isolation
   changed_when: false
   when: not ansible_check_mode

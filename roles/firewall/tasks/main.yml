@@ -1,4 +1,4 @@
-- name: Assert what the role needs
+- name: Run preflight checks
   ansible.builtin.include_tasks: preflight.yml
   when: not preflight_passed | default(false) | bool
 
@@ -8,6 +8,6 @@
 - name: Write the rules
   ansible.builtin.import_tasks: configure.yml
 
-- name: Switch to the rules, with a way back
+- name: Apply the rules with automatic rollback
   ansible.builtin.include_tasks: switch.yml
   when: __firewall_hash not in __firewall_loaded.stdout | default('')

@@ -1,23 +1,23 @@
-- name: Assert that somebody may administer the host
+- name: Assert that an admin network is set
   ansible.builtin.assert:
     that: firewall_admin_networks | length > 0
-    fail_msg: firewall_admin_networks is empty, which would close SSH for everybody. Name the networks of the control machine and of on-call.
+    fail_msg: firewall_admin_networks is empty, which would block all SSH access. List the networks of the control machine and the on-call staff.
     quiet: true
 
-- name: Assert that networks are networks
+- name: Validate the networks
   ansible.builtin.assert:
     that: __firewall_wrong_networks | length == 0
     fail_msg: >-
       {{ __firewall_wrong_networks | map('regex_replace', '^|$', "'") | join(', ') }} in firewall_admin_networks or firewall_openings
-      is no network. Write 192.0.2.0/24, 192.0.2.7, 2001:db8::/32, any or containers.
+      is not a valid network. Use a form such as 192.0.2.0/24, 192.0.2.7, 2001:db8::/32, any or containers.
     quiet: true
 
-- name: Assert that openings have ports and somebody they are for
+- name: Validate the openings
   ansible.builtin.assert:
     that: __firewall_wrong_openings | length == 0
     fail_msg: >-
-      firewall_openings: {{ __firewall_wrong_openings | join(', ') }} has no ports from 1 to 65535, or is open from nowhere.
-      Write whole numbers in ports and networks in from, or remove the opening.
+      firewall_openings: {{ __firewall_wrong_openings | join(', ') }} has missing or invalid ports, or no source.
+      Set `ports` to integers from 1 to 65535 and `from` to networks, or remove the opening.
     quiet: true
 
 - name: Read the SSH port

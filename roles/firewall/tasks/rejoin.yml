@@ -1,16 +1,16 @@
 # The inverse of isolate. What was cut stays cut: clients connect anew.
-- name: Remove the isolation from the next boot
+- name: Remove the isolation rules file
   ansible.builtin.file:
     path: /etc/holdfast/firewall/isolation.nft
     state: absent
 
-- name: Read whether the isolation is on
+- name: Check whether the host is isolated
   ansible.builtin.command: nft list tables inet
   register: __firewall_tables
   changed_when: false
   check_mode: false
 
-- name: Switch the isolation off
+- name: End the isolation
   ansible.builtin.command: nft delete table inet holdfast_isolation
   changed_when: true
   when: "'inet holdfast_isolation' in __firewall_tables.stdout and not ansible_check_mode"

@@ -1,5 +1,5 @@
 # The new rules hold only if a new connection from the control machine gets through them; else a timer on the host takes them back.
-- name: Record the rules that are loaded now
+- name: Save the current rules for rollback
   ansible.builtin.shell:
     cmd: |
       umask 077
@@ -9,7 +9,7 @@
   changed_when: true
   when: not ansible_check_mode
 
-- name: Start the timer that takes the new rules back
+- name: Start the rollback timer
   ansible.builtin.command:
     cmd: >-
       systemd-run --unit=holdfast-firewall-revert --on-active={{ firewall_revert_seconds | int }}s --timer-property=AccuracySec=1s
@@ -17,12 +17,12 @@
   changed_when: true
   when: not ansible_check_mode
 
-- name: Switch to the new rules
+- name: Load the new rules
   ansible.builtin.command: nft --file /etc/holdfast/firewall/candidate.nft
   changed_when: true
   when: not ansible_check_mode
 
-- name: Read whether a new connection gets through, by the way that Ansible takes
+- name: Open a new SSH connection
   ansible.builtin.include_role: {name: region, tasks_from: reached}
   when: not ansible_check_mode
 
@@ -30,18 +30,18 @@
   ansible.builtin.assert:
     that: inventory_hostname in __region_answers.answering
     fail_msg: >-
-      SSH of {{ inventory_hostname }} is not reached through the new rules; they take themselves back within {{ firewall_revert_seconds }} seconds.
-      Cure: put the control machine's network into firewall_admin_networks (that of the jump host, if there is one), wait, and run this again.
+      The new rules block SSH to {{ inventory_hostname }} and will be rolled back within {{ firewall_revert_seconds }} seconds.
+      Add the network of the control machine, or of its jump host, to firewall_admin_networks, wait for the rollback, and rerun this command.
     quiet: true
   when: not ansible_check_mode
 
-- name: Stop the timer
+- name: Stop the rollback timer
   ansible.builtin.systemd_service:
     name: holdfast-firewall-revert.timer
     state: stopped
   when: not ansible_check_mode
 
-- name: Record the rules for the next boot
+- name: Save the rules for the next boot
   ansible.builtin.copy:
     src: /etc/holdfast/firewall/candidate.nft
     remote_src: true
