@@ -72,7 +72,7 @@ def test_pending_security_update_and_version_below_the_list_stop_it(derived, che
     said = re.sub(r"\s+", " ", done.stdout)
     assert done.returncode == 2, done.stdout
     assert re.search(r"libssl3t64 3\.5\.0-1 \(3\.5\.\S+ is wanted\)", said), said
-    assert re.search(r"bash \S+ \(99 is wanted\)", said), said
+    assert re.search(r"bash \S+ \(needs 99\)", said), said
     assert "not-there" not in said.split("holds", 1)[1]
 
 

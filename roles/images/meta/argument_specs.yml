@@ -35,7 +35,7 @@ argument_specs:
       images_locked:
         type: dict
         required: true
-        description: What the lock file holds now.
+        description: Current contents of the lock file.
       images_sbom_directory:
         type: path
         required: true
@@ -44,10 +44,10 @@ argument_specs:
         type: list
         elements: dict
         default: []
-        description: Versions below which no image may hold a Debian package, beyond what Debian's own updates say.
+        description: Minimum versions of Debian packages in images, in addition to Debian's security updates.
         options:
           name: {type: str, required: true, description: Name of the binary package.}
-          version: {type: str, required: true, description: Least version; only images that have the package are looked at.}
+          version: {type: str, required: true, description: Minimum version. Images without the package are not affected.}
       images_holders:
         type: list
         elements: str
@@ -56,7 +56,7 @@ argument_specs:
       images_base:
         type: str
         default: debian:trixie-slim
-        description: The Debian image all others are made from; pulled, or built from packages where no public registry is reached.
+        description: Debian base image. It is pulled, or built from packages if no public registry is reachable.
       images_base_suite:
         type: str
         default: trixie
@@ -64,19 +64,19 @@ argument_specs:
       images_extra_ca_certificates:
         type: path
         default: ""
-        description: PEM file on the control machine with private CAs that image builds shall trust; empty for none.
+        description: PEM file on the control machine with private CAs to trust during builds; empty for none.
       images_build_directory:
         type: path
         default: /var/lib/holdfast/build
-        description: Where the sources are put for a build.
+        description: Directory on the build host for the sources.
       images_left:
         type: list
         elements: dict
         default: []
-        description: Versions from which a run went back, as role versions has them. Their sources are not built again while another image is recorded.
+        description: Versions that were rolled back, as recorded by role versions. Their sources are not rebuilt while another image is recorded.
   preflight: *main
   record:
-    short_description: Other images are recorded, which a run has gone back to
+    short_description: Pin other images in the lock file, for a rollback
     options:
       images_lock_file:
         type: path
@@ -85,15 +85,13 @@ argument_specs:
       images_locked:
         type: dict
         required: true
-        description: What the lock file holds now.
+        description: Current contents of the lock file.
       images_recorded:
         type: dict
         required: true
-        description: >-
-          What it is to hold for some of them, as a version of versions_file. `images` has the image by name, `sources` the hash of its sources as far as
-          they are known.
+        description: The entries to pin, as a version from versions_file. `images` maps names to images, and `sources` to their source hashes where known.
   check:
-    short_description: Bill of materials of one image, and a failure when a package of it is known to be unsafe
+    short_description: Write an image's SBOM, and fail if it has a package with a known vulnerability
     options:
       images_checked:
         type: dict
@@ -101,7 +99,7 @@ argument_specs:
         description: The image.
         options:
           name: {type: str, required: true, description: Name of the bill of materials.}
-          reference: {type: str, required: true, description: What the host's engine calls it.}
+          reference: {type: str, required: true, description: The image's name in the host's Docker Engine.}
       images_sbom_directory:
         type: path
         required: true

@@ -1,4 +1,4 @@
-- name: Read whether the base image is there
+- name: Check whether the base image exists
   ansible.builtin.command: docker image inspect --format {% raw %}{{.Id}}{% endraw %} {{ images_base | quote }}
   register: __images_base
   changed_when: false
@@ -19,7 +19,7 @@
     - name: Build the base image from Debian's packages
       when: __images_pull.rc != 0
       block:
-        - name: Install the tool that makes a Debian root file system
+        - name: Install mmdebstrap
           ansible.builtin.apt:
             name: mmdebstrap
             install_recommends: false

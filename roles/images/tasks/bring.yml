@@ -10,7 +10,7 @@
   failed_when: __images_holder.rc not in [0, 1]
 
 # The name stays on that host: with it Docker would forget the digest, too.
-- name: Push the image from there
+- name: Push the image from that host
   ansible.builtin.shell:
     cmd: |
       set -eu

@@ -1,4 +1,4 @@
-- name: Create the directory of the image's sources
+- name: Create the image's source directory
   ansible.builtin.file:
     path: "{{ images_build_directory }}/{{ image.name }}-{{ __images_hashes[image.name][:12] }}"
     state: directory
@@ -14,7 +14,7 @@
   delegate_to: localhost
   become: false
 
-- name: Write the image's sources
+- name: Upload the image's sources
   ansible.builtin.unarchive:
     src: "{{ __images_archive }}"
     dest: "{{ images_build_directory }}/{{ image.name }}-{{ __images_hashes[image.name][:12] }}"
@@ -49,7 +49,7 @@
     nocache: true
     secrets: "{{ [{'id': 'extra_ca', 'type': 'file', 'src': images_build_directory ~ '/extra_ca.pem'}] if images_extra_ca_certificates != '' else [] }}"
 
-- name: Verify what was built before anybody can get it
+- name: Check the image before pushing it
   ansible.builtin.include_tasks: check.yml
   loop:
     - {name: "{{ image.name }}", reference: "{{ images_registry_address }}/holdfast/{{ image.name }}:{{ __images_hashes[image.name][:12] }}"}

@@ -1,5 +1,5 @@
 # For one image that is on the host (images_checked: {name, reference}): what it holds, and that nothing of it is known to be unsafe.
-- name: Read what the image holds and what Debian would update
+- name: List the image's packages and pending updates
   ansible.builtin.command:
     argv: "{{ ['docker', 'run', '--rm', '--interactive', '--user', '0', '--network', 'host',
       '--cpus=1', '--memory=1g', '--pids-limit=128', '--security-opt=no-new-privileges', '--entrypoint', 'sh', images_checked.reference, '-s', '--']
@@ -11,12 +11,12 @@
   retries: 2
   delay: 5
 
-- name: Read the image's identity
+- name: Read the image ID
   community.docker.docker_image_info:
     name: "{{ images_checked.reference }}"
   register: __images_identity
 
-- name: Create the directory of the bills of materials
+- name: Create the SBOM directory
   ansible.builtin.file:
     path: "{{ images_sbom_directory }}"
     state: directory
@@ -24,7 +24,7 @@
   delegate_to: localhost
   become: false
 
-- name: Write the image's bill of materials
+- name: Write the image's SBOM
   ansible.builtin.copy:
     content: "{{ __images_held.stdout_lines | cyclonedx(images_checked.name, __images_identity.images[0].Id) | to_nice_json(indent=1) }}\n"
     dest: "{{ images_sbom_directory }}/{{ images_checked.name }}.cdx.json"
@@ -32,25 +32,25 @@
   delegate_to: localhost
   become: false
 
-- name: Assert that no package is known to be unsafe
+- name: Assert that no package has a known vulnerability
   ansible.builtin.assert:
     that: __images_unsafe == []
     fail_msg: >-
-      The image {{ images_checked.name }} holds {{ __images_unsafe | join('; ') }}. Nothing was pushed. Debian's update: run
-      playbooks/images.yml again, it builds with the newest packages. A fixed version of images_fixed_versions: wait for
-      Debian's package, or take the entry out and say why.
+      The image {{ images_checked.name }} contains vulnerable packages: {{ __images_unsafe | join('; ') }}. Nothing was pushed. For a Debian update,
+      rerun `holdfast-deploy images -i INVENTORY` to build with the newest packages. For an entry in images_fixed_versions, wait for
+      Debian's package, or remove the entry and record why.
     quiet: true
   vars:
     __images_unsafe: >-
       {{ __images_held.stdout_lines | select('match', 'pending\t|below\t')
-         | map('regex_replace', '^\w+\t(.+)\t(.+)\t(.+)$', '\1 \2 (\3 is wanted)') }}
+         | map('regex_replace', '^\w+\t(.+)\t(.+)\t(.+)$', '\1 \2 (needs \3)') }}
 
-- name: Find out whether the host has a scanner
+- name: Check whether trivy or grype is installed
   ansible.builtin.command: sh -c 'command -v trivy || command -v grype || true'
   register: __images_scanner
   changed_when: false
 
-- name: Verify the image with the scanner
+- name: Scan the image
   ansible.builtin.command:
     argv: "{{ [__images_scanner.stdout] + __images_scanner_arguments[__images_scanner.stdout | basename] + [images_checked.reference] }}"
   changed_when: false

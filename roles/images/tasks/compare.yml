@@ -1,7 +1,7 @@
-- name: Compute what each image would be made from
+- name: Hash each image's sources
   ansible.builtin.import_tasks: sources.yml
 
-- name: Read whether the registry has the recorded images
+- name: Check whether the registry has the recorded images
   ansible.builtin.uri:
     url: "https://{{ images_registry_address }}/v2/holdfast/{{ item.name }}/manifests/{{ images_locked[item.name] | split('@') | last }}"
     method: HEAD
@@ -24,11 +24,11 @@
     __images_wanted: >-
       {{ images_list | map(attribute='name') | reject('in', __images_there) | reject('in', __images_left) }}
 
-- name: Write which images are not built, as a run went back from them
+- name: Report images that are skipped after a rollback
   ansible.builtin.debug:
     msg: >-
-      {{ item.key }} is not built: its sources here are those of version {{ item.value.version }}, from which a run went back at {{ item.value.left.at }}
-      ({{ item.value.left.why }}). Hosts go on with the recorded image. To try it once more, run
+      {{ item.key }} is not built: its sources are those of version {{ item.value.version }}, which was rolled back at {{ item.value.left.at }}
+      ({{ item.value.left.why }}). Hosts keep the recorded image. To retry that version, run
       runbooks/deploy.yml -e to={{ item.value.version }} -e 'reason="retry after a rollback"'
   loop: "{{ __images_left | dict2items | rejectattr('key', 'in', __images_there) }}"
   loop_control:

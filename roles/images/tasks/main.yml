@@ -1,11 +1,11 @@
-- name: Assert what the role needs
+- name: Run preflight checks
   ansible.builtin.include_tasks: preflight.yml
   when: not preflight_passed | default(false) | bool
 
-- name: Find out which images are missing or made from other sources
+- name: Find missing and outdated images
   ansible.builtin.import_tasks: compare.yml
 
-- name: Get the images that other hosts have
+- name: Refill the registry from other hosts
   when: __images_lost | length > 0 and images_holders | length > 0 and not ansible_check_mode
   block:
     - name: Get one image from another host
@@ -15,10 +15,10 @@
         loop_var: image
         label: "{{ image.name }}"
 
-    - name: Find out which images are missing still
+    - name: Find images that are still missing
       ansible.builtin.include_tasks: compare.yml
 
-- name: Have the base image
+- name: Prepare the base image
   ansible.builtin.import_tasks: base.yml
   when: __images_wanted | length > 0
 

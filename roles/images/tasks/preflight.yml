@@ -10,7 +10,7 @@
 - name: Assert that the extra CA certificates can be read on the control machine
   ansible.builtin.assert:
     that: __images_fault == ''
-    fail_msg: "images_extra_ca_certificates names {{ images_extra_ca_certificates }}, which {{ __images_fault }}. Or write '' for none."
+    fail_msg: "images_extra_ca_certificates names {{ images_extra_ca_certificates }}, which {{ __images_fault }}. Fix the file, or set '' for none."
     quiet: true
   vars:
     __images_fault: >-
