@@ -18,8 +18,8 @@ from ansible.module_utils.basic import AnsibleModule
 
 DOCUMENTATION = """
 module: leftovers
-short_description: Lists, and removes by name, data, backups, volumes and images that nothing uses
-description: What a container has mounted or runs from, or a node of the inventory owns, is never listed; only what is listed is removed.
+short_description: List unused data, backups, volumes and images, and remove them by name
+description: Anything that a container uses or an inventory node owns is never listed, and only listed entries can be removed.
 options:
   nodes: {type: list, elements: str, required: true, description: Names of the host's nodes.}
   data: {type: path, required: true, description: Directory with the nodes' data directories.}
@@ -75,14 +75,14 @@ class Host:
             if KEPT in path.name:
                 yield self._directory(path, f"data of {before}, kept by run {path.name.split(KEPT, 1)[1]}")
             elif path.name not in self.nodes and any((path / name).exists() for name in (".node-id", "appendonlydir")):
-                yield self._directory(path, f"data of {path.name}, which is no node of this host")
+                yield self._directory(path, f"data of {path.name}, which is not a node of this host")
         place = self.data / PLACE
         for path in self._folders(place):
             if not self._is_being_made(place, path.name.removeprefix(".").split(".")[0]):
-                yield self._directory(path, "left by a restore that was interrupted")
+                yield self._directory(path, "left by an interrupted restore")
         for path in self._folders(self.store):
             if path.name not in self.nodes and any((path / name).is_dir() for name in ("sets", "files", "held")):
-                yield self._directory(path, f"backups of {path.name}, which is no node of this host")
+                yield self._directory(path, f"backups of {path.name}, which is not a node of this host")
 
     def _folders(self, place: Path) -> list[Path]:
         """Directories themselves, no links to them, in which nothing is that a container has mounted."""
@@ -110,7 +110,7 @@ class Host:
 
     def _volumes(self) -> Iterator[dict[str, Any]]:
         for one in inspected("volume", run("docker", "volume", "ls", "--quiet", "--filter", "dangling=true").split()):
-            what = "volume that no container has"
+            what = "unused volume"
             yield {"name": f"volume {one['Name']}", "what": what, "bytes": size_of(Path(one["Mountpoint"])), "days": age(one["CreatedAt"])}
 
     def _images(self) -> Iterator[dict[str, Any]]:
@@ -118,7 +118,7 @@ class Host:
         for one in inspected("image", sorted(set(run("docker", "image", "ls", "--quiet", "--no-trunc").split()))):
             if one["Id"] not in used and not self.images & set(one["RepoDigests"]):
                 name = ([*one["RepoDigests"], *one["RepoTags"], one["Id"]])[0]
-                yield {"name": f"image {name}", "what": "image that nothing runs", "bytes": one["Size"], "days": age(one["Created"])}
+                yield {"name": f"image {name}", "what": "unused image", "bytes": one["Size"], "days": age(one["Created"])}
 
     def remove(self, name: str) -> None:
         kind, what = name.split(" ", 1)
@@ -148,13 +148,13 @@ def main() -> None:
         there = host.leftovers()
         if unknown := [name for name in wanted["remove"] if name not in [one["name"] for one in there]]:
             module.fail_json(
-                msg=f"Not among the leftovers, or in use by now: {', '.join(unknown)}. Nothing was removed. Name each exactly as listed."
+                msg=f"Not among the leftovers, or now in use: {', '.join(unknown)}. Nothing was removed. Name each exactly as listed."
             )
         if not module.check_mode:
             for name in wanted["remove"]:
                 host.remove(name)
     except OSError as why:
-        module.fail_json(msg=f"{why}. What stands before it in remove is gone, the rest is as it was.")
+        module.fail_json(msg=f"{why}. Earlier entries in `remove` were removed; the rest are unchanged.")
     module.exit_json(changed=bool(wanted["remove"]), leftovers=there, removed=wanted["remove"])
 
 

@@ -1,6 +1,6 @@
 argument_specs:
   main: &main
-    short_description: What belongs to no node of the inventory is listed with size and age, and what is named is removed
+    short_description: List what belongs to no inventory node, with size and age, and remove the named entries
     options:
       leftovers_nodes:
         type: list
@@ -11,7 +11,7 @@ argument_specs:
         type: list
         elements: str
         required: true
-        description: Images of the inventory by digest, which stay even if nothing runs from them now.
+        description: The inventory's images, by digest. They are kept even if unused.
       leftovers_data_directory:
         type: path
         default: /srv/holdfast/redis
@@ -24,7 +24,7 @@ argument_specs:
         type: list
         elements: str
         default: "{{ [remove | default([])] | flatten }}"
-        description: What to remove, each exactly as listed and with its host in front; the operator's -e remove=[...].
+        description: Entries to remove, exactly as listed and prefixed with the host, from the operator's -e remove=[...].
   preflight: *main
   list: *main
   remove: *main

@@ -1,5 +1,5 @@
 # Gives the fact __leftovers_found. Fails if something named in leftovers_removed is not among them, before anything is removed anywhere.
-- name: Read what belongs to no node
+- name: List leftovers
   leftovers:
     nodes: "{{ leftovers_nodes }}"
     data: "{{ leftovers_data_directory }}"
@@ -8,18 +8,18 @@
   register: __leftovers_found
   check_mode: false
 
-- name: Assert that what is to be removed is there
+- name: Assert that the entries to remove are leftovers
   ansible.builtin.assert:
     that: __leftovers_wrong | length == 0
     fail_msg: >-
-      Not among the leftovers of {{ inventory_hostname }}, or in use: {{ __leftovers_wrong | join(', ') }}. Nothing was removed. Name each exactly as a
-      run without remove lists it.
+      Not among the leftovers of {{ inventory_hostname }}, or in use: {{ __leftovers_wrong | join(', ') }}. Nothing was removed. Run without `remove` to
+      list them, and name each exactly as listed.
     quiet: true
   vars:
     __leftovers_named: "{{ __leftovers_found.leftovers | map(attribute='name') | map('regex_replace', '^', inventory_hostname ~ ' ') }}"
     __leftovers_wrong: "{{ leftovers_removed | select('match', inventory_hostname | regex_escape ~ ' ') | difference(__leftovers_named) }}"
 
-- name: Write what was found
+- name: Show the leftovers
   ansible.builtin.debug:
     msg: "{{ __leftovers_lines or ['nothing'] }}"
   vars:

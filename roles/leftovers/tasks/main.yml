@@ -1,8 +1,8 @@
-- name: Assert that what is to be removed is named as it is listed
+- name: Run preflight checks
   ansible.builtin.import_tasks: preflight.yml
 
-- name: Read what belongs to no node
+- name: List leftovers
   ansible.builtin.import_tasks: list.yml
 
-- name: Remove what was named
+- name: Remove the named leftovers
   ansible.builtin.import_tasks: remove.yml

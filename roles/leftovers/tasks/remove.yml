@@ -1,4 +1,4 @@
-- name: Remove what was named
+- name: Remove the named leftovers
   leftovers:
     nodes: "{{ leftovers_nodes }}"
     data: "{{ leftovers_data_directory }}"

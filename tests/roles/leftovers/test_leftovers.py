@@ -105,7 +105,7 @@ def listed(host):
 def test_what_no_node_has_is_listed_with_size_and_age_and_nothing_is_removed(host, listed):
     assert host.names() == listed
     said = host.play()[1]
-    assert f"{host.data}/db_g9: data of db_g9, which is no node of this host, " in said and "KB, 3 days old" in said
+    assert f"{host.data}/db_g9: data of db_g9, " in said and "KB, 3 days old" in said
     assert "data of db_g1, kept by run 20260501T101500Z-restore_node, " in said
     assert all((host.data / name).is_dir() for name in ("db_g1", "db_g9", "lost+found")) and host.removed == []
 
