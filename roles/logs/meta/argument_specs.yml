@@ -1,6 +1,6 @@
 argument_specs:
   main: &main
-    short_description: One audit log on each host - logins, sudo, the service's writes and refusals, the kernel's audit records
+    short_description: One audit log per host, with logins, sudo, the service's writes and rejections, and kernel audit records
     options:
       logs_audit_days:
         type: int
@@ -9,7 +9,7 @@ argument_specs:
       logs_audit_file_max_bytes:
         type: int
         default: 104857600
-        description: A file of the audit log that is larger than this is closed within the hour, whatever its age.
+        description: Size above which the audit log is rotated within the hour, regardless of age.
       logs_service_events:
         type: list
         elements: str
@@ -28,8 +28,8 @@ argument_specs:
           - BREAKER_FORCED
           - BREAKER_RELEASED
         description: >-
-          Events of the service's audit stream that also go into the host's audit log - by default each write, each change of a breaker, and who was
-          refused; `all` for reads too. Each line takes about 300 bytes and some processor time.
+          Service audit events to copy into the host's audit log. The default covers writes, circuit breaker changes and rejected clients;
+          `all` adds reads. Each line costs about 300 bytes and some CPU.
       logs_collector:
         type: dict
         default: {}
@@ -40,28 +40,28 @@ argument_specs:
       logs_hides_addresses:
         type: bool
         default: false
-        description: Whether pseudonyms take the place of addresses in lines of SSH that are sent.
+        description: Whether to pseudonymize addresses in SSH lines before shipping them.
       logs_port: &port
         type: int
         default: 6514
         description: TCP port (TLS) of the collectors.
   preflight: *main
   archive:
-    short_description: The audit log is copied every hour into a repository beside the host's backups (variables of role backup)
+    short_description: Upload the audit log hourly to a repository next to the host's backups (uses role backup's variables)
     options: {}
   collect:
-    short_description: The monitor's part - other hosts' audit logs are collected and can be searched here
+    short_description: Collect other hosts' audit logs on a monitor and make them searchable
     options:
       logs_bind_address:
         type: str
         required: true
-        description: Address on which logs are taken.
+        description: Address on which the collector listens.
       logs_port: *port
       logs_senders:
         type: list
         elements: str
         required: true
-        description: Inventory names of the hosts that send here; nobody else's lines are taken.
+        description: Inventory names of the hosts that may send logs here.
       logs_collected_days:
         type: int
         default: 90

@@ -1,8 +1,8 @@
 # For long: a copy every hour, beside the host's backups.
-- name: Have a repository for the log
+- name: Set up the archive repository
   ansible.builtin.include_role: {name: backup, tasks_from: log_repository}
 
-- name: Write the program and when systemd runs it
+- name: Install the archive script, service and timer
   ansible.builtin.copy:
     src: "{{ item.name }}"
     dest: "{{ item.directory }}/{{ item.name }}"
@@ -17,7 +17,7 @@
     label: "{{ item.name }}"
   register: __logs_archive_files
 
-- name: Start the timer
+- name: Start the archive timer
   ansible.builtin.systemd_service:
     name: holdfast-logs-archive.timer
     state: started

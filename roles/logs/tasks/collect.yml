@@ -1,5 +1,5 @@
 # The monitor's part.
-- name: Create the directories of collected logs and their metric
+- name: Create the collector's directories
   ansible.builtin.file:
     path: "{{ item.path }}"
     state: directory
@@ -12,7 +12,7 @@
   loop_control:
     label: "{{ item.path }}"
 
-- name: Have the hosts' logs taken
+- name: Set up the log collector
   ansible.builtin.import_tasks: program.yml
   vars:
     __logs_program: collect
@@ -22,7 +22,7 @@
       hosts: "{{ logs_senders }}"
       days: "{{ logs_collected_days | int }}"
 
-- name: Install what searches in logs
+- name: Install lnav
   ansible.builtin.apt:
     name: lnav
     state: present
@@ -30,7 +30,7 @@
     lock_timeout: 900
   register: __logs_search
 
-- name: Create the directories of lnav's formats
+- name: Create lnav's format directory
   ansible.builtin.file:
     path: /etc/lnav/formats/holdfast
     state: directory
@@ -38,7 +38,7 @@
     group: root
     mode: "0755"
 
-- name: Write the format of the logs
+- name: Install the lnav log format
   ansible.builtin.copy:
     src: lnav.json
     dest: /etc/lnav/formats/holdfast/holdfast.json

@@ -13,7 +13,7 @@
   loop_control:
     label: "{{ item.path }}"
 
-- name: Write what goes into the audit log after rsyslog has checked it
+- name: Validate and write the rsyslog configuration
   ansible.builtin.template:
     src: rsyslog.conf.j2
     dest: /etc/holdfast/logs/rsyslog.conf
@@ -24,7 +24,7 @@
   when: not (ansible_check_mode and __logs_packages is changed)
   notify: Restart rsyslog
 
-- name: Write how long the audit log stays after logrotate has checked it
+- name: Validate and write the logrotate configuration
   ansible.builtin.template:
     src: logrotate.j2
     dest: /etc/logrotate.d/holdfast
@@ -34,7 +34,7 @@
     validate: logrotate --debug %s
   when: not (ansible_check_mode and __logs_packages is changed)
 
-- name: Write how systemd starts them
+- name: Write the systemd drop-ins
   ansible.builtin.copy:
     src: "{{ item.src }}"
     dest: "{{ item.dest }}"

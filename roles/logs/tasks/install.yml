@@ -1,4 +1,4 @@
-- name: Read whether rsyslog and logrotate are installed
+- name: Check whether rsyslog and logrotate are installed
   ansible.builtin.command:
     argv: [dpkg-query, --show, "--showformat=${db:Status-Status} ", rsyslog, logrotate]
   register: __logs_found_packages

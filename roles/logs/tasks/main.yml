@@ -1,17 +1,17 @@
-- name: Assert what the role needs
+- name: Run preflight checks
   ansible.builtin.include_tasks: preflight.yml
   when: not preflight_passed | default(false) | bool
 
 - name: Install rsyslog
   ansible.builtin.import_tasks: install.yml
 
-- name: Write what goes into the audit log, and how long it stays
+- name: Configure the audit log and its retention
   ansible.builtin.import_tasks: configure.yml
 
 - name: Start rsyslog
   ansible.builtin.import_tasks: run.yml
 
-- name: Have it sent to the collector
+- name: Set up log shipping
   ansible.builtin.include_tasks: program.yml
   vars:
     __logs_program: send

@@ -1,4 +1,4 @@
-- name: Assert that the audit log is kept for a while
+- name: Validate the retention settings
   ansible.builtin.assert:
     that: logs_audit_days | int >= 1 and logs_collected_days | int >= 1 and logs_audit_file_max_bytes | int >= 1048576
     fail_msg: >-
@@ -6,9 +6,9 @@
       logs_audit_file_max_bytes ({{ logs_audit_file_max_bytes }}) at least 1048576.
     quiet: true
 
-- name: Assert that the service's events are names
+- name: Validate the service event names
   ansible.builtin.assert:
     that: logs_service_events | length > 0 and logs_service_events | reject('match', '^([A-Z][A-Z0-9_]*|all)$') | length == 0
     fail_msg: >-
-      logs_service_events is {{ logs_service_events }}. Write names of events as in docs/metrics.md, such as AUTHENTICATION_FAILURE, or all.
+      logs_service_events is '{{ logs_service_events | join(', ') }}'. Use event names from docs/metrics.md, such as AUTHENTICATION_FAILURE, or all.
     quiet: true

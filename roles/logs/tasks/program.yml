@@ -35,7 +35,7 @@
     mode: "0400"
   register: __logs_written
 
-- name: Write the program and how systemd runs it
+- name: Install the script and its systemd unit
   ansible.builtin.copy:
     src: "holdfast-logs-{{ __logs_program }}{{ item.suffix }}"
     dest: "{{ item.directory }}/holdfast-logs-{{ __logs_program }}{{ item.suffix }}"
@@ -49,7 +49,7 @@
     label: "{{ item.directory }}"
   register: __logs_files
 
-- name: Start it, or restart it if something changed
+- name: Start the service, or restart it after a change
   ansible.builtin.systemd_service:
     name: "holdfast-logs-{{ __logs_program }}"
     state: "{{ 'restarted' if __logs_keys is changed or __logs_written is changed or __logs_files is changed else 'started' }}"

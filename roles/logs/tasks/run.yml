@@ -1,4 +1,4 @@
-- name: Start rsyslog and the timer of logrotate
+- name: Start rsyslog and the logrotate timer
   ansible.builtin.systemd_service:
     name: "{{ item }}"
     state: started
