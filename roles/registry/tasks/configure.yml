@@ -20,14 +20,14 @@
   when: not (ansible_check_mode and __registry_packages is changed)
   notify: Restart the registry
 
-- name: Read whether the registry has a password
+- name: Check whether the password file exists
   ansible.builtin.stat:
     path: /etc/docker/registry/htpasswd
     get_checksum: false
   register: __registry_file
 
 # If it does not find the user, htpasswd ends without having read the password, and whoever hands it over would meet a broken pipe: cat reads it then.
-- name: Read whether the registry knows the password
+- name: Verify the stored password hash
   ansible.builtin.shell:
     cmd: htpasswd -v -i /etc/docker/registry/htpasswd {{ registry_username | quote }}; known=$?; cat > /dev/null; exit $known
     stdin: "{{ registry_password }}"
@@ -38,7 +38,7 @@
   no_log: true
   when: __registry_file.stat.exists
 
-- name: Write the registry's password, hashed
+- name: Write the password hash
   ansible.builtin.command: htpasswd -c -B -i /etc/docker/registry/htpasswd {{ registry_username | quote }}
   args:
     stdin: "{{ registry_password }}"
@@ -54,7 +54,7 @@
     msg: "htpasswd could not write the registry's password: {{ __registry_hashed.stderr | default('', true) or __registry_hashed.msg }}"
   when: __registry_hashed.rc | default(0) != 0
 
-- name: Write the owner of the hashed password
+- name: Set the password file's permissions
   ansible.builtin.file:
     path: /etc/docker/registry/htpasswd
     owner: docker-registry

@@ -1,4 +1,4 @@
-- name: Assert what the role needs
+- name: Run preflight checks
   ansible.builtin.include_tasks: preflight.yml
   when: not preflight_passed | default(false) | bool
 

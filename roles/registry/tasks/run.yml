@@ -1,4 +1,4 @@
-- name: Start the registry's service
+- name: Start the registry service
   ansible.builtin.service:
     name: docker-registry
     state: started
