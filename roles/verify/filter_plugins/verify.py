@@ -71,7 +71,7 @@ def verdicts(
     if unknown := sorted(set(accepted) - {row["item"] for row in rows}):
         evidence = {"inventory": f"verify_accepted names unknown items: {', '.join(unknown)}"}
         rows.append({"section": "Configuration", "item": "Accepted items are items", "verdict": "FAIL", "evidence": evidence})
-    titled = [row | {"title": TITLES.get(row["item"], row["item"])} for row in rows]
+    titled = [row | {"title": TITLES.get(str(row["item"]), row["item"])} for row in rows]
     return sorted(titled, key=lambda row: SECTIONS.index(row["section"]))
 
 
