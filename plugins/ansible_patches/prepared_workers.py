@@ -27,7 +27,7 @@ from . import series
 BEFORE_2_21 = series() < (2, 21)
 compile_anew = AnsibleEnvironment.compile
 start_process = WorkerProcess.start
-#: These reach no host and wait for nothing.
+#: These reach no host and wait for nothing. Not add_host or group_by: since 2.21 they wait for the main thread, and would deadlock.
 COMPUTING = {
     f"ansible.builtin.{name}" for name in "assert debug fail include_role include_tasks set_fact set_stats validate_argument_spec".split()
 }

@@ -121,9 +121,10 @@ from ansible.executor.process.worker import WorkerProcess
 from ansible.plugins import strategy
 from ansible.plugins.strategy.linear import StrategyModule as Linear
 sys.path.append({str(ROOT / "plugins")!r})
-from ansible_patches.prepared_workers import run_in_place
+from ansible_patches.prepared_workers import run_in_place, start_process
 class Here(WorkerProcess):
-    start = run_in_place
+    def start(self):  # since ansible-core 2.21 these two wait for the main thread
+        (start_process if self._task.action.endswith(("add_host", "group_by")) else run_in_place)(self)
 class StrategyModule(Linear):
     def run(self, *arguments, **named):
         strategy.WorkerProcess = Here
