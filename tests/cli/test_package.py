@@ -128,7 +128,7 @@ def test_its_playbooks_and_runbooks_can_be_read(deploy, named, least):
 
 def test_secrets_are_made_for_a_new_inventory(deploy):
     place = deploy.home.parent / "empty/mine"
-    assert "mine/README.md" in deploy("init", "mine", "--example")
+    assert "site -i mine" in deploy("init", "mine", "--example")
     password = deploy("vault-password").strip()
     assert "The vault is" in deploy("secrets", "-i", "mine", ANSIBLE_VAULT_PASSWORD_FILE=password)
     assert (place / "group_vars/all/vault.yml").read_text().startswith("$ANSIBLE_VAULT;")
