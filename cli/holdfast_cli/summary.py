@@ -15,7 +15,7 @@ def rows(record: Mapping[str, Any], directory: Path) -> list[Row]:
     found = [("Verdict", "\n".join(filter(None, [record["verdict"], facts.get("outcome"), *record.get("reasons", [])])))]
     for label, name in (("RTO", "rto_seconds"), ("RPO", "rpo_seconds")):
         if record[name] is not None:
-            target = f" (target {record['targets'][name]} s)" if name in record["targets"] else ""
+            target = f" (target {float(record['targets'][name]):g} s)" if name in record["targets"] else ""
             found.append((label, f"{float(record[name]):.1f} s{target}"))
     if record["lost_acked_writes"] is not None:
         after = record.get("lost_acked_after_fault")

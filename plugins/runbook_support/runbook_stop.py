@@ -69,7 +69,7 @@ class Stop:
         return next((failure.task for failure in self.failures.values()), None)
 
     def _cause(self) -> str:
-        hosts = " and ".join(self.failures) or "a host"
+        hosts = ", ".join(self.failures) or "a host"
         return f"The run ended in {self.title}, as {hosts} " + ("did not answer." if self.lost else f"failed at '{self.task}'.")
 
     def _next(self) -> str:
