@@ -81,7 +81,7 @@ class Stop:
     def shown(self, state: str) -> list[Row]:
         first = next(iter(self.failures.values()), None)
         if first and first.is_check and not self.lost:
-            where = "" if first.once else f", on {' and '.join(self.failures)}"
+            where = "" if first.once else f", on {', '.join(self.failures)}"
             cause = f"The run ended in {self.title}{where}: {first.message}{'' if first.message.endswith(('.', '?', '!')) else '.'}"
             # Such a message may ask for other arguments, so the same command is not repeated.
             return [("Cause", cause if state in cause else f"{cause} {state}"), *([("Next", self._next())] if self.next_step else [])]
