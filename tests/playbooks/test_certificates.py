@@ -14,8 +14,9 @@ from authority import Authority, Given, Key, pem
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import rsa
 from cryptography.x509.oid import ExtendedKeyUsageOID
-from loaded_ansible import ROOT, playbook
+from loaded_ansible import ROOT
 from loaded_python import ansible_vault
+from plays import run_play
 
 NAME, PASSPHRASE = "kv.example.net", "a passphrase for one test"
 PLAY = """
@@ -176,10 +177,7 @@ def said(tmp_path_factory) -> dict[str, str]:
         (place / name).mkdir()
         files[name] = place / name / "said"
         hosts[name] = {**make(place / name), "said_file": str(files[name])}
-    connection = {"ansible_connection": "local", "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
-    (place / "hosts.yml").write_text(yaml.safe_dump({"all": {"hosts": hosts, "vars": connection}}))
-    (place / "play.yml").write_text(PLAY)
-    done = playbook(place / "play.yml", "-i", place / "hosts.yml", "--vault-password-file", place / "password")
+    done = run_play(place, PLAY, "--vault-password-file", place / "password", hosts=hosts)
     assert done.returncode == 0, done.stdout[-3000:] + done.stderr[-1000:]
     assert PASSPHRASE not in done.stdout and "PRIVATE KEY" not in done.stdout
     return {name: " ".join(path.read_text().split()) for name, path in files.items()}
@@ -202,10 +200,8 @@ def test_a_host_of_any_name_gets_its_certificate(tmp_path, tasks):
     task["community.crypto.openssl_csr_pipe"]["privatekey_path"] = str(tmp_path / "tls.key")
     write = {"ansible.builtin.copy": {"content": "{{ made.results[0].csr }}", "dest": f"{tmp_path}/{{{{ inventory_hostname }}}}.csr"}}
     given = {"pki_certificates": [{"name": "redis_node"}], "pki_subject_alternative_names": ["DNS:{{ inventory_hostname }}"]}
-    given |= {"ansible_connection": "local", "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
-    play = {"hosts": "all", "gather_facts": False, "vars": given, "tasks": [{**task, "register": "made", "when": True}, write]}
-    (tmp_path / "play.yml").write_text(yaml.safe_dump([play]))
-    done = playbook(tmp_path / "play.yml", "-i", ",".join([*HOSTS, ""]))
+    play = {"vars": given, "tasks": [{**task, "register": "made", "when": True}, write]}
+    done = run_play(tmp_path, play, hosts=dict.fromkeys(HOSTS))
     assert done.returncode == 0, done.stdout[-3000:]
     for host in HOSTS:
         request = x509.load_pem_x509_csr((tmp_path / f"{host}.csr").read_bytes())

@@ -6,8 +6,7 @@ All cases are hosts of one playbook run.
 import re
 
 import pytest
-import yaml
-from loaded_ansible import playbook
+from plays import run_play
 
 PLAY = """
 - hosts: all
@@ -90,10 +89,7 @@ def said(tmp_path_factory) -> dict[str, str]:
     """Case -> what its preflight said: `passed`, or why not."""
     place = tmp_path_factory.mktemp("refused")
     hosts = {name: {"role": role, "said_file": str(place / name), **GIVEN[role], **more} for name, (role, more, _) in CASES.items()}
-    connection = {"ansible_connection": "local", "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
-    (place / "hosts.yml").write_text(yaml.safe_dump({"all": {"hosts": hosts, "vars": connection}}))
-    (place / "play.yml").write_text(PLAY)
-    done = playbook(place / "play.yml", "-i", place / "hosts.yml")
+    done = run_play(place, PLAY, hosts=hosts)
     assert done.returncode == 0, done.stdout[-3000:] + done.stderr[-1000:]
     return {name: " ".join((place / name).read_text().split()) for name in CASES}
 

@@ -12,7 +12,8 @@ from ansible.parsing.dataloader import DataLoader
 from ansible.plugins.loader import lookup_loader
 from authority import Authority, Given, pem
 from cryptography.hazmat.primitives.asymmetric import rsa
-from loaded_ansible import ROOT, playbook
+from loaded_ansible import ROOT
+from plays import run_play
 
 NAME = "kv.example.net"
 lookup_loader.add_directory(str(ROOT / "plugins/lookup"))
@@ -181,12 +182,8 @@ def test_no_key_is_shown_or_lies_where_others_can_read_it(held, tmp_path, strate
         variables |= {variable: str(tmp_path / "both.pem")}
         vars_file = ROOT / f"roles/{role}/vars/main.yml"
         variables |= yaml.safe_load(vars_file.read_text()) if vars_file.exists() else {}
-    play = {"hosts": "localhost", "connection": "local", "gather_facts": False, "tasks": tasks}
-    (tmp_path / "play.yml").write_text(yaml.safe_dump([play]))
-    variables |= {"ansible_python_interpreter": "{{ ansible_playbook_python }}"}
     (tmp_path / "vars.yml").write_text(yaml.safe_dump(variables))
-    given = ["-i", "localhost,", "-e", f"@{tmp_path}/vars.yml"]
-    done = playbook(tmp_path / "play.yml", *given, "--diff", "-vvv", ANSIBLE_STRATEGY=strategy)
+    done = run_play(tmp_path, {"tasks": tasks}, "-e", f"@{tmp_path}/vars.yml", "--diff", "-vvv", ANSIBLE_STRATEGY=strategy)
     assert done.returncode == 0, done.stdout[-3000:]
     secret = [line for line in pem(held.key).splitlines() if "-----" not in line]
     shown = done.stdout + done.stderr

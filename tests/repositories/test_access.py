@@ -9,7 +9,7 @@ import subprocess
 import pytest
 from authority import Authority, pem
 from far import Host
-from loaded_ansible import playbook
+from plays import run_play
 from servers import new_key
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="the files are root's, which needs root")
@@ -123,7 +123,6 @@ def test_what_preflight_refuses(verb, tmp_path):
     }
     given = {
         "ansible_connection": "local",
-        "ansible_python_interpreter": "{{ ansible_playbook_python }}",
         "backup_image": "",
         "backup_region": "east",
         "backup_nodes": [{"name": "db_g1", "host": "a1", "address": "192.0.2.1", "port": 6379}],
@@ -136,11 +135,8 @@ def test_what_preflight_refuses(verb, tmp_path):
         "backup_data_directory": f"{tmp_path}/data",
         "backup_store_directory": f"{tmp_path}/store",
     }
-    (tmp_path / "hosts.json").write_text(json.dumps({"all": {"hosts": hosts, "vars": given}}))
-    (tmp_path / "hosts.json").rename(tmp_path / "hosts.yml")
-    role = f"    - ansible.builtin.import_role: {{name: backup, tasks_from: {verb}}}\n"
-    (tmp_path / "play.yml").write_text(f"- hosts: all\n  gather_facts: false\n  tasks:\n{role}")
-    done = playbook(tmp_path / "play.yml", "-i", tmp_path / "hosts.yml")
+    task = {"ansible.builtin.import_role": {"name": "backup", "tasks_from": verb}}
+    done = run_play(tmp_path, {"tasks": [task]}, hosts=hosts, variables=given)
     refused = dict(re.findall(r"^fatal: \[(\w+)\]: FAILED! => (.*)$", done.stdout, re.M))
     wrong = [
         (name, refused.get(name, "nothing was said"))

@@ -1,6 +1,5 @@
 """A command that no_log guards fails with its cause, and without the secret."""
 
-import json
 import os
 from pathlib import Path
 
@@ -8,8 +7,8 @@ import pytest
 import redis_tasks
 import yaml
 from holdfast_cli.playbook import Watcher
-from loaded_ansible import playbook
 from loaded_python import ansible_vault, python
+from plays import run_play
 from runs import ROOT
 
 OLD, NEW = "the-old-secret-password", "the-new-secret-password"
@@ -26,10 +25,7 @@ def run(place, listed, verbosity="-vvv", **variables):
     """`docker exec ... NODE redis-cli ...` reaches the Redis in `variables['port']`."""
     redis_tasks.program(place / "docker", f'#!/bin/sh\nshift 4; exec redis-cli -p {variables.get("port")} "$@"\n')
     redis_tasks.program(place / "htpasswd", "#!/bin/sh\ncat > /dev/null; echo 'htpasswd: cannot create file' >&2; exit 1\n")
-    (place / "play.yml").write_text(json.dumps([{"hosts": "localhost", "vars": variables, "tasks": listed}]))
-    done = playbook(
-        place / "play.yml", "-i", "localhost,", "-c", "local", verbosity, OLD=OLD, NEW=NEW, PATH=f"{place}:{os.environ['PATH']}"
-    )
+    done = run_play(place, {"vars": variables, "tasks": listed}, verbosity, OLD=OLD, NEW=NEW, PATH=f"{place}:{os.environ['PATH']}")
     assert OLD not in done.stdout + done.stderr and NEW not in done.stdout + done.stderr
     return done.returncode, done.stdout
 

@@ -11,6 +11,17 @@ LOCAL = {"ansible_connection": "local", "ansible_python_interpreter": "{{ ansibl
 HERE = {"ansible_become": False, "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
 
 
+def run_play(place: Path, play: dict[str, Any] | str, *arguments: str | Path, hosts=None, variables=None, **options: Any):
+    """Write a playbook and an inventory into `place`, and run them with the `options` of `playbook`.
+
+    `play` is one play, by default for all hosts and without facts, or the text of a playbook. `hosts` maps names to host variables and
+    defaults to localhost; `variables` apply to all of them. Every host is this machine.
+    """
+    (place / "play.yml").write_text(play if isinstance(play, str) else json.dumps([{"hosts": "all", "gather_facts": False} | play]))
+    (place / "hosts.json").write_text(json.dumps({"all": {"hosts": hosts or {"localhost": {}}, "vars": LOCAL | (variables or {})}}))
+    return playbook(place / "play.yml", "-i", place / "hosts.json", *arguments, **options)
+
+
 def run(place, play, hosts, *arguments):
     """(exit code, what was said) of ``play`` with the project's roles, or those of ``place``."""
     (place / "hosts.json").write_text(json.dumps({"all": {"vars": LOCAL, "children": {play["hosts"]: {"hosts": hosts}}}}))

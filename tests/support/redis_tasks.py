@@ -1,6 +1,5 @@
 """Tasks of role redis_node on real Redis nodes of this machine: what is meant for a node's container is run beside the node."""
 
-import json
 import os
 import shutil
 import socket
@@ -11,7 +10,8 @@ from typing import Any
 
 import redis
 import yaml
-from loaded_ansible import ROOT, playbook
+from loaded_ansible import ROOT
+from plays import run_play
 
 #: Notes whose turn it is. redis-cli without an address is the node's own.
 DOCKER = """#!/bin/sh
@@ -70,22 +70,20 @@ def run(
     place: Path, tasks: list[dict[str, Any]], hosts: dict[str, dict[str, int]], engine: str = "", **given: Any
 ) -> subprocess.CompletedProcess[str]:
     """Run them on hosts with nodes of the given ports; `given` are variables, `engine` what `docker` does before all else."""
-    play = {"hosts": "all", "gather_facts": False, "any_errors_fatal": True, "tasks": tasks}
-    play["vars"] = yaml.safe_load((ROOT / "roles/redis_node/vars/main.yml").read_text()) | given
-    (place / "play.yml").write_text(yaml.safe_dump([play]))
+    variables = yaml.safe_load((ROOT / "roles/redis_node/vars/main.yml").read_text()) | given
     if not (place / "files").exists():
         (place / "files").symlink_to(ROOT / "roles/redis_node/files")
-    local = {"ansible_connection": "local", "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
     listed: dict[str, Any] = {}
     for host, ports in hosts.items():
         held = [{"name": each, "address": "127.0.0.1", "port": port} for each, port in ports.items()]
-        listed[host] = local | {"redis_node_nodes": held, "redis_node_without": []}
+        listed[host] = {"redis_node_nodes": held, "redis_node_without": []}
         for each, port in ports.items():
             (place / each).mkdir(exist_ok=True)
             program(place / each / "redis-cli", f'#!/bin/sh\nexec {shutil.which("redis-cli")} -p {port} "$@"\n')
-    (place / "hosts.json").write_text(json.dumps({"all": {"hosts": listed}}))
     program(place / "docker", DOCKER.format(place=place).replace("\n", f"\n{engine}", 1))
-    return playbook("-i", place / "hosts.json", place / "play.yml", PATH=f"{place}:{os.environ['PATH']}")
+    return run_play(
+        place, {"any_errors_fatal": True, "vars": variables, "tasks": tasks}, hosts=listed, PATH=f"{place}:{os.environ['PATH']}"
+    )
 
 
 def program(path: Path, text: str) -> None:

@@ -1,11 +1,10 @@
 """The role's own tasks against a primary name server elsewhere, a real BIND: they serve, move, refuse, and keep the key to themselves."""
 
-import json
 import shutil
 
 import pytest
-from loaded_ansible import playbook
 from named import EAST, MOVER, OTHER, WEST, Named
+from plays import run_play
 from runs import ROOT
 
 INVENTORY = {
@@ -23,8 +22,6 @@ INVENTORY = {
     "dns_failover_update_zone": "example",
     "dns_failover_update_key_name": "mover",
     "dns_failover_update_key_secret": MOVER,
-    "ansible_connection": "local",
-    "ansible_python_interpreter": "{{ ansible_playbook_python }}",
 }
 
 
@@ -43,11 +40,8 @@ class Play:
         (role / "tasks/rfc2136_install.yml").write_text("[]\n")
 
     def run(self, verb: str, *arguments: str, **variables) -> tuple[int, str]:
-        play = {"hosts": "all", "gather_facts": False, "any_errors_fatal": True}
-        play["tasks"] = [{"ansible.builtin.import_role": {"name": "dns_failover", "tasks_from": verb}}]
-        (self.place / "hosts.json").write_text(json.dumps({"all": {"vars": INVENTORY | variables, "hosts": {"one": {}, "two": {}}}}))
-        (self.place / "play.yml").write_text(json.dumps([play]))
-        done = playbook("-i", self.place / "hosts.json", self.place / "play.yml", *arguments)
+        play = {"any_errors_fatal": True, "tasks": [{"ansible.builtin.import_role": {"name": "dns_failover", "tasks_from": verb}}]}
+        done = run_play(self.place, play, *arguments, hosts={"one": {}, "two": {}}, variables=INVENTORY | variables)
         return done.returncode, " ".join((done.stdout + done.stderr).split())
 
 

@@ -7,7 +7,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from loaded_ansible import playbook
+from plays import run_play
 from role_modules import load_file
 
 FILE = str(Path(__file__).parents[3] / "roles/dns_failover/files/dns-failover-watch")
@@ -164,15 +164,10 @@ def test_a_certificate_that_does_not_hold_is_not_alive(certificate, host, truste
 def test_a_zone_may_be_called_by_a_number(certificate, tmp_path):
     """The settings as the role writes them for `zone: 1`, and an edge whose service was given that zone."""
     role = Path(FILE).parents[1]
-    given = {
-        "dns_failover_regions": {"east": [{"zone": 1, "address": "127.0.0.1"}]},
-        "ansible_python_interpreter": "{{ ansible_playbook_python }}",
-    }
+    given = {"dns_failover_regions": {"east": [{"zone": 1, "address": "127.0.0.1"}]}}
     task = {"ansible.builtin.template": {"src": str(role / "templates/watch.json.j2"), "dest": str(tmp_path / "watch.json")}}
     files = [str(role / f"{place}/main.yml") for place in ("defaults", "vars")]
-    play = {"hosts": "localhost", "connection": "local", "gather_facts": False, "vars": given, "vars_files": files, "tasks": [task]}
-    (tmp_path / "play.json").write_text(json.dumps([play]))
-    playbook(tmp_path / "play.json").check_returncode()
+    run_play(tmp_path, {"vars": given, "vars_files": files, "tasks": [task]}).check_returncode()
     [watched] = json.loads((tmp_path / "watch.json").read_text())["edges"]
 
     async def scenario(edge, target, _server):

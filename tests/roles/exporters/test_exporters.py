@@ -15,8 +15,8 @@ from typing import Any
 
 import pytest
 import yaml
-from loaded_ansible import playbook
 from local_servers import NEW, certificate, free_port, openssl
+from plays import run_play
 from redis_tasks import ROOT, node
 
 DEBIAN = ROOT / ".venv/debian"
@@ -97,9 +97,7 @@ class Host:
             {"ansible.builtin.copy": {"content": "{{ __exporters_passwords | to_json }}", "dest": str(self.place / "passwords.json")}}
         )
         files = [str(ROLE / "defaults/main.yml"), str(ROLE / "vars/main.yml")]
-        play = {"hosts": "localhost", "connection": "local", "gather_facts": False, "vars_files": files, "vars": given, "tasks": tasks}
-        (self.place / "play.yml").write_text(yaml.safe_dump([play]))
-        done = playbook(self.place / "play.yml", "-e", json.dumps(given))
+        done = run_play(self.place, {"vars_files": files, "vars": given, "tasks": tasks}, "-e", json.dumps(given))
         assert done.returncode == 0, done.stdout + done.stderr
         service = f"127.0.0.1:{self.service.server_address[1]}"
         self.put("haproxy.cfg", {

@@ -14,9 +14,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-import yaml
-from loaded_ansible import playbook
 from local_servers import NEW, certificate, free_port, openssl
+from plays import run_play
 from redis_tasks import ROOT
 
 ROLE = ROOT / "roles/logs"
@@ -303,9 +302,7 @@ class Recorder:
         for path in (self.docker.parent, self.record.parent, place / "spool"):
             path.mkdir(parents=True)
         task = {"ansible.builtin.template": {"src": str(ROLE / "templates/rsyslog.conf.j2"), "dest": str(place / "rsyslog.conf")}}
-        play = {"hosts": "localhost", "connection": "local", "gather_facts": False, "vars_files": [str(ROLE / "defaults/main.yml")]}
-        (place / "play.yml").write_text(yaml.safe_dump([play | {"tasks": [task]}]))
-        done = playbook(place / "play.yml")
+        done = run_play(place, {"vars_files": [str(ROLE / "defaults/main.yml")], "tasks": [task]})
         assert done.returncode == 0, done.stdout + done.stderr
         text = (place / "rsyslog.conf").read_text()
         for theirs, here in {

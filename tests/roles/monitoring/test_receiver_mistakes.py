@@ -1,10 +1,8 @@
 """Preflight names the receiver and the cause of a mistake, and never a secret: on a new host, and on one with amtool."""
 
-import json
-
 import pytest
-from loaded_ansible import playbook
 from monitor_host import LOCAL, REQUIRED, ROLE, install
+from plays import run_play
 from role_modules import load
 
 amtool = load("monitoring", "monitoring_amtool")
@@ -40,9 +38,7 @@ def test_preflight_names_the_receiver_and_the_cause_without_the_secret(tmp_path)
             f"monitoring_receivers:\n  - name: critical\n    {written.replace('URL', repr(URL))}\n"
         )
     variables = LOCAL | REQUIRED | {"vault_url": URL}
-    (tmp_path / "hosts.json").write_text(json.dumps({"all": {"hosts": dict.fromkeys(INVENTORY), "vars": variables}}))
-    (tmp_path / "play.yml").write_text(PLAY)
-    done = playbook(tmp_path / "play.yml", "-i", tmp_path / "hosts.json", "--check", "-v", PATH=path)
+    done = run_play(tmp_path, PLAY, "--check", "-v", hosts=dict.fromkeys(INVENTORY), variables=variables, PATH=path)
     output = done.stdout + done.stderr
     assert SECRET not in output
     for host, (_, named) in INVENTORY.items():

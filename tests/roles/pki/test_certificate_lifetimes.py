@@ -1,12 +1,11 @@
 """Role pki signs on the control machine, backdates, and renews early enough for a monthly run."""
 
-import json
 from datetime import UTC, datetime, timedelta
 
 import pytest
 import yaml
 from cryptography import x509
-from loaded_ansible import playbook
+from plays import run_play
 from runs import ROOT
 
 
@@ -25,9 +24,7 @@ class Pki:
         variables |= {"pki_ca_passphrase": "a passphrase for one test", "pki_subject_alternative_names": ["DNS:a1"]}
         variables |= {"pki_certificates": [{"name": "edge", "owner": 0}]}
         tasks = [{"ansible.builtin.import_role": {"name": "pki", "tasks_from": entry}} for entry in entries]
-        (self.place / "play.yml").write_text(yaml.safe_dump([{"hosts": "all", "connection": "local", "tasks": tasks}]))
-        (self.place / "hosts.json").write_text(json.dumps({"all": {"hosts": {"a1": {}}, "vars": variables | (host or {})}}))
-        done = playbook(self.place / "play.yml", "-i", self.place / "hosts.json")
+        done = run_play(self.place, {"tasks": tasks}, hosts={"a1": {}}, variables=variables | (host or {}))
         assert done.returncode == 0, done.stdout[-3000:] + done.stderr[-1000:]
         return done.stdout
 
@@ -64,9 +61,6 @@ def test_renewed_certificates_are_backdated_and_short_ones_stay(pki):
 def test_the_default_renewal_threshold_fits_the_lifetime(tmp_path):
     thresholds = {365: 60, 90: 60, "60": 40, 45: 30, 31: 30, 30: 20, 7: 4}
     hosts = {f"days{days}": {"pki_certificate_days": days, "wanted": wanted} for days, wanted in thresholds.items()}
-    (tmp_path / "hosts.json").write_text(json.dumps({"all": {"hosts": hosts}}))
     default = yaml.safe_load((ROOT / "roles/pki/defaults/main.yml").read_text())["pki_renew_before_days"]
-    play = {"hosts": "all", "vars": {"days": default}, "tasks": [{"ansible.builtin.assert": {"that": "days == wanted"}}]}
-    (tmp_path / "play.yml").write_text(yaml.safe_dump([play]))
-    done = playbook(tmp_path / "play.yml", "-i", tmp_path / "hosts.json")
+    done = run_play(tmp_path, {"vars": {"days": default}, "tasks": [{"ansible.builtin.assert": {"that": "days == wanted"}}]}, hosts=hosts)
     assert done.returncode == 0, done.stdout

@@ -1,13 +1,12 @@
 """Any password works wherever the role puts it: real Redis nodes read the rendered files, and are given it while they run."""
 
-import json
 import shutil
 import subprocess
 from pathlib import Path
 
 import pytest
 import redis_tasks
-from loaded_ansible import playbook
+from plays import run_play
 
 PASSWORDS = {
     "plain": "9f86d081884c7d659a2feaa0c55ad015",
@@ -33,10 +32,7 @@ def written(tmp_path_factory) -> Path:
             {"ansible.builtin.template": {"src": source, "dest": f"{place}/{name}.conf"}, "vars": given},
             {"ansible.builtin.copy": {"content": COMMAND["stdin"], "dest": f"{place}/{name}.sent"}, "vars": given},
         ]
-    play = {"hosts": "localhost", "connection": "local", "gather_facts": False, "tasks": tasks}
-    play["vars"] = {"ansible_python_interpreter": "{{ ansible_playbook_python }}", "__redis_node_roles": {"db_g1": "primary"}}
-    (place / "play.json").write_text(json.dumps([play]))
-    done = playbook(place / "play.json")
+    done = run_play(place, {"vars": {"__redis_node_roles": {"db_g1": "primary"}}, "tasks": tasks})
     assert done.returncode == 0, done.stdout + done.stderr
     return place
 

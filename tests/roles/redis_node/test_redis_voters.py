@@ -9,7 +9,7 @@ import time
 
 import pytest
 import redis
-from loaded_ansible import playbook
+from plays import run_play
 from role_modules import load_file
 from runs import ROOT
 
@@ -184,16 +184,14 @@ def test_it_waits_for_one_that_is_confirmed_a_moment_later(nodes):
 
 
 def test_the_tasks_of_a_restart_stop_it_and_let_a_node_start_that_does_not_run(nodes, tmp_path):
-    play = {"hosts": "localhost", "gather_facts": False, "tasks": [{"ansible.builtin.include_tasks": str(TASKS)}]}
+    play = {"tasks": [{"ansible.builtin.include_tasks": str(TASKS)}]}
     told = [one for _, one in nodes.values()]
     play["vars"] = {"node": told[0], "__redis_node_others": told[1:], "redis_node_other_region": [{"name": "db_g1"}]}
-    play["vars"] |= {"ansible_python_interpreter": "{{ ansible_playbook_python }}"}
     play["module_defaults"] = {"redis_node_voters": {"seconds": 1}}
-    (tmp_path / "play.yml").write_text(json.dumps([play]))
 
     def start(running="the container"):
         given = {"ANSIBLE_LIBRARY": str(ROOT / "roles/redis_node/library"), "RUNNING": running}
-        done = playbook("-i", "localhost,", "-c", "local", tmp_path / "play.yml", **given)
+        done = run_play(tmp_path, play, **given)
         return done.returncode, " ".join(done.stdout.split())
 
     code, said = start()

@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from loaded_ansible import playbook
+from plays import run_play
 
 ALIKE = {"healable": 0, "unread": {}, "text": "7 keys are alike on the 3 nodes of east.\n"}
 MISSED = {"healable": 2, "unread": {}, "text": "2 keys of 7 are not alike:\nNext: holdfast compare --heal\n"}
@@ -20,12 +20,9 @@ def play(place: Path, entry: str, code: int, told: dict[str, Any], **given: Any)
     (place / "docker").chmod(0o755)
     (place / "told").write_text(json.dumps(told))
     tasks = [{"ansible.builtin.import_role": {"name": "region", "tasks_from": entry}}]
-    (place / "play.yml").write_text(json.dumps([{"hosts": "all", "gather_facts": False, "tasks": tasks}]))
-    known = {"ansible_connection": "local", "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
-    known |= {"region_nodes": [], "region_other": "west", "region_export_file": "/none"}
-    (place / "hosts.yml").write_text(json.dumps({"all": {"hosts": {"a1": None}, "vars": known}}))
+    known = {"region_nodes": [], "region_other": "west", "region_export_file": "/none"}
     path = f"{place}:{os.environ['PATH']}"
-    done = playbook(place / "play.yml", "-i", place / "hosts.yml", "-e", json.dumps(given), PATH=path)
+    done = run_play(place, {"tasks": tasks}, "-e", json.dumps(given), hosts={"a1": None}, variables=known, PATH=path)
     called = (place / "called").read_text().splitlines()
     return done.returncode, " ".join((done.stdout + done.stderr).split()), called
 

@@ -5,7 +5,7 @@ import os
 import subprocess
 
 import pytest
-from loaded_ansible import playbook
+from plays import run_play
 from redis_tasks import node, port_of, program
 from role_modules import load, load_file
 from runs import ROOT
@@ -62,13 +62,11 @@ class Hosts:
 
     def site(self, names, *arguments, tasks="recorded"):
         """(whether it went on, what was said) with an inventory that has these nodes."""
-        local = {"ansible_connection": "local", "ansible_python_interpreter": "{{ ansible_playbook_python }}", "region": "east"}
-        local |= {"region_other": "west", "region_export_file": "/dev/null"}
+        local = {"region": "east", "region_other": "west", "region_export_file": "/dev/null"}
         local["region_nodes"] = [{"name": n, "host": h} for h, n in zip("abcde", names, strict=False)]
-        (self.place / "hosts.json").write_text(json.dumps({"all": {"vars": local, "hosts": dict.fromkeys("abcde"[: len(names)])}}))
-        (self.place / "play.json").write_text(json.dumps(PLAY).replace("recorded", tasks))
+        play = json.dumps(PLAY).replace("recorded", tasks)
         path = f"{self.place}:{os.environ['PATH']}"
-        done = playbook("-i", self.place / "hosts.json", self.place / "play.json", *arguments, PATH=path)
+        done = run_play(self.place, play, *arguments, hosts=dict.fromkeys("abcde"[: len(names)]), variables=local, PATH=path)
         said = " ".join((done.stdout + done.stderr).split())
         assert ("Touch a host" in said) == (done.returncode == 0), said
         return done.returncode == 0, said

@@ -8,7 +8,7 @@ import threading
 
 import pytest
 import yaml
-from loaded_ansible import playbook
+from plays import run_play
 from role_modules import load
 from runs import ROOT
 
@@ -98,8 +98,6 @@ def test_the_edge_is_checked_without_the_hosts_proxy(tmp_path):
     with edge, socket.socket() as proxy:
         proxy.bind(("127.0.0.1", 0))  # refuses connections
         environment = {"http_proxy": f"http://127.0.0.1:{proxy.getsockname()[1]}", "no_proxy": "", "NO_PROXY": ""}
-        play = {"hosts": "localhost", "connection": "local", "vars": given, "environment": environment, "tasks": [task]}
-        (tmp_path / "play.yml").write_text(yaml.safe_dump([play]))
-        done = playbook(tmp_path / "play.yml")
+        done = run_play(tmp_path, {"vars": given, "environment": environment, "tasks": [task]})
         edge.shutdown()
     assert done.returncode == 0, done.stdout

@@ -4,7 +4,7 @@ import json
 import shutil
 
 import pytest
-from loaded_ansible import playbook
+from plays import run_play
 from role_modules import load_file
 from runs import ROOT
 
@@ -43,10 +43,7 @@ def verdict(place) -> dict:
     """The item as the role's own tasks report it, of a project whose runbooks are in `place`. Other items fail: there is no host here."""
     given = {"verify_hosts": [], "verify_node_zones": [], "verify_report_file": f"{place}/evidence/verify.json"}
     task = {"name": "Report", "ansible.builtin.import_role": {"name": "verify", "tasks_from": "report"}}
-    play = {"hosts": "localhost", "connection": "local", "gather_facts": False, "tasks": [task]}
-    play["vars"] = given | {"verify_runbooks_directory": f"{place}/runbooks", "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
-    (place / "play.yml").write_text(json.dumps([play]))
-    done = playbook("-i", "localhost,", place / "play.yml", cwd=place)
+    done = run_play(place, {"vars": given | {"verify_runbooks_directory": f"{place}/runbooks"}, "tasks": [task]}, cwd=place)
     report = place / "evidence/verify.json"
     assert report.is_file(), done.stdout + done.stderr
     [item] = [item for item in json.loads(report.read_text())["items"] if item["item"] == ITEM]

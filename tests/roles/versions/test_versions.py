@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 import yaml
-from loaded_ansible import playbook
+from plays import run_play
 from role_modules import load_file
 from runs import ROOT
 
@@ -31,8 +31,7 @@ def rendered(place, **given):
     place.mkdir(exist_ok=True)
     write = {"ansible.builtin.copy": {"content": "{{ __app_version | to_json }}", "dest": str(place / "version")}}
     tasks = [{"ansible.builtin.import_role": {"name": "app", "tasks_from": "version"}}, write]
-    (place / "play.yml").write_text(json.dumps([{"hosts": "all", "gather_facts": False, "connection": "local", "tasks": tasks}]))
-    done = playbook(place / "play.yml", "-i", "one,", "-e", json.dumps(PLACE | given))
+    done = run_play(place, {"tasks": tasks}, "-e", json.dumps(PLACE | given), hosts={"one": {}})
     assert done.returncode == 0, done.stdout
     return json.loads((place / "version").read_text())["wanted"]
 
