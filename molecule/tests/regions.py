@@ -57,5 +57,13 @@ def until(what: str, seconds: float, holds) -> None:
         time.sleep(0.3)
 
 
+def last_answer(seconds: float, ask, good, pause: float = 0.1):
+    """Ask until the answer is good or the time is up, and return the last answer."""
+    end = time.monotonic() + seconds
+    while not good(answer := ask()) and time.monotonic() < end:
+        time.sleep(pause)
+    return answer
+
+
 def west(lab, mode: str) -> str:
     return f"https://{lab.hosts['lab-dr1']['address']}:{ {'cp': 5001, 'ap': 5002}[mode] }"

@@ -7,16 +7,14 @@ import pwd
 import secrets
 import shutil
 import signal
-import socket
 import subprocess
 import tempfile
-import time
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 from loaded_ansible import ROOT
-from local_servers import free_port
+from local_servers import free_port, listens, until
 
 UNPACKED = ROOT / ".venv/debian/openssh-server"
 #: One of Debian's own users. It has no shell, as on a server that gives files and nothing else.
@@ -52,13 +50,8 @@ class Server(abc.ABC):
     def _run(self, command: list[str], **identity: Any) -> None:
         with (self.place / "log").open("a") as log:
             self._process = subprocess.Popen(command, stdout=log, stderr=log, cwd="/", **identity)
-        end = time.monotonic() + 60
-        while time.monotonic() < end:
-            assert self._process.poll() is None, (self.place / "log").read_text()
-            with contextlib.suppress(OSError), socket.create_connection((self.address, self.port), timeout=1):
-                return
-            time.sleep(0.05)
-        raise AssertionError((self.place / "log").read_text())
+        until(lambda: self._process.poll() is not None or listens(self.port, self.address), self.place / "log")
+        assert self._process.poll() is None, (self.place / "log").read_text()
 
     def stop(self) -> None:
         if self._process:

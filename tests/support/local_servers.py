@@ -32,8 +32,16 @@ def certificate(place: Path, name: str) -> ssl.SSLContext:
     return client
 
 
-def until(ready, log: Path) -> None:
-    end = time.monotonic() + 60
-    while not ready():
-        assert time.monotonic() < end, log.read_text()
+def listens(port: int, address: str = "127.0.0.1") -> bool:
+    with socket.socket() as client:
+        client.settimeout(1)
+        return client.connect_ex((address, port)) == 0
+
+
+def until(look, *why: str | Path, seconds: float = 60):
+    """Return the first true result of `look`. On timeout, fail with `why`: a message, or log files to show."""
+    end = time.monotonic() + seconds
+    while not (found := look()):
+        assert time.monotonic() < end, "\n".join(each.read_text() if isinstance(each, Path) else each for each in why)
         time.sleep(0.05)
+    return found

@@ -12,6 +12,7 @@ import time
 from pathlib import Path
 
 from loaded_ansible import ROOT, playbook
+from local_servers import until
 
 OPERATOR = f"anna@{socket.gethostname()}"
 REASON = '{"reason": "a try of the framework"}'
@@ -150,9 +151,5 @@ class Runs:
         path.write_text(json.dumps(held | lock))
 
     def until_it_waits(self, process) -> None:
-        for _ in range(1200):
-            if (self.place / "waiting").exists():
-                return
-            assert process.poll() is None, process.communicate()[0]
-            time.sleep(0.1)
-        raise AssertionError("the run did not come to its fifth phase")
+        until(lambda: (self.place / "waiting").exists() or process.poll() is not None, "the run did not reach phase 5", seconds=120)
+        assert (self.place / "waiting").exists(), process.communicate()[0]

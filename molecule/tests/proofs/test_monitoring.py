@@ -2,10 +2,10 @@
 
 import json
 import shlex
-import time
 
 import pytest
 from clients import ROOT, play, wait_until_ready
+from regions import last_answer
 from watched import MONITORS, alerts, query
 
 #: On a host: a line for each (certificate, address, port, path), its status and what was told.
@@ -65,25 +65,18 @@ def test_no_other_certificate_reads_them(lab):
     assert [status for status, _ in told.values()] == [403]
 
 
-def until(seconds: float, ask, wanted):
-    end = time.monotonic() + seconds
-    while (told := ask()) != wanted and time.monotonic() < end:
-        time.sleep(1)
-    return told
-
-
 @pytest.mark.parametrize("monitor", MONITORS)
 def test_a_monitor_sees_everything(lab, monitor):
     """Also what was scraped a minute after the start: certificates."""
-    seen = until(150, lambda: (len(query(lab, monitor, "count by (job) (up)")), query(lab, monitor, "up == 0")), (9, []))
+    seen = last_answer(150, lambda: (len(query(lab, monitor, "count by (job) (up)")), query(lab, monitor, "up == 0")), (9, []).__eq__, 1)
     assert seen == (9, [])
 
 
 def test_an_alert_is_known_to_both(lab):
     for monitor in MONITORS:
-        assert until(60, lambda monitor=monitor: "Watchdog" in alerts(lab, monitor, "alertname=Watchdog"), True)
+        assert last_answer(60, lambda monitor=monitor: "Watchdog" in alerts(lab, monitor, "alertname=Watchdog"), bool, 1)
         members = f'count(alertmanager_cluster_members{{instance="{monitor}"}} == 2)'
-        assert until(60, lambda monitor=monitor, members=members: len(query(lab, monitor, members)), 1) == 1
+        assert last_answer(60, lambda monitor=monitor, members=members: len(query(lab, monitor, members)), lambda count: count == 1, 1) == 1
 
 
 def test_the_checklist_asks_the_monitors(lab):

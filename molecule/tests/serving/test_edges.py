@@ -2,26 +2,16 @@
 
 import socket
 import ssl
-import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 import requests
-
-
-def until(seconds: float, ask, good):
-    """Ask until the answer is good; returns the last answer."""
-    end = time.monotonic() + seconds
-    while True:
-        answer = ask()
-        if good(answer) or time.monotonic() > end:
-            return answer
-        time.sleep(0.1)
+from regions import last_answer
 
 
 def test_every_zone_is_ready(lab, edge, mode):
-    answer = until(30, lambda: lab.client(None).get(f"{edge[mode]}/health", timeout=5), lambda a: a.status_code == 200)
+    answer = last_answer(30, lambda: lab.client(None).get(f"{edge[mode]}/health", timeout=5), lambda a: a.status_code == 200)
     assert answer.status_code == 200, answer.text
 
 
@@ -34,7 +24,7 @@ def test_write_in_one_zone_is_read_in_all(lab, edge, mode):
     assert len(written.json()["acks"]) >= (2 if mode == "cp" else 1)
     for other in lab.edges:
         ask = lambda other=other: lab.client("read").get(f"{other[mode]}/read/{path}", timeout=5)  # noqa: E731
-        answer = ask() if mode == "cp" else until(10, ask, lambda a: a.status_code == 200)
+        answer = ask() if mode == "cp" else last_answer(10, ask, lambda a: a.status_code == 200)
         assert answer.status_code == 200 and answer.json()["value"] == value, answer.text
 
 
@@ -44,7 +34,7 @@ def test_deleted_key_is_gone_in_all_zones(lab, edge, mode):
     assert lab.client().delete(f"{edge[mode]}/write/{key}", timeout=5).status_code == 200
     for other in lab.edges:
         ask = lambda other=other: lab.client("read").get(f"{other[mode]}/read/{key}", timeout=5)  # noqa: E731
-        answer = ask() if mode == "cp" else until(10, ask, lambda a: a.status_code == 404)
+        answer = ask() if mode == "cp" else last_answer(10, ask, lambda a: a.status_code == 404)
         assert answer.status_code == 404 and answer.json()["error"]["code"] == "not_found"
 
 
@@ -106,7 +96,7 @@ def test_replica_is_found_again_after_it_was_made_anew(lab, mode):
 
     with ThreadPoolExecutor() as beside:
         made = beside.submit(host.check_output, anew)
-        until(120, answering, lambda _: made.done())
+        last_answer(120, answering, lambda _: made.done())
     made.result()
     for replica in (f"{edge['zone']}-{mode}-{number}" for number in (1, 2)):
-        assert until(45, answering, replica.__eq__) == replica
+        assert last_answer(45, answering, replica.__eq__) == replica

@@ -10,6 +10,7 @@ import time
 
 import pytest
 from clients import ROOT, USERS_ENVIRONMENT, wait_until_ready
+from regions import last_answer
 
 DOMAIN = "holdfast.test"
 SERVERS = ["lab-ops1", "lab-dr1"]
@@ -51,16 +52,6 @@ def ask(address: str, name: str, kind: str = "A", tcp: bool = False) -> tuple[in
     return flags & 15, found, longest
 
 
-def until(seconds: float, look, good):
-    """(last answer, seconds it took)."""
-    started = time.monotonic()
-    while True:
-        seen = look()
-        if good(seen) or time.monotonic() - started > seconds:
-            return seen, time.monotonic() - started
-        time.sleep(0.1)
-
-
 def play(tmp_path, verb: str, host: str, **variables) -> subprocess.CompletedProcess[str]:
     """One entry point of the role on one name server, as a runbook would use it."""
     playbook = tmp_path / "verb.yml"
@@ -91,7 +82,7 @@ def server(request, addresses, east) -> str:
     """The address of a name server that answers with all of the region's edges."""
     address = addresses[request.param]
     for face in ("cp", "ap"):
-        seen, _ = until(60, lambda face=face: ask(address, f"{face}.{DOMAIN}")[1], lambda found: found == east)
+        seen = last_answer(60, lambda face=face: ask(address, f"{face}.{DOMAIN}")[1], lambda found: found == east)
         assert seen == east
     return address
 
@@ -147,7 +138,7 @@ def test_a_dead_edge_leaves_both_servers_within_ten_seconds_and_returns(lab, add
     killed = time.monotonic()
     for name in SERVERS:
         for face in ("cp", "ap"):
-            seen, _ = until(15, lambda n=name, f=face: ask(addresses[n], f"{f}.{DOMAIN}")[1], lambda found: dead not in found)
+            seen = last_answer(15, lambda n=name, f=face: ask(addresses[n], f"{f}.{DOMAIN}")[1], lambda found: dead not in found)
             assert seen == east - {dead}
     took = time.monotonic() - killed
     print(f"out of all answers after {took:.1f} s")
@@ -155,7 +146,7 @@ def test_a_dead_edge_leaves_both_servers_within_ten_seconds_and_returns(lab, add
     zone_a.check_output("docker start edge")
     started = time.monotonic()
     for face in ("cp", "ap"):
-        seen, _ = until(60, lambda f=face: ask(server, f"{f}.{DOMAIN}")[1], lambda found: found == east)
+        seen = last_answer(60, lambda f=face: ask(server, f"{f}.{DOMAIN}")[1], lambda found: found == east)
         assert seen == east
     print(f"back after {time.monotonic() - started:.1f} s")
 
@@ -165,7 +156,7 @@ def test_a_zone_that_is_not_ready_leaves_though_its_edge_answers(lab, addresses,
     """Its edge hands /health to another zone and says 200; only the CP face is harmed, so only that name changes."""
     harmed = addresses["lab-a1"]
     zone_a.check_output("docker stop --time 1 $(docker ps -q --filter name=^app_cp_)")
-    seen, _ = until(15, lambda: ask(server, f"cp.{DOMAIN}")[1], lambda found: harmed not in found)
+    seen = last_answer(15, lambda: ask(server, f"cp.{DOMAIN}")[1], lambda found: harmed not in found)
     assert seen == east - {harmed}
     edge = next(edge for edge in lab.edges if edge["zone"] == "a")
     assert lab.client(None).get(f"{edge['cp']}/health", timeout=5).status_code == 200, "the edge still answers, for another zone"
@@ -185,10 +176,10 @@ def test_with_every_edge_dead_all_are_answered(lab, addresses, east, stopped_wat
     host.check_output("systemctl stop holdfast-dns-watch")
     write = "cd /run/holdfast-dns && cp -p cp .cp.new && sed -i '{}' .cp.new && mv .cp.new cp"
     host.check_output(write.format("s/UP/DOWN/; 1s/DOWN/UP/"))
-    one, _ = until(10, lambda: ask(server, f"cp.{DOMAIN}")[1], lambda found: len(found) == 1)
+    one = last_answer(10, lambda: ask(server, f"cp.{DOMAIN}")[1], lambda found: len(found) == 1)
     assert len(one) == 1
     host.check_output(write.format("s/UP/DOWN/"))
-    everything, _ = until(10, lambda: ask(server, f"cp.{DOMAIN}")[1], lambda found: found == east)
+    everything = last_answer(10, lambda: ask(server, f"cp.{DOMAIN}")[1], lambda found: found == east)
     assert everything == east
 
 

@@ -1,5 +1,6 @@
 """What clients see when something fails behind the edge: a real HAProxy with the role's settings; service and names are the test's own."""
 
+import contextlib
 import http.client
 import http.server
 import json
@@ -12,7 +13,7 @@ from collections.abc import Iterator
 
 import jinja2
 import pytest
-from local_servers import free_port
+from local_servers import free_port, until
 from redis_tasks import ROOT
 
 HAPROXY = ROOT / ".venv/bin/haproxy"
@@ -91,26 +92,21 @@ class Edge:
 
     def logged(self, method: str) -> dict:
         """The one request of that method. HAProxy writes its line after the client has its answer."""
-        end = time.monotonic() + 30
-        while time.monotonic() < end:
+
+        def lines() -> list[dict]:
             whole = [line for line in self.log.read_text().splitlines(keepends=True) if line.startswith("{") and line.endswith("\n")]
-            if found := [line for line in map(json.loads, whole) if line["method"] == method]:
-                assert len(found) == 1
-                return found[0]
-            time.sleep(0.05)
-        raise AssertionError(self.log.read_text())
+            return [line for line in map(json.loads, whole) if line["method"] == method]
+
+        [found] = until(lines, self.log, seconds=30)
+        return found
 
     def wait_until_ready(self) -> None:
-        end = time.monotonic() + 30
-        while time.monotonic() < end:
+        def ready() -> bool | None:
             assert self.process.poll() is None, self.log.read_text()
-            try:
-                if self.get(self.client()).status == 200:
-                    return
-            except OSError:
-                pass
-            time.sleep(0.1)
-        raise AssertionError(self.log.read_text())
+            with contextlib.suppress(OSError):
+                return self.get(self.client()).status == 200
+
+        until(ready, self.log, seconds=30)
 
 
 @pytest.fixture

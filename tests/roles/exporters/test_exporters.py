@@ -4,18 +4,16 @@ import http.client
 import http.server
 import json
 import re
-import socket
 import ssl
 import subprocess
 import threading
-import time
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
 import yaml
-from local_servers import NEW, certificate, free_port, openssl
+from local_servers import NEW, certificate, free_port, listens, openssl, until
 from plays import run_play
 from redis_tasks import ROOT, node
 
@@ -126,14 +124,7 @@ class Host:
             self.processes.append(subprocess.Popen([*map(str, command)], stdout=log, stderr=log))
 
     def wait_for(self, port: int) -> None:
-        end = time.monotonic() + 60
-        while time.monotonic() < end:
-            try:
-                socket.create_connection(("127.0.0.1", port), timeout=1).close()
-                return
-            except OSError:
-                time.sleep(0.05)
-        raise AssertionError("\n".join(path.read_text() for path in self.place.glob("*.log")))
+        until(lambda: listens(port), *self.place.glob("*.log"))
 
     def ask(self, port: str, path: str, who: str = MONITOR, method: str = "GET") -> tuple[int, str]:
         """(status, text); (0, '') where the connection is refused."""

@@ -1,5 +1,6 @@
 """What a host records, and what of it reaches the collector, with Debian's rsyslogd and the role's own programs and settings."""
 
+import functools
 import gzip
 import json
 import os
@@ -9,12 +10,12 @@ import socket
 import subprocess
 import time
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
-from local_servers import NEW, certificate, free_port, openssl
+from local_servers import NEW, certificate, free_port, openssl, until
 from plays import run_play
 from redis_tasks import ROOT
 
@@ -32,11 +33,7 @@ os.fsync = fsync
 """
 
 
-def wait_for(true: Callable[[], Any], what: str) -> None:
-    end = time.monotonic() + WITHIN_SEC
-    while not true():
-        assert time.monotonic() < end, what
-        time.sleep(0.05)
+wait_for = functools.partial(until, seconds=WITHIN_SEC)
 
 
 class Processes:

@@ -2,7 +2,6 @@
 
 import contextlib
 import re
-import socket
 import subprocess
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -14,7 +13,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from loaded_ansible import ROOT
-from local_servers import free_port, until
+from local_servers import free_port, listens, until
 from monitoring_files import DEBIAN, written
 
 
@@ -32,11 +31,6 @@ def self_signed(path: Path, name: str, days: int) -> float:
         + key.private_bytes(pem, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
     )
     return expiry.timestamp()
-
-
-def listens(port: int) -> bool:
-    with socket.socket() as client:
-        return client.connect_ex(("127.0.0.1", port)) == 0
 
 
 def test_the_given_certificate_is_probed_even_after_it_has_expired(tmp_path):

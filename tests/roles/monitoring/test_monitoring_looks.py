@@ -9,7 +9,7 @@ from threading import Thread
 
 import pytest
 import yaml
-from local_servers import free_port
+from local_servers import free_port, until
 from role_modules import load
 from runs import ROOT
 
@@ -83,10 +83,8 @@ def running(package, place, options, is_ready):
     there = ["unshare", "--mount", *user, "sh", "-c", 'mount --bind "$0" /usr/share && exec "$@"', DEBIAN / package / "usr/share"]
     with (place / "log").open("w") as log:
         process = subprocess.Popen([*there, DEBIAN / package / "usr/bin" / package, *options], stdout=log, stderr=log)
-    end = time.monotonic() + 60
-    while not is_ready():
-        assert process.poll() is None and time.monotonic() < end, (place / "log").read_text()[-2000:]
-        time.sleep(0.2)
+    until(lambda: is_ready() or process.poll() is not None, place / "log")
+    assert process.poll() is None, (place / "log").read_text()[-2000:]
     yield
     process.terminate()
     process.wait()
@@ -98,15 +96,6 @@ def ready(asked) -> bool:
         return len(asked.ask("up")) == 3 and len(asked.ask("node_time_seconds")) == 2 and bool(asked.ask("ALERTS"))
     except OSError:
         return False
-
-
-def once(look):
-    """What it finds, as soon as it finds something."""
-    end = time.monotonic() + 30
-    while not (found := look()):
-        assert time.monotonic() < end, "nothing is found"
-        time.sleep(0.2)
-    return found
 
 
 def test_a_source_that_answers_nonsense_is_named(monitor):
@@ -121,7 +110,7 @@ def test_hosts_whose_logs_do_not_come_are_named(monitor):
 
 
 def test_a_clock_that_is_off_is_named(monitor):
-    [wrong] = once(lambda: looks.clocks(monitor)[0])
+    [wrong] = until(lambda: looks.clocks(monitor)[0], "no clock is reported", seconds=30)
     assert wrong.startswith("the clock of ill is 3600 s off"), wrong
 
 
@@ -139,7 +128,7 @@ def test_rules_are_judged_and_nobody_is_told(monitor, tmp_path, monkeypatch):
 
 def test_a_receiver_that_refuses_is_named(monitor):
     SHOWN["/well"] = SHOWN["/well"].replace('"webhook"} 0', '"webhook"} 7')
-    wrong = once(lambda: looks.delivers(monitor, True)[0])
+    wrong = until(lambda: looks.delivers(monitor, True)[0], "no delivery problem is reported", seconds=30)
     assert "(webhook)" in wrong[0] and " well " in wrong[0], wrong
 
 

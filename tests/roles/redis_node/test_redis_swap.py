@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 import redis
+from local_servers import until
 from redis_tasks import node, port_of, run, task
 
 KEYS = 300
@@ -45,10 +46,8 @@ def expired(client: redis.Redis) -> int:
 
 
 def wait_for_an_expiry(client: redis.Redis) -> None:
-    before, end = expired(client), time.monotonic() + 20
-    while expired(client) == before:
-        assert time.monotonic() < end, "all keys are gone already"
-        time.sleep(0.05)
+    before = expired(client)
+    until(lambda: expired(client) != before, "all keys are gone already", seconds=20)
 
 
 def in_step(follower: redis.Redis, primary: redis.Redis) -> bool:
