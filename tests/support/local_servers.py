@@ -4,10 +4,32 @@ import shutil
 import socket
 import ssl
 import subprocess
+import threading
 import time
+from collections.abc import Callable
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 NEW = ["-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2"]
+
+
+class Page(BaseHTTPRequestHandler):
+    def do_GET(self) -> None:
+        self.send_response(200)
+        self.send_header("Content-Type", self.server.content_type)
+        self.end_headers()
+        self.wfile.write(self.server.body(self.path).encode())
+
+    def log_message(self, *_: object) -> None:
+        pass
+
+
+def http_server(body: Callable[[str], str], content_type: str = "text/plain") -> ThreadingHTTPServer:
+    """Start a server that answers every GET with `body(path)`. The caller shuts it down."""
+    server = ThreadingHTTPServer(("127.0.0.1", 0), Page)
+    server.body, server.content_type = body, content_type
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    return server
 
 
 def free_port() -> int:

@@ -1,7 +1,6 @@
 """A primary name server that others run, a real BIND on loopback, and what anybody sees of it."""
 
 import base64
-import socket
 import subprocess
 import time
 from pathlib import Path
@@ -9,6 +8,7 @@ from pathlib import Path
 import dns.exception
 import dns.message
 import dns.query
+from local_servers import free_port
 from role_modules import load
 from runs import ROOT
 
@@ -44,9 +44,7 @@ class Named:
 
     def __init__(self, place: Path) -> None:
         self.place = place
-        with socket.socket() as free:
-            free.bind(("127.0.0.1", 0))
-            self.port = free.getsockname()[1]
+        self.port = free_port()
         (place / "zone").write_text(ZONE)
         (place / "named.conf").write_text(CONF.format(place=place, port=self.port, mover=MOVER, other=OTHER))
         self.process: subprocess.Popen | None = None

@@ -2,7 +2,6 @@
 
 import os
 import shutil
-import socket
 import subprocess
 import time
 from pathlib import Path
@@ -11,6 +10,7 @@ from typing import Any
 import redis
 import yaml
 from loaded_ansible import ROOT
+from local_servers import free_port
 from plays import run_play
 
 #: Notes whose turn it is. redis-cli without an address is the node's own.
@@ -24,9 +24,7 @@ exec "$@"
 
 def node(place: Path, *options: str) -> tuple[subprocess.Popen[bytes], redis.Redis]:
     """A Redis that runs alone or follows; what it holds lies in `place`."""
-    with socket.socket() as free:
-        free.bind(("127.0.0.1", 0))
-        port = free.getsockname()[1]
+    port = free_port()
     place.mkdir(exist_ok=True)
     server = shutil.which("redis-server") or str(ROOT / ".venv/bin/redis-server")
     command = [

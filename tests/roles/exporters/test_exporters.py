@@ -1,19 +1,17 @@
 """Who can read what of a host: HAProxy, redis_exporter, node_exporter and Redis with the role's settings. The service is the test's own."""
 
 import http.client
-import http.server
 import json
 import re
 import ssl
 import subprocess
-import threading
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
 import yaml
-from local_servers import NEW, certificate, free_port, listens, openssl, until
+from local_servers import NEW, certificate, free_port, http_server, listens, openssl, until
 from plays import run_play
 from redis_tasks import ROOT, node
 
@@ -24,18 +22,6 @@ PASSWORD = "of the user that reads counters, 32"
 MONITOR, SERVICE = "monitoring.lab-ops1", "registry.lab-b1"
 
 
-class Service(http.server.BaseHTTPRequestHandler):
-    """Says what it was asked."""
-
-    def do_GET(self) -> None:
-        self.send_response(200)
-        self.end_headers()
-        self.wfile.write(self.path.encode())
-
-    def log_message(self, *_: object) -> None:
-        pass
-
-
 class Host:
     """A zone's host with both ways in. ``clients`` by their certificate; '' has none."""
 
@@ -44,8 +30,7 @@ class Host:
         openssl(place, "req", *NEW, "-subj", "/CN=ca", "-addext", "keyUsage=critical,keyCertSign", "-keyout", "ca.key", "-out", "ca.pem")
         self.clients = {name: certificate(place, name) for name in (MONITOR, SERVICE)}
         self.clients[""] = ssl.create_default_context(cafile=str(place / "ca.pem"))
-        self.service = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Service)
-        threading.Thread(target=self.service.serve_forever, daemon=True).start()
+        self.service = http_server(lambda path: path)
         self.ports = {name: free_port() for name in ("host", "containers", "redis", "redis_exporter", "alive")}
 
     def start(self) -> None:

@@ -4,12 +4,10 @@ import os
 import subprocess
 import time
 from contextlib import contextmanager
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from threading import Thread
 
 import pytest
 import yaml
-from local_servers import free_port, until
+from local_servers import free_port, http_server, until
 from role_modules import load
 from runs import ROOT
 
@@ -49,23 +47,15 @@ groups:
 """
 
 
-class Shown(BaseHTTPRequestHandler):
-    def do_GET(self):
-        now = time.time()
-        self.send_response(200)
-        self.send_header("Content-Type", "text/plain; version=0.0.4")
-        self.end_headers()
-        self.wfile.write(SHOWN[self.path].replace("{now}", str(now)).replace("{old}", str(now - 3600)).encode())
-
-    def log_message(self, *_):
-        pass
+def metrics(path):
+    now = time.time()
+    return SHOWN[path].replace("{now}", str(now)).replace("{old}", str(now - 3600))
 
 
 @pytest.fixture(scope="module")
 def monitor(tmp_path_factory):
     place = tmp_path_factory.mktemp("prometheus")
-    server = ThreadingHTTPServer(("127.0.0.1", 0), Shown)
-    Thread(target=server.serve_forever, daemon=True).start()
+    server = http_server(metrics, "text/plain; version=0.0.4")
     (place / "prometheus.yml").write_text(CONFIGURATION.replace("SHOWN", f"127.0.0.1:{server.server_port}"))
     (place / "rules.yml").write_text(RULES)
     port = free_port()

@@ -1,10 +1,10 @@
 """The nodes' users as the role writes them, in a real Redis: both passwords are accepted for a while, and then the old one is not."""
 
+import contextlib
 import hashlib
 import os
 import re
 import shutil
-import socket
 import subprocess
 import time
 from pathlib import Path
@@ -13,6 +13,7 @@ import jinja2
 import pytest
 import redis
 import yaml
+from local_servers import free_port, listens, until
 
 ROOT = Path(__file__).resolve().parents[3]
 OLD, NEW = "old-" * 8, "new-" * 8
@@ -28,27 +29,27 @@ def users(**given: str) -> str:
     return environment.from_string((ROOT / "roles/redis_node/templates/users.acl.j2").read_text()).render({**OTHER, **given}) + "\n"
 
 
+@contextlib.contextmanager
+def running(place, *options):
+    """The port of a Redis server. It may refuse anonymous clients, so only the port is checked."""
+    place.mkdir(exist_ok=True)
+    server, port = shutil.which("redis-server") or str(ROOT / ".venv/bin/redis-server"), free_port()
+    command = [server, "--port", str(port), "--bind", "127.0.0.1", "--dir", str(place), "--save", "", *options]
+    with subprocess.Popen(command, stdout=subprocess.DEVNULL) as process:
+        try:
+            until(lambda: listens(port), f"no Redis at {port}")
+            yield port
+        finally:
+            process.terminate()
+
+
 @pytest.fixture
 def node(tmp_path):
     """(port, file of its users) of a Redis that knows the old password."""
-    server = shutil.which("redis-server") or str(ROOT / ".venv/bin/redis-server")
-    with socket.socket() as free:
-        free.bind(("127.0.0.1", 0))
-        port = free.getsockname()[1]
     acl = tmp_path / "users.acl"
     acl.write_text(users(redis_node_service_password=OLD))
-    options = ["--port", str(port), "--bind", "127.0.0.1", "--aclfile", str(acl), "--dir", str(tmp_path), "--save", ""]
-    process = subprocess.Popen([server, *options], stdout=subprocess.DEVNULL)
-    try:
-        for _ in range(100):
-            with socket.socket() as probe:
-                if probe.connect_ex(("127.0.0.1", port)) == 0:
-                    break
-            time.sleep(0.1)
+    with running(tmp_path, "--aclfile", str(acl)) as port:
         yield port, acl
-    finally:
-        process.terminate()
-        process.wait()
 
 
 def accepted(port: int, user: str, *passwords: str) -> list[str]:
@@ -151,19 +152,8 @@ def follower(node, tmp_path):
     """(its port, its primary's port, the file of the primary's users); it follows with the old password."""
     primary, acl = node
     load(primary, acl, users(redis_node_service_password=NEW, redis_node_replica_password=OLD))
-    with socket.socket() as free:
-        free.bind(("127.0.0.1", 0))
-        port = free.getsockname()[1]
-    (tmp_path / "follower").mkdir()
-    server = shutil.which("redis-server") or str(ROOT / ".venv/bin/redis-server")
-    options = ["--port", str(port), "--bind", "127.0.0.1", "--dir", str(tmp_path / "follower"), "--save", ""]
-    link = ["--replicaof", f"127.0.0.1 {primary}", "--masteruser", "replica", "--masterauth", OLD]
-    process = subprocess.Popen([server, *options, *link], stdout=subprocess.DEVNULL)
-    try:
+    with running(tmp_path / "follower", "--replicaof", f"127.0.0.1 {primary}", "--masteruser", "replica", "--masterauth", OLD) as port:
         yield port, primary, acl
-    finally:
-        process.terminate()
-        process.wait()
 
 
 def linked(port: int, primary: int, seconds: float) -> bool:

@@ -2,13 +2,11 @@
 
 import json
 import os
-import shutil
-import socket
 import subprocess
-import time
 
 import pytest
 import redis
+import redis_tasks
 from plays import run_play
 from role_modules import load_file
 from runs import ROOT
@@ -112,7 +110,6 @@ exec redis-cli -p "$port" "$@"
 @pytest.fixture
 def nodes(tmp_path, monkeypatch):
     """Three real nodes: {name: (client, what the module is told of it)}."""
-    server = shutil.which("redis-server") or str(ROOT / ".venv/bin/redis-server")
     (tmp_path / "bin").mkdir()
     (tmp_path / "bin/docker").write_text(DOCKER)
     (tmp_path / "bin/docker").chmod(0o755)
@@ -121,18 +118,12 @@ def nodes(tmp_path, monkeypatch):
     processes, made = [], {}
     try:
         for name in NODES:
-            with socket.socket() as free:
-                free.bind(("127.0.0.1", 0))
-                port = free.getsockname()[1]
+            process, client = redis_tasks.node(tmp_path)
+            processes.append(process)
+            port = redis_tasks.port_of(client)
             (tmp_path / name).write_text(str(port))
-            options = ["--port", str(port), "--bind", "127.0.0.1", "--save", "", "--dir", str(tmp_path)]
-            processes.append(subprocess.Popen([server, *options], stdout=subprocess.DEVNULL))
             made[name] = (redis.Redis(port=port, decode_responses=True), {"name": name, "address": "127.0.0.1", "port": port})
         for name, (client, _) in made.items():
-            for _ in range(100):
-                if client_answers(client):
-                    break
-                time.sleep(0.1)
             guard = {"state": "member", "region": "east", "node": name, "region_epoch": 1, "membership_epoch": 1, "incarnation": "x"}
             client.hset("holdfast:guard", mapping=guard | {"confirmed": client.info("server")["run_id"]})
         yield made
@@ -140,13 +131,6 @@ def nodes(tmp_path, monkeypatch):
         for process in processes:
             process.terminate()
             process.wait()
-
-
-def client_answers(client) -> bool:
-    try:
-        return bool(client.ping())
-    except redis.ConnectionError:
-        return False
 
 
 def run(nodes, seconds=0.0):

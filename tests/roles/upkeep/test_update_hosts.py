@@ -1,13 +1,12 @@
 """Which hosts an update goes through, and what on a host says that it should start anew."""
 
-import http.server
 import socket
 import subprocess
 import sys
-import threading
 
 import pytest
 import yaml
+from local_servers import http_server
 from plays import run_play
 from role_modules import load
 from runs import ROOT
@@ -85,14 +84,8 @@ def test_a_library_is_named_once_and_deleted_data_is_not():
     assert LOOK.DELETED_CODE.findall(maps) == ["libssl.so.3"]
 
 
-class Edge(http.server.BaseHTTPRequestHandler):
-    def do_GET(self):
-        self.wfile.write(b'HTTP/1.0 200 OK\r\nContent-Type: application/json\r\n\r\n{"zone": "a"}')
-
-
 def test_the_edge_is_checked_without_the_hosts_proxy(tmp_path):
-    edge = http.server.HTTPServer(("127.0.0.1", 0), Edge)
-    threading.Thread(target=edge.serve_forever, daemon=True).start()
+    edge = http_server(lambda _: '{"zone": "a"}', "application/json")
     task = next(task for task in yaml.safe_load((ROOT / "roles/upkeep/tasks/back.yml").read_text()) if "ansible.builtin.uri" in task)
     given = {"upkeep_urls": [f"http://127.0.0.1:{edge.server_port}"], "upkeep_zone": "a", "upkeep_ready_seconds": 1}
     with edge, socket.socket() as proxy:
