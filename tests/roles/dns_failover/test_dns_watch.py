@@ -3,10 +3,10 @@
 import asyncio
 import json
 import ssl
-import subprocess
 from pathlib import Path
 
 import pytest
+from authority import Authority, pem
 from plays import run_play
 from role_modules import load_file
 
@@ -44,13 +44,9 @@ def test_two_checks_in_a_row_decide(checks, expected):
 @pytest.fixture(scope="module")
 def certificate(tmp_path_factory) -> Path:
     place = tmp_path_factory.mktemp("pki") / "edge.pem"
-    subprocess.run(
-        ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "1", "-subj", "/CN=edge",
-         "-addext", "subjectAltName=DNS:edge", "-keyout", place, "-out", f"{place}.crt"],
-        check=True, capture_output=True,
-    )  # fmt: skip
-    with place.open("a") as out:
-        out.write(Path(f"{place}.crt").read_text())
+    authority = Authority("Test root")
+    place.write_text("".join(map(pem, authority.issue(["edge"]))))
+    Path(f"{place}.crt").write_text(pem(authority.certificate))
     return place
 
 

@@ -3,34 +3,23 @@
 import contextlib
 import re
 import subprocess
-from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import jinja2
 import requests
 import yaml
-from cryptography import x509
-from cryptography.hazmat.primitives import hashes, serialization
-from cryptography.hazmat.primitives.asymmetric import ec
+from authority import Authority, pem
 from loaded_ansible import ROOT
 from local_servers import free_port, listens, until
 from monitoring_files import DEBIAN, written
 
 
-def self_signed(path: Path, name: str, days: int) -> float:
+def write_certificate(path: Path, name: str, days: int) -> float:
     """Writes certificate and key into one file, and returns the expiry."""
-    key, now = ec.generate_private_key(ec.SECP256R1()), datetime.now(UTC).replace(microsecond=0)
-    subject, expiry = x509.Name.from_rfc4514_string(f"CN={name}"), now + timedelta(days=days)
-    builder = x509.CertificateBuilder(
-        subject, subject, key.public_key(), 1, (now - timedelta(days=9)).replace(tzinfo=None), expiry.replace(tzinfo=None)
-    )
-    pem = serialization.Encoding.PEM
+    certificate, key = Authority("Test root").issue([name], days, begins=-9)
     path.parent.mkdir()
-    path.write_bytes(
-        builder.sign(key, hashes.SHA256()).public_bytes(pem)
-        + key.private_bytes(pem, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
-    )
-    return expiry.timestamp()
+    path.write_text(pem(certificate) + pem(key))
+    return certificate.not_valid_after_utc.timestamp()
 
 
 def test_the_given_certificate_is_probed_even_after_it_has_expired(tmp_path):
@@ -42,8 +31,8 @@ def test_the_given_certificate_is_probed_even_after_it_has_expired(tmp_path):
     given = {labels["instance"]: labels for labels in targets if labels.get("certificate") == "given"}
     assert {name: labels["port"] for name, labels in given.items()} == dict.fromkeys(["lab-a1", "lab-b1", "lab-c1", "lab-dr1"], "5001")
 
-    expiry = self_signed(tmp_path / "given/tls.crt", names[0], days=-1)
-    self_signed(tmp_path / "tls/tls.crt", "lab-a1", days=80)
+    expiry = write_certificate(tmp_path / "given/tls.crt", names[0], days=-1)
+    write_certificate(tmp_path / "tls/tls.crt", "lab-a1", days=80)
     listed = jinja2.Template((ROOT / "roles/edge/templates/certificates.list.j2").read_text())
     (tmp_path / "list").write_text(
         listed.render(edge_server_names=names, inventory_hostname="lab-a1").replace("/etc/haproxy", str(tmp_path)) + "\n"
