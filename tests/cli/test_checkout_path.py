@@ -7,6 +7,7 @@ import sysconfig
 from pathlib import Path
 
 import pytest
+from programs import write_program
 
 ROOT = Path(__file__).resolve().parents[2]
 #: How pip begins a program whose interpreter's path is no word for the kernel.
@@ -31,8 +32,7 @@ def checkout(tmp_path):
     (packages / "same.pth").write_text(sysconfig.get_path("purelib"))
     for name, module in {"ansible-playbook": "ansible.cli.playbook", "ansible-vault": "ansible.cli.vault"}.items():
         program = place / ".venv/bin" / name
-        program.write_text(PROGRAM.format(python=place / ".venv/bin/python3", module=module))
-        program.chmod(0o755)
+        write_program(program, PROGRAM.format(python=place / ".venv/bin/python3", module=module))
     return place
 
 

@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 from holdfast_cli import paths, progress
 from holdfast_cli.lab import machine
+from programs import write_program
 
 ROOT = Path(__file__).resolve().parents[2]
 LAUNCHERS = sorted(path.name for path in (ROOT / "bin").iterdir() if "python" in path.read_text().partition("\n")[0])
@@ -33,8 +34,7 @@ def test_launchers_refuse_an_unsupported_python(launcher, minor):
 @pytest.mark.parametrize("script", ["echo 3 10", "echo 3 16", "exit 1"])
 def test_an_unusable_choice_leaves_the_environment_alone(report, tmp_path, monkeypatch, script):
     (paths.VENV / "lib").mkdir(parents=True)
-    (tmp_path / "python").write_text(f"#!/bin/sh\n{script}\n")
-    (tmp_path / "python").chmod(0o755)
+    write_program(tmp_path / "python", f"#!/bin/sh\n{script}\n")
     monkeypatch.setenv("HOLDFAST_PYTHON", f"{tmp_path}/python")
     with pytest.raises(progress.Problem, match=f"{tmp_path}/python"):
         machine.python_environment(report)

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 import pytest
 from holdfast_cli.deploy import ssh
+from programs import write_program
 from ssh_hosts import Servers
 
 ADDRESS = "127.0.0.11"
@@ -23,8 +24,7 @@ def servers(tmp_path_factory):
 def way(servers, tmp_path, monkeypatch):
     """To a1, with a copy of the authorized key, an empty agent and an empty configuration. ssh runs in the servers' network."""
     enter = f"nsenter --target={servers.host.holder.pid} --net"
-    (tmp_path / "ssh").write_text(f'#!/bin/sh\nexec {enter} {shutil.which("ssh")} "$@"\n')
-    (tmp_path / "ssh").chmod(0o755)
+    write_program(tmp_path / "ssh", f'#!/bin/sh\nexec {enter} {shutil.which("ssh")} "$@"\n')
     (tmp_path / "config").touch()
     for name in ("key", "key.pub"):
         shutil.copy(servers.home.parent / name, tmp_path)
@@ -55,8 +55,7 @@ def test_a_key_that_others_can_read(way):
 
 def test_a_key_with_a_passphrase(way, tmp_path):
     run(f"ssh-keygen -p -a 1 -N 'some words' -f {way.key}")
-    (tmp_path / "type").write_text("#!/bin/sh\necho some words\n")
-    (tmp_path / "type").chmod(0o755)
+    write_program(tmp_path / "type", "#!/bin/sh\necho some words\n")
     run(look(way).cure, SSH_ASKPASS=str(tmp_path / "type"), SSH_ASKPASS_REQUIRE="force")
     assert look(way).wrong == ""
 

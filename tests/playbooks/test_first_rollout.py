@@ -6,6 +6,7 @@ import re
 import pytest
 import yaml
 from loaded_ansible import playbook
+from programs import write_program
 from runs import ROOT
 
 PLAYS = {play["name"]: play for play in yaml.safe_load((ROOT / "playbooks/zones.yml").read_text())}
@@ -26,8 +27,7 @@ SILENT = NEW | {"ansible_connection": "ssh", "ansible_host": "127.0.0.1", "ansib
 def batches(place, hosts: dict[str, dict], *arguments: str) -> list[int]:
     """How many hosts at a time, as the shipped play has it after the shipped look at the nodes."""
     for name, text in {"docker": DOCKER, "cat": CAT}.items():
-        (place / name).write_text(text)
-        (place / name).chmod(0o755)
+        write_program(place / name, text)
     held = {"ansible_connection": "local", "ansible_python_interpreter": "{{ ansible_playbook_python }}", "region_active_at_first": "east"}
     held |= {"redis_node_nodes": [{"name": "db_g1"}], "redis_node_follows_at_first": False}
     (place / "hosts.json").write_text(json.dumps({"all": {"vars": held, "children": {"zones": {"hosts": hosts}}}}))

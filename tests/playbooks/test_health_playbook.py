@@ -5,11 +5,11 @@ import os
 from pathlib import Path
 
 from loaded_ansible import ROOT, playbook
+from programs import write_program
 
 
 def health(place: Path) -> str:
-    (place / "holdfast").write_text("#!/bin/sh\necho 'the engine says {{ 7*7 }}' >&2\nexit 2\n")
-    (place / "holdfast").chmod(0o755)
+    write_program(place / "holdfast", "#!/bin/sh\necho 'the engine says {{ 7*7 }}' >&2\nexit 2\n")
     given = {
         "ansible_connection": "local",
         "ansible_become": False,

@@ -11,6 +11,7 @@ from holdfast_cli.deploy import init
 from host_variables import add_vault, resolve
 from init_arguments import STANDBY, ZONES, arguments
 from loaded_ansible import ROOT, playbook
+from programs import write_program
 
 #: Each role with the hosts that have it. Of imported roles Ansible checks what they are given, whatever tags are asked for.
 ROLES = {
@@ -147,8 +148,7 @@ def test_preflight_names_the_place_of_missing_backup_keys(tmp_path):
 
 def without_hosts(inventory: Path, place: Path, *given: str):
     """Preflight, as far as it gets where ssh reaches nobody."""
-    (place / "ssh").write_text("#!/bin/sh\nexit 255\n")
-    (place / "ssh").chmod(0o755)
+    write_program(place / "ssh", "#!/bin/sh\nexit 255\n")
     return playbook("playbooks/preflight.yml", "-i", inventory, *given, ANSIBLE_SSH_EXECUTABLE=str(place / "ssh"))
 
 

@@ -9,6 +9,7 @@ import sys
 from pathlib import Path
 
 import pytest
+from programs import write_program
 from runs import ROOT, Runs
 
 #: holdfast-deploy, taking its runbooks from the test's directory.
@@ -41,8 +42,7 @@ class Deploy(Runs):
         super().__init__(place)
         self.variables = {"XDG_STATE_HOME": str(place), "ANSIBLE_STRATEGY": "linear"}
         (place / "runbooks/short.yml").write_text(SHORT)
-        (place / "holdfast-deploy").write_text(LAUNCHER)
-        (place / "holdfast-deploy").chmod(0o755)
+        write_program(place / "holdfast-deploy", LAUNCHER)
 
     def command(self, *arguments: str, runbook: str = "move", **options: str) -> list[str]:
         return [str(self.place / "holdfast-deploy"), "run", runbook, *super().command(*arguments, **options)[2:]]

@@ -9,6 +9,7 @@ from types import ModuleType
 from typing import Any
 
 from loaded_ansible import ROOT, playbook
+from programs import write_program
 from role_modules import load_file
 
 PASSWORD = "the password of the repositories, 32 and more"
@@ -48,8 +49,7 @@ class Host:
         }
         for directory in (self.programs, place / "bin", place / "metrics", place / "store/db_g1/sets", place / "store/db_g1/files"):
             directory.mkdir(parents=True)
-        (place / "bin/docker").write_text(DOCKER)
-        (place / "bin/docker").chmod(0o755)
+        write_program(place / "bin/docker", DOCKER)
         self.env = {name: value for name, value in os.environ.items() if not name.startswith(("ANSIBLE_", "RESTIC_", "AWS_"))}
         self.env |= {"PATH": f"{place}/bin:{ROOT}/.venv/bin:{os.environ['PATH']}", "CACHE_DIRECTORY": f"{place}/cache"}
 

@@ -10,6 +10,7 @@ import pytest
 from authority import Authority, pem
 from far import Host
 from plays import run_play
+from programs import write_program
 from servers import new_key
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="the files are root's, which needs root")
@@ -24,8 +25,7 @@ PUBLIC = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIGX0Zb8bVJ5gTqJ8f5m1w8sX0rE6l2JxQ0
 
 
 def started(host: Host) -> dict:
-    (host.place / "bin/restic").write_text(SPY)
-    (host.place / "bin/restic").chmod(0o755)
+    write_program(host.place / "bin/restic", SPY)
     host.env |= {"AWS_ACCESS_KEY_ID": "somebody else's", "AWS_SECRET_ACCESS_KEY": "of somebody else", "AWS_PROFILE": "other"}
     assert host.restic("snapshots").returncode == 0
     return json.loads((host.place / "bin/started").read_text())

@@ -17,6 +17,7 @@ from types import ModuleType, SimpleNamespace
 
 import pytest
 from far import PASSWORD, ROOT, Host, load
+from programs import write_program
 from servers import free_port
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="the files are root's, which needs root")
@@ -41,8 +42,7 @@ class Archived:
         (access / "repository").write_text(f"rest:http://a1:own@127.0.0.1:{self.port}/a1/logs/")
         (access / "password").write_text(PASSWORD)
         (place / "users").write_text("a1:{SHA}" + base64.b64encode(hashlib.sha1(b"own").digest()).decode() + "\n")
-        (place / "restic").write_text(RESTIC.format(place=place, programs=ROOT / "roles/backup/files"))
-        (place / "restic").chmod(0o755)
+        write_program(place / "restic", RESTIC.format(place=place, programs=ROOT / "roles/backup/files"))
         settings = {"repository": "", "directory": str(place / "repositories"), "hosts": [], "keep_days": 35, "check_parts": 1}
         self.keep = self.host.program("holdfast-backup-keep", monkeypatch, **settings, log_hosts=["a1"], log_days=20)
         monkeypatch.setattr(self.keep, "OWNER", None)

@@ -16,6 +16,7 @@ from typing import Any
 from backups import Backups
 from cluster import PASSWORD, TOKENS, App, wait_for
 from loaded_ansible import playbook
+from programs import write_program
 from restored import Restorable  # the integration tests' region
 from restores import ROOT
 
@@ -120,8 +121,7 @@ class RestoredRegion:
         told = {"image": IMAGE, "ports": {n: node.port for n, node in self.region.nodes.items()}, "password": PASSWORD}
         told |= {"env": self.region.env("cp"), "src": str(ROOT / "app/src"), "python": sys.executable}
         (self.place / "told.json").write_text(json.dumps(told))
-        (self.place / "docker").write_text(DOCKER)
-        (self.place / "docker").chmod(0o755)
+        write_program(self.place / "docker", DOCKER)
         for name, node in self.region.nodes.items():
             self.docker("start", name)
             node.wait()

@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from loaded_ansible import ROOT, playbook
+from programs import write_program
 
 sys.path[:0] = [str(ROOT / "app/tests/integration"), str(ROOT / "tests/repositories")]
 
@@ -109,8 +110,7 @@ class Restores:
         (self.own / ".node-id").write_text("db_g1\n")
         self.backups = Backups(cluster, self.store / "db_g1")
         self.backups.data = self.own
-        (self.place / "docker").write_text(DOCKER)
-        (self.place / "docker").chmod(0o755)
+        write_program(self.place / "docker", DOCKER)
         told = {"node": "db_g1", "image": "holdfast@sha256:0", "data": str(self.data), "port": self.node.port, "password": PASSWORD}
         told |= {"env": cluster.env("cp", NETWORK_TIMEOUT_SEC=COMMAND_TIMEOUT_SEC), "src": str(ROOT / "app/src"), "python": loaded()}
         told |= {"guard": str(ROOT / "roles/redis_node/files/image/redis-node")}

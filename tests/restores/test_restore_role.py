@@ -10,6 +10,7 @@ import subprocess
 
 import pytest
 from loaded_ansible import playbook
+from programs import write_program
 from restores import KINDS, moment, next_second, repository, running, west_fenced
 from role_modules import load_file
 
@@ -130,8 +131,7 @@ def systemctl(restores):
         collect = [restores.place / "docker", "exec", "backup_db_g1", "holdfast", "backup", *restores.backups.collecting]
         upload = [*kept.restic()[:-1], "backup", "--tag", "db_g1", store / "sets", store / "files"]
         steps = ['[ "$*" = "start holdfast-backup@db_g1" ]', *(shlex.join(map(str, step)) for step in (collect, upload))]
-        (restores.place / "systemctl").write_text("#!/bin/sh -e\n" + "\n".join(steps) + "\n")
-        (restores.place / "systemctl").chmod(0o755)
+        write_program(restores.place / "systemctl", "#!/bin/sh -e\n" + "\n".join(steps) + "\n")
         restores.backups.collect()
         kept.keep(store)
         yield kept
@@ -163,8 +163,7 @@ def test_a_restore_from_the_repository_has_a_fresh_backup_uploaded(restores, sys
 
 def test_a_drill_has_only_outdated_backups_taken_again(tmp_path):
     """On their own hosts; one that is recent enough needs no host, which may be gone."""
-    (tmp_path / "systemctl").write_text(f'#!/bin/sh\necho "$*" >> {tmp_path}/started\n')
-    (tmp_path / "systemctl").chmod(0o755)
+    write_program(tmp_path / "systemctl", f'#!/bin/sh\necho "$*" >> {tmp_path}/started\n')
     backups = [
         {"host": "localhost", "node": "db_g1", "at": "2026-05-01T12:12:00.123456789+02:00"},
         {"host": "localhost", "node": "db_g2", "at": "2026-05-01T10:18:00.123456789Z"},

@@ -9,6 +9,7 @@ import yaml
 from holdfast_cli.playbook import Watcher
 from loaded_python import ansible_vault, python
 from plays import run_play
+from programs import write_program
 from runs import ROOT
 
 OLD, NEW = "the-old-secret-password", "the-new-secret-password"
@@ -23,8 +24,8 @@ def tasks(file, first, count=2):
 
 def run(place, listed, verbosity="-vvv", **variables):
     """`docker exec ... NODE redis-cli ...` reaches the Redis in `variables['port']`."""
-    redis_tasks.program(place / "docker", f'#!/bin/sh\nshift 4; exec redis-cli -p {variables.get("port")} "$@"\n')
-    redis_tasks.program(place / "htpasswd", "#!/bin/sh\ncat > /dev/null; echo 'htpasswd: cannot create file' >&2; exit 1\n")
+    write_program(place / "docker", f'#!/bin/sh\nshift 4; exec redis-cli -p {variables.get("port")} "$@"\n')
+    write_program(place / "htpasswd", "#!/bin/sh\ncat > /dev/null; echo 'htpasswd: cannot create file' >&2; exit 1\n")
     done = run_play(place, {"vars": variables, "tasks": listed}, verbosity, OLD=OLD, NEW=NEW, PATH=f"{place}:{os.environ['PATH']}")
     assert OLD not in done.stdout + done.stderr and NEW not in done.stdout + done.stderr
     return done.returncode, done.stdout

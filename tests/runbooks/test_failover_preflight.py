@@ -8,6 +8,7 @@ import time
 
 import pytest
 from holdfast.evidence import drill
+from programs import write_program
 from real_regions import NAMES, PASSWORD, program, regions, ssh, wait_for
 from runbook_stage import GIVEN, ROOT, Stage, entries, phase_of, plays
 
@@ -38,8 +39,7 @@ def failover(tmp_path, regions, ssh):
     east, docker = regions.east, tmp_path / "bin/docker"
     docker.parent.mkdir()
     settings = [f"export {name}={shlex.quote(value)}" for name, value in east.env("cp").items()]
-    docker.write_text("\n".join(["#!/bin/sh", *settings, "shift 3", f'exec {shlex.join(program(None))} "$@"', ""]))
-    docker.chmod(0o755)
+    write_program(docker, "\n".join(["#!/bin/sh", *settings, "shift 3", f'exec {shlex.join(program(None))} "$@"', ""]))
     stage = Stage(tmp_path / "stage", PATH=f"{docker.parent}:{os.environ['PATH']}")
     real(stage, "region", "plan", "observe", "promote")
     detach = [

@@ -5,6 +5,7 @@ import shutil
 from pathlib import Path
 
 import pytest
+from programs import write_program
 from runbook_stage import ROOT, Run, Stage
 
 #: Says what a host measures; HOST comes from the interpreter of its modules.
@@ -44,11 +45,9 @@ class Zones:
         self.states.mkdir()
         self.stage = Stage(place / "stage", STATES=str(self.states), PATH=f"{place}:{os.environ['PATH']}")
         for name, text in {"holdfast": HOLDFAST.format(python=shutil.which("python3")), "docker": DOCKER}.items():
-            (place / name).write_text(text)
-            (place / name).chmod(0o755)
+            write_program(place / name, text)
         for host in ("a1", "b1", "d1", "o1"):
-            (place / host).write_text(f'#!/bin/sh\nexport HOST={host}\nexec {ROOT}/.venv/bin/python "$@"\n')
-            (place / host).chmod(0o755)
+            write_program(place / host, f'#!/bin/sh\nexport HOST={host}\nexec {ROOT}/.venv/bin/python "$@"\n')
         for role, files in {
             "slow": ("look", "tell", "plan", "verify"),
             "app": ("drain", "start"),

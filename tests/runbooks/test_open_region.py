@@ -4,6 +4,7 @@ import json
 import shutil
 
 import pytest
+from programs import write_program
 from real_regions import NAMES, program, regions, ssh, wait_for
 from role_modules import load
 from runbook_stage import ROOT, Stage
@@ -29,8 +30,7 @@ def stage(tmp_path, regions):
     for here, other in ((regions.west, "east"), (regions.east, "west")):
         words = [f"export {name}='{value}'" for name, value in here.env("cp", PEER_REGION=other).items()]
         script = made.place / f"holdfast-{here.name}"
-        script.write_text("\n".join(["#!/bin/sh", *words, '[ "$1" != holdfast ] || shift', f'exec {" ".join(program(None))} "$@"', ""]))
-        script.chmod(0o755)
+        write_program(script, "\n".join(["#!/bin/sh", *words, '[ "$1" != holdfast ] || shift', f'exec {" ".join(program(None))} "$@"', ""]))
     return made
 
 

@@ -14,6 +14,8 @@ import tempfile
 from collections.abc import Mapping
 from pathlib import Path
 
+from programs import write_program
+
 #: Waits for callers at a socket; the first argument is the directory of socket and packages.
 SERVER = """
 import atexit, gc, importlib, os, runpy, signal, socket, sys, types
@@ -120,8 +122,7 @@ def python(*loaded: str, path: str = os.environ.get("PYTHONPATH", "")) -> str:
         _lay_out_as_packed(place / "packages")
     program = place / "python"
     own = "-m" if loaded else ""  # of Ansible it has only what modules need: `-m ansible` is for the real one
-    program.write_text(CALLER.format(python=sys.executable, place=place, own=own))
-    program.chmod(0o755)
+    write_program(program, CALLER.format(python=sys.executable, place=place, own=own))
     command = [sys.executable, "-c", SERVER, str(place), *(loaded or MODULES)]
     server = subprocess.Popen(command, env={**os.environ, "PYTHONPATH": path}, stdout=subprocess.PIPE, text=True)
     assert server.stdout

@@ -9,7 +9,7 @@ from pathlib import Path
 import yaml
 from loaded_ansible import ROOT, playbook
 from local_servers import free_port
-from redis_tasks import program
+from programs import write_program
 from role_modules import load
 
 Monitor = load("monitoring", "monitoring_ask", "module_utils").Monitor
@@ -38,9 +38,9 @@ def install(place: Path) -> str:
     user = [] if os.geteuid() == 0 else ["--map-root-user"]
     mounted = ["unshare", "--mount", *user, "sh", "-c", 'mount --bind "$0" /usr/share && exec "$@"', f"{PACKAGE}/usr/share"]
     for name in ("amtool", "prometheus-alertmanager"):
-        program(place / "bin" / name, f'#!/bin/sh\nexec {shlex.join(mounted)} {PACKAGE}/usr/bin/{name} "$@"\n')
-    program(place / "bin/systemctl", SYSTEMCTL.format(place=place))
-    program(place / "bin/journalctl", f"#!/bin/sh\ncat {place}/log\n")
+        write_program(place / "bin" / name, f'#!/bin/sh\nexec {shlex.join(mounted)} {PACKAGE}/usr/bin/{name} "$@"\n')
+    write_program(place / "bin/systemctl", SYSTEMCTL.format(place=place))
+    write_program(place / "bin/journalctl", f"#!/bin/sh\ncat {place}/log\n")
     return f"{place}/bin:{os.environ['PATH']}"
 
 

@@ -12,6 +12,7 @@ import yaml
 from loaded_ansible import ROOT
 from local_servers import free_port
 from plays import run_play
+from programs import write_program
 
 #: Notes whose turn it is. redis-cli without an address is the node's own.
 DOCKER = """#!/bin/sh
@@ -77,13 +78,8 @@ def run(
         listed[host] = {"redis_node_nodes": held, "redis_node_without": []}
         for each, port in ports.items():
             (place / each).mkdir(exist_ok=True)
-            program(place / each / "redis-cli", f'#!/bin/sh\nexec {shutil.which("redis-cli")} -p {port} "$@"\n')
-    program(place / "docker", DOCKER.format(place=place).replace("\n", f"\n{engine}", 1))
+            write_program(place / each / "redis-cli", f'#!/bin/sh\nexec {shutil.which("redis-cli")} -p {port} "$@"\n')
+    write_program(place / "docker", DOCKER.format(place=place).replace("\n", f"\n{engine}", 1))
     return run_play(
         place, {"any_errors_fatal": True, "vars": variables, "tasks": tasks}, hosts=listed, PATH=f"{place}:{os.environ['PATH']}"
     )
-
-
-def program(path: Path, text: str) -> None:
-    path.write_text(text)
-    path.chmod(0o755)

@@ -8,6 +8,7 @@ from pathlib import Path
 
 from init_arguments import arguments
 from own_host import OwnHost
+from programs import write_program
 from runs import ROOT
 
 ZONES = ["a1,192.0.2.11,east,a", "b1,192.0.2.12,east,b", "c1,192.0.2.13,east,c"]
@@ -31,8 +32,7 @@ class Servers:
         self.host, self.home, key = OwnHost(place / "own"), place / "home", place / "key"
         self.home.mkdir()
         (self.host.etc / "own").mkdir()
-        (self.host.etc / "own/sudo").write_text(SUDO)
-        (self.host.etc / "own/sudo").chmod(0o755)
+        write_program(self.host.etc / "own/sudo", SUDO)
         self.known, self.inventory = self.home / "keys/known", self.host.place / "mine"
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], check=True)
         self.system("debian", 13)

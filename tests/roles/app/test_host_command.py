@@ -4,6 +4,7 @@ import os
 import subprocess
 
 import pytest
+from programs import write_program
 from runs import ROOT
 
 DOCKER = """#!/bin/sh
@@ -14,8 +15,7 @@ ALL = ["db_g1", "backup_db_g1", "backup_db_g2", "app_replicate", "app_cp_2", "ap
 
 
 def ask(place, running, *words, docker=DOCKER):
-    (place / "docker").write_text(docker)
-    (place / "docker").chmod(0o755)
+    write_program(place / "docker", docker)
     (place / "running").write_text("".join(f"{name}\n" for name in running))
     script = (ROOT / "roles/app/files/holdfast").read_text()
     (place / "holdfast").write_text(script.replace("/opt/holdfast", str(place)).replace("/etc/holdfast", str(place)))
@@ -84,8 +84,7 @@ echo "$HOLDFAST_NODES"
 
 def test_slow_is_told_what_nodes_and_their_disks_do(tmp_path):
     """A node whose container says nothing is there as well, without figures."""
-    (tmp_path / "redis-cli").write_text(REDIS)
-    (tmp_path / "redis-cli").chmod(0o755)
+    write_program(tmp_path / "redis-cli", REDIS)
     code, said = ask(tmp_path, ["db_g1", "db_g2", "app_cp_1"], "slow", docker=INSIDE)
     lines = said.splitlines()
     assert code == 0 and lines[:4] == [

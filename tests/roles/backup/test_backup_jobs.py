@@ -13,6 +13,7 @@ from types import ModuleType
 from typing import Any
 
 import pytest
+from programs import write_program
 from role_modules import load_file
 
 FILES = Path(__file__).parents[3] / "roles/backup/files"
@@ -41,8 +42,7 @@ class Machine:
         self.place, self.programs = place, place / "bin"
         self.programs.mkdir()
         for name in ("restic", "docker"):
-            (self.programs / name).write_text(PLAYER)
-            (self.programs / name).chmod(0o755)
+            write_program(self.programs / name, PLAYER)
         monkeypatch.setenv("PATH", f"{self.programs}:{os.environ['PATH']}")
         (place / "store/db_g1/sets").mkdir(parents=True)
         self.answer(("collect", 0, COLLECTED))

@@ -8,6 +8,7 @@ import sys
 import pytest
 import yaml
 from own_host import PATH, OwnHost
+from programs import write_program
 from role_modules import load
 from runs import ROOT
 
@@ -35,8 +36,7 @@ class Server(OwnHost):
         assert self.run("mount", "-t", "tmpfs", "tmpfs", "/usr/local/sbin").returncode == 0
         (self.etc / "systemd/system").mkdir(parents=True, exist_ok=True)
         (self.etc / "own").mkdir()
-        (self.etc / "own/systemctl").write_text(SYSTEMCTL)
-        (self.etc / "own/systemctl").chmod(0o755)
+        write_program(self.etc / "own/systemctl", SYSTEMCTL)
         self.env = {name: value for name, value in os.environ.items() if not name.startswith(("ANSIBLE_", "SUDO_", "SSH_"))}
         self.env["PATH"] = f"/etc/own:{PATH}"
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", place / "key"], check=True)

@@ -7,6 +7,7 @@ import threading
 from pathlib import Path
 
 import pytest
+from programs import write_program
 from role_modules import load
 
 MODULE = load("dns_failover", "dns_failover_serve")
@@ -23,8 +24,7 @@ class Server:
         for directory in (self.gdnsd / "zones", self.held, root / "bin"):
             directory.mkdir(parents=True)
         for name, text in (("gdnsd", CHECK), ("gdnsdctl", CONTROL), ("systemctl", CONTROL)):
-            (root / "bin" / name).write_text(text)
-            (root / "bin" / name).chmod(0o755)
+            write_program(root / "bin" / name, text)
         self.zone = self.gdnsd / "zones/kv.example"
         self.unit = "active"
 

@@ -6,6 +6,7 @@ import shutil
 
 import pytest
 from loaded_ansible import playbook
+from programs import write_program
 from runs import ROOT
 
 ASK = """
@@ -56,8 +57,7 @@ class Servers:
         module.write_text(text.replace('Path("/etc/holdfast/dns_failover")', 'Path(os.environ["FAKED"]) / os.environ["ME"] / "held"'))
         (place / "bin").mkdir()
         for name, script in {"gdnsd": "true", "gdnsdctl": f"! [ -e {place}/$ME/stuck ]", "systemctl": "echo active"}.items():
-            (place / "bin" / name).write_text(f"#!/bin/sh\n{script}\n")
-            (place / "bin" / name).chmod(0o755)
+            write_program(place / "bin" / name, f"#!/bin/sh\n{script}\n")
         hosts = {"all": {"vars": INVENTORY, "hosts": {"one": {}, "two": {}}}}
         (place / "hosts.json").write_text(json.dumps(hosts))
         (place / "play.yml").write_text(PLAY.replace("{FAKED", '{ME: "{{ inventory_hostname }}", FAKED'))

@@ -3,6 +3,7 @@
 import os
 
 from loaded_ansible import ROOT, playbook
+from programs import write_program
 
 PLAY = f"""
 - hosts: all
@@ -24,10 +25,8 @@ echo "end" >> {place}/told
 
 def test_never_two_engines_restart_at_a_time(tmp_path):
     for name in ("systemctl", "sleep"):
-        (tmp_path / name).write_text(PROGRAM.format(place=tmp_path))
-        (tmp_path / name).chmod(0o755)
-    (tmp_path / "docker").write_text("#!/bin/sh\necho 0123456789ab\n")
-    (tmp_path / "docker").chmod(0o755)
+        write_program(tmp_path / name, PROGRAM.format(place=tmp_path))
+    write_program(tmp_path / "docker", "#!/bin/sh\necho 0123456789ab\n")
     (tmp_path / "play.yml").write_text(PLAY)
     (tmp_path / "hosts.yml").write_text("all: {hosts: {a: , b: , c: }, vars: {ansible_connection: local}}\n")
     done = playbook(tmp_path / "play.yml", "-i", tmp_path / "hosts.yml", PATH=f"{tmp_path}:{os.environ['PATH']}")

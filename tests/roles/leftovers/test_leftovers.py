@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 from loaded_ansible import playbook
+from programs import write_program
 
 DOCKER = """#!/usr/bin/python3
 import json, pathlib, sys
@@ -55,8 +56,7 @@ class Host:
                 for n in (1, 2, 3)
             ],
         }
-        (place / "docker").write_text(DOCKER)
-        (place / "docker").chmod(0o755)
+        write_program(place / "docker", DOCKER)
 
     def play(self, *remove: str, check: bool = False) -> tuple[int, str]:
         (self.place / "told.json").write_text(json.dumps(self.docker))

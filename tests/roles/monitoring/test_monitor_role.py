@@ -11,7 +11,7 @@ import sys
 import pytest
 from monitor_host import LOCAL, ROOT
 from own_host import PATH, OwnHost
-from redis_tasks import program
+from programs import write_program
 
 pytestmark = pytest.mark.long
 SECRET = "T0-s3cr3t-b9"
@@ -64,10 +64,10 @@ class Host(OwnHost):
             users.write("prometheus:x:0:0::/run:/bin/false\n")
         (self.etc / "prometheus").mkdir(exist_ok=True)
         (place / "bin").mkdir()
-        program(place / "bin/systemctl", SYSTEMCTL)
-        program(place / "bin/journalctl", "#!/bin/sh\ncat /run/$2.log\n")
-        program(place / "bin/dpkg-query", "#!/bin/sh\necho installed installed installed installed installed\n")
-        program(place / "bin/htpasswd", HTPASSWD.replace("HASH", HASH))
+        write_program(place / "bin/systemctl", SYSTEMCTL)
+        write_program(place / "bin/journalctl", "#!/bin/sh\ncat /run/$2.log\n")
+        write_program(place / "bin/dpkg-query", "#!/bin/sh\necho installed installed installed installed installed\n")
+        write_program(place / "bin/htpasswd", HTPASSWD.replace("HASH", HASH))
         shares = ":".join([*(f"{ROOT}/.venv/debian/{unit}/usr/share" for unit in UNITS[1:]), "/usr/share"])
         for command in (f"mount -t overlay overlay -o lowerdir={shares} /usr/share", CERTIFICATES):
             done = self.run("sh", "-ec", command)

@@ -14,6 +14,7 @@ import pytest
 import redis
 import yaml
 from local_servers import free_port, listens, until
+from programs import write_program
 
 ROOT = Path(__file__).resolve().parents[3]
 OLD, NEW = "old-" * 8, "new-" * 8
@@ -92,8 +93,7 @@ def test_what_was_changed_in_the_node_itself_is_put_right(node, tmp_path):
     program = yaml.safe_load((ROOT / "roles/redis_node/vars/main.yml").read_text())["__redis_node_load_users"]
     tool = shutil.which("redis-cli") or str(ROOT / ".venv/bin/redis-cli")
     password = OTHER["redis_node_operator_password"]
-    (tmp_path / "redis-cli").write_text(f'#!/bin/sh\nexec {tool} -p {port} --user operator --pass {password} --no-auth-warning "$@"\n')
-    (tmp_path / "redis-cli").chmod(0o755)
+    write_program(tmp_path / "redis-cli", f'#!/bin/sh\nexec {tool} -p {port} --user operator --pass {password} --no-auth-warning "$@"\n')
 
     def loaded() -> list[str]:
         environment = {"PATH": f"{tmp_path}:{os.environ['PATH']}"}

@@ -8,6 +8,7 @@ import pytest
 import redis
 import redis_tasks
 from plays import run_play
+from programs import write_program
 from role_modules import load_file
 from runs import ROOT
 
@@ -111,8 +112,7 @@ exec redis-cli -p "$port" "$@"
 def nodes(tmp_path, monkeypatch):
     """Three real nodes: {name: (client, what the module is told of it)}."""
     (tmp_path / "bin").mkdir()
-    (tmp_path / "bin/docker").write_text(DOCKER)
-    (tmp_path / "bin/docker").chmod(0o755)
+    write_program(tmp_path / "bin/docker", DOCKER)
     monkeypatch.setenv("PATH", f"{tmp_path}/bin:{os.environ['PATH']}")
     monkeypatch.setenv("PORTS", str(tmp_path))
     processes, made = [], {}

@@ -5,6 +5,7 @@ import shutil
 
 import pytest
 from plays import run
+from programs import write_program
 from runs import ROOT
 
 #: Answers each command of `holdfast region` as it is told (exit code, standard output, standard error), and notes it.
@@ -39,8 +40,7 @@ def hand_over(place, monkeypatch, peers=(COPY, COPY), entry="hand_over", **answe
         (place / f"roles/region/tasks/{after_the_fence}.yml").write_text("[]")
     for path in (place / "roles/region").rglob("*.yml"):
         path.write_text(path.read_text().replace("/opt/holdfast", str(place)))
-    (place / "docker").write_text(DOCKER)
-    (place / "docker").chmod(0o755)
+    write_program(place / "docker", DOCKER)
     (place / "answers").write_text(json.dumps({name.replace("_", " "): answer for name, answer in answers.items()}))
     (place / "status").write_text(
         json.dumps({"region": "east", "nodes": {}, "peers": {f"db_g{n}": peer for n, peer in enumerate(peers, 1)}})
@@ -115,8 +115,7 @@ def test_a_service_that_stopped_meanwhile_does_not_keep_the_region_closed(tmp_pa
 @pytest.mark.parametrize(("entry", "waits"), [("fence", False), ("come_back", True)])
 def test_a_busy_host_is_waited_for_only_while_no_client_waits(tmp_path, monkeypatch, entry, waits):
     """Its fence would take a minute. A take-over cannot spend that; on the way back the other region serves."""
-    (tmp_path / "timeout").write_text('#!/bin/sh\n[ "$1" -gt 60 ] || exit 124\nshift\nexec "$@"\n')
-    (tmp_path / "timeout").chmod(0o755)
+    write_program(tmp_path / "timeout", '#!/bin/sh\n[ "$1" -gt 60 ] || exit 124\nshift\nexec "$@"\n')
     code, _asked, said = hand_over(tmp_path, monkeypatch, entry=entry, fence=FENCED)
     assert (code == 0) == waits, said
     assert ("within 20 s on one" in said) != waits, said

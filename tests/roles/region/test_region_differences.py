@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 from plays import run_play
+from programs import write_program
 
 ALIKE = {"healable": 0, "unread": {}, "text": "7 keys are alike on the 3 nodes of east.\n"}
 MISSED = {"healable": 2, "unread": {}, "text": "2 keys of 7 are not alike:\nNext: holdfast compare --heal\n"}
@@ -16,8 +17,7 @@ AWAY = {"healable": 0, "unread": {"db_g3": "it does not answer"}, "text": "7 key
 
 def play(place: Path, entry: str, code: int, told: dict[str, Any], **given: Any) -> tuple[int, str, list[str]]:
     """(exit code, what Ansible said, how `holdfast` was called)."""
-    (place / "docker").write_text(f'#!/bin/sh\nprintf "%s\\n" "$@" >> {place}/called\ncat {place}/told\nexit {code}\n')
-    (place / "docker").chmod(0o755)
+    write_program(place / "docker", f'#!/bin/sh\nprintf "%s\\n" "$@" >> {place}/called\ncat {place}/told\nexit {code}\n')
     (place / "told").write_text(json.dumps(told))
     tasks = [{"ansible.builtin.import_role": {"name": "region", "tasks_from": entry}}]
     known = {"region_nodes": [], "region_other": "west", "region_export_file": "/none"}

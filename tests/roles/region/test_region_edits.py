@@ -6,7 +6,8 @@ import subprocess
 
 import pytest
 from plays import run_play
-from redis_tasks import node, port_of, program
+from programs import write_program
+from redis_tasks import node, port_of
 from role_modules import load, load_file
 from runs import ROOT
 
@@ -40,7 +41,7 @@ class Hosts:
 
     def __init__(self, place, names):
         self.place, self.running = place, []
-        program(place / "docker", DOCKER.format(place=place))
+        write_program(place / "docker", DOCKER.format(place=place))
         for host, name in zip("abcde", names, strict=False):
             (place / host).mkdir()
             process, client = node(place / host / "data")
