@@ -7,7 +7,7 @@ import sysconfig
 from pathlib import Path
 
 import pytest
-from programs import write_program
+from programs import succeeded, write_program
 
 ROOT = Path(__file__).resolve().parents[2]
 #: How pip begins a program whose interpreter's path is no word for the kernel.
@@ -44,6 +44,5 @@ def test_the_secrets_are_made_there(checkout, strategy):
     script = 'export ANSIBLE_VAULT_PASSWORD_FILE="$(bin/vault-password)"; exec .venv/bin/ansible-playbook playbooks/secrets.yml -i ../mine'
     env = {name: value for name, value in os.environ.items() if not name.startswith("ANSIBLE_")}
     env |= {"HOME": str(home), "ANSIBLE_STRATEGY": strategy}
-    done = subprocess.run(["sh", "-c", script], cwd=checkout, env=env, capture_output=True, text=True, timeout=300)
-    assert done.returncode == 0, done.stdout[-3000:] + done.stderr[-1000:]
+    succeeded(subprocess.run(["sh", "-c", script], cwd=checkout, env=env, capture_output=True, text=True, timeout=300))
     assert (home / "mine/group_vars/all/vault.yml").read_text().startswith("$ANSIBLE_VAULT;")

@@ -17,6 +17,7 @@ from cryptography.x509.oid import ExtendedKeyUsageOID
 from loaded_ansible import ROOT
 from loaded_python import ansible_vault
 from plays import run_play
+from programs import succeeded
 
 NAME, PASSPHRASE = "kv.example.net", "a passphrase for one test"
 PLAY = """
@@ -177,8 +178,7 @@ def said(tmp_path_factory) -> dict[str, str]:
         (place / name).mkdir()
         files[name] = place / name / "said"
         hosts[name] = {**make(place / name), "said_file": str(files[name])}
-    done = run_play(place, PLAY, "--vault-password-file", place / "password", hosts=hosts)
-    assert done.returncode == 0, done.stdout[-3000:] + done.stderr[-1000:]
+    done = succeeded(run_play(place, PLAY, "--vault-password-file", place / "password", hosts=hosts))
     assert PASSPHRASE not in done.stdout and "PRIVATE KEY" not in done.stdout
     return {name: " ".join(path.read_text().split()) for name, path in files.items()}
 
@@ -201,8 +201,7 @@ def test_a_host_of_any_name_gets_its_certificate(tmp_path, tasks):
     write = {"ansible.builtin.copy": {"content": "{{ made.results[0].csr }}", "dest": f"{tmp_path}/{{{{ inventory_hostname }}}}.csr"}}
     given = {"pki_certificates": [{"name": "redis_node"}], "pki_subject_alternative_names": ["DNS:{{ inventory_hostname }}"]}
     play = {"vars": given, "tasks": [{**task, "register": "made", "when": True}, write]}
-    done = run_play(tmp_path, play, hosts=dict.fromkeys(HOSTS))
-    assert done.returncode == 0, done.stdout[-3000:]
+    succeeded(run_play(tmp_path, play, hosts=dict.fromkeys(HOSTS)))
     for host in HOSTS:
         request = x509.load_pem_x509_csr((tmp_path / f"{host}.csr").read_bytes())
         [name] = request.subject.get_attributes_for_oid(x509.NameOID.COMMON_NAME)

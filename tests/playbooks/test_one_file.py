@@ -11,7 +11,7 @@ from holdfast_cli.deploy import init
 from host_variables import add_vault, resolve
 from init_arguments import STANDBY, ZONES, arguments
 from loaded_ansible import ROOT, playbook
-from programs import write_program
+from programs import succeeded, write_program
 
 #: Each role with the hosts that have it. Of imported roles Ansible checks what they are given, whatever tags are asked for.
 ROLES = {
@@ -52,8 +52,7 @@ def checked(inventory: Path, place: Path, **given):
 
 @pytest.mark.parametrize("shape", ["three", *(pytest.param(shape, marks=pytest.mark.long) for shape in ("standby", "example"))])
 def test_every_role_is_given_what_it_needs(shapes, shape, tmp_path):
-    done = checked(shapes / shape, tmp_path)
-    assert done.returncode == 0, done.stdout + done.stderr
+    done = succeeded(checked(shapes / shape, tmp_path))
     assert done.stdout.count("Validating arguments against arg spec") >= 19
 
 
@@ -219,5 +218,4 @@ def test_the_minutes_lost_are_those_of_the_backups(shapes, tmp_path):
 
 @pytest.mark.parametrize("shape", ["standby", *(pytest.param(shape, marks=pytest.mark.long) for shape in ("three", "example"))])
 def test_the_whole_site_can_be_read(shapes, shape):
-    done = playbook("playbooks/site.yml", "-i", shapes / shape, "--syntax-check")
-    assert done.returncode == 0, done.stdout + done.stderr
+    succeeded(playbook("playbooks/site.yml", "-i", shapes / shape, "--syntax-check"))

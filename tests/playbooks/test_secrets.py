@@ -13,6 +13,7 @@ from holdfast_cli.deploy import init
 from init_arguments import ZONES, arguments
 from loaded_ansible import ROOT, playbook
 from loaded_python import ansible_vault, python
+from programs import succeeded
 
 
 @pytest.fixture
@@ -36,8 +37,7 @@ def make(mine: Path, **options: str) -> subprocess.CompletedProcess[str]:
 
 
 def vault(mine: Path) -> dict[str, object]:
-    shown = run(mine, "ansible-vault", "view", f"{mine}/inventories/mine/group_vars/all/vault.yml")
-    assert shown.returncode == 0, shown.stderr
+    shown = succeeded(run(mine, "ansible-vault", "view", f"{mine}/inventories/mine/group_vars/all/vault.yml"))
     return yaml.safe_load(shown.stdout)
 
 
@@ -49,8 +49,7 @@ def wanted() -> set[str]:
 
 
 def test_one_command_makes_every_secret_encrypted_strong_and_unseen(mine):
-    done = make(mine)
-    assert done.returncode == 0, done.stdout[-3000:]
+    done = succeeded(make(mine))
     place = mine / "inventories/mine/group_vars/all/vault.yml"
     assert place.read_text().startswith("$ANSIBLE_VAULT;") and place.stat().st_mode & 0o077 == 0
     held = vault(mine)
@@ -75,8 +74,7 @@ def test_an_inventory_of_one_file_gets_the_same(mine):
     """It has no directory for a vault."""
     shutil.rmtree(mine / "inventories/mine")
     assert init.main(arguments(mine / "inventories/mine", ZONES), "init") == 0
-    done = make(mine)
-    assert done.returncode == 0, done.stdout[-3000:]
+    succeeded(make(mine))
     assert set(vault(mine)) == wanted() and (mine / "holdfast-mine/tokens/runbooks").is_file()
 
 
@@ -141,8 +139,7 @@ DIGITS = "48210937564820193746"
 )
 def test_a_vault_that_was_begun_by_hand_keeps_what_is_in_it(mine, encrypted, text, kept):
     place = begin(mine, text, encrypted)
-    done = make(mine)
-    assert done.returncode == 0, done.stdout[-3000:]
+    done = succeeded(make(mine))
     assert DIGITS not in done.stdout + done.stderr
     held = vault(mine)
     assert held | kept == held and set(held) == wanted() | set(kept)
@@ -157,8 +154,7 @@ def test_values_that_were_encrypted_alone_are_kept(mine):
     alone = run(mine, "ansible-vault", "encrypt_string", "a password: with 'quotes'", "--name", "vault_registry_password").stdout
     inside = run(mine, "ansible-vault", "encrypt_string", "an inner one", "--name", "key").stdout.replace("\n", "\n  ")
     begin(mine, f"{alone}# of the other system\nvault_mine:\n  {inside}\n", encrypted=False)
-    done = make(mine)
-    assert done.returncode == 0, done.stdout[-3000:]
+    succeeded(make(mine))
     held = vault(mine)
     assert held["vault_registry_password"] == "a password: with 'quotes'" and held["vault_mine"] == {"key": "an inner one"}
     assert set(held) == wanted() | {"vault_mine"}

@@ -8,6 +8,7 @@ import pytest
 import yaml
 from loaded_ansible import playbook
 from loaded_python import ansible_vault, python
+from programs import succeeded
 from runs import ROOT
 
 #: Each of them fails a task that it applies to. Nothing listens on port 1.
@@ -33,16 +34,14 @@ def test_tasks_for_localhost_run_here(tmp_path, entry, strategy):
     inventory = {"all": {"vars": FOR_ALL, "hosts": entry, "children": {"zones": {"hosts": {"a1": {"ansible_host": "127.0.0.1"}}}}}}
     (tmp_path / "hosts.json").write_text(json.dumps(inventory))
     (tmp_path / "plays.yml").write_text(PLAYS)
-    done = playbook(tmp_path / "plays.yml", "-i", tmp_path / "hosts.json", ANSIBLE_STRATEGY=strategy)
-    assert done.returncode == 0, done.stdout + done.stderr
+    succeeded(playbook(tmp_path / "plays.yml", "-i", tmp_path / "hosts.json", ANSIBLE_STRATEGY=strategy))
 
 
 def test_a_server_named_localhost_keeps_its_connection(tmp_path):
     """Its firewall and sshd must not land on the control machine."""
     (tmp_path / "hosts").write_text("[zones]\nlocalhost ansible_connection=ssh\n")
     (tmp_path / "plays.yml").write_text("- {hosts: zones, tasks: [ansible.builtin.assert: {that: ansible_connection == 'ssh'}]}")
-    done = playbook(tmp_path / "plays.yml", "-i", tmp_path / "hosts")
-    assert done.returncode == 0, done.stdout + done.stderr
+    succeeded(playbook(tmp_path / "plays.yml", "-i", tmp_path / "hosts"))
 
 
 def test_secrets_are_made_here(tmp_path):

@@ -9,7 +9,7 @@ from types import ModuleType
 from typing import Any
 
 from loaded_ansible import ROOT, playbook
-from programs import write_program
+from programs import succeeded, write_program
 from role_modules import load_file
 
 PASSWORD = "the password of the repositories, 32 and more"
@@ -69,8 +69,7 @@ class Host:
         return subprocess.run(command, env=self.env, capture_output=True, text=True)
 
     def snapshots(self) -> list[str]:
-        done = self.restic("snapshots", "--json", "--no-lock")
-        assert done.returncode == 0, done.stderr
+        done = succeeded(self.restic("snapshots", "--json", "--no-lock"))
         return [snapshot["short_id"] for snapshot in json.loads(done.stdout)]
 
     def program(self, name: str, monkeypatch: Any, **settings: Any) -> ModuleType:

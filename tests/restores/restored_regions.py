@@ -16,7 +16,7 @@ from typing import Any
 from backups import Backups
 from cluster import PASSWORD, TOKENS, App, wait_for
 from loaded_ansible import playbook
-from programs import write_program
+from programs import succeeded, write_program
 from restored import Restorable  # the integration tests' region
 from restores import ROOT
 
@@ -138,8 +138,7 @@ class RestoredRegion:
             self.docker("stop", name)
 
     def docker(self, *arguments: str) -> str:
-        done = subprocess.run([str(self.place / "docker"), *arguments], capture_output=True, text=True)
-        assert done.returncode == 0, done.stderr
+        done = succeeded(subprocess.run([str(self.place / "docker"), *arguments], capture_output=True, text=True))
         return done.stdout
 
     def inventory(self) -> dict[str, Any]:

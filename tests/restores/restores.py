@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from loaded_ansible import ROOT, playbook
-from programs import write_program
+from programs import succeeded, write_program
 
 sys.path[:0] = [str(ROOT / "app/tests/integration"), str(ROOT / "tests/repositories")]
 
@@ -123,8 +123,7 @@ class Restores:
         self.node.wait()
 
     def docker(self, *arguments: str) -> str:
-        done = subprocess.run([str(self.place / "docker"), *arguments], capture_output=True, text=True)
-        assert done.returncode == 0, done.stderr
+        done = succeeded(subprocess.run([str(self.place / "docker"), *arguments], capture_output=True, text=True))
         return done.stdout
 
     def stop(self) -> None:

@@ -9,7 +9,7 @@ from pathlib import Path
 import yaml
 from loaded_ansible import ROOT, playbook
 from local_servers import free_port
-from programs import write_program
+from programs import succeeded, write_program
 from role_modules import load
 
 Monitor = load("monitoring", "monitoring_ask", "module_utils").Monitor
@@ -64,8 +64,7 @@ def render(place: Path, path: str, **variables) -> None:
     # JSON is YAML, and so a text that starts with `!unsafe ` can be given that tag.
     hosts = json.dumps({"all": {"hosts": {"monitor": LOCAL | REQUIRED | variables}}}, ensure_ascii=False)
     (place / "hosts.yml").write_text(hosts.replace('"!unsafe ', '!unsafe "'))
-    done = playbook(place / "ours/play.yml", "-i", place / "hosts.yml", PATH=path)
-    assert done.returncode == 0, done.stdout + done.stderr
+    succeeded(playbook(place / "ours/play.yml", "-i", place / "hosts.yml", PATH=path))
 
 
 class Alertmanager:

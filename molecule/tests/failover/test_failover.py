@@ -7,6 +7,7 @@ import time
 import pytest
 from clients import ROOT, play, wait_until_ready
 from measured import hosts_first
+from programs import succeeded
 from regions import EVIDENCE, REGION, health, judge, region_status, runbook, start_hosts, until, west
 
 #: Two processors may do the work of all hosts: a client that asks more often would measure them.
@@ -93,8 +94,7 @@ def test_a_deploy_keeps_west_primary_and_removes_a_replica_too_many(lab, failed_
     host.check_output("echo %s | docker compose --project-name holdfast --file - up --detach", third)
     assert len(containers()) == len(before) + 1
     for playbook in ("zones", "names"):
-        done = play(f"playbooks/{playbook}.yml", "--limit", "lab-dr1")
-        assert done.returncode == 0, done.stdout[-3000:]
+        succeeded(play(f"playbooks/{playbook}.yml", "--limit", "lab-dr1"))
     assert containers() == before
     assert {n["role"] for n in region_status(lab, "lab-dr1")["nodes"].values()} == {"primary"}
     assert health(lab, west(lab, "cp")) == "ready"
@@ -135,8 +135,7 @@ def test_refused_before_anything_changes(lab, variables, said):
 
 @pytest.mark.long
 def test_check_mode_changes_nothing(lab):
-    done = play("runbooks/dr_failover.yml", "--check", variables={"to": "west", "reason": "a test of the lab", "confirm": "west"})
-    assert done.returncode == 0, done.stdout[-3000:]
+    succeeded(play("runbooks/dr_failover.yml", "--check", variables={"to": "west", "reason": "a test of the lab", "confirm": "west"}))
     assert {health(lab, edge["cp"]) for edge in lab.edges} == {"ready"}
 
 

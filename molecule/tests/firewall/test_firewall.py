@@ -9,6 +9,7 @@ import time
 
 import pytest
 from clients import Client, Disks, play, wait_until_ready
+from programs import succeeded
 
 HOSTS = "playbooks/hosts.yml"
 #: What listens anywhere in the lab, and where.
@@ -153,8 +154,7 @@ def change_the_rules_under_load(lab) -> list[str]:
     base = [{"name": "edge", "ports": [5001, 5002], "from": ["any"]}, {"name": "node", "ports": [6379], "from": [*zones, "containers"]}]
     try:
         # Where two cores are hosts, clients and control machine, a host may need longer than ten seconds for a connection.
-        done = play(HOSTS, "--tags", "firewall", "--limit", "zones", variables={"firewall_openings": base + more}, ANSIBLE_TIMEOUT="60")
-        assert done.returncode == 0, done.stdout[-3000:]
+        succeeded(play(HOSTS, "--tags", "firewall", "--limit", "zones", variables={"firewall_openings": base + more}, ANSIBLE_TIMEOUT="60"))
         assert all("8999" in table(lab, name) for name in lab.serving)
     finally:
         back = play(HOSTS, "--tags", "firewall", "--limit", "zones", ANSIBLE_TIMEOUT="60")
@@ -184,8 +184,7 @@ def test_a_lock_out_takes_itself_back(lab):
     assert "203.0.113.7" not in table(lab, name) and table(lab, name).split("{")[1][:80] == before.split("{")[1][:80]
     lab.host(name).check_output("systemctl restart holdfast-firewall")
     assert connects(address, 22), "the next boot would have locked out"
-    again = play(HOSTS, "--tags", "firewall", "--limit", name)
-    assert again.returncode == 0, again.stdout[-3000:]
+    succeeded(play(HOSTS, "--tags", "firewall", "--limit", name))
 
 
 @pytest.mark.long
@@ -196,11 +195,9 @@ def test_rules_hold_when_the_host_is_reached_through_another_one(lab):
     given = f"-o UserKnownHostsFile={data['known_hosts_file']} -o IdentitiesOnly=yes"
     through = f'-o ProxyCommand="ssh -i {data["key_file"]} {given} -W %h:%p {data["user"]}@{jump}"'
     behind = {"ansible_ssh_common_args": f"{given} {through}", "firewall_admin_networks": [jump]}
-    opened = play(HOSTS, "--tags", "firewall", "--limit", name, variables={"firewall_admin_networks": [here, jump]})
-    assert opened.returncode == 0, opened.stdout[-3000:]
+    succeeded(play(HOSTS, "--tags", "firewall", "--limit", name, variables={"firewall_admin_networks": [here, jump]}))
     try:
-        done = play(HOSTS, "--tags", "firewall", "--limit", name, variables=behind)
-        assert done.returncode == 0, done.stdout[-3000:]
+        succeeded(play(HOSTS, "--tags", "firewall", "--limit", name, variables=behind))
         assert not connects(lab.hosts[name]["address"], 22), "the host is reached directly, so this test shows nothing"
     finally:
         both = play(HOSTS, "--tags", "firewall", "--limit", name, variables=behind | {"firewall_admin_networks": [here, jump]})
@@ -247,8 +244,7 @@ def test_isolation_cuts_at_once_and_holds_until_rejoin(lab):
 
     assert answered(), "the connection did not work to begin with"
     try:
-        done = play(here, "--limit", name, "-e", "verb=isolate")
-        assert done.returncode == 0, done.stdout[-3000:]
+        succeeded(play(here, "--limit", name, "-e", "verb=isolate"))
         assert not answered(), "an established connection goes on"
         assert not connects(address, 5001) and connects(address, 22)
         assert not connects_from(lab.host(name), lab.hosts["lab-ops1"]["address"], 5000), "the host still reaches out"

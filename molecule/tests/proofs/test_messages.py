@@ -9,6 +9,7 @@ from collections.abc import Iterator
 
 import pytest
 from clients import play, wait_until_ready
+from programs import succeeded
 from regions import until
 from watched import MONITORS, alerts
 
@@ -53,8 +54,7 @@ def pager(lab) -> Iterator[Pager]:
     gateway = re.sub(r"\.\d+$", ".1", lab.hosts["lab-ops1"]["address"])
     with Pager(gateway) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
-        made = play("playbooks/monitoring.yml", variables=server.variables)
-        assert made.returncode == 0, made.stdout[-3000:]
+        succeeded(play("playbooks/monitoring.yml", variables=server.variables))
         yield server
         server.shutdown()
     assert play("playbooks/monitoring.yml").returncode == 0
@@ -94,7 +94,6 @@ def test_one_monitor_tells_when_the_other_is_gone_and_both_are_missed_outside(la
 
 
 def test_each_monitor_sends_a_test_alert_through_each_receiver(pager):
-    done = play("playbooks/test_alert.yml", variables=pager.variables)
-    assert done.returncode == 0, done.stdout[-3000:]
+    succeeded(play("playbooks/test_alert.yml", variables=pager.variables))
     sent = {(name, alert["labels"]["region"]) for name, _, alert in pager.told if alert["labels"]["alertname"] == "TestAlert"}
     assert sorted(name for name, _ in sent) == ["critical", "critical", "warning", "warning"]

@@ -5,6 +5,7 @@ import re
 
 import pytest
 from clients import play, wait_until_ready
+from programs import succeeded
 from regions import health, judge, region_status, runbook, west
 
 STATE = "/etc/holdfast/dns_failover/state.json"
@@ -67,10 +68,8 @@ def test_the_cure_that_was_named_brings_east_back(lab, refused):
     [number] = set(re.findall(r"-e dns_failover_epoch=(\d+)", said))
     assert number == "1001" and "run playbooks/names.yml" in said, said[-3000:]
     # The state was written by hand and not served; from here on the server answers it, as after a real move.
-    done = play("playbooks/names.yml", "--limit", "lab-ops1")
-    assert done.returncode == 0, done.stdout[-3000:]
-    done = play("playbooks/names.yml")
-    assert done.returncode == 0, done.stdout[-3000:]
+    succeeded(play("playbooks/names.yml", "--limit", "lab-ops1"))
+    succeeded(play("playbooks/names.yml"))
     # As it is printed: text, no number.
     done, record = runbook("dr_failback", "-e", f"dns_failover_epoch={number}", to="east", confirm="east", replay="none")
     assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-4000:]
@@ -87,7 +86,6 @@ def test_the_names_come_back_to_the_epoch_of_the_region(lab, refused):
         lab.host(name).check_output("systemctl stop gdnsd")
     for name in NAME_SERVERS:
         lab.host(name).check_output(f"""echo '{json.dumps({"region": "east", "epoch": epoch})}' > {STATE}""")
-    done = play("playbooks/names.yml")
-    assert done.returncode == 0, done.stdout[-3000:]
+    succeeded(play("playbooks/names.yml"))
     held = [json.loads(lab.host(name).check_output(f"cat {STATE}")) for name in NAME_SERVERS]
     assert held == [{"region": "east", "epoch": epoch}] * 2

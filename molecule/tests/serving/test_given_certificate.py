@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 from authority import Authority, Given, pem
 from clients import play, wait_until_ready
+from programs import succeeded
 
 NAME = "kv.example.net"
 #: Over a root's socket of HAProxy, whose container has no tool for it.
@@ -42,11 +43,9 @@ def given(lab, tmp_path_factory):
     """A zone whose edge has a given certificate; afterwards the private CA's again."""
     zone = lab.serving[0]
     held = Given(tmp_path_factory.mktemp("given"), NAME)
-    done = play("playbooks/zones.yml", "--tags", "edge", "--limit", zone, variables=held.variables)
-    assert done.returncode == 0, done.stdout[-3000:]
+    succeeded(play("playbooks/zones.yml", "--tags", "edge", "--limit", zone, variables=held.variables))
     yield zone, held
-    back = play("playbooks/zones.yml", "--tags", "edge", "--limit", zone)
-    assert back.returncode == 0, back.stdout[-3000:]
+    succeeded(play("playbooks/zones.yml", "--tags", "edge", "--limit", zone))
     wait_until_ready(lab)
     assert not lab.host(zone).file("/etc/holdfast/edge/given/tls.key").exists
 
@@ -100,8 +99,7 @@ def test_a_renewed_one_is_served_after_the_next_run(lab, given):
     certificate, key = held.intermediate.issue([NAME])
     held.write("certificate", pem(certificate) + pem(held.intermediate.certificate))
     held.write("key", pem(key))
-    done = play("playbooks/zones.yml", "--tags", "edge", "--limit", zone, variables=held.variables)
-    assert done.returncode == 0, done.stdout[-3000:]
+    succeeded(play("playbooks/zones.yml", "--tags", "edge", "--limit", zone, variables=held.variables))
     end = time.monotonic() + 20
     while served(address, 5001, NAME, root)["serialNumber"] == before:
         assert time.monotonic() < end, "the old certificate is still served"

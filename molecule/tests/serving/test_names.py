@@ -10,6 +10,7 @@ import time
 
 import pytest
 from clients import ROOT, USERS_ENVIRONMENT, wait_until_ready
+from programs import succeeded
 from regions import last_answer
 
 DOMAIN = "holdfast.test"
@@ -193,8 +194,7 @@ def moved(lab, addresses, tmp_path):
         region, epoch = held.split(" ")
         state = json.dumps({"region": region, "epoch": int(epoch)})
         lab.host(name).check_output("echo %s > /etc/holdfast/dns_failover/state.json", state)
-        done = play(tmp_path, "main", name)
-        assert done.returncode == 0, done.stdout
+        succeeded(play(tmp_path, "main", name))
         assert ask(addresses[name], f"epoch.{DOMAIN}", "TXT")[1] == {held}
 
 
@@ -202,8 +202,7 @@ def moved(lab, addresses, tmp_path):
 def test_only_point_moves_the_names_and_an_old_epoch_is_refused(lab, addresses, moved, tmp_path):
     server, epoch = moved
     assert play(tmp_path, "verify", "lab-ops1").returncode == 0
-    done = play(tmp_path, "point", "lab-dr1", dns_failover_region="west", dns_failover_epoch=epoch + 1)
-    assert done.returncode == 0, done.stdout
+    succeeded(play(tmp_path, "point", "lab-dr1", dns_failover_region="west", dns_failover_epoch=epoch + 1))
     assert ask(server, f"cp.{DOMAIN}")[1] == {addresses["lab-dr1"]}
     assert ask(server, f"epoch.{DOMAIN}", "TXT")[1] == {f"west {epoch + 1}"}
     again = play(tmp_path, "point", "lab-dr1", dns_failover_region="west", dns_failover_epoch=epoch + 1)
@@ -222,8 +221,7 @@ def test_only_point_moves_the_names_and_an_old_epoch_is_refused(lab, addresses, 
 def names(*options: str) -> str:
     """What playbooks/names.yml says."""
     command = [ROOT / ".venv/bin/ansible-playbook", "playbooks/names.yml", "-i", "inventories/lab", *options]
-    done = subprocess.run(command, cwd=ROOT, env=USERS_ENVIRONMENT, capture_output=True, text=True)
-    assert done.returncode == 0, done.stdout
+    done = succeeded(subprocess.run(command, cwd=ROOT, env=USERS_ENVIRONMENT, capture_output=True, text=True))
     return done.stdout
 
 
@@ -233,8 +231,7 @@ def test_a_server_that_was_away_does_not_start_before_it_has_caught_up(lab, addr
     server, epoch = moved
     host, behind = lab.host("lab-ops1"), addresses["lab-ops1"]
     before = ask(behind, f"epoch.{DOMAIN}", "TXT")[1]
-    done = play(tmp_path, "point", "lab-dr1", dns_failover_region="west", dns_failover_epoch=epoch + 1)
-    assert done.returncode == 0, done.stdout
+    succeeded(play(tmp_path, "point", "lab-dr1", dns_failover_region="west", dns_failover_epoch=epoch + 1))
     said = names("--check")
     assert re.search(r"lab-ops1 .*changed=[1-9]", said), said
     assert re.search(r"lab-dr1 .*changed=0", said), said

@@ -12,6 +12,7 @@ from backed_up import WANTED, nodes, with_nodes
 from clients import ROOT, USERS_ENVIRONMENT, play, wait_until_ready
 from conftest import Lab
 from measured import measured
+from programs import succeeded
 from regions import region_status, until
 from stored import Stored
 
@@ -29,13 +30,11 @@ class Released(Lab):
     def old_play(self, playbook: str, variables: dict[str, object], *options: str) -> None:
         """Run a playbook of the released version with its own Ansible."""
         command = [self.root / ".venv/bin/ansible-playbook", playbook, "-i", "inventories/lab", "-e", json.dumps(variables), *options]
-        done = subprocess.run(command, cwd=self.root, env=USERS_ENVIRONMENT, capture_output=True, text=True)
-        assert done.returncode == 0, done.stdout[-4000:] + done.stderr[-1000:]
+        succeeded(subprocess.run(command, cwd=self.root, env=USERS_ENVIRONMENT, capture_output=True, text=True))
 
     def new_play(self, playbook: str, **variables: object) -> str:
         """Run a playbook of this tree on the released inventory."""
-        done = play(playbook, variables=WANTED | variables, inventory=self.inventory)
-        assert done.returncode == 0, done.stdout[-4000:] + done.stderr[-1000:]
+        done = succeeded(play(playbook, variables=WANTED | variables, inventory=self.inventory))
         return done.stdout
 
 
@@ -46,8 +45,7 @@ def released(tmp_path_factory):
     root = tmp_path_factory.mktemp("released")
     subprocess.run(["tar", "--extract", "--directory", root], input=packed.stdout, check=True)
     subprocess.run([ROOT / "bin/lab", "down"], env=USERS_ENVIRONMENT, check=True, capture_output=True)
-    made = subprocess.run([sys.executable, root / "bin/lab"], cwd=root, env=USERS_ENVIRONMENT, capture_output=True, text=True)
-    assert made.returncode == 0, made.stdout[-4000:]
+    succeeded(subprocess.run([sys.executable, root / "bin/lab"], cwd=root, env=USERS_ENVIRONMENT, capture_output=True, text=True))
     yield Released(root)
     subprocess.run([root / "bin/lab", "down"], env=USERS_ENVIRONMENT, check=True, capture_output=True)
 

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 import yaml
 from own_host import PATH, OwnHost
+from programs import succeeded
 from runs import ROOT
 
 BIND = "import socket, sys; socket.create_server((sys.argv[1], 5001), family=socket.AF_INET6 if ':' in sys.argv[1] else socket.AF_INET)"
@@ -35,8 +36,7 @@ def test_services_may_listen_before_the_address_is_there_and_no_interface_heeds_
     done = host.play("baseline", "configure", baseline_extra_ca_certificates="", baseline_sysctl=settings)
     assert done.returncode == 0 and "changed=2 " in done.stdout, done.stdout + done.stderr
     for address in addresses:
-        done = host.run("python3", "-c", BIND, address)
-        assert done.returncode == 0, done.stderr
+        done = succeeded(host.run("python3", "-c", BIND, address))
     assert host.run("ip", "link", "add", "late0", "type", "veth").returncode == 0
     for interface in ("early0", "late0"):
         for setting in (
@@ -72,8 +72,7 @@ def test_who_has_many_keys_gets_in_and_is_not_shut_out_for_others_mistakes(host,
     (host.etc / "systemd/system").mkdir(parents=True, exist_ok=True)
     (host.etc / "ssh/sshd_config").write_text("Include /etc/ssh/sshd_config.d/10-holdfast.conf\n")
     assert host.run("sh", "-c", "mount -t tmpfs tmpfs /usr/local/sbin && ln -s /bin/true /usr/local/sbin/systemctl").returncode == 0
-    done = host.play("baseline", "ssh", firewall_admin_networks=["127.0.0.5/8", "2001:db8::/32"])
-    assert done.returncode == 0, done.stdout + done.stderr
+    done = succeeded(host.play("baseline", "ssh", firewall_admin_networks=["127.0.0.5/8", "2001:db8::/32"]))
 
     server = host.serve_ssh("-f", "/etc/ssh/sshd_config.d/10-holdfast.conf", known=host.place / "key6.pub")
     try:
@@ -96,8 +95,7 @@ def test_time_servers_that_are_given_replace_debians_pool(host):
     before = (host.etc / "chrony/chrony.conf").read_text()
 
     def followed(*servers):
-        done = host.play("baseline", "time", baseline_ntp_servers=list(servers))
-        assert done.returncode == 0, done.stdout + done.stderr
+        succeeded(host.play("baseline", "time", baseline_ntp_servers=list(servers)))
         service = host.start(program, "-x", "-d", "-u", "root", "-f", "/etc/chrony/chrony.conf")
         try:
             while (said := host.run("chronyc", "-c", "-N", "sources", "-a")).returncode != 0:

@@ -8,7 +8,7 @@ import sys
 import pytest
 import yaml
 from own_host import PATH, OwnHost
-from programs import write_program
+from programs import succeeded, write_program
 from role_modules import load
 from runs import ROOT
 
@@ -79,8 +79,7 @@ class Server(OwnHost):
 
     def passes_the_checklist(self):
         check = "from role_modules import load; print(load('verify', 'verify_host').Host.ssh(None)[0])"
-        done = self.run(sys.executable, "-c", check, env=self.env | {"PYTHONPATH": f"{ROOT}/tests/support"})
-        assert done.returncode == 0, done.stderr
+        done = succeeded(self.run(sys.executable, "-c", check, env=self.env | {"PYTHONPATH": f"{ROOT}/tests/support"}))
         return done.stdout == "True\n"
 
     def has_console_password(self):

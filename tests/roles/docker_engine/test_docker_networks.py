@@ -5,6 +5,7 @@ import json
 
 import pytest
 from own_host import OwnHost
+from programs import succeeded
 from role_modules import load
 
 MODULE = load("docker_engine", "docker_engine_networks")
@@ -54,8 +55,7 @@ def test_preflight_refuses_what_would_cut_somebody_off(host):
     assert done.returncode != 0 and "172.18.0.0/16 contains 172.18.20.12 (regions)" in said, said
     assert "172.16.0.0/12" not in said and "Set docker_engine_address_pools and docker_engine_bip" in said, said
     given["docker_engine_address_pools"] = [{"base": "10.201.0.0/16", "size": 24}]
-    done = host.play("docker_engine", "preflight", **given)
-    assert done.returncode == 0, done.stdout + done.stderr
+    succeeded(host.play("docker_engine", "preflight", **given))
 
 
 def test_a_host_that_serves_is_refused_only_for_what_the_system_needs_and_while_nothing_is_decided():
@@ -91,8 +91,7 @@ def test_the_hosts_own_settings_stay(host, there, more, wanted, changed):
     path = host.etc / "docker/daemon.json"
     if there:
         path.write_text(there)
-    done = host.play("docker_engine", "daemon", **more)
-    assert done.returncode == 0, done.stdout + done.stderr
+    done = succeeded(host.play("docker_engine", "daemon", **more))
     found = json.loads(path.read_text())
     assert {name: found.get(name) for name in wanted} == wanted
     assert ("changed=0 " not in done.stdout) == changed

@@ -3,7 +3,7 @@
 import os
 
 from loaded_ansible import ROOT, playbook
-from programs import write_program
+from programs import succeeded, write_program
 
 PLAY = f"""
 - hosts: all
@@ -29,7 +29,6 @@ def test_never_two_engines_restart_at_a_time(tmp_path):
     write_program(tmp_path / "docker", "#!/bin/sh\necho 0123456789ab\n")
     (tmp_path / "play.yml").write_text(PLAY)
     (tmp_path / "hosts.yml").write_text("all: {hosts: {a: , b: , c: }, vars: {ansible_connection: local}}\n")
-    done = playbook(tmp_path / "play.yml", "-i", tmp_path / "hosts.yml", PATH=f"{tmp_path}:{os.environ['PATH']}")
-    assert done.returncode == 0, done.stdout + done.stderr
+    succeeded(playbook(tmp_path / "play.yml", "-i", tmp_path / "hosts.yml", PATH=f"{tmp_path}:{os.environ['PATH']}"))
     told = (tmp_path / "told").read_text().split()
     assert told == ["begin", "end"] * 6, "of each host the restart, and the time until the service asks its node again"

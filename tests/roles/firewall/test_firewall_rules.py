@@ -6,6 +6,7 @@ import subprocess
 import jinja2
 import pytest
 from own_host import OwnHost
+from programs import succeeded
 from runs import ROOT
 
 GIVEN = {"firewall_ssh_port": 22, "firewall_admin_networks": ["192.0.2.0/24"], "firewall_openings": [], "ansible_managed": "a test"}
@@ -45,8 +46,7 @@ def rules(name: str) -> str:
 def neighbours(tmp_path):
     """Two hosts on one link, once their addresses are in use."""
     hosts = [OwnHost(tmp_path / name) for name in ("host", "server")]
-    made = hosts[0].run("ip", "link", "add", "up0", "type", "veth", "peer", "name", "up0", "netns", str(hosts[1].holder.pid))
-    assert made.returncode == 0, made.stderr
+    succeeded(hosts[0].run("ip", "link", "add", "up0", "type", "veth", "peer", "name", "up0", "netns", str(hosts[1].holder.pid)))
     for host in hosts:
         assert host.run("ip", "link", "set", "up0", "up").returncode == 0
     for host in hosts:
@@ -61,8 +61,7 @@ def neighbours(tmp_path):
 def test_a_host_keeps_its_address_and_its_neighbours(neighbours, isolated):
     host, server = neighbours
     for name in ["rules", *(["isolation"] if isolated else [])]:
-        loaded = host.run("nft", "--file", "-", input=rules(name))
-        assert loaded.returncode == 0, loaded.stderr
+        succeeded(host.run("nft", "--file", "-", input=rules(name)))
     answering = server.start("python3", "-c", SERVER, stderr=subprocess.STDOUT)
     assert answering.stdout.readline() == "listens\n"
     asked = host.run("python3", "-c", CLIENT)

@@ -11,7 +11,7 @@ import sys
 import pytest
 from monitor_host import LOCAL, ROOT
 from own_host import PATH, OwnHost
-from programs import write_program
+from programs import succeeded, write_program
 
 pytestmark = pytest.mark.long
 SECRET = "T0-s3cr3t-b9"
@@ -70,8 +70,7 @@ class Host(OwnHost):
         write_program(place / "bin/htpasswd", HTPASSWD.replace("HASH", HASH))
         shares = ":".join([*(f"{ROOT}/.venv/debian/{unit}/usr/share" for unit in UNITS[1:]), "/usr/share"])
         for command in (f"mount -t overlay overlay -o lowerdir={shares} /usr/share", CERTIFICATES):
-            done = self.run("sh", "-ec", command)
-            assert done.returncode == 0, done.stderr
+            succeeded(self.run("sh", "-ec", command))
         (place / "group_vars").symlink_to(ROOT / "playbooks/group_vars")
         (place / "role.yml").write_text(PLAY)
         self.sink = self.start(sys.executable, "-c", SINK, stdin=subprocess.PIPE, env={"PYTHONPATH": f"{ROOT}/tests/support", "PATH": PATH})

@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 import yaml
 from monitoring_files import program, written
+from programs import succeeded
 from redis_tasks import ROOT
 
 
@@ -23,8 +24,7 @@ def test_every_program_takes_its_file(files):
         ("prometheus-alertmanager", "amtool", "check-config", files / "alertmanager.yml"),
         ("prometheus-blackbox-exporter", "prometheus-blackbox-exporter", "--config.check", f"--config.file={files}/blackbox.yml"),
     ]:
-        done = program(package, name, *arguments)
-        assert done.returncode == 0, done.stdout + done.stderr
+        succeeded(program(package, name, *arguments))
 
 
 def test_every_host_container_and_node_is_watched(files):
@@ -45,8 +45,7 @@ def test_names_and_drills_are_missed_only_where_there_are_name_servers_and_two_r
         asked = {"expr": missed, "eval_time": "7m", "exp_samples": samples}
         rules = [f"{place}/settings.yml", f"{place}/rules.yml"]
         (tmp_path / "test.yml").write_text(yaml.safe_dump({"rule_files": rules, "tests": [{"promql_expr_test": [asked]}]}))
-        done = program("promtool", "promtool", "test", "rules", tmp_path / "test.yml")
-        assert done.returncode == 0, done.stdout + done.stderr
+        succeeded(program("promtool", "promtool", "test", "rules", tmp_path / "test.yml"))
 
 
 @pytest.mark.parametrize(("unit", "evaluated"), [("s", "15s"), ("m", "1m"), pytest.param("m", "15s", marks=pytest.mark.long)])
@@ -61,8 +60,7 @@ def test_the_rules_fire_when_they_should_and_stay_quiet_else(files, tmp_path, un
         "tests": [case for case in whole["tests"] if case["interval"].endswith(unit)],
     }
     (tmp_path / "test.yml").write_text(yaml.safe_dump(part))
-    done = program("promtool", "promtool", "test", "rules", tmp_path / "test.yml")
-    assert done.returncode == 0, done.stdout + done.stderr
+    succeeded(program("promtool", "promtool", "test", "rules", tmp_path / "test.yml"))
 
 
 @pytest.mark.parametrize(

@@ -3,6 +3,7 @@
 import re
 
 import yaml
+from programs import succeeded
 from redis_tasks import ROOT, node, port_of, run
 
 #: What role redis_node is given besides its nodes.
@@ -37,8 +38,7 @@ def test_compose_finds_the_limits_with_which_the_container_was_made(tmp_path):
         for made, wanted in (("", ("1.0", f"{2_000_000_000 + MIB}b")), (MADE, ("0.5", "123456789b"))):
             (tmp_path / "compose.yaml").write_text(made)
             given = GIVEN | {"__redis_node_hash": "x"}
-            done = run(tmp_path, role_task(tmp_path, "redis_node.yaml.j2"), {"a": {"db_g1": port_of(client)}}, **given)
-            assert done.returncode == 0, done.stdout[-2000:]
+            succeeded(run(tmp_path, role_task(tmp_path, "redis_node.yaml.j2"), {"a": {"db_g1": port_of(client)}}, **given))
             limits = yaml.safe_load((tmp_path / "written.yaml").read_text())["services"]["db_g1"]["deploy"]["resources"]["limits"]
             assert (limits["cpus"], limits["memory"]) == wanted
     finally:
@@ -56,8 +56,7 @@ def test_a_running_node_is_given_what_it_may_hold_and_use_and_once_only(tmp_path
             (tmp_path / "updated").write_text("")
             given = GIVEN | {"redis_node_cpus": "1.5", "redis_node_maxmemory_bytes": 50_000_000}
             engine = f"case $1 in inspect) cat {tmp_path}/uses; exit ;; update) echo $@ >> {tmp_path}/updated; exit ;; esac\n"
-            done = run(tmp_path, tasks, {"a": {"db_g1": port_of(client)}}, engine=engine, **given)
-            assert done.returncode == 0, done.stdout[-2000:]
+            done = succeeded(run(tmp_path, tasks, {"a": {"db_g1": port_of(client)}}, engine=engine, **given))
             assert client.config_get("maxmemory")["maxmemory"] == str(50_000_000 + MIB)
             said = (tmp_path / "updated").read_text()
             changed = int(re.search(r"changed=(\d+)", done.stdout)[1])
