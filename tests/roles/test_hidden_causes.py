@@ -33,10 +33,8 @@ def run(place, listed, verbosity="-vvv", **variables):
 
 @pytest.fixture
 def node(tmp_path):
-    process, client = redis_tasks.node(tmp_path / "node")
-    yield client
-    process.kill()
-    process.wait()
+    with redis_tasks.running_node(tmp_path / "node") as client:
+        yield client
 
 
 def test_a_node_that_still_takes_the_old_password_is_named(tmp_path, node):

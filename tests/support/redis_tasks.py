@@ -1,9 +1,11 @@
 """Tasks of role redis_node on real Redis nodes of this machine: what is meant for a node's container is run beside the node."""
 
+import contextlib
 import os
 import shutil
 import subprocess
 import time
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -52,6 +54,17 @@ def node(place: Path, *options: str) -> tuple[subprocess.Popen[bytes], redis.Red
             time.sleep(0.05)
     process.kill()
     raise AssertionError(f"no Redis at {port}")
+
+
+@contextlib.contextmanager
+def running_node(place: Path, *options: str) -> Iterator[redis.Redis]:
+    """The client of a `node` that is killed when the block ends."""
+    process, client = node(place, *options)
+    try:
+        yield client
+    finally:
+        process.kill()
+        process.wait()
 
 
 def port_of(client: redis.Redis) -> int:

@@ -1,7 +1,7 @@
 """What a follower may catch up from is memory beside that for data: the role's settings on a real Redis."""
 
 import jinja2
-from redis_tasks import ROOT, node, port_of
+from redis_tasks import ROOT, port_of, running_node
 
 DATA, BACKLOG = 16_000_000, 24_000_000
 VALUE = "x" * 1_000_000
@@ -12,9 +12,11 @@ def test_a_long_backlog_takes_no_room_from_data(tmp_path):
     template = jinja2.Environment(trim_blocks=True).from_string((ROOT / "roles/redis_node/templates/redis.conf.j2").read_text())
     given = {"redis_node_maxmemory_bytes": DATA, "__redis_node_backlog_bytes": BACKLOG, "redis_node_maxclients": 100}
     settings = [line.split() for line in template.render(given).splitlines() if line.startswith(NAMES)]
-    primary, client = node(tmp_path / "primary", *(word for name, value in settings for word in (f"--{name}", value)))
-    follower, copy = node(tmp_path / "follower", "--replicaof", f"127.0.0.1 {port_of(client)}")
-    try:
+    options = [word for name, value in settings for word in (f"--{name}", value)]
+    with (
+        running_node(tmp_path / "primary", *options) as client,
+        running_node(tmp_path / "follower", "--replicaof", f"127.0.0.1 {port_of(client)}") as copy,
+    ):
         while copy.info("replication")["master_link_status"] != "up":
             pass
         for _ in range(2 * BACKLOG // len(VALUE)):
@@ -22,7 +24,3 @@ def test_a_long_backlog_takes_no_room_from_data(tmp_path):
             assert client.wait(1, 10_000) == 1, "what a slow follower has not read yet is no part of this"
         for number in range(DATA // len(VALUE) // 2):
             client.set(f"key{number}", VALUE)
-    finally:
-        for process in (follower, primary):
-            process.kill()
-            process.wait()

@@ -6,7 +6,7 @@ import time
 from pathlib import Path
 
 import pytest
-from redis_tasks import node, port_of, run, task
+from redis_tasks import node, port_of, run, running_node, task
 
 KEYS = 20_000
 #: Microseconds that Redis takes for each key of a rewrite: seconds for all of them, as for a node with a million keys.
@@ -34,12 +34,8 @@ def keys_after_a_power_cut(follower) -> int:
     process, _client, place = follower
     process.kill()
     process.wait()
-    again, client = node(place, "--appendonly", "yes")
-    try:
+    with running_node(place, "--appendonly", "yes") as client:
         return client.dbsize()
-    finally:
-        again.kill()
-        again.wait()
 
 
 def follow(follower, place: Path, master_port: int = 0) -> subprocess.CompletedProcess[str]:

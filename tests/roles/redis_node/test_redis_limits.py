@@ -4,7 +4,7 @@ import re
 
 import yaml
 from programs import succeeded
-from redis_tasks import ROOT, node, port_of, run
+from redis_tasks import ROOT, port_of, run, running_node
 
 #: What role redis_node is given besides its nodes.
 GIVEN = {
@@ -33,24 +33,19 @@ def role_task(place, name: str, **given: object) -> list[dict]:
 
 
 def test_compose_finds_the_limits_with_which_the_container_was_made(tmp_path):
-    process, client = node(tmp_path / "data")
-    try:
+    with running_node(tmp_path / "data") as client:
         for made, wanted in (("", ("1.0", f"{2_000_000_000 + MIB}b")), (MADE, ("0.5", "123456789b"))):
             (tmp_path / "compose.yaml").write_text(made)
             given = GIVEN | {"__redis_node_hash": "x"}
             succeeded(run(tmp_path, role_task(tmp_path, "redis_node.yaml.j2"), {"a": {"db_g1": port_of(client)}}, **given))
             limits = yaml.safe_load((tmp_path / "written.yaml").read_text())["services"]["db_g1"]["deploy"]["resources"]["limits"]
             assert (limits["cpus"], limits["memory"]) == wanted
-    finally:
-        process.kill()
-        process.wait()
 
 
 def test_a_running_node_is_given_what_it_may_hold_and_use_and_once_only(tmp_path):
     tasks = yaml.safe_load((ROOT / "roles/redis_node/tasks/limits.yml").read_text())
-    process, client = node(tmp_path / "data", "--maxmemory", "1000000")
-    began = client.info("server")["run_id"]
-    try:
+    with running_node(tmp_path / "data", "--maxmemory", "1000000") as client:
+        began = client.info("server")["run_id"]
         for uses in ("500000000 123456789", f"1500000000 {2_000_000_000 + MIB}"):
             (tmp_path / "uses").write_text(uses)
             (tmp_path / "updated").write_text("")
@@ -66,6 +61,3 @@ def test_a_running_node_is_given_what_it_may_hold_and_use_and_once_only(tmp_path
             else:
                 assert said == "" and changed == 0, "a second run changes nothing"
         assert client.info("server")["run_id"] == began, "the node went on running"
-    finally:
-        process.kill()
-        process.wait()

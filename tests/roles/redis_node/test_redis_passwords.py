@@ -39,8 +39,7 @@ def written(tmp_path_factory) -> Path:
 
 @pytest.mark.parametrize("case", PASSWORDS)
 def test_a_node_starts_with_it_and_is_given_it(written, tmp_path, case):
-    process, client = redis_tasks.node(tmp_path / "node", "--include", str(written / f"{case}.conf"))
-    try:
+    with redis_tasks.running_node(tmp_path / "node", "--include", str(written / f"{case}.conf")) as client:
         assert client.config_get("masterauth") == {"masterauth": PASSWORDS[case]}
         client.config_set("masterauth", "another")
         program, *arguments = COMMAND["cmd"].partition("}} ")[2].split()
@@ -49,9 +48,6 @@ def test_a_node_starts_with_it_and_is_given_it(written, tmp_path, case):
         said = subprocess.run(tool, input=sent, capture_output=True, check=True)
         assert said.stdout.strip() == b"OK"
         assert client.config_get("masterauth") == {"masterauth": PASSWORDS[case]}
-    finally:
-        process.kill()
-        process.wait()
 
 
 def test_what_worked_without_quotes_is_written_as_ever(written):

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 import redis
 from local_servers import until
-from redis_tasks import node, port_of, run, task
+from redis_tasks import port_of, run, running_node, task
 
 KEYS = 300
 PROMOTE, SWAP = task("promote", "Promote the nodes"), task("swap", "Demote the old primaries")
@@ -17,19 +17,14 @@ BETWEEN = {"ansible.builtin.pause": {"seconds": 1}}
 @pytest.fixture
 def pair(tmp_path):
     """(the node that served, its copy), in step; on the first one keys expire all the time, as counters of rate limits do."""
-    first, primary = node(tmp_path / "served", "--appendonly", "yes")
-    second, copy = node(tmp_path / "copies", "--appendonly", "yes")
-    try:
+    options = ("--appendonly", "yes")
+    with running_node(tmp_path / "served", *options) as primary, running_node(tmp_path / "copies", *options) as copy:
         for number in range(KEYS):
             primary.set(f"soon{number}", "x", px=1000 + number * 200)
         copy.replicaof("127.0.0.1", port_of(primary))
         while copy.info("replication")["master_link_status"] != "up":
             time.sleep(0.01)
         yield primary, copy
-    finally:
-        for process in (first, second):
-            process.kill()
-            process.wait()
 
 
 def play(pair, place: Path, *tasks: dict, planned: bool = True, namesake_port: int = 0) -> str:
