@@ -4,12 +4,11 @@ import os
 import subprocess
 import sys
 import sysconfig
-from pathlib import Path
 
 import pytest
+from loaded_ansible import ROOT
 from programs import succeeded, write_program
 
-ROOT = Path(__file__).resolve().parents[2]
 #: How pip begins a program whose interpreter's path is no word for the kernel.
 PROGRAM = """#!/bin/sh
 '''exec' "{python}" "$0" "$@"

@@ -12,8 +12,7 @@ from holdfast_cli import paths
 from holdfast_cli.deploy import main as deploy
 from holdfast_cli.lab import hosts
 from holdfast_cli.lab import main as lab
-
-ROOT = Path(__file__).resolve().parents[2]
+from loaded_ansible import ROOT
 
 
 def typed(line: str) -> subprocess.CompletedProcess[str]:

@@ -11,17 +11,17 @@ import time
 from pathlib import Path
 
 import pytest
+from loaded_ansible import ROOT
 
-ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "molecule/tests"))
 
-import regions  # noqa: E402
-from holdfast_cli import paths, playbook, progress, smoke_test  # noqa: E402
-from holdfast_cli.dev import drill_numbers, drills  # noqa: E402
-from holdfast_cli.lab import drill as lab_drill  # noqa: E402
-from holdfast_cli.lab import hosts, machine  # noqa: E402
-from holdfast_cli.progress import Problem  # noqa: E402
-from runbook_stage import Stage  # noqa: E402
+import regions
+from holdfast_cli import paths, playbook, progress, smoke_test
+from holdfast_cli.dev import drill_numbers, drills
+from holdfast_cli.lab import drill as lab_drill
+from holdfast_cli.lab import hosts, machine
+from holdfast_cli.progress import Problem
+from runbook_stage import Stage
 
 
 def record(runbook="dr_failover", **changed):

@@ -8,11 +8,9 @@ from pathlib import Path
 
 import loaded_ansible
 import pytest
-
-ROOT = Path(__file__).resolve().parents[2]
-
-from holdfast_cli import paths, playbook, progress, smoke_test  # noqa: E402
-from holdfast_cli.lab import edges, hosts, machine, main, rollout, secrets_files  # noqa: E402
+from holdfast_cli import paths, playbook, progress, smoke_test
+from holdfast_cli.lab import edges, hosts, machine, main, rollout, secrets_files
+from loaded_ansible import ROOT
 
 
 @pytest.fixture

@@ -2,14 +2,13 @@
 
 import subprocess
 import sys
-from pathlib import Path
 
 import pytest
 from holdfast_cli import paths, progress
 from holdfast_cli.lab import machine
+from loaded_ansible import ROOT
 from programs import write_program
 
-ROOT = Path(__file__).resolve().parents[2]
 LAUNCHERS = sorted(path.name for path in (ROOT / "bin").iterdir() if "python" in path.read_text().partition("\n")[0])
 FAKED = "import runpy, sys; sys.version_info = (3, int(sys.argv[1]), 0); del sys.argv[:2]; runpy.run_path(sys.argv[0], run_name='__main__')"
 

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 import yaml
+from conftest import ROOT
 
-ROOT = Path(__file__).resolve().parents[2]
 GENERATOR = runpy.run_path(str(ROOT / "cli/holdfast_cli/dev/alert_pages.py"))
 RULES, PAGES, CODES = (GENERATOR[name] for name in ("RULES", "PAGES", "CODES"))
 ALERTS = {rule["alert"] for group in yaml.safe_load((ROOT / RULES).read_text())["groups"] for rule in group["rules"] if "alert" in rule}

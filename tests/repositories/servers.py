@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from loaded_ansible import ROOT
-from local_servers import free_port, listens, until
+from local_servers import NEW, free_port, listens, openssl, until
 
 UNPACKED = ROOT / ".venv/debian/openssh-server"
 #: One of Debian's own users. It has no shell, as on a server that gives files and nothing else.
@@ -142,18 +142,8 @@ class S3(Server):
         self.url = f"s3:https://{address}:{self.port}/bucket/holdfast"
 
     def _certify(self) -> None:
-        asked = ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2"]
-        asked += [
-            "-subj",
-            f"/CN={self.address}",
-            "-addext",
-            f"subjectAltName=IP:{self.address}",
-            "-keyout",
-            str(self.key),
-            "-out",
-            str(self.certificate),
-        ]
-        subprocess.run(asked, check=True, capture_output=True)
+        names = ["-subj", f"/CN={self.address}", "-addext", f"subjectAltName=IP:{self.address}"]
+        openssl(self.place, "req", *NEW, *names, "-keyout", str(self.key), "-out", str(self.certificate))
 
     def let_in(self, _place: Path) -> dict[str, Any]:
         made = {"s3_key_id": secrets.token_hex(8), "s3_secret_key": secrets.token_hex(20)}

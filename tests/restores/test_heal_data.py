@@ -3,14 +3,13 @@
 import sys
 import time
 from collections.abc import Iterator
-from pathlib import Path
 
 import pytest
+from loaded_ansible import ROOT
 
-ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "app/tests/integration"))
 
-from restored_regions import RestoredRegion  # noqa: E402
+from restored_regions import RestoredRegion
 
 
 @pytest.fixture(scope="module")

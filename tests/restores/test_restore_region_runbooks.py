@@ -4,16 +4,15 @@ import json
 import shutil
 import sys
 from collections.abc import Iterator
-from pathlib import Path
 
 import pytest
+from loaded_ansible import ROOT
 
-ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "app/tests/integration"))
 
-from backups import moment  # noqa: E402
-from restored_regions import RestoredRegion, wait_for  # noqa: E402
-from restores import west_fenced  # noqa: E402
+from backups import moment
+from restored_regions import RestoredRegion, wait_for
+from restores import west_fenced
 
 CUT = """
 from holdfast.cli import main

@@ -9,12 +9,12 @@ import functools
 import itertools
 import json
 import shutil
-from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import yaml
 from loaded_ansible import ROOT, playbook
+from role_sources import tasks
 
 AT_ONCE = 2
 IMPORT = "ansible.builtin.import_playbook"
@@ -130,13 +130,6 @@ class StrategyModule(Linear):
         strategy.WorkerProcess = Here
         return super().run(*arguments, **named)
 """
-
-
-def tasks(listed: Any) -> Iterator[dict[str, Any]]:
-    for task in listed or []:
-        yield task
-        for part in ("block", "rescue", "always"):
-            yield from tasks(task.get(part))
 
 
 def entries(play: dict[str, Any]) -> list[str]:

@@ -13,10 +13,10 @@ import jinja2
 import pytest
 import redis
 import yaml
+from loaded_ansible import ROOT
 from local_servers import free_port, listens, until
 from programs import write_program
 
-ROOT = Path(__file__).resolve().parents[3]
 OLD, NEW = "old-" * 8, "new-" * 8
 OTHER = {"redis_node_operator_password": "o" * 32, "redis_node_replica_password": "r" * 32}
 OTHER |= {f"redis_node_{user}_password": "" for user in ("metrics", "backup")}

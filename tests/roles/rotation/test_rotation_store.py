@@ -4,17 +4,14 @@ import hashlib
 import json
 import os
 import subprocess
-import sys
 from pathlib import Path
 
 import pytest
 import yaml
 from loaded_python import ansible_vault
+from role_modules import load_file
 
-ROOT = Path(__file__).resolve().parents[3]
-sys.path.insert(0, str(ROOT / "roles/rotation/library"))
-
-import rotation_store as rotation  # noqa: E402
+rotation = load_file("roles/rotation/library/rotation_store.py")
 
 VARIABLES = [name for names in rotation.KINDS.values() for name in names]
 NAMES = {name: f"vault_{name}" for name in [*VARIABLES, *(f"{name}_previous" for name in rotation.OVERLAPPING), "app_api_tokens"]}
