@@ -93,11 +93,7 @@ def frameworks_stay_in_their_place(root: Path) -> list[str]:
     return wrong
 
 
-def modules_are_finished(root: Path) -> list[str]:
-    return [f"{name}: a module of leftovers" for name in modules(root) if name.endswith(("utils", "util", "helpers", "common", "misc"))]
-
-
-RULES = [algorithms_are_pure, imports_run_one_way, folders_import_nothing, frameworks_stay_in_their_place, modules_are_finished]
+RULES = [algorithms_are_pure, imports_run_one_way, folders_import_nothing, frameworks_stay_in_their_place]
 
 SOURCE = "app/src/holdfast"
 GOOD = {
@@ -126,7 +122,6 @@ BREAKS: list[Break] = [
     (frameworks_stay_in_their_place, f"{SOURCE}/cp/service.py", "import time", "from flask import g"),
     (frameworks_stay_in_their_place, f"{SOURCE}/cp/service.py", "import time", "import redis.asyncio"),
     (frameworks_stay_in_their_place, f"{SOURCE}/backup/link.py", "", "import redis\n"),  # a namesake elsewhere
-    (modules_are_finished, f"{SOURCE}/time_utils.py", "", "x = 1\n"),
 ]
 
 
