@@ -19,7 +19,7 @@ def test_two_zones_more_though_the_run_is_killed_and_no_request_fails(user, tmp_
         user.adds_zones()
         assert "runbooks/change_zones.yml" in user.types(*SITE, fails=True)
         kill_at("Wait up to 30 seconds for the membership", [user.deploy, *CHANGE, "-v"], **user.where)
-        assert "runs change_zones on lab-b1" in user.types(*SITE, fails=True)
+        assert "running change_zones on lab-b1" in user.types(*SITE, fails=True)
         user.types(*CHANGE)
     has_nodes(user, 5)
     assert stored.missing() == []

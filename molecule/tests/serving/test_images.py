@@ -71,9 +71,9 @@ def test_pending_security_update_and_version_below_the_list_stop_it(derived, che
     done = check(derived("old", OLD), images_fixed_versions=[{"name": "bash", "version": "99"}, {"name": "not-there", "version": "1"}])
     said = re.sub(r"\s+", " ", done.stdout)
     assert done.returncode == 2, done.stdout
-    assert re.search(r"libssl3t64 3\.5\.0-1 \(3\.5\.\S+ is wanted\)", said), said
+    assert re.search(r"libssl3t64 3\.5\.0-1 \(needs 3\.5\.\S+\)", said), said
     assert re.search(r"bash \S+ \(needs 99\)", said), said
-    assert "not-there" not in said.split("holds", 1)[1]
+    assert "not-there" not in said.split("vulnerable packages:", 1)[1]
 
 
 @pytest.mark.long
