@@ -132,7 +132,7 @@ def test_secrets_are_made_for_a_new_inventory(deploy):
     password = deploy("vault-password").strip()
     assert "The vault is" in deploy("secrets", "-i", "mine", ANSIBLE_VAULT_PASSWORD_FILE=password)
     assert (place / "group_vars/all/vault.yml").read_text().startswith("$ANSIBLE_VAULT;")
-    assert "is there already" in deploy("init", "mine", code=1)
+    assert "not empty" in deploy("init", "mine", code=1)
 
 
 @pytest.mark.parametrize(
