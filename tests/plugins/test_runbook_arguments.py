@@ -184,6 +184,7 @@ def test_own_arguments_and_the_projects_variables_pass(runbook):
     assert refusal(runbook, **variables | GIVEN[runbook] | {"drill": "no", "zone": ""}) == ""
 
 
+@pytest.mark.long
 def test_a_shipped_runbook_takes_another_spelling_and_refuses_a_typo(tmp_path):
     stage = Stage(tmp_path)
     done = stage.run("replace_host", host="B1", confirm="B1", reason="INC-4711")

@@ -139,6 +139,7 @@ def test_a_lost_token_does_not_block_the_rotation_that_replaces_it(stage, creden
     assert (done.code, refused.code) == (0, 2), done.said + refused.said
 
 
+@pytest.mark.long
 def test_a_partition_drill_isolates_the_old_region_after_the_probe_has_started(tmp_path):
     stage = Stage(tmp_path)
     real(stage, "drill", "setup", "finish")

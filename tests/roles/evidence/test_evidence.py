@@ -88,6 +88,7 @@ def test_a_killed_run_has_a_record_that_says_so(runs):
     assert runs.records()[0]["verdict"] == "interrupted"
 
 
+@pytest.mark.long
 def test_of_two_runs_at_the_same_time_one_is_refused(runs):
     first = runs.start("-e", "ticks=900")
     runs.until_it_waits(first)
