@@ -19,7 +19,7 @@ class Group(NamedTuple):
 
 
 def on_new_lab(about: str, *commands: list[str]) -> Group:
-    """Replaces the checkout's lab, and leaves the new one up for a look at what failed."""
+    """Replaces the checkout's lab, and leaves the new one up for debugging."""
     return Group(about, [[*LAB, "down"], LAB, *commands])
 
 
