@@ -64,7 +64,7 @@ def test_a_region_that_serves_out_of_sight_is_not_closed(regions, stage, ssh):
     regions.fail_over(2)
     regions.cut_regions()
     refused = stage.run("open_region", to="west", confirm="west", accept_unfenced="east", ansible_port=ssh)
-    assert refused.code == 2 and "east serves. Nothing was changed." in refused.said, refused.said
+    assert refused.code == 2 and "east is serving. Nothing was changed." in refused.said, refused.said
     assert regions.east.states() != ["fenced"] * 3 and regions.west.states() == ["fenced"] * 3
 
     assert regions.east.region("fence", "--epoch", "40", "--reason", "west shall serve after all")[0] == 0

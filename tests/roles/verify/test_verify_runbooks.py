@@ -56,7 +56,7 @@ def test_the_projects_own_runbooks_pass_and_one_that_ansible_does_not_take_fails
     for name in ("roles", "playbooks", "plugins", "ansible.cfg"):
         (tmp_path / name).symlink_to(ROOT / name)
     sound = verdict(tmp_path)
-    assert sound["verdict"] == "PASS" and "restore_node.yml: a node lost its data" in sound["evidence"]["inventory"], sound
+    assert sound["verdict"] == "PASS" and "restore_node.yml: A node lost its data" in sound["evidence"]["inventory"], sound
     runbook = tmp_path / "runbooks/restore_node.yml"
     runbook.write_text(runbook.read_text().replace("{name: restore, tasks_from: others}", "{name: restore, tasks_from: nobody}"))
     broken = verdict(tmp_path)
