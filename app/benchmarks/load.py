@@ -1,113 +1,136 @@
-"""Load by wrk: the same generator, connections and script for everything that is compared."""
+"""The load generator: HTTP/1.1 over kept-alive TLS connections, at a fixed rate or as fast as the server answers.
+
+wrk has no fixed rate. hey and h2load send one body to all requests, but etcd takes the key in the body.
+"""
 
 from __future__ import annotations
 
-import json
+import contextlib
+import itertools
+import math
 import re
-import subprocess
-from collections.abc import Mapping
+import select
+import socket
+import ssl
+import time
+from collections import deque
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
 CONNECTIONS = 64
-KEYS = 1000
-_SECONDS = {"us": 1e-6, "ms": 1e-3, "s": 1.0, "m": 60.0}
+TIMEOUT_SEC = 20.0
+_LENGTH = re.compile(rb"\r\ncontent-length: *(\d+)", re.I)
 
-#: Requests are made once; a thread walks through them. ``pause`` (ms) is thought time between two of a connection.
-_SCRIPT = """
-local requests, at = {}, math.random(1, %(keys)d)
-function init(args)
-  for i = 1, %(keys)d do
-%(make)s
-  end
-end
-function request()
-  at = at %% #requests + 1
-  return requests[at]
-end
-%(delay)s
-function done(summary, latency, requests)
-  io.write(string.format("RESULT {\\"requests\\":%%d,\\"micros\\":%%d,\\"errors\\":%%d,\\"p50\\":%%f,\\"p99\\":%%f}\\n",
-    summary.requests, summary.duration,
-    summary.errors.status + summary.errors.connect + summary.errors.read + summary.errors.write
-    + summary.errors.timeout, latency:percentile(50) / 1000, latency:percentile(99) / 1000))
-end
-"""
+
+class BenchmarkError(Exception):
+    """The run is invalid: a request failed, a server did not start, or the audit log is incomplete."""
 
 
 @dataclass(frozen=True)
-class Requests:
-    """What is sent: ``path`` and ``body`` may hold KEY, which becomes one of KEYS names (base64 of it: KEY64)."""
+class Operation:
+    """``requests`` are sent in turn to ``port`` on 127.0.0.1. Each must get a 200 that contains ``expected``."""
 
-    method: str
-    path: str
-    body: str | None
-    headers: Mapping[str, str]
+    port: int
+    requests: Sequence[bytes]
+    expected: bytes = b""
 
 
 @dataclass(frozen=True)
-class Measured:
-    """``p50`` and ``p99`` in ms. ``errors``: answers that were not 2xx or 3xx, and connections that broke."""
+class Result:
+    """``latencies``: seconds, one for each request that was sent. ``seconds``: until the last response."""
 
-    rate: float
-    p50: float
-    p99: float
-    errors: int
+    latencies: Sequence[float]
+    seconds: float
 
+    @property
+    def rate(self) -> float:
+        return len(self.latencies) / self.seconds
 
-def run(
-    url: str, what: Requests | tuple[Requests, ...], seconds: int, directory: Path, pause_ms: float = 0.0
-) -> Measured:
-    """One run of wrk. With ``pause_ms`` a connection waits that long (0 to twice, at random) before it asks again.
-    Of several requests each key gets one after the other, in equal shares."""
-    script = directory / "load.lua"
-    script.write_text(_script(what if isinstance(what, tuple) else (what,), pause_ms))
-    command = ["wrk", "-t1", f"-c{CONNECTIONS}", f"-d{seconds}s", "--timeout", "10s", "-s", str(script), url]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=seconds + 60)  # noqa: S603
-    found = re.search(r"^RESULT (\{.*\})$", done.stdout, re.M)
-    if found is None:
-        raise RuntimeError(f"wrk gave no result for {url}: {done.stdout} {done.stderr}")
-    result = json.loads(found[1])
-    return Measured(result["requests"] / result["micros"] * 1e6, result["p50"], result["p99"], result["errors"])
+    def percentile_ms(self, percent: int) -> float:
+        return sorted(self.latencies)[math.ceil(len(self.latencies) * percent / 100) - 1] * 1000
 
 
-def _script(what: tuple[Requests, ...], pause_ms: float) -> str:
-    make = "\n".join(f"    requests[#requests + 1] = {_formatted(one)}" for one in what)
-    # wrk takes whole milliseconds, so short pauses are drawn: 0.4 ms is 1 ms two times in five.
-    top = int(2 * pause_ms * 1000)
-    delay = f"function delay()\n  return math.floor(math.random(0, {top}) / 1000 + math.random())\nend" if top else ""
-    return _BASE64 + _SCRIPT % {"keys": KEYS, "make": make, "delay": delay}
+def request(method: str, path: str, headers: Mapping[str, str], body: str = "") -> bytes:
+    lines = [f"{method} {path} HTTP/1.1", "Host: localhost", *(f"{name}: {value}" for name, value in headers.items())]
+    if body:
+        lines.append(f"Content-Length: {len(body)}")
+    return "\r\n".join([*lines, "", body]).encode("ascii")
 
 
-def _formatted(what: Requests) -> str:
-    headers = ", ".join(f"[{_text(n)}] = {_text(v)}" for n, v in what.headers.items())
-    body = "nil" if what.body is None else _filled(what.body)
-    return f"wrk.format({_text(what.method)}, {_filled(what.path)}, {{['Host'] = 'x', {headers}}}, {body})"
+class Client:
+    """CONNECTIONS connections for one operation, opened here so that no measurement includes a handshake."""
 
+    def __init__(self, operation: Operation, ca_file: Path) -> None:
+        self._operation = operation
+        self._requests = itertools.cycle(operation.requests)
+        self._connections: dict[int, ssl.SSLSocket] = {}
+        self._poll = select.epoll()
+        context = ssl.create_default_context(cafile=ca_file)
+        for _ in range(CONNECTIONS):
+            plain = socket.create_connection(("127.0.0.1", operation.port), TIMEOUT_SEC)
+            plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            connection = context.wrap_socket(plain, server_hostname="localhost")
+            connection.setblocking(False)
+            self._connections[connection.fileno()] = connection
+            self._poll.register(connection, select.EPOLLIN)
 
-def _text(text: str) -> str:
-    return json.dumps(text)
+    def close(self) -> None:
+        self._poll.close()
+        for connection in self._connections.values():
+            connection.close()
 
+    def run(self, *, seconds: float = math.inf, count: float = math.inf, rate: float | None = None) -> Result:
+        """Send requests for ``seconds``, or ``count`` of them, and wait for every response.
 
-def _filled(text: str) -> str:
-    """A Lua expression: ``text`` with KEY64 and KEY replaced by this request's key."""
-    parts = re.split(r"(KEY64|KEY)", text)
-    names = {"KEY64": "base64('bench-' .. i)", "KEY": "'bench-' .. i"}
-    return " .. ".join(names.get(p, _text(p)) for p in parts if p) or '""'
+        With a ``rate``, requests are due at even intervals and latency counts from the due time. A stall therefore
+        counts against every request that it delays (no coordinated omission).
+        """
+        idle = deque(self._connections)
+        since: dict[int, float] = {}
+        received = dict.fromkeys(idle, b"")
+        latencies: list[float] = []
+        sent, start = 0, time.perf_counter()
+        while True:
+            now = time.perf_counter()
+            due = start + sent / rate if rate else now
+            more = sent < count and due < start + seconds
+            if more and idle and due <= now:
+                fd = idle.popleft()
+                self._connections[fd].sendall(next(self._requests))
+                since[fd] = due
+                sent += 1
+                continue
+            if not more and not since:
+                return Result(latencies, now - start)
+            if since and now - next(iter(since.values())) > TIMEOUT_SEC:
+                raise BenchmarkError(f"a request got no response within {TIMEOUT_SEC:.0f} s")
+            if more and idle:  # epoll rounds a timeout up to whole milliseconds; select does not
+                select.select([self._poll], [], [], due - now)
+            for fd, _events in self._poll.poll(0 if more and idle else 1):
+                received[fd] += self._receive(fd)
+                if self._complete(received[fd]):
+                    latencies.append(time.perf_counter() - since.pop(fd))
+                    received[fd] = b""
+                    idle.append(fd)
 
+    def _receive(self, fd: int) -> bytes:
+        with contextlib.suppress(ssl.SSLWantReadError):  # part of a TLS record, or a session ticket
+            if data := self._connections[fd].recv(65536):
+                return data
+            raise BenchmarkError("the server closed a connection")
+        return b""
 
-_BASE64 = """
-local letters = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/'
-function base64(text)
-  local out = {}
-  for at = 1, #text, 3 do
-    local a, b, c = text:byte(at, at + 2)
-    local n = a * 65536 + (b or 0) * 256 + (c or 0)
-    for i, shift in ipairs({262144, 4096, 64, 1}) do
-      local v = math.floor(n / shift) % 64 + 1
-      out[#out + 1] = ((i == 3 and not b) or (i == 4 and not c)) and '=' or letters:sub(v, v)
-    end
-  end
-  return table.concat(out)
-end
-"""
+    def _complete(self, response: bytes) -> bool:
+        """Whether the whole response has arrived. Raises BenchmarkError if it is not the expected one."""
+        head, separator, body = response.partition(b"\r\n\r\n")
+        if not separator:
+            return False
+        if length := _LENGTH.search(head):
+            if len(body) < int(length[1]):
+                return False
+        elif b"\r\n0\r\n" not in b"\r\n" + body or not body.endswith(b"\r\n\r\n"):  # chunked, perhaps with trailers
+            return False
+        if not head.startswith(b"HTTP/1.1 200 ") or self._operation.expected not in body:
+            raise BenchmarkError(f"a request failed: {head.splitlines()[0].decode()} {body.decode(errors='replace')}")
+        return True

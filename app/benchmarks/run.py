@@ -1,121 +1,101 @@
-"""Measures the service beside an empty route, etcd and webdis, in one run on one machine; prints a Markdown table.
+"""Benchmarks the deployed request path on loopback, beside etcd behind the same edge. Prints Markdown tables.
 
-    python app/benchmarks/run.py [--quick] [--rounds 3] [--seconds 5] [--only cp,ap,empty,etcd,webdis]
+    .venv/bin/python app/benchmarks/run.py [--only cp,ap,etcd] [--source CHECKOUT]
 
-Needs redis-server, wrk and, unless left out, etcd and webdis (Debian: redis-server, wrk, etcd-server, webdis).
-Everything is on: tokens, the limiter counts, metrics, audit, and every store is on disk before it is acknowledged.
-The rounds alternate over all targets; figures are medians. "At half" is with pauses on each
-connection so that about half of the peak is asked for.
+The path is a TLS client, HAProxy, the service and three Redis nodes, configured by the roles' templates and defaults.
+The systems take turns, and only one runs at a time. app/README.md describes the method.
+The first run unpacks HAProxy, Redis and etcd from Debian 13 into .venv. Data goes to $TMPDIR, or else to /var/tmp.
+
+Exit codes: 1 if a request failed or the audit log is incomplete, 2 for bad arguments or a missing program.
 """
 
 from __future__ import annotations
 
 import argparse
 import os
-import shutil
-import statistics
+import signal
 import sys
 import tempfile
-from dataclasses import dataclass, field
+from collections import defaultdict
+from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 
-import targets
-from load import CONNECTIONS, KEYS, Measured, Requests, run
+from load import CONNECTIONS, BenchmarkError
+from measure import Round, measure
+from report import ETCD, HOLDFAST, SOURCE, report
+from targets import KEYS, ROOT, VALUE, Etcd, Holdfast, System
 
-WANTED = ("cp", "ap", "empty", "etcd", "webdis")
-COMMANDS = {"etcd": ("etcd",), "webdis": ("webdis",)}
+sys.path.append(str(ROOT / "cli"))
+from holdfast_cli.dev.programs import prepare_benchmark
+from holdfast_cli.progress import Problem, Report
 
-
-@dataclass
-class Row:
-    name: str
-    url: str
-    what: Requests
-    peak: list[Measured] = field(default_factory=list)
-    half: list[Measured] = field(default_factory=list)
-
-    def median(self, runs: list[Measured], value: str) -> float:
-        return statistics.median(getattr(m, value) for m in runs)
+MODES = ("cp", "ap", "etcd")
 
 
-def main(argv: list[str] | None = None) -> int:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--quick", action="store_true", help="one round of a second: does it run?")
-    parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--seconds", type=int, default=5)
-    parser.add_argument("--workers", type=int, default=os.cpu_count() or 1)
-    parser.add_argument("--only", default=",".join(WANTED))
-    given = parser.parse_args(argv)
-    if given.quick:
-        given.rounds, given.seconds = 1, 1
-    only = given.only.split(",")
-    missing = [
-        c for c in ("redis-server", "wrk", *(c for o in only for c in COMMANDS.get(o, ()))) if not shutil.which(c)
-    ]
-    if missing or not set(only) <= set(WANTED):
-        print(
-            f"benchmark: needs {', '.join(missing) or 'known names in --only'}: install it or use --only",
-            file=sys.stderr,
-        )
+def main() -> int:
+    given = _arguments()
+    systems: dict[str, Callable[[Path], System]] = {}
+    if {"cp", "ap"} & set(given.only):
+        systems[HOLDFAST] = partial(Holdfast, source=ROOT, workers=given.workers)
+        if given.source:
+            systems[SOURCE] = partial(Holdfast, source=given.source, workers=given.workers)
+    if "etcd" in given.only:
+        systems[ETCD] = partial(Etcd, source=ROOT)
+
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))  # so that the servers are stopped
+    disk = os.environ.get("TMPDIR") or "/var/tmp"  # noqa: S108  Debian 13 keeps /tmp in memory, where fsync is free
+    temporary = partial(tempfile.TemporaryDirectory, prefix="holdfast-", dir=disk)
+    try:
+        with temporary() as directory:
+            prepare_benchmark(Report("benchmark", 0, Path(directory)))
+    except Problem as problem:
+        print(f"{problem.detail}\nCause: {problem.cause}\nFix:   {problem.cure}", file=sys.stderr)
         return 2
-    with tempfile.TemporaryDirectory(prefix="holdfast-benchmark-") as directory:
-        started = targets.Targets(Path(directory), given.workers)
-        try:
-            started.nodes()
-            return measure(started, only, given.rounds, given.seconds)
-        finally:
-            started.stop()
+
+    rounds: dict[str, list[Round]] = defaultdict(list)
+    for number in range(1, given.rounds + 1):
+        for name, system in systems.items():
+            print(f"Round {number} of {given.rounds}: {name}", file=sys.stderr)
+            try:
+                with temporary() as directory:
+                    rounds[name].append(measure(system(Path(directory)), given.only, given.seconds))
+            except BenchmarkError as error:
+                print(f"The benchmark of {name} failed: {error}", file=sys.stderr)
+                return 1
+    print(
+        f"{len(os.sched_getaffinity(0))} cores, {CONNECTIONS} connections, {len(KEYS)} keys, {len(VALUE)}-byte values.",
+        f"Medians of {given.rounds} alternating rounds, {given.seconds:g} s per load.",
+    )
+    report(rounds)
+    return 0
 
 
-def measure(started: targets.Targets, only: list[str], rounds: int, seconds: int) -> int:
-    rows: list[Row] = []
-    apps = {}
-    for mode in ("cp", "ap"):
-        if mode in only:
-            apps[mode] = started.service(mode)
-            url = f"http://127.0.0.1:{apps[mode].port}"
-            rows += [Row(f"{mode} write", url, targets.WRITE), Row(f"{mode} read", url, targets.READ)]
-    if "empty" in only:
-        rows.append(Row("empty route", started.empty_route(), targets.EMPTY))
-    if "etcd" in only:
-        url = started.etcd()
-        rows += [Row("etcd write", url, targets.ETCD_WRITE), Row("etcd read", url, targets.ETCD_READ)]
-    if "webdis" in only:
-        url = started.webdis()
-        rows += [Row("webdis write", url, targets.WEBDIS_WRITE), Row("webdis read", url, targets.WEBDIS_READ)]
-    for row in rows:  # writes come first and go through all keys, so that no read is a 404
-        sent = 0.0
-        while sent < 2 * KEYS:
-            sent += run(row.url, row.what, 1, started.root).rate
-    for _round in range(rounds):
-        for row in rows:
-            row.peak.append(run(row.url, row.what, seconds, started.root))
-    for row in rows:
-        pause = CONNECTIONS / row.median(row.peak, "rate") * 2 * 1000
-        pause = max(0.1, pause - row.median(row.peak, "p50") / 2)
-        for _round in range(rounds):
-            row.half.append(run(row.url, row.what, seconds, started.root, pause))
-    report(rows, apps, started.workers, rounds, seconds)
-    return 1 if any(m.errors for row in rows for m in row.peak + row.half) else 0
-
-
-def report(rows: list[Row], apps: dict[str, targets.App], workers: int, rounds: int, seconds: int) -> None:
-    rates = {row.name: row.median(row.peak, "rate") for row in rows}
-    print(f"\n{workers} workers, {CONNECTIONS} connections, medians of {rounds} alternating runs of {seconds} s\n")
-    print("| what | requests/s | p50 ms | p99 ms | at half: requests/s | p50 ms | p99 ms | ratio | errors |")
-    print("| --- | ---: | ---: | ---: | ---: | ---: | ---: | --- | ---: |")
-    for row in rows:
-        face, _, kind = row.name.partition(" ")
-        base = {"cp": f"etcd {kind}", "ap": "empty route"}.get(face)
-        ratio = f"{rates[row.name] / rates[base]:.2f} x {base}" if base in rates else ""
-        cells = [f"{row.median(row.peak, v):.{d}f}" for v, d in (("rate", 0), ("p50", 1), ("p99", 1))]
-        cells += [f"{row.median(row.half, v):.{d}f}" for v, d in (("rate", 0), ("p50", 1), ("p99", 1))]
-        errors = sum(m.errors for m in row.peak + row.half)
-        print(f"| {row.name} | {' | '.join(cells)} | {ratio} | {errors} |")
-    for mode, app in apps.items():
-        sizes = ", ".join(f"{size:.0f}" for size in targets.pss_per_worker(app))
-        print(f"\nMemory of the {mode} workers afterwards (PSS): {sizes} MiB")
+def _arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--quick", action="store_true", help="one round with loads of half a second, as a smoke test")
+    parser.add_argument("--rounds", type=int, default=3, help="default: %(default)s")
+    parser.add_argument("--seconds", type=float, default=3, help="duration of each load (default: %(default)s)")
+    parser.add_argument("--workers", type=int, help="per app instance (default: as the role deploys it)")
+    parser.add_argument("--only", default=",".join(MODES), help="what to measure (default: %(default)s)")
+    parser.add_argument("--source", type=Path, metavar="CHECKOUT", help="also measure this checkout's code and roles")
+    given = parser.parse_args()
+    if given.quick:
+        given.rounds, given.seconds = 1, 0.5
+    given.only = given.only.split(",")
+    if unknown := [name for name in given.only if name not in MODES]:
+        parser.error(f"--only has no {unknown[0]!r}: choose from {', '.join(MODES)}")
+    if given.rounds < 1 or not 0.1 <= given.seconds <= 600 or (given.workers is not None and given.workers < 1):
+        parser.error("--rounds and --workers must be at least 1, and --seconds between 0.1 and 600")
+    if given.source:
+        given.source = given.source.resolve()
+        if not all((given.source / part).is_dir() for part in ("app/src/holdfast", "roles/edge")):
+            parser.error(f"{given.source} is not a checkout of Holdfast. Create one: git worktree add DIRECTORY COMMIT")
+    return given
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    try:
+        sys.exit(main())
+    except KeyboardInterrupt:
+        sys.exit(130)

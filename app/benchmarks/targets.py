@@ -1,144 +1,253 @@
-"""What is measured: the service on three real nodes, an empty Flask route on its server, etcd, webdis."""
+"""The systems under test, on 127.0.0.1: Holdfast as its roles deploy it, and etcd behind the same edge."""
 
 from __future__ import annotations
 
+import base64
 import hashlib
+import http.client
 import json
 import os
+import re
+import shutil
+import socket
+import ssl
 import subprocess
 import sys
-import urllib.request
-from collections.abc import Callable
+from collections.abc import Mapping
+from functools import partial
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "tests" / "integration"))
-from cluster import SRC, USUAL, App, Cluster, free_port, wait_for
-from load import Requests
+import yaml
+from load import BenchmarkError, Operation, request
+from processes import Processes
+from role_templates import render
 
+ROOT = Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / "app/tests/integration"), str(ROOT / "tests/support")]
+import pki  # noqa: E402
+from cluster import PASSWORD, SECRET_KEY, free_port  # noqa: E402
+from edge_config import on_loopback  # noqa: E402
+
+HAPROXY, REDIS, ETCD = (ROOT / ".venv/bin" / name for name in ("haproxy", "redis-server-8", "etcd"))
+KEYS = [f"bench-{number:04}" for number in range(1000)]
+VALUE = "v" * 100
 TOKEN = "benchmark-token-0001"  # noqa: S105
-VALUE = "v" * 64
-AUTHORIZED = {"Authorization": f"Bearer {TOKEN}"}
-READ = Requests("GET", "/read/KEY", None, AUTHORIZED)
-WRITE = Requests("POST", "/write/KEY", VALUE, AUTHORIZED)
-EMPTY = Requests("GET", "/empty", None, AUTHORIZED)
-ETCD_READ = Requests("POST", "/v3/kv/range", '{"key":"KEY64"}', {"Content-Type": "application/json"})
-ETCD_WRITE = Requests(
-    "POST", "/v3/kv/put", '{"key":"KEY64","value":"%s"}' % ("dnZ2" * 21), {"Content-Type": "application/json"}
-)
-WEBDIS_READ = Requests("GET", "/GET/KEY", None, {})
-WEBDIS_WRITE = Requests("GET", f"/SET/KEY/{VALUE}", None, {})
+#: The edge's ports inside its container.
+EDGE_PORTS = {"cp": 5001, "ap": 5002}
 
 
-class Targets:
-    """Starts what is asked for under ``root``, on 127.0.0.1; ``stop`` ends all of it by process id."""
+class System:
+    """One run of a system, with its files in ``directory`` and the roles of the checkout ``source``."""
 
-    def __init__(self, root: Path, workers: int) -> None:
-        self.root, self.workers = root, workers
-        self.cluster = Cluster(root)
-        token = {
-            "name": "bench",
-            "role": "write",
-            "sha256": hashlib.sha256(TOKEN.encode()).hexdigest(),
-            "rate_limit": "1000000000 per hour",  # counted like any other, and never reached
+    def __init__(self, directory: Path, source: Path) -> None:
+        self.directory, self.source = directory, source
+        self.processes = Processes(directory)
+        self.tls = directory / "tls"
+        self.tls.mkdir()
+        authority = pki.authority(self.tls, "ca")
+        self.cert, self.key = pki.certificate(self.tls, authority, "tls", "DNS:localhost,IP:127.0.0.1")
+        self.ca = Path(shutil.copy(f"{authority}.crt", self.tls / "ca.pem"))
+
+    def start(self) -> dict[str, Operation]:
+        """Start everything and wait until it is ready. Returns the operations by name, each write before its read."""
+        raise NotImplementedError
+
+    def verify(self, sent: Mapping[str, int]) -> None:
+        """Check the stopped system against the number of requests of each operation."""
+
+    def _edge_config(self) -> str:
+        given = {"edge_zone": "a", "__edge_certificate": {"stdout_lines": []}}
+        return render(self.source / "roles/edge", "haproxy.cfg.j2", **given)
+
+    def _start_edge(self, config: str, addresses: Mapping[str, str]) -> dict[str, int]:
+        """Returns the port of each mode. Servers are given by address, so HAProxy never queries its resolver."""
+        resolver = {"127.0.0.11:53": f"127.0.0.1:{free_port()}"}
+        config, ports = on_loopback(config, self.directory, {**addresses, **resolver}, free_port)
+        path = self.directory / "haproxy.cfg"
+        path.write_text(config)
+        self.processes.start("haproxy", "edge", [HAPROXY, "-db", "-f", path])
+        self.processes.wait_for("edge", partial(_listens, ports[EDGE_PORTS["cp"]]))
+        return {mode: ports[port] for mode, port in EDGE_PORTS.items()}
+
+
+class Holdfast(System):
+    """One zone's edge and app instances, and the region's three nodes with their replicators."""
+
+    def __init__(self, directory: Path, source: Path, workers: int | None) -> None:
+        super().__init__(directory, source)
+        self._workers = workers
+        self._instances: list[str] = []
+
+    def start(self) -> dict[str, Operation]:
+        nodes = {f"db_g{number}": free_port() for number in (1, 2, 3)}
+        self._start_nodes(nodes)
+        ports = self._start_edge(self._edge_config(), self._start_service(nodes))
+        headers = {"Authorization": f"Bearer {TOKEN}"}
+        writes = [request("POST", f"/write/{key}", headers, VALUE) for key in KEYS]
+        reads = [request("GET", f"/read/{key}", headers) for key in KEYS]
+        operations = {}
+        for mode, port in ports.items():
+            operations[f"{mode} write"] = Operation(port, writes)
+            operations[f"{mode} read"] = Operation(port, reads, VALUE.encode())
+        return operations
+
+    def verify(self, sent: Mapping[str, int]) -> None:
+        audited = 0
+        for name in self._instances:
+            with self.processes.log(name).open() as log:
+                entries = (json.loads(line) for line in log if '_COMMIT"' in line)
+                audited += sum(entry["stream"] == "audit" and entry["operation"] == "write" for entry in entries)
+        writes = sum(count for name, count in sent.items() if name.endswith("write"))
+        if audited != writes:
+            raise BenchmarkError(f"{writes} writes were acknowledged, but the audit log has {audited}")
+
+    def _start_nodes(self, nodes: Mapping[str, int]) -> None:
+        role = self.source / "roles/redis_node"
+        passwords = {f"redis_node_{user}_password": PASSWORD for user in ("operator", "replica", "service")}
+        (self.directory / "users.acl").write_text(render(role, "users.acl.j2", **passwords))
+        primary = {"item": {"name": "node"}, "__redis_node_roles": {"node": "primary"}}
+        (self.directory / "replication.conf").write_text(render(role, "replication.conf.j2", **primary, **passwords))
+        shipped = render(role, "redis.conf.j2").replace("/etc/redis", str(self.directory))
+        for name, port in nodes.items():
+            data = self.directory / name
+            data.mkdir()
+            config = shipped
+            for setting, value in {"tls-port": port, "bind": "127.0.0.1", "dir": data}.items():
+                config = re.sub(rf"(?m)^{setting} .*", f"{setting} {value}", config)
+            (data / "redis.conf").write_text(config)
+            self.processes.start("redis", name, [REDIS, data / "redis.conf"])
+        for name, port in nodes.items():
+            self.processes.wait_for(name, partial(_listens, port))
+
+    def _start_service(self, nodes: Mapping[str, int]) -> dict[str, str]:
+        """Start the containers of the role's Compose file as processes. Returns the instances' addresses."""
+        services = self._services(nodes)
+        shutil.copytree(self.source / "app/src", self.directory / "src")  # Python writes its bytecode beside it
+        holdfast = [sys.executable, "-m", "holdfast"]
+        env = self._environment(services["app_cp_1"])
+        done = subprocess.run([*holdfast, "bootstrap"], env=env, capture_output=True, text=True)  # noqa: S603
+        if done.returncode != 0:
+            raise BenchmarkError(f"holdfast bootstrap failed:\n{done.stdout}{done.stderr}")
+        ports = {name: free_port() for name in services}
+        for name, service in services.items():
+            env = self._environment(service) | {"LISTEN": f"127.0.0.1:{ports[name]}"}
+            self.processes.start(service["command"][0], name, [*holdfast, *service["command"]], env)
+        self._instances = [name for name, service in services.items() if service["command"] == ["serve"]]
+        for name, port in ports.items():
+            path = "/health" if name in self._instances else "/health/live"
+            self.processes.wait_for(name, partial(_json, port, "GET", path))
+        return {f"{name}:8000": f"127.0.0.1:{ports[name]}" for name in self._instances}
+
+    def _services(self, nodes: Mapping[str, int]) -> dict[str, Any]:
+        # The limit is counted like any other, and never reached.
+        token = {"name": "bench", "role": "write", "rate_limit": "1000000000 per hour;100000000 per minute"}
+        tokens = [token | {"sha256": hashlib.sha256(TOKEN.encode()).hexdigest()}]
+        secrets = {"secret_key": SECRET_KEY, "redis_password": PASSWORD, "api_tokens": json.dumps(tokens)}
+        (self.directory / "secrets").mkdir()
+        for name, content in secrets.items():
+            (self.directory / "secrets" / name).write_text(content)
+        compose = render(
+            self.source / "roles/app",
+            "app.yaml.j2",
+            app_image="holdfast:benchmark",
+            app_region="bench",
+            app_zone="a",
+            app_nodes=[{"name": name, "address": "127.0.0.1", "port": port} for name, port in nodes.items()],
+            app_local_nodes=list(nodes),  # for a replicator per node; the instances use the first node
+            app_secret_key=SECRET_KEY,
+            app_redis_password=PASSWORD,
+            app_api_tokens=tokens,
+            app_drain_seconds=0,  # only delays the shutdown
+        )
+        return dict(yaml.safe_load(compose)["services"])
+
+    def _environment(self, service: Mapping[str, Any]) -> dict[str, str]:
+        settings = service["environment"].items()
+        env = {name: str(value).replace("/etc/holdfast/tls", str(self.tls)) for name, value in settings}
+        if self._workers:
+            env["WORKERS"] = str(self._workers)
+        return env | {
+            "PATH": os.environ["PATH"],
+            "PYTHONPATH": str(self.directory / "src"),
+            "PYTHONUNBUFFERED": "1",  # as in the image
+            "SECRETS_DIR": str(self.directory / "secrets"),
         }
-        (self.cluster.secrets / "api_tokens").write_text(json.dumps([token]))
-        self._processes: list[subprocess.Popen[bytes]] = []
-
-    def nodes(self) -> None:
-        self.cluster.start()
-
-    def service(self, mode: str) -> App:
-        return self.cluster.run("serve", mode, launch=USUAL, WORKERS=str(self.workers))
-
-    def empty_route(self) -> str:
-        port = free_port()
-        env = self.cluster.env("cp", WORKERS=str(self.workers), LISTEN=f"127.0.0.1:{port}")
-        self._start([sys.executable, str(Path(__file__).with_name("empty_route.py"))], "empty", env=env)
-        return self._answering(f"http://127.0.0.1:{port}", lambda url: _get(url + "/empty") == b"")
-
-    def etcd(self) -> str:
-        """Three members; the URL of the leader."""
-        ports = [(free_port(), free_port()) for _ in range(3)]
-        members = ",".join(f"e{i}=http://127.0.0.1:{peer}" for i, (_client, peer) in enumerate(ports))
-        for i, (client, peer) in enumerate(ports):
-            here, there = f"http://127.0.0.1:{client}", f"http://127.0.0.1:{peer}"
-            command = ["etcd", "--name", f"e{i}", "--data-dir", str(self.root / f"etcd{i}"), "--log-level", "error"]
-            command += ["--listen-client-urls", here, "--advertise-client-urls", here, "--listen-peer-urls", there]
-            command += ["--initial-advertise-peer-urls", there, "--initial-cluster", members]
-            self._start([*command, "--initial-cluster-state", "new"], f"etcd{i}")
-        urls = [f"http://127.0.0.1:{client}" for client, _peer in ports]
-        for url in urls:
-            self._answering(url, lambda u: _status(u)["leader"] != "0")
-        return next(u for u in urls if _status(u)["leader"] == _status(u)["header"]["member_id"])
-
-    def webdis(self) -> str:
-        """webdis on one Redis with appendfsync always (without ACL: webdis has no users)."""
-        data = self.root / "webdis"
-        data.mkdir()
-        redis_port, port = free_port(), free_port()
-        command = ["redis-server", "--port", str(redis_port), "--bind", "127.0.0.1", "--dir", str(data)]
-        command += ["--appendonly", "yes", "--appendfsync", "always", "--save", ""]
-        self._start(command, "webdis-redis")
-        config = {
-            "redis_host": "127.0.0.1",
-            "redis_port": redis_port,
-            "http_host": "127.0.0.1",
-            "http_port": port,
-            "threads": self.workers,
-            "daemonize": False,
-            "verbosity": 0,
-            "logfile": "/dev/null",
-        }
-        (data / "webdis.json").write_text(json.dumps(config))
-        self._start(["webdis", str(data / "webdis.json")], "webdis-http")
-        return self._answering(f"http://127.0.0.1:{port}", lambda url: _get(url + "/PING"))
-
-    def stop(self) -> None:
-        self.cluster.stop()
-        for process in self._processes:
-            process.terminate()
-        for process in self._processes:
-            try:
-                process.wait(timeout=15)
-            except subprocess.TimeoutExpired:
-                process.kill()
-                process.wait()
-
-    def _start(self, command: list[str], name: str, env: dict[str, str] | None = None) -> None:
-        log = (self.root / f"{name}.log").open("ab")
-        env = env or {**os.environ, "PYTHONPATH": str(SRC)}
-        self._processes.append(subprocess.Popen(command, stdout=log, stderr=log, env=env))  # noqa: S603
-
-    def _answering(self, url: str, check: Callable[[str], Any]) -> str:
-        def answers() -> bool:
-            try:
-                return bool(check(url))
-            except OSError:
-                return False
-
-        wait_for(f"{url} answers", answers, 30)
-        return url
 
 
-def _get(url: str, body: bytes | None = None) -> bytes:
-    asked = urllib.request.Request(url, data=body)  # noqa: S310  http on this machine
-    with urllib.request.urlopen(asked, timeout=5) as answer:  # noqa: S310
-        return bytes(answer.read())
+class Etcd(System):
+    """Three members with mutual TLS for clients and peers, behind the edge's CP frontend."""
+
+    def start(self) -> dict[str, Operation]:
+        members = {f"etcd{number}": (free_port(), free_port(), free_port()) for number in (1, 2, 3)}
+        peers = ",".join(f"{name}=https://127.0.0.1:{peer}" for name, (_, _, peer) in members.items())
+        for name, ports in members.items():
+            gateway, grpc, peer = (f"https://127.0.0.1:{port}" for port in ports)
+            command = [str(ETCD), f"--name={name}", f"--data-dir={self.directory / name}", f"--initial-cluster={peers}"]
+            command += [f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}"]
+            # With a port of its own, gRPC is served by grpc-go instead of the slower net/http.
+            command += [f"--listen-client-http-urls={gateway}", f"--listen-client-urls={grpc}"]
+            command += [f"--advertise-client-urls={grpc}"]
+            for side in ("--", "--peer-"):
+                command += [f"{side}cert-file={self.cert}", f"{side}key-file={self.key}"]
+                command += [f"{side}trusted-ca-file={self.ca}", f"{side}client-cert-auth"]
+            self.processes.start("etcd", name, command)
+        gateways = [gateway for gateway, _, _ in members.values()]
+        leader = self.processes.wait_for("etcd1", partial(self._leader, gateways))
+        port = self._start_edge(self._routed_to(leader), {})["cp"]
+
+        headers, value = {"Content-Type": "application/json"}, _base64(VALUE)
+        bodies = {key: {"key": _base64(key)} for key in KEYS}
+        writes = [request("POST", f"/write/{k}", headers, json.dumps(b | {"value": value})) for k, b in bodies.items()]
+        reads = [request("POST", f"/read/{key}", headers, json.dumps(body)) for key, body in bodies.items()]
+        return {"etcd write": Operation(port, writes), "etcd read": Operation(port, reads, value.encode())}
+
+    def _leader(self, ports: list[int]) -> int | None:
+        """The leader's port, once all members know a leader."""
+        context = ssl.create_default_context(cafile=self.ca)
+        context.load_cert_chain(self.cert, self.key)
+        statuses = {port: _json(port, "POST", "/v3/maintenance/status", context) for port in ports}
+        if not all(status and "leader" in status for status in statuses.values()):
+            return None
+        return next((port for port, s in statuses.items() if s["leader"] == s["header"]["member_id"]), None)
+
+    def _routed_to(self, leader: int) -> str:
+        """The shipped configuration without Holdfast's instances, and with a first routing rule that selects etcd.
+
+        Requests go to the leader, which saves etcd a hop. Its connections are always reused, even if the edge closes
+        those to Holdfast, as each would cost a TLS handshake.
+        """
+        config = re.sub(r"(?m)^ +server \S+ app_\w+:8000 .*\n", "", self._edge_config())
+        config = config.replace("option http-server-close", "option http-keep-alive")
+        config = re.sub(r"(?ms)^(frontend cp\n.*?)^( +(?:use|default)_backend )", r"\1    use_backend etcd\n\2", config)
+        return f"""{config}
+backend etcd
+    http-reuse always
+    http-request set-path /v3/kv/put if {{ path_beg /write/ }}
+    http-request set-path /v3/kv/range if {{ path_beg /read/ }}
+    option httpchk GET /health
+    server leader 127.0.0.1:{leader} check ssl verify required ca-file {self.ca} crt {self.cert}
+"""
 
 
-def _status(url: str) -> Any:
-    return {"leader": "0", **json.loads(_get(url + "/v3/maintenance/status", b"{}"))}
+def _base64(text: str) -> str:
+    return base64.b64encode(text.encode()).decode()
 
 
-def pss_per_worker(app: App) -> list[float]:
-    """Proportional set size of each worker in MiB."""
-    children = Path(f"/proc/{app.process.pid}/task/{app.process.pid}/children").read_text().split()
-    return [_pss(pid) for pid in children]
+def _listens(port: int) -> bool:
+    with socket.socket() as client:
+        return client.connect_ex(("127.0.0.1", port)) == 0
 
 
-def _pss(pid: str) -> float:
-    for line in Path(f"/proc/{pid}/smaps_rollup").read_text().splitlines():
-        if line.startswith("Pss:"):
-            return int(line.split()[1]) / 1024
-    raise RuntimeError(f"no Pss of process {pid}")
+def _json(port: int, method: str, path: str, tls: ssl.SSLContext | None = None) -> Any:
+    """The body of a 200 response, else None."""
+    connect = partial(http.client.HTTPSConnection, context=tls) if tls else http.client.HTTPConnection
+    connection = connect("127.0.0.1", port, timeout=5)
+    try:
+        connection.request(method, path, b"{}" if method == "POST" else None)
+        response = connection.getresponse()
+        return json.load(response) if response.status == 200 else None
+    except OSError:
+        return None
+    finally:
+        connection.close()

@@ -24,7 +24,7 @@ def prepare(report: Report) -> str:
     (paths.VENV / "bin").mkdir(parents=True, exist_ok=True)
     environment = ThreadPoolExecutor(1).submit(machine.python_environment, report)
     server = paths.VENV / "bin" / "redis-server"
-    packages = [] if shutil.which("wrk") else ["wrk"]  # loads app/benchmarks
+    packages = []
     if not any(shutil.which(name) for name in ("chromium-headless-shell", "chromium")):  # opens the reports of drills
         packages += ["chromium-headless-shell", "fonts-dejavu-core"]
     # Debian's redis-server package would also start a service; the same program is in redis-tools.
@@ -55,25 +55,33 @@ def prepare(report: Report) -> str:
     return environment.result()
 
 
+def prepare_benchmark(report: Report) -> None:
+    """Put Debian 13's HAProxy, Redis and etcd into .venv/bin. Redis is `redis-server-8`: other tests use this machine's version."""
+    _edge(report)
+    libraries = ("libatomic1", "libcap2", "liblzf1", "libsystemd0")
+    _with_libraries(report, "redis-server-8", "redis-tools", "usr/bin/redis-check-rdb", libraries)
+    etcd = paths.VENV / "bin" / "etcd"
+    if not etcd.exists():
+        etcd.symlink_to(machine.unpacked(report, "etcd-server", "trixie") / "usr/bin/etcd")
+
+
 def _edge(report: Report) -> None:
-    """The edges' HAProxy, which is Debian 13's. On an older Debian it needs the C library and all else that it was built with."""
-    program = paths.VENV / "bin" / "haproxy"
+    """The edges' HAProxy, which is Debian 13's."""
+    libraries = ("libcrypt1", "liblua5.4-0", "libopentracing-c-wrapper0t64", "libopentracing1", "libpcre2-8-0")
+    _with_libraries(report, "haproxy", "haproxy", "usr/sbin/haproxy", libraries)
+
+
+def _with_libraries(report: Report, name: str, package: str, path: str, libraries: tuple[str, ...]) -> None:
+    """Write .venv/bin/`name`, which runs a program of Debian 13 with that release's libraries: this machine's may be older."""
+    program = paths.VENV / "bin" / name
     if program.exists():
         return
-    libraries: tuple[str, ...] = (
-        "libc6",
-        "libcrypt1",
-        "libgcc-s1",
-        "libjemalloc2",
-        "liblua5.4-0",
-        "libopentracing-c-wrapper0t64",
-        "libopentracing1",
-    )
-    libraries += ("libpcre2-8-0", "libssl3t64", "libstdc++6", "libzstd1", "zlib1g")
-    files = machine.unpacked(report, "haproxy", "trixie", libraries)
+    common = ("libc6", "libgcc-s1", "libjemalloc2", "libssl3t64", "libstdc++6", "libzstd1", "zlib1g")
+    files = machine.unpacked(report, package, "trixie", common + libraries)
     [loader] = (files / "usr").glob("lib*/ld-linux-*.so.*")
     [found] = (files / "usr/lib").glob("*/libc.so.6")
-    program.write_text(f'#!/bin/sh\nexec {loader} --library-path {found.parent} {files}/usr/sbin/haproxy "$@"\n')
+    # Redis decides by its own name whether it is the server or a checker.
+    program.write_text(f'#!/bin/sh\nexec {loader} --library-path {found.parent} --argv0 {program} {files}/{path} "$@"\n')
     program.chmod(0o755)
 
 

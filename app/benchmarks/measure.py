@@ -1,0 +1,81 @@
+"""One round of the benchmark: start a system, measure it idle and under each load, stop it."""
+
+from __future__ import annotations
+
+import time
+from collections import Counter
+from collections.abc import Collection, Iterator
+from contextlib import closing, contextmanager
+from dataclasses import dataclass, field
+
+from load import BenchmarkError, Client, Operation, Result
+from targets import System
+
+LOW_RATE = 200
+#: A pause after each load, so that the replication and log writes it caused are not charged to the next one.
+SETTLE_SEC = 0.3
+
+
+@dataclass(frozen=True)
+class Load:
+    """``cpu_ms``: CPU time per request above idle, by component. ``client_cpu_ms``: that of the load generator."""
+
+    result: Result
+    cpu_ms: dict[str, float]
+    client_cpu_ms: float
+
+
+@dataclass
+class Round:
+    """``idle_cores`` and ``memory_mib`` are by component; the loads are by operation."""
+
+    idle_cores: dict[str, float] = field(default_factory=dict)
+    memory_mib: dict[str, float] = field(default_factory=dict)
+    low: dict[str, Load] = field(default_factory=dict)
+    peak: dict[str, Load] = field(default_factory=dict)
+    half: dict[str, Load] = field(default_factory=dict)
+
+
+def measure(system: System, only: Collection[str], seconds: float) -> Round:
+    """Measure the operations of the modes in ``only``. Each load lasts ``seconds``, and idle twice as long."""
+    measured, sent = Round(), Counter[str]()
+
+    def load(name: str, client: Client, rate: float | None) -> Load:
+        before, client_before, start = system.processes.cpu_seconds(), time.process_time(), time.monotonic()
+        result = client.run(seconds=seconds, rate=rate)
+        client_cpu = time.process_time() - client_before
+        time.sleep(SETTLE_SEC)
+        after, elapsed, count = system.processes.cpu_seconds(), time.monotonic() - start, len(result.latencies)
+        sent[name] += count
+        above_idle = {part: after[part] - before[part] - measured.idle_cores[part] * elapsed for part in after}
+        return Load(result, {part: cpu / count * 1000 for part, cpu in above_idle.items()}, client_cpu / count * 1000)
+
+    try:
+        operations = {name: operation for name, operation in system.start().items() if name.split()[0] in only}
+        for name, operation in operations.items():  # warms up, and writes every key before it is read
+            with _client(system, name, operation) as client:
+                sent[name] += len(client.run(count=len(operation.requests)).latencies)
+        time.sleep(SETTLE_SEC)
+        before, start = system.processes.cpu_seconds(), time.monotonic()
+        time.sleep(2 * seconds)
+        after, elapsed = system.processes.cpu_seconds(), time.monotonic() - start
+        measured.idle_cores = {part: (after[part] - before[part]) / elapsed for part in after}
+        for name, operation in operations.items():
+            with _client(system, name, operation) as client:
+                measured.low[name] = load(name, client, LOW_RATE)
+                measured.peak[name] = load(name, client, None)
+                measured.half[name] = load(name, client, measured.peak[name].result.rate / 2)
+        measured.memory_mib = system.processes.memory_mib()
+    finally:
+        system.processes.stop()
+    system.verify(sent)
+    return measured
+
+
+@contextmanager
+def _client(system: System, name: str, operation: Operation) -> Iterator[Client]:
+    try:
+        with closing(Client(operation, system.ca)) as client:
+            yield client
+    except (BenchmarkError, OSError) as error:
+        raise BenchmarkError(f"{name}: {error}") from error

@@ -1,0 +1,59 @@
+"""Prints the benchmark's rounds as Markdown tables. Every figure is a median over the rounds."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from statistics import median
+
+from measure import LOW_RATE, Load, Round
+
+#: The names of the systems. SOURCE is the checkout given with --source.
+HOLDFAST, SOURCE, ETCD = "holdfast", "source", "etcd"
+
+
+def report(systems: Mapping[str, Sequence[Round]]) -> None:
+    peaks = {
+        (system, name): [one.peak[name].result.rate for one in rounds]
+        for system, rounds in systems.items()
+        for name in rounds[0].peak
+    }
+    headline, cpu = [], []
+    for (system, name), rates in peaks.items():
+        rounds = systems[system]
+        label = f"{name} (source)" if system == SOURCE else name
+        low, peak, half = ([getattr(one, load)[name] for one in rounds] for load in ("low", "peak", "half"))
+        baselines = {ETCD: peaks.get((ETCD, f"etcd {name.split()[1]}")), SOURCE: peaks.get((SOURCE, name))}
+        ratios = [
+            f"{median(rates) / median(baseline):.2f} x {other}"
+            for other, baseline in baselines.items()
+            if baseline and other != system
+        ]
+        row = [label, f"{median(rates):.0f}", f"{min(rates):.0f} to {max(rates):.0f}", ", ".join(ratios)]
+        row += [f"{median(load.result.percentile_ms(percent) for load in half):.1f}" for percent in (50, 99)]
+        headline.append([*row, f"{median(sum(load.cpu_ms.values()) for load in low):.2f}"])
+        client = f"{median(load.client_cpu_ms for load in peak):.3f}"
+        cpu.append([label, _cpu(low), _cpu(peak), client])
+    at_low = f"CPU ms per request at {LOW_RATE}/s"
+    _table(["operation", "peak requests/s", "range", "ratio", "p50 ms at half", "p99 ms at half", at_low], headline)
+    idle = [
+        [system, _parts([one.idle_cores for one in rounds], 3), _parts([one.memory_mib for one in rounds], 0)]
+        for system, rounds in systems.items()
+    ]
+    _table(["system", "idle CPU in cores", "memory after the loads, PSS in MiB"], idle)
+    _table(["operation", at_low, "CPU ms per request at peak", "load generator at peak"], cpu)
+
+
+def _cpu(loads: Sequence[Load]) -> str:
+    return _parts([load.cpu_ms for load in loads], 2)
+
+
+def _parts(rounds: Sequence[Mapping[str, float]], digits: int) -> str:
+    """The total, then each component: "0.30 (redis 0.10, serve 0.20)"."""
+    parts = ", ".join(f"{part} {median(one[part] for one in rounds):z.{digits}f}" for part in rounds[0])
+    return f"{median(sum(one.values()) for one in rounds):.{digits}f} ({parts})"
+
+
+def _table(head: Sequence[str], rows: Iterable[Sequence[str]]) -> None:
+    print()
+    for row in (head, ["---"] * len(head), *rows):
+        print(f"| {' | '.join(row)} |")

@@ -1,0 +1,25 @@
+"""Renders a role's template as Ansible does, with the role's defaults."""
+
+from __future__ import annotations
+
+import sys
+from pathlib import Path
+from typing import Any
+
+from ansible.parsing.dataloader import DataLoader
+from ansible.plugins.loader import filter_loader, init_plugin_loader
+from ansible.template import Templar, trust_as_template
+
+sys.dont_write_bytecode = True  # a role's filters may be in another checkout
+init_plugin_loader()
+
+
+def render(role: Path, template: str, **given: Any) -> str:
+    """``given``: the variables that an inventory or an earlier task would set."""
+    loader = DataLoader()
+    filter_loader.add_directory(str(role / "filter_plugins"))
+    variables = {"ansible_managed": "Rendered for the benchmark"}
+    for name in ("defaults/main.yml", "vars/main.yml"):
+        variables |= loader.load_from_file(str(role / name), trusted_as_template=True)
+    text = trust_as_template((role / "templates" / template).read_text())
+    return str(Templar(loader, variables | given).template(text, escape_backslashes=False))

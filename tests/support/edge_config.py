@@ -1,0 +1,23 @@
+"""Adapts the edge's rendered haproxy.cfg to run on loopback, outside its container."""
+
+import re
+from collections.abc import Callable, Mapping
+from pathlib import Path
+
+#: An address of the container itself: `:5001`, `*:5001`, `0.0.0.0:5001` or `127.0.0.1:8404`.
+LOCAL = r"(?:\*|0\.0\.0\.0|127\.0\.0\.1)?:(\d+)\b"
+
+
+def on_loopback(config: str, directory: Path, addresses: Mapping[str, str], free_port: Callable[[], int]) -> tuple[str, dict[int, int]]:
+    """Replace addresses, ports and paths, and nothing else. Returns the configuration and {container's port: port on 127.0.0.1}.
+
+    `addresses` maps the `host:port` of every other container to its replacement. `directory` stands for /etc/haproxy and /run/haproxy.
+    """
+    ports = {int(port): free_port() for port in re.findall(rf"(?m)^\s*bind {LOCAL}", config)}
+    config = re.sub(rf"(?<=\s){LOCAL}", lambda found: f"127.0.0.1:{ports[int(found[1])]}" if int(found[1]) in ports else found[0], config)
+    for address, replacement in addresses.items():
+        assert f" {address}" in config, f"haproxy.cfg does not use {address}"
+        config = config.replace(f" {address}", f" {replacement}")
+    # Abstract sockets are shared by the whole network namespace.
+    config = config.replace("abns@", f"abns@{min(ports.values())}-")
+    return re.sub(r"/(etc|run)/haproxy\b", str(directory), config), ports
