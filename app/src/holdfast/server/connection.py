@@ -2,10 +2,15 @@
 
 from __future__ import annotations
 
+import contextlib
 import logging
+import os
 import socket
 import time
+from posix import close  # gevent replaces os.close with a slower one
 from typing import Any
+
+from gevent import socket as green
 
 from ..telemetry import logs
 
@@ -20,13 +25,32 @@ class Connection:
 
     ``until``: when the worker's sweep cuts it off. ``idle``: it is between two requests. ``waiting``: the server is
     waiting for this client, which last made progress at ``progressed``.
+
+    It owns a non-blocking ``descriptor``. Most requests have arrived when they are accepted, and their response fits
+    the kernel's buffer, so the costly gevent socket is created only when one is needed.
     """
 
-    __slots__ = ("_received", "idle", "progressed", "socket", "until", "waiting")
+    __slots__ = ("_descriptor", "_received", "_socket", "idle", "progressed", "until", "waiting")
 
-    def __init__(self, client: Any, seconds: float) -> None:
-        self.socket, self.idle, self.waiting, self._received = client, True, False, 0
+    def __init__(self, descriptor: int, seconds: float) -> None:
+        self._descriptor, self.idle, self.waiting, self._received = descriptor, True, False, 0
+        self._socket: Any = None
         self.allow(seconds)
+
+    @property
+    def socket(self) -> Any:
+        if self._socket is None:
+            if self._descriptor < 0:
+                raise ConnectionAbortedError("the connection is closed")
+            self._socket = green.socket(fileno=self._descriptor)
+        return self._socket
+
+    def close(self) -> None:
+        descriptor, self._descriptor = self._descriptor, -1  # the kernel reuses the number
+        if self._socket is not None:
+            self._socket.close()
+        elif descriptor >= 0:
+            close(descriptor)
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self.socket, name)
@@ -39,7 +63,9 @@ class Connection:
     def recv(self, size: int) -> bytes:
         self.waiting = True
         try:
-            data: bytes = self.socket.recv(size)
+            data: bytes = os.read(self._descriptor, size) if self._socket is None else self._socket.recv(size)
+        except BlockingIOError:
+            data = self.socket.recv(size)
         finally:
             self.waiting = False
         self._received += len(data)
@@ -51,7 +77,10 @@ class Connection:
         self.waiting, self.progressed = True, time.monotonic()
         try:
             if len(data) <= PROGRESS_BYTES:
-                self.socket.sendall(data)
+                with contextlib.suppress(BlockingIOError):
+                    data = data[os.write(self._descriptor, data) :]
+                if data:
+                    self.socket.sendall(data)
                 return
             for start in range(0, len(data), PROGRESS_BYTES):
                 self.socket.sendall(memoryview(data)[start : start + PROGRESS_BYTES])

@@ -31,9 +31,6 @@ from typing import Any
 
 import gevent
 from gevent import monkey
-from gevent import socket as green
-from gevent.pool import Pool
-from gevent.server import StreamServer
 from gunicorn import util
 from gunicorn.app.base import BaseApplication
 from gunicorn.http import RequestParser
@@ -45,6 +42,7 @@ from ..settings import Settings
 from ..telemetry import logs
 from ..telemetry.output import Output
 from . import fast_path, shared_state
+from .acceptor import Acceptor
 from .budget import SMALL_BYTES, Budget
 from .connection import Connection
 from .master import Master, heed_signals
@@ -80,7 +78,8 @@ class Worker(GeventWorker):  # type: ignore[misc]
         """Runs in the new worker before the application is imported."""
         monkey.patch_all()
         inherited: list[Any] = self.sockets
-        self.sockets = [green.socket(s.FAMILY, socket.SOCK_STREAM, fileno=s.sock.detach()) for s in inherited]
+        plain = monkey.get_original("socket", "socket")  # only ``Acceptor`` uses them, and it never waits on them
+        self.sockets = [plain(s.FAMILY, socket.SOCK_STREAM, fileno=s.sock.detach()) for s in inherited]
 
     def run(self) -> None:
         self._connections: set[Connection] = set()
@@ -90,13 +89,9 @@ class Worker(GeventWorker):  # type: ignore[misc]
         gc.set_threshold(GARBAGE)
         servers = []
         for listener in self.sockets:
-            listener.setblocking(True)
             listener.setsockopt(socket.IPPROTO_TCP, socket.TCP_NOTSENT_LOWAT, UNSENT_BYTES)  # connections inherit it
-            server = StreamServer(listener, handle=partial(self.handle, listener), spawn=Pool(CONNECTIONS))
-            if self.cfg.workers > 1:
-                server.max_accept = 1  # so that one worker does not take all that wait
-            server.start()
-            servers.append(server)
+            batch = 100 if self.cfg.workers == 1 else 1  # so that one worker does not take all that wait
+            servers.append(Acceptor(listener, partial(self._serve, listener.getsockname()), CONNECTIONS, batch))
         while self.alive:
             self.notify()
             gevent.sleep(SWEEP_SEC if not self._draining else 0.05)
@@ -130,23 +125,23 @@ class Worker(GeventWorker):  # type: ignore[misc]
         finally:
             self._shedding = False
 
-    def handle(self, listener: Any, client: Any, addr: Any) -> None:
-        connection = Connection(client, REQUEST_SEC)
+    def _serve(self, name: Any, descriptor: int, addr: Any) -> None:
+        connection = Connection(descriptor, REQUEST_SEC)
         self._connections.add(connection)
         if len(self._connections) >= CONNECTIONS and not self._shedding:
             self._shedding = True
             gevent.spawn(self._shed)
         try:
-            client.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            self._converse(listener.getsockname(), connection, addr)
+            os.set_blocking(descriptor, False)
+            self._converse(name, connection, addr)
         except OSError as problem:
             logs.event(logs.LOG, logging.DEBUG, "CLIENT_GONE", problem=type(problem).__name__)
         except Exception as problem:
-            self.handle_error(None, client, addr, problem)
+            self.handle_error(None, connection, addr, problem)
         finally:
             self.app.transfers.release(connection)
             self._connections.discard(connection)
-            util.close(client)
+            util.close(connection)
 
     def _converse(self, name: Any, connection: Connection, addr: Any) -> None:
         """Requests one after the other, each on the fast path or the full one."""

@@ -1,0 +1,80 @@
+"""Accepts connections and runs each on a reusable greenlet.
+
+The edge opens a connection for every request. gevent's StreamServer creates a socket object, a greenlet with a new
+stack and a pool entry for each, which took a fifth of a worker's CPU.
+"""
+
+from __future__ import annotations
+
+import logging
+import socket
+from collections.abc import Callable
+from typing import Any
+
+import gevent
+from gevent.hub import RawGreenlet
+
+from ..telemetry import logs
+
+#: Idle greenlets that are kept for reuse.
+SPARE = 64
+#: Seconds to wait after accept() has failed, for example for lack of file descriptors.
+RETRY_SEC = 0.1
+_READABLE = 1
+
+
+class Acceptor:
+    """Calls ``handle(descriptor, address)`` for at most ``limit`` connections at once; the rest wait in the backlog.
+
+    ``handle`` must close the descriptor. At most ``batch`` connections are accepted per turn of the event loop.
+    """
+
+    def __init__(self, listener: Any, handle: Callable[[int, Any], None], limit: int, batch: int) -> None:
+        self._listener, self._handle, self._limit, self._batch = listener, handle, limit, batch
+        self._hub = gevent.get_hub()
+        self._open, self._closed = 0, False
+        self._spare: list[Any] = []
+        listener.setblocking(False)
+        listener.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)  # connections inherit it
+        self._readable = self._hub.loop.io(listener.fileno(), _READABLE)
+        self._resume()
+
+    def close(self) -> None:
+        """Stop accepting. Open connections continue."""
+        self._closed = True
+        self._readable.stop()
+        self._listener.close()
+
+    def _resume(self) -> None:
+        if not self._closed and not self._readable.active:
+            self._readable.start(self._accept)
+
+    def _accept(self) -> None:
+        """Runs in the hub. Each connection runs until it first waits."""
+        for _ in range(self._batch):
+            if self._open >= self._limit:
+                self._readable.stop()
+                return
+            try:
+                descriptor, address = self._listener._accept()
+            except (BlockingIOError, ConnectionAbortedError):
+                return
+            except OSError as problem:
+                self._readable.stop()
+                gevent.spawn(logs.event, logs.LOG, logging.ERROR, "ACCEPT_FAILED", problem=str(problem))
+                gevent.spawn_later(RETRY_SEC, self._resume)
+                return
+            self._open += 1
+            (self._spare.pop() if self._spare else RawGreenlet(self._serve, self._hub)).switch(descriptor, address)
+
+    def _serve(self, descriptor: int, address: Any) -> None:
+        while True:
+            try:
+                self._handle(descriptor, address)
+            finally:
+                self._open -= 1
+                self._resume()
+            if len(self._spare) >= SPARE:
+                return
+            self._spare.append(gevent.getcurrent())
+            descriptor, address = self._hub.switch()
