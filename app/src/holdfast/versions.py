@@ -97,6 +97,13 @@ class WriterIds:
             return f"{self._process}{next(self._count):012x}"
 
 
+def hlc_of(version: str) -> str:
+    """The HLC of an AP version. Raises ValueError unless ``version`` is one."""
+    if not _VERSION.fullmatch(version):
+        raise ValueError(f"not a version: {version!r}")
+    return version[9:25]
+
+
 @dataclass(frozen=True, slots=True)
 class Version:
     """One version of an AP value; ``milliseconds`` since the Unix epoch on the origin's hybrid clock."""

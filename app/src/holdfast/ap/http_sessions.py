@@ -6,9 +6,9 @@ gets the cookie with a write; reads that show it are honoured as far as its reco
 
 from __future__ import annotations
 
-import threading
 import time
 
+from ..locks import BriefLock
 from ..nodes.command import Admit
 from ..telemetry.audit import derive_key
 from .service import ApRead, ApService, ApWritten
@@ -30,7 +30,7 @@ class HttpSessions:
         self._token_keys = tuple(derive_key(k, "holdfast session token 1") for k in secret_keys)
         self._cookie_keys = tuple(derive_key(k, "holdfast session cookie 1") for k in secret_keys)
         self._allowance, self._counted = float(NEW_AT_ONCE), time.monotonic()
-        self._lock = threading.Lock()
+        self._lock = BriefLock()
 
     def write(self, key: str, value: str | None, token: str | None, cookies: str | None) -> tuple[ApWritten, Headers]:
         """Write, or (None) delete. ``token``, ``cookies``: the headers, None if there was none. Raises as AP does."""

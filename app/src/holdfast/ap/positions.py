@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from enum import Enum
+from functools import lru_cache
 
 from .sessions import Session
 
@@ -26,6 +27,7 @@ class Position:
         return f"{self.incarnation} {self.sequence} {'-' if self.caught_up_ms is None else self.caught_up_ms}"
 
     @staticmethod
+    @lru_cache(maxsize=64)  # every read parses the positions, which change less often
     def parse(text: str) -> Position | None:
         parts = text.split(" ")
         if len(parts) != 3 or not parts[1].isdigit():

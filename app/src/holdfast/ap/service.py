@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import threading
 import time
 from collections.abc import Callable, Collection
 from dataclasses import dataclass, replace
@@ -10,11 +9,12 @@ from functools import partial
 from typing import Any
 
 from ..errors import STORE_FULL, STORE_FULL_MESSAGE, WITHHELD, Fenced, NoRoom, NotFound, OutcomeUnknown, Unavailable
+from ..locks import BriefLock
 from ..nodes import scripts
 from ..nodes.command import FULL, Admit, Answer, Failed
 from ..nodes.guard import Guard
 from ..nodes.pool import Nodes, Refused, Result
-from ..versions import TOMBSTONE, VALUE, ZERO, Version
+from ..versions import TOMBSTONE, VALUE, ZERO, hlc_of
 from .positions import Position, parse_peers, staleness, unmet, worst
 from .session_records import Records, Shown
 from .sessions import Session, home_of
@@ -27,7 +27,7 @@ _NOT_ADMITTED = Failed("no_room", True)
 Arguments = list[Any] | Callable[[float], list[Any]]
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class ApWritten:
     """``session`` is the one handed in with this write; ``cookie`` the id and seconds of a cookie to be set, if any."""
 
@@ -37,7 +37,7 @@ class ApWritten:
     cookie: tuple[str, int] | None = None
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class ApRead:
     """``found`` False: never written or deleted. ``read_your_writes`` is None when the client showed no session.
     ``prolonged``: the record of the session is kept longer from now on, and so must be its cookie."""
@@ -52,7 +52,7 @@ class ApRead:
     prolonged: bool = False
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class _Seen:
     """One ap_read answer."""
 
@@ -96,7 +96,7 @@ class ApService:
         self._max_staleness = max_staleness_ms
         self._drift = max_clock_drift_ms
         self._hlc = ZERO
-        self._lock = threading.Lock()
+        self._lock = BriefLock()
         self._records = Records(self._ask, session_ttl_sec)
 
     def write(self, key: str, value: str, session: Session, shown: Shown | None = None) -> ApWritten:
@@ -180,10 +180,10 @@ class ApService:
             args = partial(self._write_arguments, node, [kind, value, key, floor, self._drift], noted, deadlines)
             result = self._ask(node, script, keys, args, deadline, order[-1])
             if isinstance(result, Answer):
-                version, sequence, incarnation, prolonged = (f.decode() for f in result.value)
+                version, sequence, incarnation, prolonged = map(bytes.decode, result.value)
                 self._remember(version)
                 cookie = (keep.identity, keep.seconds) if keep is not None and prolonged == "1" else None
-                after = session.with_write(node, incarnation, int(sequence), Version.parse(version).hlc)
+                after = session.with_write(node, incarnation, int(sequence), hlc_of(version))
                 return ApWritten(version, (node,), after, cookie)
             reasons.append(f"{node}: {_why(result)}")
             full = full or result == FULL
@@ -326,7 +326,7 @@ class ApService:
     def _remember(self, version: str) -> None:
         """The largest HLC this instance has seen goes into its next write."""
         if version:
-            hlc = Version.parse(version).hlc
+            hlc = hlc_of(version)
             with self._lock:
                 self._hlc = max(self._hlc, hlc)
 

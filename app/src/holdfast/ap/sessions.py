@@ -22,6 +22,7 @@ MAX_TOKEN = 2048
 COOKIE = "HOLDFAST_SESSION"
 #: Stands among the dead origins for a session whose record could not be found: what it held is not known.
 UNKNOWN = "?"
+_compact = json.JSONEncoder(separators=(",", ":")).encode
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,7 +57,7 @@ LOST = Session(dead=frozenset({UNKNOWN}))
 
 def encode(session: Session, key: bytes) -> str:
     content = [session.hlc, [[o, *w] for o, w in sorted(session.writes.items())], sorted(session.dead)]
-    body = json.dumps(content, separators=(",", ":")).encode()
+    body = _compact(content).encode()
     signed = f"2.{base64.urlsafe_b64encode(body).rstrip(b'=').decode()}"
     return f"{signed}.{_sign(signed.encode(), key)[:32]}"
 

@@ -38,7 +38,8 @@ MAX_QUEUE_BYTES = 32 * 1024 * 1024
 LARGE_COMMAND = 65536
 MAX_BATCH_COMMANDS = 256
 MAX_BATCH_BYTES = 8 * 1024 * 1024
-RECEIVE_BYTES = 262144
+#: Python allocates this much for every read. From 128 KiB on, malloc would map and unmap memory each time.
+RECEIVE_BYTES = 65536
 RECONNECT_MIN_SEC, RECONNECT_MAX_SEC = 0.05, 0.5
 #: Error replies that Redis gives before it runs anything: the command was surely not executed.
 _CERTAIN: tuple[str, ...] = ("LOADING", "MISCONF", "READONLY", "OOM", "NOPERM", "NOAUTH", "WRONGPASS", "MASTERDOWN")
@@ -210,11 +211,11 @@ class NodeLink:
             # Before, the socket has what was left of the time of the batch before this one.
             wire: Any = connection._sock
             wire.settimeout(max(0.01, latest - time.monotonic()))
-            connection.send_packed_command([b"".join(data for _command, data in sent)], check_health=False)
+            wire.sendall(b"".join([data for _command, data in sent]))
             for command in live:
                 outcome = self._receive(connection, latest)
                 answered += 1
-                if command.script is not None and outcome == NO_SCRIPT:
+                if isinstance(outcome, Failed) and outcome == NO_SCRIPT and command.script is not None:
                     unknown.append((command, command.script))
                 else:
                     command.end(outcome)

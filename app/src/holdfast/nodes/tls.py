@@ -17,6 +17,7 @@ from typing import Any, TypeVar
 RECEIVE_BYTES = 65536
 #: A TLS record holds 16 KiB; more at once only makes the copies larger.
 SEND_BYTES = 65536
+SMALL_BYTES = 8192
 Result = TypeVar("Result")
 
 
@@ -41,7 +42,9 @@ class TlsSocket:
 
     def recv(self, size: int) -> bytes:
         try:
-            return self._complete(lambda: self._tls.read(size))
+            if not self._incoming.pending and not self._tls.pending():  # saves raising and catching SSLWantReadError
+                self._fill()
+            return self._complete(self._tls.read, size)
         except (ssl.SSLZeroReturnError, ssl.SSLEOFError):
             return b""
 
@@ -52,6 +55,9 @@ class TlsSocket:
 
     def sendall(self, data: bytes) -> None:
         """The timeout is one for all of ``data``, however slowly it is taken."""
+        if len(data) <= SEND_BYTES:
+            self._write(memoryview(data))
+            return
         view, seconds = memoryview(data), self._socket.gettimeout()
         end = None if seconds is None else time.monotonic() + seconds
         for start in range(0, len(view), SEND_BYTES):
@@ -62,8 +68,7 @@ class TlsSocket:
 
     def _write(self, part: memoryview) -> None:
         while part:
-            written = self._complete(lambda left=part: self._tls.write(left))  # type: ignore[misc]
-            part = part[written:]
+            part = part[self._complete(self._tls.write, part) :]
 
     def shutdown(self, how: int) -> None:
         self._socket.shutdown(how)
@@ -74,25 +79,31 @@ class TlsSocket:
     def fileno(self) -> int:
         return self._socket.fileno()
 
-    def _complete(self, step: Callable[[], Result]) -> Result:
+    def _complete(self, step: Callable[..., Result], *arguments: Any) -> Result:
         """Run ``step``, carrying bytes between OpenSSL and the socket until it needs no more of them."""
         while True:
             try:
-                result = step()
+                result = step(*arguments)
             except ssl.SSLWantReadError:
                 self._flush()
-                data = self._socket.recv(RECEIVE_BYTES)
-                if data:
-                    self._incoming.write(data)
-                else:
-                    self._incoming.write_eof()
+                self._fill()
             else:
                 self._flush()
                 return result
 
+    def _fill(self) -> None:
+        if data := self._socket.recv(RECEIVE_BYTES):
+            self._incoming.write(data)
+        else:
+            self._incoming.write_eof()
+
     def _flush(self) -> None:
         if self._outgoing.pending:
-            self._socket.sendall(self._outgoing.read())
+            data = self._outgoing.read()
+            # gevent's sendall costs several times its send, and a small message nearly always goes out whole.
+            sent = self._socket.send(data) if len(data) <= SMALL_BYTES else 0
+            if sent < len(data):
+                self._socket.sendall(data[sent:])
 
 
 def client_context(ca_file: str | None, cert_file: str | None, key_file: str | None) -> ssl.SSLContext:

@@ -7,9 +7,9 @@ Values are never logged.
 
 from __future__ import annotations
 
-import hashlib
 import hmac
 import logging
+from functools import lru_cache
 from typing import Any
 
 from .logs import AUDIT, audit_line, event
@@ -22,14 +22,17 @@ def derive_key(secret_key: str, purpose: str) -> bytes:
 
 class Audit:
     def __init__(self, secret_key: str, pseudonymise: bool) -> None:
-        self._key = derive_key(secret_key, "holdfast audit pseudonyms 1")
+        self._keyed = hmac.new(derive_key(secret_key, "holdfast audit pseudonyms 1"), digestmod="sha256")
+        self._hide_client = lru_cache(maxsize=1024)(self.hide)
         self._pseudonymise = pseudonymise
 
     def hide(self, text: str) -> str:
         """The text itself, or its pseudonym ("p:" and 24 hex digits)."""
         if not self._pseudonymise:
             return text
-        return "p:" + hmac.new(self._key, text.encode("utf-8", "surrogatepass"), hashlib.sha256).hexdigest()[:24]
+        digest = self._keyed.copy()  # much cheaper than setting the key up again
+        digest.update(text.encode("utf-8", "surrogatepass"))
+        return "p:" + digest.hexdigest()[:24]
 
     def request(
         self,
@@ -56,7 +59,7 @@ class Audit:
         }
         if key is not None:
             fields["key"] = self.hide(key)
-        fields["client"] = self.hide(client)
+        fields["client"] = self._hide_client(client)
         audit_line(name, fields)
 
     def record(self, name: str, /, *, key: str | None = None, client: str | None = None, **fields: Any) -> None:
