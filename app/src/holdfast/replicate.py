@@ -12,6 +12,8 @@ import signal
 import socket
 import threading
 import time
+from collections.abc import Callable
+from functools import partial
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
@@ -26,7 +28,7 @@ from .cp.collector import TombstoneCollector
 from .nodes import scripts
 from .nodes.command import Answer
 from .nodes.guard import Guard
-from .nodes.pool import Nodes
+from .nodes.pool import Nodes, Result
 from .region.settler import BackgroundSettle
 from .region.watch import RegionWatch
 from .settings import Settings
@@ -38,6 +40,8 @@ from .telemetry.metrics import CONTENT_TYPE, Metrics
 #: The rest after a round that has fetched all there was: what is written meanwhile comes as one batch.
 POLL_SEC = 0.05
 LEASE_MS = 5000
+#: Is given a script's reply, or None if there was none.
+OnReply = Callable[[list[Any] | None], None]
 
 
 class Replicator:
@@ -50,13 +54,14 @@ class Replicator:
         self._pullers = [Puller(o, settings, nodes, self._counters, audit) for o in origins]
         self._outboxes = {o: OutboxWatch(o, settings) for o in origins}
         self._owner = f"{settings.zone}-{secrets.token_hex(8)}"
-        self._held = threading.Event()
+        self._held, self._expires = threading.Event(), 0.0
+        self._lease_lock = threading.Lock()
+        self._unparking = False
         self._stop = threading.Event()
         cp = TombstoneCollector(settings, nodes, metrics, self._held, self._stop)
         ap = ApTombstoneCollector(settings, nodes, metrics, cp.collected, self._owner, self._held, self._stop)
-        house = threading.Thread(target=self._keep_house, name="house", daemon=True)
         collectors = [] if settings.changing else [cp.thread, ap.thread]  # see repair/membership.py
-        self._threads = [*collectors, house] + [
+        self._threads = collectors + [
             threading.Thread(target=self._pull, args=(p,), name=f"pull-{p.origin}", daemon=True) for p in self._pullers
         ]
         self._threads.append(BackgroundSettle(settings, nodes, self._stop).thread)
@@ -70,21 +75,24 @@ class Replicator:
             outbox.start()
         for thread in self._threads:
             thread.start()
+        self._nodes.every_second(self._keep_house)
 
     def stop(self) -> None:
         """Finish the running rounds and give the lease back."""
-        self._stop.set()
+        with self._lease_lock:
+            self._stop.set()
+            self._held.set()  # wakes the pullers that wait for the lease
         for outbox in self._outboxes.values():
             outbox.stop()
         for thread in self._threads:
             thread.join(timeout=5)
-        self._take_lease(length_ms=1)
+        released = threading.Event()
+        self._take_lease(1, lambda _reply: released.set())
+        released.wait(self._settings.network_timeout_sec)
 
     def _pull(self, puller: Puller) -> None:
-        complaint = ""
-        while not self._stop.is_set():
-            if not self._held.wait(POLL_SEC * 5):
-                continue
+        complaint, outbox = "", self._outboxes[puller.origin]
+        while self._held.wait() and not self._stop.is_set():
             try:
                 more = puller.step(self._held)
             except Skip as why:
@@ -99,29 +107,34 @@ class Replicator:
                 self._stop.wait(1.0)
             else:
                 complaint = ""
-                if not more:
+                if not more and not (puller.idle and outbox.blocked):
                     self._stop.wait(POLL_SEC)
                 if puller.idle is not None:
-                    self._outboxes[puller.origin].wait(*puller.idle)
+                    outbox.wait(*puller.idle)
 
     def _keep_house(self) -> None:
         """Each second: the lease, parked entries whose time has come, the trimming of our own outbox."""
-        expires = 0.0
-        while not self._stop.is_set():
-            started = time.monotonic()
-            if self._take_lease(LEASE_MS):
-                expires = started + LEASE_MS / 1000 * 0.8
-            held = started < expires
-            if held != self._held.is_set():
+        if self._stop.is_set():
+            return
+        self._take_lease(LEASE_MS, partial(self._renewed, time.monotonic()))
+        if self._check_lease():
+            if not self._unparking:
+                self._unpark(b"0")
+            self._trim()
+
+    def _renewed(self, asked: float, reply: list[Any] | None) -> None:
+        if reply is not None and reply[0] == 1:
+            self._expires = asked + LEASE_MS / 1000 * 0.8
+            self._check_lease()
+
+    def _check_lease(self) -> bool:
+        with self._lease_lock:
+            held = time.monotonic() < self._expires
+            if held != self._held.is_set() and not self._stop.is_set():
                 event(LOG, 20, "REPLICATION_LEASE", held=held)
-            if held:
-                self._held.set()
-                self._unpark()
-                self._trim()
-            else:
-                self._held.clear()
-            self._counters.active.set(float(held))
-            self._stop.wait(1.0)
+                (self._held.set if held else self._held.clear)()
+                self._counters.active.set(float(held))
+            return held
 
     def _local_guard(self) -> Guard | None:
         guard = self._nodes.guards.known(self._settings.local_node)
@@ -131,35 +144,42 @@ class Replicator:
             return None
         return guard
 
-    def _call(self, script: scripts.Script, keys: list[str], args: list[Any]) -> list[Any] | None:
+    def _send(self, script: scripts.Script, keys: list[str], args: list[Any], done: OnReply) -> None:
+        """Run a guarded script on the zone's own node. Never blocks."""
+
+        def answered(result: Result) -> None:
+            done(result.value if isinstance(result, Answer) else None)
+
         guard = self._local_guard()
         if guard is None:
-            return None
+            done(None)
+            return
         deadline = time.monotonic() + self._settings.network_timeout_sec
-        result = self._nodes.call(
-            self._settings.local_node, script, keys, [*guard.expectation(*ADMITTED), *args], deadline
-        )
-        return result.value if isinstance(result, Answer) else None
+        args = [*guard.expectation(*ADMITTED), *args]
+        self._nodes.send(self._settings.local_node, script, [scripts.GUARD, *keys], args, deadline, answered)
 
-    def _take_lease(self, length_ms: int) -> bool:
-        reply = self._call(scripts.LEASE, [scripts.GUARD, scripts.LEASE_KEY], [self._owner, length_ms])
-        return reply is not None and reply[0] == 1
+    def _take_lease(self, length_ms: int, done: OnReply) -> None:
+        self._send(scripts.LEASE, [scripts.LEASE_KEY], [self._owner, length_ms], done)
 
-    def _unpark(self) -> None:
-        cursor = b"0"
-        keys = [scripts.GUARD, scripts.AP_STATE, scripts.PARKED]
-        while True:
-            reply = self._call(scripts.AP_UNPARK, keys, [self._settings.max_clock_drift_ms, cursor, 200])
+    def _unpark(self, cursor: bytes) -> None:
+        """One page; its reply sends for the next."""
+
+        def next_page(reply: list[Any] | None) -> None:
             if reply is None or reply[0] == b"0":
-                return
-            cursor = reply[0]
+                self._unparking = False
+            else:
+                self._unpark(reply[0])
+
+        self._unparking = True
+        args = [self._settings.max_clock_drift_ms, cursor, 200]
+        self._send(scripts.AP_UNPARK, [scripts.AP_STATE, scripts.PARKED], args, next_page)
 
     def _trim(self) -> None:
         guard = self._local_guard()
         if guard is not None:
             point = trim_point(guard.incarnation, [p.acknowledged for p in self._pullers])
             caps = [self._settings.outbox_max_entries, self._settings.outbox_max_bytes]
-            self._call(scripts.AP_TRIM, [scripts.GUARD, scripts.OUTBOX], [point, *caps])
+            self._send(scripts.AP_TRIM, [scripts.OUTBOX], [point, *caps], lambda _reply: None)
 
 
 def handler(metrics: Metrics) -> type[BaseHTTPRequestHandler]:
@@ -210,6 +230,7 @@ def run(settings: Settings) -> int:
     nodes.expose(metrics)
     watch = StalenessWatch(nodes, settings.local_node, settings.network_timeout_sec)
     watch.expose(metrics)
+    nodes.every_second(watch.look)
     replicator = Replicator(settings, nodes, metrics, audit)
     region = RegionWatch(settings, nodes, metrics, lambda name, fields: audit.record(name, **fields))
     # Blocked before any thread starts and waited for below: no handler runs, so none can meet a lock that is held.
@@ -218,16 +239,14 @@ def run(settings: Settings) -> int:
     _Server.address_family = socket.AF_INET6 if ":" in settings.listen.host else socket.AF_INET
     server = _Server((settings.listen.host, settings.listen.port), handler(metrics))
     nodes.start()
-    watch.start()
     region.start()
     replicator.start()
-    threading.Thread(target=server.serve_forever, name="http", daemon=True).start()
+    # No poll interval: the thread ends with the process.
+    threading.Thread(target=server.serve_forever, args=(None,), name="http", daemon=True).start()
     event(LOG, 20, "REPLICATE_STARTED", local_node=settings.local_node)
     signal.sigwait(endings)
     event(LOG, 20, "REPLICATE_STOPPING")
     replicator.stop()
     region.stop()
-    watch.stop()
     nodes.stop()
-    server.shutdown()
     return 0

@@ -20,11 +20,12 @@ from ap_world import Result
 from events import Events
 
 from holdfast.ap import clocks, service
-from holdfast.ap.clock_watch import PERIOD_SEC, ClockWatch
+from holdfast.ap.clock_watch import ClockWatch
 from holdfast.ap.sessions import Session
 from holdfast.errors import ServiceError
 from holdfast.nodes.command import Answer, Failed
 from holdfast.nodes.guard import MEMBER, Guard
+from holdfast.ticks import PERIOD_SEC
 
 TIMEOUT_SEC, DRIFT_MS = 1.0, 500
 #: The simulator's units of time in a second.

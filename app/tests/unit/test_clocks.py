@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from holdfast.ap import clock_watch, clocks
+from holdfast.ap import clocks
 from holdfast.ap.clock_watch import ClockWatch
 from holdfast.ap.clocks import Reading, good, offset, reading
 from holdfast.nodes.command import Answer
@@ -69,20 +69,13 @@ def test_judgement_has_hysteresis_and_trusts_what_it_cannot_judge() -> None:
 class Nodes:
     names = ("n1", "n2", "n3")
 
-    def send(self, _node: str, _script: Any, _keys: Any, _args: Any, _deadline: float, done: Any) -> None:
-        done(Answer([b"1000"]))
+    def send(self, node: str, _script: Any, _keys: Any, _args: Any, _deadline: float, done: Any) -> None:
+        if node != "n1":
+            done(Answer([b"1000"]))
 
 
-def test_the_first_look_does_not_wait(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_node_that_hangs_does_not_delay_the_readings_of_the_others() -> None:
     """A write to a node whose clock was never read is not limited."""
-    monkeypatch.setattr(clock_watch, "PERIOD_SEC", 600.0)
     watch = ClockWatch(Nodes(), 1.0, DRIFT, lambda _name, _fields: None)  # type: ignore[arg-type]
-    assert watch.latest("n1", time.monotonic()) is None
-    watch.start()
-    try:
-        until = time.monotonic() + 5
-        while watch.latest("n1", time.monotonic()) is None and time.monotonic() < until:
-            time.sleep(0.01)
-        assert watch.latest("n1", time.monotonic()) is not None
-    finally:
-        watch.stop()
+    watch.look()
+    assert [watch.latest(n, time.monotonic()) is None for n in Nodes.names] == [True, False, False]

@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
+import queue
 import time
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from holdfast import settings
+from holdfast import settings, ticks
 from holdfast.nodes import scripts
 from holdfast.nodes.breaker import State
 from holdfast.nodes.command import Answer, Command, Failed
+from holdfast.nodes.guard import Guard
 from holdfast.nodes.pool import Nodes
 
 
@@ -23,6 +25,11 @@ class Link:
 
     def submit(self, command: Command) -> None:
         command.end(self.outcome)
+
+    def start(self) -> None:
+        pass
+
+    stop = start
 
 
 @pytest.fixture
@@ -63,3 +70,20 @@ def test_a_full_node_that_also_hangs_opens_the_breaker(nodes: Nodes) -> None:
         ask(nodes, "a", Failed("oom", True), 1)
         ask(nodes, "a", Failed("timeout", False), 1)
     assert nodes.breakers["a"].state is State.OPEN
+
+
+def test_jobs_run_at_the_start_and_when_a_guard_changes_without_waiting_for_a_tick(
+    nodes: Nodes, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(ticks, "after", lambda moment, _period=0: moment + 600)
+    for name in nodes.names:
+        nodes._links[name] = Link(Failed("readonly", True))  # type: ignore[assignment]
+    runs: queue.SimpleQueue[str] = queue.SimpleQueue()
+    nodes.every_second(lambda: runs.put(nodes.guard_state("a")))
+    nodes.start()
+    try:
+        assert runs.get(timeout=60) == "replica"
+        nodes.learn("a", Guard("member", "r", "a", 1, 1, "life"))
+        assert runs.get(timeout=60) == "member"
+    finally:
+        nodes.stop()

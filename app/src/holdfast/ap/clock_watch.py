@@ -4,20 +4,18 @@ resort."""
 from __future__ import annotations
 
 import math
-import threading
 import time
 from collections.abc import Callable
+from functools import partial
 from typing import Any
 
+from ..locks import BriefLock
 from ..nodes import scripts
 from ..nodes.command import Answer
-from ..nodes.links import gather
 from ..nodes.pool import Nodes, Result
 from ..telemetry.logs import LOG, event
 from ..telemetry.metrics import Metrics
 from . import clocks
-
-PERIOD_SEC = 1.0
 
 
 class ClockWatch:
@@ -31,14 +29,7 @@ class ClockWatch:
         self._good = dict.fromkeys(nodes.names, True)
         #: Each node's last reading, and the one before it.
         self._readings: dict[str, tuple[clocks.Reading, clocks.Reading]] = {}
-        self._stop = threading.Event()
-        self._thread = threading.Thread(target=self._run, name="clocks", daemon=True)
-
-    def start(self) -> None:
-        self._thread.start()
-
-    def stop(self) -> None:
-        self._stop.set()
+        self._lock = BriefLock()
 
     def order(self, nodes: tuple[str, ...]) -> tuple[str, ...]:
         """The same nodes, those with a good clock first; unchanged when all are alike."""
@@ -57,16 +48,25 @@ class ClockWatch:
         self._readings[node] = (reading, self._readings.get(node, (reading,))[0])
 
     def look(self) -> None:
-        """Read all clocks at once and judge each by the others."""
-        deadline = time.monotonic() + self._timeout
+        """Read all clocks at once; when the last has answered or failed, judge each by the others. Never blocks."""
+        sent = time.monotonic()
+        readings: dict[str, clocks.Reading] = {}
+        pending = set(self._nodes.names)
 
-        def ask(name: str, done: Callable[[clocks.Reading | None], None]) -> None:
-            self._nodes.send(name, scripts.CLOCK_READ, [], [], deadline, self._timed(done))
+        def done(name: str, result: Result) -> None:
+            received = time.monotonic()
+            with self._lock:
+                if isinstance(result, Answer):
+                    readings[name] = clocks.reading(sent * 1000, received * 1000, float(result.value[0]))
+                    self.record(name, readings[name])
+                pending.remove(name)
+                if not pending:
+                    self._judge(readings)
 
-        told = zip(self._nodes.names, gather(ask, self._nodes.names, deadline, None), strict=True)
-        readings = {name: reading for name, reading in told if reading is not None}
-        for name, reading in readings.items():
-            self.record(name, reading)
+        for name in self._nodes.names:
+            self._nodes.send(name, scripts.CLOCK_READ, [], [], sent + self._timeout, partial(done, name))
+
+    def _judge(self, readings: dict[str, clocks.Reading]) -> None:
         offsets = {n: clocks.offset(n, readings, self._drift) for n in self._nodes.names}
         before = self._good
         self._good = {n: clocks.good(before[n], offsets[n], self._drift) for n in self._nodes.names}
@@ -89,21 +89,3 @@ class ClockWatch:
             "0 if the node's clock is known to be bad: AP writes then go to another zone's node.",
             lambda: {n: float(g) for n, g in self._good.items()},
         )
-
-    @staticmethod
-    def _timed(put: Callable[[clocks.Reading | None], None]) -> Callable[[Result], None]:
-        sent = time.monotonic() * 1000
-
-        def done(result: Result) -> None:
-            received = time.monotonic() * 1000
-            put(clocks.reading(sent, received, float(result.value[0])) if isinstance(result, Answer) else None)
-
-        return done
-
-    def _run(self) -> None:
-        while not self._stop.is_set():
-            try:
-                self.look()
-            except Exception:
-                LOG.exception("CLOCK_WATCH_ERROR")
-            self._stop.wait(PERIOD_SEC)

@@ -5,19 +5,18 @@ from __future__ import annotations
 import math
 import threading
 import time
+from functools import partial
 
 from ..nodes import scripts
 from ..nodes.command import Answer
 from ..nodes.guard import FENCED, REPLICA
-from ..nodes.pool import Nodes
+from ..nodes.pool import Nodes, Result
 from ..telemetry.metrics import Metrics
 from .positions import parse_peers, staleness
 
-PERIOD_SEC = 1.0
-
 
 class StalenessWatch:
-    """Asks ``node`` once a second. Between two looks, and when the node is away, the age goes on growing.
+    """``look`` asks ``node``, and never blocks. Between two looks, and when the node is away, the age goes on growing.
 
     Where the region does not serve nothing is pulled, so there is no lag to tell of.
     """
@@ -29,19 +28,13 @@ class StalenessWatch:
         self._looked = time.monotonic()
         self._parked = 0
         self._outbox = 0
-        self._stop = threading.Event()
-        self._thread = threading.Thread(target=self._run, name="staleness", daemon=True)
-
-    def start(self) -> None:
-        self._thread.start()
-
-    def stop(self) -> None:
-        self._stop.set()
 
     def look(self) -> None:
         keys = [scripts.GUARD, scripts.AP_STATE, scripts.PEERS, scripts.PARKED, scripts.OUTBOX]
         started = time.monotonic()
-        result = self._nodes.call(self._node, scripts.AP_STATUS, keys, [], started + self._timeout)
+        self._nodes.send(self._node, scripts.AP_STATUS, keys, [], started + self._timeout, partial(self._note, started))
+
+    def _note(self, started: float, result: Result) -> None:
         if not isinstance(result, Answer):
             return
         _guard, now, _seq, parked, outbox, peers = result.value
@@ -76,9 +69,3 @@ class StalenessWatch:
             lambda: float(self._parked),
         )
         metrics.computed("ap_outbox_entries", "Entries in the outbox of this zone's node.", lambda: float(self._outbox))
-
-    def _run(self) -> None:
-        while True:
-            self.look()
-            if self._stop.wait(PERIOD_SEC):
-                return

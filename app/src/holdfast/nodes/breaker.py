@@ -80,6 +80,10 @@ class Breaker:
         forced = self._forced
         return self._state if forced is None else forced
 
+    @property
+    def forced(self) -> bool:
+        return self._forced is not None
+
     def allows(self) -> bool:
         """May an ordinary call go to this node now?"""
         return self.state is _CLOSED

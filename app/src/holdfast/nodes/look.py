@@ -46,6 +46,9 @@ _LOOK: tuple[tuple[Any, ...], ...] = (
     ("DBSIZE",),
     ("TIME",),
 )
+#: Role and guard only: enough to tell whether the other region serves.
+_BRIEF: tuple[tuple[Any, ...], ...] = (("INFO", "replication"), _LOOK[1])
+_NOT_ASKED = Failed("not_asked", True)
 
 
 class RegionNodes:
@@ -71,9 +74,12 @@ class RegionNodes:
     def __exit__(self, *_why: object) -> None:
         self.stop()
 
-    def ask(self, seconds: float = 0) -> Asked:
-        """Begin a look at all nodes; ``Asked.wait`` ends it. Two regions are looked at side by side that way."""
-        return Asked(self._links, seconds or self._timeout)
+    def ask(self, seconds: float = 0, brief: bool = False) -> Asked:
+        """Begin a look at all nodes; ``Asked.wait`` ends it. Two regions are looked at side by side that way.
+
+        ``brief``: read only each node's role and guard.
+        """
+        return Asked(self._links, seconds or self._timeout, _BRIEF if brief else _LOOK)
 
     def move(
         self,
@@ -111,20 +117,26 @@ def as_counted(settings: NodeSettings) -> NodeSettings:
 
 
 class Asked:
-    def __init__(self, links: Links, seconds: float) -> None:
-        self._names = tuple(links)
-        self._told = links.plain([(name, command) for name in links for command in _LOOK], seconds)
+    def __init__(self, links: Links, seconds: float, commands: tuple[tuple[Any, ...], ...]) -> None:
+        self._names, self._commands = tuple(links), commands
+        self._told = links.plain([(name, command) for name in links for command in commands], seconds)
 
     def wait(self) -> dict[str, Status]:
         told = iter(self._told.wait())
-        return {name: _status(*(next(told) for _ in _LOOK)) for name in self._names}
+        return {name: _status(*(next(told) for _ in self._commands)) for name in self._names}
 
 
 def _six(guard: Guard) -> list[Any]:
     return [guard.state, guard.region, guard.node, guard.region_epoch, guard.membership_epoch, guard.incarnation]
 
 
-def _status(info: Outcome, held: Outcome, heartbeat: Outcome, size: Outcome, clock: Outcome) -> Status:
+def _status(
+    info: Outcome,
+    held: Outcome,
+    heartbeat: Outcome = _NOT_ASKED,
+    size: Outcome = _NOT_ASKED,
+    clock: Outcome = _NOT_ASKED,
+) -> Status:
     if isinstance(info, Failed):
         return Status(False, info.reason)
     about = dict(ln.split(":", 1) for ln in info.value.decode("utf-8", "replace").splitlines() if ":" in ln)

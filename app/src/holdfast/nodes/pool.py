@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import logging
 import queue
-import random
 import threading
 import time
 from collections.abc import Callable, Iterable
@@ -12,18 +11,19 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
+from .. import ticks
 from ..settings import Settings
 from ..telemetry.logs import LOG, event
 from ..telemetry.metrics import Metrics
 from . import scripts
 from .breaker import Breaker, State
-from .command import Answer, Command, Failed, script_command
+from .command import Answer, Command, Done, Failed, plain_command, script_command
 from .guard import VOTING, Guard, GuardBook, recorded, replica_of_another
 from .links import TIMED_OUT, Call, Links, gather
 from .scripts import Script
 
-CHECK_SEC = 1.0
-TICK_SEC = 0.1
+#: How often the monitor wakes between polls while a breaker is open or forced, or another worker may force one.
+BUSY_SEC = 0.1
 #: For so long after it refused a write for lack of memory, a node is reported as full.
 REFUSED_SEC = 3.0
 #: How a replica refuses: its link is up, or down.
@@ -81,7 +81,7 @@ class Nodes:
         self._links = Links(settings.nodes, settings.redis, settings.network_timeout_sec, self._note_connect)
         self._watchers = {name: partial(self._heard, name) for name in self.names}
         self._checked: dict[str, float] = {}
-        self._asked: dict[str, float] = {}
+        self._due: dict[str, float] = {}
         #: With another region: the connection on which the node was last seen to be confirmed (see
         #: ``_note_confirmed``).
         self._confirmed: dict[str, int] = {}
@@ -89,10 +89,14 @@ class Nodes:
         #: The nodes that were above their ``maxmemory`` at the monitor's last check.
         self.full: set[str] = set()
         self._refused = dict.fromkeys(self.names, float("-inf"))
-        self._stop = threading.Event()
+        self._jobs: list[Callable[[], None]] = []
+        self._jobs_due = 0.0
+        self._stop, self._wake = threading.Event(), threading.Event()
         self._monitor = threading.Thread(target=self._watch, name="monitor", daemon=True)
-        #: Called by the monitor at each tick with the monotonic time; must not block and must not raise.
-        self.on_tick: Callable[[float], None] = lambda _now: None
+        #: Called whenever the monitor wakes, with the monotonic time; must not block and must not raise.
+        self.on_wake: Callable[[float], None] = lambda _now: None
+        #: Whether ``on_wake`` must be called every ``BUSY_SEC`` even while all breakers are closed.
+        self.keep_awake = False
 
     def expose(self, metrics: Metrics) -> None:
         """Register the series of connections, breakers and guards. Before ``start``, so that each connection counts."""
@@ -127,7 +131,20 @@ class Nodes:
 
     def stop(self) -> None:
         self._stop.set()
+        self._wake.set()
         self._links.stop()
+
+    def every_second(self, job: Callable[[], None]) -> None:
+        """Have the monitor call ``job`` now, with each poll, and whenever a guard changes.
+
+        ``job`` must not block. What it sends shares the poll's round trip.
+        """
+        self._jobs.append(job)
+        self._run_jobs_now()
+
+    def _run_jobs_now(self) -> None:
+        self._jobs_due = 0.0
+        self._wake.set()
 
     def send(
         self,
@@ -154,6 +171,11 @@ class Nodes:
                 return
         command.watcher = self._watchers[node]
         link.submit(command)
+
+    def get(self, node: str, key: str, done: Done) -> None:
+        """GET without the guard's check: unlike a script, a replica answers it. Never blocks."""
+        deadline = time.monotonic() + self._settings.network_timeout_sec
+        self._links[node].submit(plain_command(("GET", key), deadline, done))
 
     def _heard(self, node: str, outcome: Answer | Failed, calls: int) -> None:
         """What an outcome says of the node itself: for its breaker, and of its guard."""
@@ -209,6 +231,7 @@ class Nodes:
 
     def learn(self, node: str, guard: Guard | None) -> None:
         if self.guards.learn(node, guard):
+            self._run_jobs_now()
             state = guard.state if guard is not None else "none"
             level = logging.INFO if self.guards.is_ours(node, guard) else logging.WARNING
             event(
@@ -239,7 +262,7 @@ class Nodes:
 
     def answering(self, node: str) -> bool:
         """Did the node answer the monitor's last look, lately, and does its breaker let calls through?"""
-        fresh = 2 * CHECK_SEC + self._settings.network_timeout_sec
+        fresh = 2 * ticks.PERIOD_SEC + self._settings.network_timeout_sec
         return self.breakers[node].allows() and node not in self._silent and self.checked_age(node) < fresh
 
     def short_of_memory(self) -> list[str]:
@@ -262,20 +285,35 @@ class Nodes:
 
     def _watch(self) -> None:
         """Each second look at each node's guard; while its breaker is open, make its one trial call when due."""
-        while not self._stop.wait(TICK_SEC):
+        while not self._stop.is_set():
             now = time.monotonic()
-            self.on_tick(now)
-            for name, breaker in self.breakers.items():
+            reached = now + ticks.SLACK_SEC
+            for breaker in self.breakers.values():
                 breaker.expire(now)
+            self.on_wake(now)
+            for name, breaker in self.breakers.items():
                 if breaker.take_trial(now):
                     self._check(name, trial=True)
-                elif breaker.state is State.CLOSED and now - self._asked.get(name, 0) >= CHECK_SEC:
+                elif breaker.allows() and reached >= self._due.get(name, 0):
                     self._check(name, trial=False)
+            if reached >= self._jobs_due:
+                self._jobs_due = ticks.after(now)
+                self._run_jobs()
+            busy = self.keep_awake or any(b.forced or not b.allows() for b in self.breakers.values())
+            until = ticks.after(now, BUSY_SEC if busy else ticks.PERIOD_SEC)
+            if self._wake.wait(max(0.0, until - time.monotonic())):
+                self._wake.clear()
+
+    def _run_jobs(self) -> None:
+        for job in self._jobs:
+            try:
+                job()
+            except Exception:
+                LOG.exception("MONITOR_ERROR")
 
     def _check(self, name: str, trial: bool, then: Callable[[str], None] = lambda _name: None) -> None:
         now = time.monotonic()
-        # A little jitter, so that many processes do not look at a node in step.
-        self._asked[name] = now + random.uniform(-0.1, 0.1) * CHECK_SEC  # noqa: S311
+        self._due[name] = ticks.after(now)
         breaker = self.breakers[name]
         record = breaker.record_trial if trial else breaker.record
 
@@ -325,6 +363,7 @@ class Nodes:
         else:
             self._confirmed.pop(node, None)
         if self.guards.hold_back(node, not counts):
+            self._run_jobs_now()
             event(LOG, logging.INFO if counts else logging.WARNING, "GUARD_CONFIRMED", node=node, confirmed=counts)
 
     def _breaker_changed(self, node: str) -> Callable[[State, State, str | None], None]:
@@ -332,6 +371,7 @@ class Nodes:
             fields = {"node": node, "old": old.name, "new": new.name, "last_failure": why}
             event(LOG, logging.WARNING if new is State.OPEN else logging.INFO, "BREAKER_CHANGE", **fields)
             self._notify("BREAKER_CHANGE", fields)
+            self._wake.set()
 
         return changed
 

@@ -13,6 +13,7 @@ import threading
 import time
 from collections.abc import Callable
 
+from .. import ticks
 from ..nodes import scripts
 from ..nodes.command import Answer
 from ..nodes.guard import PROMOTED, Guard
@@ -24,7 +25,7 @@ from ..settings import NodeSettings, Settings
 from ..telemetry.logs import LOG, event
 from .settle import promoted_at, settle
 
-PAUSE_SEC, TELL_SEC, LEASE_MS = 1.0, 5.0, 15_000
+TELL_SEC, LEASE_MS = 5.0, 15_000
 
 
 def settle_region(
@@ -75,7 +76,7 @@ class BackgroundSettle:
         self.thread = threading.Thread(target=self._run, name="settle", daemon=True)
 
     def _run(self) -> None:
-        while not self._stop.wait(PAUSE_SEC):
+        while not self._stop.wait(ticks.until_next()):
             try:
                 voters = self._nodes.guards.voters()
                 waits = any(g.state == PROMOTED for g in voters.values())

@@ -17,10 +17,13 @@ import math
 import threading
 import time
 from collections.abc import Callable
+from functools import partial
 from typing import Any
 
+from .. import ticks
 from ..nodes import scripts
-from ..nodes.guard import FENCED, MEMBER, PROMOTED, VOTING
+from ..nodes.command import Answer, Outcome
+from ..nodes.guard import FENCED, MEMBER, PROMOTED, REPLICA, VOTING
 from ..nodes.look import RegionNodes
 from ..nodes.pool import Nodes
 from ..nodes.status import Status, served_by, superseded_by, with_last_heartbeat
@@ -29,7 +32,6 @@ from ..telemetry.logs import LOG, event
 from ..telemetry.metrics import Metrics
 from .serving import may_confirm, to_close
 
-LOOK_SEC = 1.0
 #: Beyond the network timeout, which the first look takes where nobody answers.
 FIRST_LOOK_MARGIN_SEC = 0.5
 #: A node is confirmed within this time of what was seen, by its own clock: later the other region may be promoted.
@@ -51,7 +53,6 @@ class PeerWatch:
     def __init__(self, settings: Settings, nodes: Nodes) -> None:
         self._settings, self._nodes = settings, nodes
         self._peers = RegionNodes(settings.peers, settings.redis, settings.network_timeout_sec)
-        self._own = RegionNodes(settings.nodes, settings.redis, settings.network_timeout_sec)
         #: The last heartbeat seen on each own node that is a replica, by its primary's clock in ms; when it was new to
         #: us, by our monotonic clock.
         self._heartbeats: dict[str, tuple[int, float]] = {}
@@ -63,16 +64,15 @@ class PeerWatch:
         looked yet."""
         if self._settings.peers:
             self._peers.start()
-            self._own.start()
             self._thread.start()
             self._looked.wait(self._settings.network_timeout_sec + FIRST_LOOK_MARGIN_SEC)
+            self._nodes.every_second(self._heartbeat)
 
     def stop(self) -> None:
         self._stop.set()
         if self._settings.peers:
             self._thread.join(timeout=self._settings.network_timeout_sec + 1)
             self._peers.stop()
-            self._own.stop()
 
     def _run(self) -> None:
         while not self._stop.is_set():
@@ -81,7 +81,7 @@ class PeerWatch:
                 self._look()
             except Exception:
                 LOG.exception("REGION_WATCH_ERROR")
-            self._stop.wait(max(0.1, LOOK_SEC - (time.monotonic() - began)))
+            self._stop.wait(max(ticks.SLACK_SEC, ticks.after(began) - time.monotonic()))
 
     def expose(self, metrics: Metrics) -> None:
         """What `holdfast region status` asks a running instance for when a replica's link is down."""
@@ -107,19 +107,22 @@ class PeerWatch:
         return None if held is None else time.monotonic() - held[1]
 
     def _look(self) -> None:
-        standby = self._nodes.guards.withheld() == "standby"
-        asked_own, asked_peers = self._own.ask() if standby else None, self._peers.ask()
-        if asked_own is not None:
-            self._remember(asked_own.wait())
-        self._learn(asked_peers.wait())
+        self._learn(self._peers.ask(brief=True).wait())
 
-    def _remember(self, own: dict[str, Status]) -> dict[str, Status]:
-        for node, status in own.items():
-            beat = status.heartbeat_ms if status.role == "replica" else None
-            if beat is not None and self._heartbeats.get(node, (None,))[0] != beat:
-                self._heartbeats[node] = (beat, time.monotonic())
-        last = {n: held[0] for n, held in self._heartbeats.items()}
-        return {n: with_last_heartbeat(s, last.get(n), self._unchanged(n)) for n, s in own.items()}
+    def _heartbeat(self) -> None:
+        """Read the heartbeat of each node that is a replica. Never blocks."""
+
+        def read(node: str, outcome: Outcome) -> None:
+            if isinstance(outcome, Answer) and outcome.value and outcome.value.isdigit():
+                self._remember(node, int(outcome.value))
+
+        for node in self._nodes.names:
+            if self._nodes.guard_state(node) == REPLICA and self._nodes.breakers[node].allows():
+                self._nodes.get(node, scripts.HEARTBEAT, partial(read, node))
+
+    def _remember(self, node: str, heartbeat_ms: int) -> None:
+        if self._heartbeats.get(node, (None,))[0] != heartbeat_ms:
+            self._heartbeats[node] = (heartbeat_ms, time.monotonic())
 
     def _learn(self, peers: dict[str, Status]) -> tuple[int, str]:
         epoch, who = served_by(peers, self._settings.region)
@@ -141,6 +144,7 @@ class RegionWatch(PeerWatch):
 
     def __init__(self, settings: Settings, nodes: Nodes, metrics: Metrics, notify: Notify) -> None:
         super().__init__(settings, nodes)
+        self._own = RegionNodes(settings.nodes, settings.redis, settings.network_timeout_sec)
         self._notify = notify
         self._seen: dict[str, Status] = {}
         self._states: dict[str, str] = {}
@@ -162,13 +166,25 @@ class RegionWatch(PeerWatch):
             lambda: float(not nodes.guards.unsettled_epoch()),
         )
 
+    def start(self) -> None:
+        self._own.start()
+        super().start()
+
+    def stop(self) -> None:
+        super().stop()
+        self._own.stop()
+
     def _of(self, node: str) -> Status:
         return self._seen.get(node, Status(False, "not checked yet"))
 
     def _look(self) -> None:
-        asked_own, asked_peers = self._own.ask(), self._peers.ask()
+        asked_own, asked_peers = self._own.ask(), self._peers.ask(brief=True)
         own, peers = asked_own.wait(), asked_peers.wait()
-        self._seen = self._remember(own)
+        for node, status in own.items():
+            if status.role == "replica" and status.heartbeat_ms is not None:
+                self._remember(node, status.heartbeat_ms)
+        last = {n: held[0] for n, held in self._heartbeats.items()}
+        self._seen = {n: with_last_heartbeat(s, last.get(n), self._unchanged(n)) for n, s in own.items()}
         self._say_what_became(own)
         epoch, who = self._learn(peers)
         self._fence(own, epoch, who)
@@ -179,7 +195,6 @@ class RegionWatch(PeerWatch):
             self._complaint = (waiting, cure)
             if waiting:
                 event(LOG, logging.WARNING, "REGION_UNCONFIRMED", nodes=waiting, cure=cure)
-        self._beat()
 
     def _fence(self, own: dict[str, Status], epoch: int, who: str) -> None:
         region, now, book = self._settings.region, time.monotonic(), self._nodes.guards
@@ -205,7 +220,8 @@ class RegionWatch(PeerWatch):
                 self._notify("REGION_CONFIRMED", {"node": node, "region_epoch": guard.region_epoch, "reason": why})
         return ", ".join(waiting)
 
-    def _beat(self) -> None:
+    def _heartbeat(self) -> None:
+        """Write the heartbeats instead of reading them: ``_look`` does that."""
         deadline = time.monotonic() + self._settings.network_timeout_sec
         keys = [scripts.GUARD, scripts.HEARTBEAT]
         for node in self._nodes.names:

@@ -17,8 +17,9 @@ from ..errors import BadRequest, NotFound
 from ..nodes.breaker import State
 from ..nodes.pool import Nodes
 from ..telemetry.logs import LOG, event
-from .shared_state import Force, SharedState
+from .shared_state import NEVER_FORCED, Force, SharedState
 
+#: An unchanged view is published again after this time, for its call counts and as a sign of life.
 PUBLISH_SEC = 1.0
 MAX_SECONDS = 3600
 AUTO = "AUTO"
@@ -43,10 +44,21 @@ def parse(body: Any) -> tuple[str, int]:
 
 
 class BreakerAdmin:
-    """``audit``: event name, fields. ``tick`` is for the monitor; it never raises."""
+    """``audit``: event name, fields. ``tick`` is for the monitor; it never raises.
 
-    def __init__(self, nodes: Nodes, shared: SharedState, audit: Callable[..., None]) -> None:
+    ``on_publish`` is called whenever this worker's view is published. ``alone``: there is no other worker to read it.
+    """
+
+    def __init__(
+        self,
+        nodes: Nodes,
+        shared: SharedState,
+        audit: Callable[..., None],
+        on_publish: Callable[[], None] = lambda: None,
+        alone: bool = False,
+    ) -> None:
         self._nodes, self._shared, self._audit = nodes, shared, audit
+        self._on_publish, self._alone = on_publish, alone
         self._mark: tuple[int, int] | None = None
         self._published_at = float("-inf")
         self._published: tuple[Any, ...] = ()
@@ -70,10 +82,12 @@ class BreakerAdmin:
 
     def tick(self, now: float) -> None:
         """Follow what is forced, and show this worker's breakers to the others: on change, and each second."""
+        if self._alone and self._mark == NEVER_FORCED:
+            return
         try:
             if self._shared.changed() != self._mark:
                 self._apply(now)
-            shown = tuple((b.state, b.status(now).forced) for b in self._nodes.breakers.values())
+            shown = tuple((b.state, b.forced) for b in self._nodes.breakers.values())
             if shown != self._published or now - self._published_at >= PUBLISH_SEC:
                 for node, ended in self._shared.drop_expired().items():
                     self._audit("BREAKER_RELEASED", node=node, actor=ended.actor, state=ended.state, why="time is over")
@@ -109,15 +123,16 @@ class BreakerAdmin:
             before, force = breaker.state, forced.get(node)
             if force is not None:
                 breaker.force(State[force.state], now, now + force.until - time.time())
-            elif breaker.status(now).forced:
+            elif breaker.forced:
                 breaker.release(now)
             if breaker.state is not before:
                 fields = {"node": node, "old": before.name, "new": breaker.state.name, "forced": force is not None}
                 event(LOG, logging.WARNING, "BREAKER_CHANGE", **fields)
 
     def _publish(self, now: float) -> None:
-        self._published = tuple((b.state, b.status(now).forced) for b in self._nodes.breakers.values())
+        self._published = tuple((b.state, b.forced) for b in self._nodes.breakers.values())
         self._published_at = now
+        self._on_publish()
         self._shared.publish(self._own(now))
 
     def _own(self, now: float) -> dict[str, Any]:

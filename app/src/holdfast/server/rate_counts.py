@@ -32,6 +32,7 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 
+from .. import ticks
 from ..locks import BriefLock
 from ..nodes import scripts
 from ..nodes.command import Answer
@@ -204,7 +205,7 @@ class LimitCounts:
 
     def _run(self) -> None:
         while not self._stop.is_set():
-            self._wake.wait(1.0)
+            counted = self._wake.wait(ticks.until_next())
             self._wake.clear()
             try:
                 self._tell(self.sync())
@@ -212,7 +213,8 @@ class LimitCounts:
                 LOG.error("LIMITER_ERROR", exc_info=problem)
             if time.monotonic() - self._swept > SWEEP_SEC:
                 self._sweep()
-            self._stop.wait(SYNC_SEC)
+            if counted:
+                self._stop.wait(SYNC_SEC)
 
     def _tell(self, shared: bool) -> None:
         if shared != self._shared:

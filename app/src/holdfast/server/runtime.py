@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import shutil
-import threading
 import time
 from pathlib import Path
 
@@ -22,9 +21,6 @@ from ..telemetry.output import STREAMS, Output
 from .breakers import BreakerAdmin
 from .rate_counts import LimitCounts
 from .shared_state import SharedState, make_directory
-
-#: How old another worker's view may be in a scrape of this one.
-PUBLISH_SEC = 0.5
 
 
 class Runtime:
@@ -49,39 +45,38 @@ class Runtime:
         self.cp: CpService | None = None
         self.ap: ApService | None = None
         self._sessions: HttpSessions | None = None
-        self._staleness: StalenessWatch | None = None
-        self._clocks: ClockWatch | None = None
         self._draining = False
-        self._ended = threading.Event()
-        self._publisher = threading.Thread(target=self._publish, name="publisher", daemon=True)
         if settings.mode == "cp":
             self.cp = CpService(self.nodes, settings.network_timeout_sec)
         else:
-            self._clocks = ClockWatch(
+            clocks = ClockWatch(
                 self.nodes,
                 settings.network_timeout_sec,
                 settings.max_clock_drift_ms,
                 lambda name, fields: self.audit.record(name, **fields),
             )
-            self._clocks.expose(self.metrics)
+            clocks.expose(self.metrics)
+            self.nodes.every_second(clocks.look)
             self.ap = ApService(
                 self.nodes,
                 settings.local_node,
                 settings.network_timeout_sec,
                 settings.max_staleness_ms,
                 settings.max_clock_drift_ms,
-                self._clocks.order,
+                clocks.order,
                 settings.session_ttl_sec,
-                self._clocks.latest,
+                clocks.latest,
             )
             self._sessions = HttpSessions(self.ap, settings.secret_keys, settings.session_ttl_sec)
-            self._staleness = StalenessWatch(self.nodes, settings.local_node, settings.network_timeout_sec)
-            self._staleness.expose(self.metrics)
+            staleness = StalenessWatch(self.nodes, settings.local_node, settings.network_timeout_sec)
+            staleness.expose(self.metrics)
+            self.nodes.every_second(staleness.look)
         self.nodes.expose(self.metrics)
         self._output = logs.output()
         expose_output(self.metrics, self._output)
-        self.breakers = BreakerAdmin(self.nodes, self._shared, self.audit.record)
-        self.nodes.on_tick = self.breakers.tick
+        alone = settings.workers == 1
+        self.breakers = BreakerAdmin(self.nodes, self._shared, self.audit.record, self.metrics.publish, alone)
+        self.nodes.on_wake, self.nodes.keep_awake = self.breakers.tick, not alone
         self._peers = PeerWatch(settings, self.nodes)
         self._peers.expose(self.metrics)
         limit_key = derive_key(settings.secret_key, "holdfast limit counters 1")
@@ -104,21 +99,11 @@ class Runtime:
         self.breakers.tick(time.monotonic())  # what is forced holds from the first call on
         self.nodes.start()
         self._peers.start()
-        self._publisher.start()
         self.counts.start()
-        if self._staleness is not None:
-            self._staleness.start()
-        if self._clocks is not None:
-            self._clocks.start()
 
     def stop(self) -> None:
-        self._ended.set()
         self._peers.stop()
-        if self._staleness is not None:
-            self._staleness.stop()
         self.counts.stop()
-        if self._clocks is not None:
-            self._clocks.stop()
         self.nodes.stop()
         self._shared.leave()
         if self._only_mine:
@@ -139,10 +124,6 @@ class Runtime:
     def lacks_room(self, full: list[str]) -> bool:
         """Whether writes are refused because these nodes are full. Does no I/O."""
         return (self.cp or self.need_ap()).lacks_room(full)
-
-    def _publish(self) -> None:
-        while not self._ended.wait(PUBLISH_SEC):
-            self.metrics.publish()
 
 
 def expose_output(metrics: Metrics, output: Output | None) -> None:

@@ -22,6 +22,8 @@ from typing import Any
 
 #: A worker that has not written for so long does not count as one (its process hangs, or is another program's).
 STALE_SEC = 10.0
+#: What ``SharedState.changed`` returns until the first breaker is forced.
+NEVER_FORCED = (0, 0)
 MEMORY = Path("/dev/shm")  # noqa: S108
 
 
@@ -84,7 +86,7 @@ class SharedState:
         try:
             found = self._forced_file.stat()
         except OSError:
-            return (0, 0)
+            return NEVER_FORCED
         return (found.st_ino, found.st_mtime_ns)
 
     def forced(self) -> dict[str, Force]:

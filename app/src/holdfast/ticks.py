@@ -1,0 +1,28 @@
+"""The common schedule of a process's periodic work.
+
+At rest, waking up and sending a packet cost far more than the work itself. Loops that sleep until the same tick share
+one wakeup, and their commands share one packet per node.
+"""
+
+from __future__ import annotations
+
+import random
+import time
+
+PERIOD_SEC = 1.0
+#: Work that starts this shortly before a tick counts for that tick.
+SLACK_SEC = 0.01
+#: Instances tick at different moments, so that they do not all poll a node at once.
+_PHASE_SEC = random.random()  # noqa: S311
+
+
+def after(moment: float, period: float = PERIOD_SEC) -> float:
+    """The first tick after ``moment``. Both are monotonic seconds."""
+    moment += SLACK_SEC
+    return moment + period - (moment - _PHASE_SEC) % period
+
+
+def until_next(period: float = PERIOD_SEC) -> float:
+    """Seconds to sleep until the next tick."""
+    now = time.monotonic()
+    return after(now, period) - now
