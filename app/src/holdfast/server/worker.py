@@ -37,6 +37,7 @@ from gunicorn.http import RequestParser
 from gunicorn.http import errors as http_errors
 from gunicorn.workers.ggevent import GeventWorker
 
+from .. import ticks
 from ..errors import BadRequest, Internal, ServiceError, TooLarge
 from ..settings import Settings
 from ..telemetry import logs
@@ -94,7 +95,7 @@ class Worker(GeventWorker):  # type: ignore[misc]
             servers.append(Acceptor(listener, partial(self._serve, listener.getsockname()), CONNECTIONS, batch))
         while self.alive:
             self.notify()
-            gevent.sleep(SWEEP_SEC if not self._draining else 0.05)
+            gevent.sleep(ticks.until_next(SWEEP_SEC) if not self._draining else 0.05)
             self._sweep()
         for server in servers:
             server.close()
