@@ -1,4 +1,4 @@
-"""`replicate` that looks at a quiet zone once an hour by itself: ``python rare_beats.py replicate``."""
+"""`replicate` that looks at a quiet zone once a year by itself: ``python rare_beats.py replicate``."""
 
 from __future__ import annotations
 
@@ -8,5 +8,5 @@ from holdfast import cli
 from holdfast.ap import puller
 
 if __name__ == "__main__":
-    puller.BEAT_MS = 3_600_000
+    puller.BEAT_MS = 365 * 86_400_000
     sys.exit(cli.main(sys.argv[1:]))

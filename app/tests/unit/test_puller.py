@@ -29,7 +29,8 @@ class Nodes:
         if script is scripts.AP_STATUS:
             self.asked["look"] += 1
             return Answer([fields("here"), b"%d" % self.clock, b"0", 0, 0, [b"there", self.position.encode()]])
-        assert args[7] == self.position
+        if args[7] != self.position:
+            return Answer([b"CURSOR", self.position.encode()])
         self.position = args[8]
         return Answer([1, 0, 0, self.clock, [], []])
 
@@ -71,9 +72,20 @@ def test_a_zone_is_never_said_to_be_further_behind_than_a_beat_and_the_node_is_l
         assert held is not None
         assert held.caught_up_ms is not None
         assert held.sequence == nodes.head
+        assert held.caught_up_ms <= nodes.clock
         behind = max(behind, nodes.clock - held.caught_up_ms)
     assert behind <= puller.BEAT_MS + POLL_MS
-    assert nodes.asked["look"] <= 2 * 10 + 1
+    assert nodes.asked["look"] == 1
+
+
+def test_a_cursor_that_moved_between_two_beats_is_read_again_without_an_error(nodes: Nodes) -> None:
+    one = pulling(nodes)
+    one.step(threading.Event())
+    nodes.position = "life 5 7"
+    nodes.clock += puller.BEAT_MS + POLL_MS
+    while one.step(threading.Event()):
+        pass
+    assert nodes.position == f"life 5 {nodes.clock}"
 
 
 def test_a_backlog_needs_one_look(nodes: Nodes) -> None:

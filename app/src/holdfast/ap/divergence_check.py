@@ -64,22 +64,24 @@ class DivergenceCheck:
 
     def run(self, held: threading.Event, stop: threading.Event) -> None:
         self._held, self._stop = held, stop
-        while not stop.wait(min(1.0, self._period_ms / 4000)):
-            if held.is_set():
-                self._round()
+        idle_sec = 0.0
+        while not stop.wait(idle_sec + min(1.0, self._period_ms / 4000)):
+            idle_sec = self._round() if held.is_set() else 0.0
 
-    def _round(self) -> None:
+    def _round(self) -> float:
+        """Returns the seconds until the next cycle if this one has been compared with every node, otherwise 0."""
+        started = time.monotonic()
         try:
             guard, now, positions = self._look()
             self._sum_up(guard, now)
         except Broken as why:
             event(LOG, 20, "DIVERGENCE_CHECK_PUT_OFF", node=self._local, why=str(why))
-            return
+            return 0.0
         except Exception:
             LOG.exception("DIVERGENCE_ERROR")
             self._stop.wait(5.0)
-            return
-        for other in self._others:
+            return 0.0
+        for other in self._waiting():
             try:
                 self._compare(other, guard, positions)
             except Broken as why:
@@ -87,6 +89,12 @@ class DivergenceCheck:
             except Exception:
                 LOG.exception("DIVERGENCE_ERROR", extra={"fields": {"node": other}})
                 self._stop.wait(5.0)
+        left_sec = (self._period_ms - now % self._period_ms) / 1000 - (time.monotonic() - started)
+        return 0.0 if self._waiting() else max(0.0, left_sec)
+
+    def _waiting(self) -> list[str]:
+        """The nodes with which the newest digest has not been compared."""
+        return [n for n in self._others if self._compared[n] < max(self._own, default=0)]
 
     def _look(self) -> tuple[Guard, int, dict[str, Position]]:
         keys = [scripts.GUARD, scripts.AP_STATE, scripts.PEERS, scripts.PARKED, scripts.OUTBOX]

@@ -5,7 +5,6 @@ It only says when to pull. What is pulled is judged by the puller, and whatever 
 
 from __future__ import annotations
 
-import contextlib
 import queue
 import time
 
@@ -15,8 +14,10 @@ from ..nodes.link import NodeLink
 from ..nodes.links import TIMED_OUT
 from ..settings import Settings
 
-#: A node ends a wait at its next tick, of which it has ten a second.
-LATE_SEC = 0.15
+#: How long one XREAD blocks. It outlasts the waits of many beats, which then cost no command.
+BLOCK_SEC = 5
+#: A node ends a wait at its next tick, of which it has at least one a second.
+LATE_SEC = 1.0
 #: A node that does not let us wait is not asked for so long. One whose user `service` lacks +xread never does.
 REFUSED_SEC = 5.0
 
@@ -29,6 +30,8 @@ class OutboxWatch:
         self._link = NodeLink(f"outbox-{origin}", settings.nodes[origin], settings.redis, self._timeout)
         self._box: queue.SimpleQueue[Outcome] = queue.SimpleQueue()
         self._refused_until = 0.0
+        #: An XREAD is outstanding: nothing has been written since the last wait began.
+        self.blocked = False
 
     def start(self) -> None:
         self._link.start()
@@ -40,13 +43,17 @@ class OutboxWatch:
 
     def wait(self, after: int, until: float) -> None:
         """Until there is an entry behind the sequence number ``after``, or the monotonic clock says ``until``."""
-        now = time.monotonic()
-        if now >= until or now < self._refused_until:
-            return
-        self._box = queue.SimpleQueue()
-        milliseconds = int((until - now) * 1000) + 1  # 0 would be for ever
-        read = ("XREAD", "COUNT", 1, "BLOCK", milliseconds, "STREAMS", scripts.OUTBOX, f"{after}-0")
-        self._link.submit(plain_command(read, until + LATE_SEC + self._timeout, self._box.put))
-        with contextlib.suppress(queue.Empty):
-            if isinstance(self._box.get(timeout=until - now + LATE_SEC), Failed):
+        while self._refused_until <= (now := time.monotonic()) < until:
+            if not self.blocked:
+                self.blocked = True
+                read = ("XREAD", "COUNT", 1, "BLOCK", BLOCK_SEC * 1000, "STREAMS", scripts.OUTBOX, f"{after}-0")
+                self._link.submit(plain_command(read, now + BLOCK_SEC + LATE_SEC + self._timeout, self._box.put))
+            try:
+                outcome = self._box.get(timeout=until - now)
+            except queue.Empty:
+                return
+            self.blocked = False
+            if isinstance(outcome, Failed):
                 self._refused_until = time.monotonic() + REFUSED_SEC
+            elif outcome.value is not None:
+                return

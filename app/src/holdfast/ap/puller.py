@@ -14,6 +14,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
+from .. import ticks
 from ..nodes import scripts
 from ..nodes.command import FULL, Answer
 from ..nodes.guard import LEFT, RECOVERING, VOTING, Guard
@@ -27,7 +28,10 @@ from .positions import Next, Position, between, judge, raw_position
 
 #: Keys of a full merge's first page, before anything is known of how large the values are.
 FIRST_PAGE = 8
+#: How often an idle origin's position is written, so that the staleness of its data stays known.
 BEAT_MS = 500
+#: A node's clock is assumed to run at least this fast, relative to ours. chrony slews by at most a twelfth.
+MIN_CLOCK_RATE = 0.9
 BATCH_ENTRIES = 500
 BATCH_BYTES = 4 * 1024 * 1024
 PAGE_BYTES = 2 * 1024 * 1024
@@ -46,12 +50,16 @@ class Full(Skip):
 @dataclass(frozen=True, slots=True)
 class _Local:
     """The zone's own node at one moment: its guard, its clock in ms and the raw position of the origin that it has
-    stored. ``until`` (monotonic): no beat is due before, so that nothing needs a later clock."""
+    stored. ``read_at`` (monotonic): when the reply with that clock reading had arrived."""
 
     guard: Guard
     now_ms: int
     position: str
-    until: float
+    read_at: float
+
+    def clock_ms(self) -> int:
+        """A lower bound of the node's clock now."""
+        return self.now_ms + int((time.monotonic() - self.read_at) * 1000 * MIN_CLOCK_RATE)
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,16 +99,19 @@ class Puller:
         self._mark = 0  # the local node's, when the full merge began (ap/collect.py)
         #: What the last round left, so that neither a long backlog nor an idle origin needs a look in each round.
         self._known: _Local | None = None
+        self._beat_at = 0.0  # monotonic
         #: After a round that found nothing new: (sequence number, monotonic time). No other round is needed before the
         #: origin has an entry behind that number, or the time has come.
         self.idle: tuple[int, float] | None = None
 
     def step(self, held: threading.Event) -> bool:
         """One round. True if there may be more at once. Raises Skip."""
+        began = time.monotonic()
+        next_beat = ticks.after(began, BEAT_MS / 1000)
         local, self._known, self.idle = self._known, None, None
-        if local is None or (self._ahead is None and time.monotonic() >= local.until):
-            local = self._look()
-        raw = local.position
+        if local is None or (self._ahead is None and began - local.read_at >= 2 * BEAT_MS / 1000):
+            local, self._beat_at = self._look(), 0.0
+        raw, was_ahead = local.position, self._ahead is not None
         cursor = Position.parse(raw) if raw else None
         pulled = self._pull(cursor.sequence if cursor else 0, local)
         self.acknowledged = pulled.acknowledged
@@ -110,22 +121,28 @@ class Puller:
             self._full_merge(local, raw, pulled, held)
             return True
         if decision is Next.IDLE:
-            if _until_beat(local.now_ms, cursor) > 0:
-                self._known = local
-            else:
+            if began >= self._beat_at:
                 position = Position(incarnation, cursor.sequence, pulled.asked_ms)
-                self._known = _local(local.guard, self._apply(local.guard, raw, position, []), str(position))
-            self.idle = (cursor.sequence, self._known.until)
+                try:
+                    local = _local(local.guard, self._apply(local.guard, raw, position, []), str(position))
+                except Skip:
+                    if self._beat_at:  # the guard or the cursor may have changed since the last look
+                        return True
+                    raise
+                self._beat_at = next_beat
+            self._known, self.idle = local, (cursor.sequence, self._beat_at)
             return False
         last = pulled.sequences[-1]
         position = Position(incarnation, last, pulled.asked_ms if last == pulled.head else cursor.caught_up_ms)
         if last < pulled.head:
-            self._ahead = self._ask_ahead(last, local.now_ms)
+            self._ahead = self._ask_ahead(last, local.clock_ms())
         try:
             self._known = _local(local.guard, self._replay(local.guard, raw, position, pulled.batch), str(position))
         except Full:
             self._search_for_deletes(lambda: self._replay_rest(local, cursor, last, pulled.head, held))
             raise
+        if last == pulled.head and not was_ahead:
+            self._beat_at = next_beat
         return last < pulled.head
 
     def _search_for_deletes(self, search: Callable[[], object]) -> None:
@@ -158,7 +175,7 @@ class Puller:
     def _pull(self, after: int, local: _Local) -> _Pulled:
         ahead, self._ahead = self._ahead, None
         if ahead is None or ahead.after != after:
-            ahead = self._ask_ahead(after, local.now_ms)
+            ahead = self._ask_ahead(after, local.clock_ms())
         try:
             result = ahead.box.get(timeout=self._timeout)
         except queue.Empty:
@@ -282,11 +299,4 @@ class Puller:
 
 
 def _local(guard: Guard, now_ms: int, raw: str) -> _Local:
-    return _Local(guard, now_ms, raw, time.monotonic() + _until_beat(now_ms, Position.parse(raw)) / 1000)
-
-
-def _until_beat(now_ms: int, cursor: Position | None) -> int:
-    """Milliseconds for which the position need not be written again where nothing new came."""
-    if cursor is None or cursor.caught_up_ms is None or now_ms < cursor.caught_up_ms:
-        return 0
-    return max(0, BEAT_MS - (now_ms - cursor.caught_up_ms))
+    return _Local(guard, now_ms, raw, time.monotonic())

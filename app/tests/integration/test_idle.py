@@ -1,0 +1,37 @@
+"""What a zone without requests costs its nodes."""
+
+from __future__ import annotations
+
+import time
+
+from cluster import wait_for
+from two_regions import Regions
+
+
+def test_an_idle_zone_sends_few_packets_and_reads_little_of_the_other_region(regions: Regions) -> None:
+    app = regions.west.run("serve", "ap", "db_g1")
+    regions.west.run("replicate", "ap", "db_g1")
+    wait_for("caught up", lambda: app.metric('data_staleness_known{node="db_g2"}'))
+    own, peer = regions.west.nodes["db_g1"].client(), regions.east.nodes["db_g1"].client()
+    # The waiting is done on another node, where it is not counted.
+    other = regions.west.nodes["db_g3"].client()
+
+    def counted() -> tuple[float, int, int]:
+        return (
+            time.monotonic(),
+            own.info("stats")["total_reads_processed"],
+            peer.info("stats")["total_net_output_bytes"],
+        )
+
+    def heartbeats(count: int) -> None:
+        for _ in range(count):
+            last = other.get("holdfast:heartbeat")
+            wait_for("a heartbeat", lambda last=last: other.get("holdfast:heartbeat") != last)
+
+    heartbeats(1)
+    before = counted()
+    heartbeats(3)
+    seconds, packets, peer_bytes = (now - then for now, then in zip(counted(), before, strict=True))
+    # A poll from each process, the replicator's look at its region, two beats for each origin, the replica's ACK.
+    assert packets / seconds < 12
+    assert peer_bytes / seconds < 4000
