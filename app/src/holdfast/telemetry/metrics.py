@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Iterable
+from pathlib import Path
 
 from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram, disable_created_metrics, generate_latest
 from prometheus_client.core import GaugeMetricFamily, Metric
@@ -34,6 +35,10 @@ class Metrics:
         self._computed = CollectorRegistry()
         self._worst: list[tuple[Gauge, Callable[[], dict[str, float]]]] = []
         self._directory = os.environ.get(DIRECTORY_VARIABLE)
+        #: Between two scrapes little changes, and rendering is most of their cost. Each family as last rendered; the
+        #: contents of the workers' counter and histogram files, and what they came to.
+        self._rendered: dict[str, _Rendered] = {}
+        self._counts: tuple[list[bytes], bytes] = ([], b"")
         self.requests = Counter(
             "app_requests_total", "Requests by outcome.", ["mode", "operation", "status"], registry=self.registry
         )
@@ -96,18 +101,48 @@ class Metrics:
         self.publish()
 
     def publish(self) -> None:
-        """Write this process's values where the other workers' scrapes see them; call it often."""
+        """Write this process's values where the other workers' scrapes see them; call it when they change."""
         for gauge, read in self._worst:
             for node, value in read().items():
                 gauge.labels(node).set(value)
 
     def exposition(self) -> bytes:
         self.publish()
-        if self._directory is None:
-            return generate_latest(self.registry) + generate_latest(self._computed)
-        shared = CollectorRegistry()
-        MultiProcessCollector(shared, self._directory)  # type: ignore[no-untyped-call]
-        return generate_latest(shared) + generate_latest(self._computed)
+        own = self._render(self.registry.collect()) if self._directory is None else self._of_all(Path(self._directory))
+        return own + self._render(self._computed.collect())
+
+    def _of_all(self, directory: Path) -> bytes:
+        """The series of all workers."""
+        files = sorted(directory.glob("*.db"))
+        gauges = [path for path in files if path.name.startswith("gauge_")]
+        counts = [path for path in files if path not in gauges]
+        contents = [path.read_bytes() for path in counts]
+        if contents != self._counts[0]:  # counts only grow, so equal contents mean that nothing was counted
+            self._counts = contents, self._render(_merged(counts))
+        return self._counts[1] + self._render(_merged(gauges))
+
+    def _render(self, families: Iterable[Metric]) -> bytes:
+        parts = []
+        for family in families:
+            last = self._rendered.get(family.name)
+            if last is None or last.family.samples != family.samples:
+                last = self._rendered[family.name] = _Rendered(family)
+            parts.append(last.text)
+        return b"".join(parts)
+
+
+def _merged(files: list[Path]) -> Iterable[Metric]:
+    families: Iterable[Metric] = MultiProcessCollector.merge(map(str, files))  # type: ignore[no-untyped-call]
+    return families
+
+
+class _Rendered:
+    def __init__(self, family: Metric) -> None:
+        self.family = family
+        self.text = generate_latest(self)
+
+    def collect(self) -> Iterable[Metric]:
+        return [self.family]
 
 
 class _Computed:
