@@ -3,6 +3,7 @@
 import asyncio
 import json
 import ssl
+import time
 from pathlib import Path
 
 import pytest
@@ -39,6 +40,19 @@ def verdicts(checks: str) -> str:
 )
 def test_two_checks_in_a_row_decide(checks, expected):
     assert verdicts(checks) == expected
+
+
+@pytest.mark.parametrize("check_goes_on", [False, True])
+def test_a_stall_during_a_check_is_noticed(check_goes_on):
+    async def check() -> bool:
+        assert not MODULE.Clock().stop()
+        clock = MODULE.Clock()
+        time.sleep(MODULE.STALL_SEC + 0.11)
+        if check_goes_on:
+            await asyncio.sleep(0.01)
+        return clock.stop()
+
+    assert asyncio.run(check())
 
 
 @pytest.fixture(scope="module")
