@@ -7,7 +7,7 @@ from conftest import ROOT, Break, rule_tests
 
 #: Lowest first. A folder, or a module that stands in none, imports only what is on a line above its own.
 ORDER = """
-locks
+locks ticks
 __init__ errors versions moments given_text escaping
 addresses keys telemetry
 settings
