@@ -6,5 +6,4 @@ exporters_nodes: []
 exporters_image: ""
 exporters_nodes_image: ""
 exporters_redis_password: ""
-exporters_host_collectors: [conntrack, diskstats, filefd, loadavg, mdadm, pressure, stat, uname, vmstat]
 exporters_units: [auditd, chrony, docker, docker-registry, gdnsd, holdfast-.+, nftables, restic-rest-server, rsyslog, ssh]

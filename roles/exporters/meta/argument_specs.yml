@@ -49,11 +49,6 @@ argument_specs:
         type: str
         default: ""
         description: Password of the Redis user `metrics`, which can read statistics but no keys (redis_node_metrics_password).
-      exporters_host_collectors:
-        description: node_exporter's collectors to enable, in addition to those that the alerts and dashboards need.
-        type: list
-        elements: str
-        default: [conntrack, diskstats, filefd, loadavg, mdadm, pressure, stat, uname, vmstat]
       exporters_units:
         type: list
         elements: str
