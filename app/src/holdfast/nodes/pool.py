@@ -89,7 +89,7 @@ class Nodes:
         #: The nodes that were above their ``maxmemory`` at the monitor's last check.
         self.full: set[str] = set()
         self._refused = dict.fromkeys(self.names, float("-inf"))
-        self._jobs: list[Callable[[], None]] = []
+        self._jobs: list[tuple[Callable[[], None], str]] = []
         self._jobs_due = 0.0
         self._stop, self._wake = threading.Event(), threading.Event()
         self._monitor = threading.Thread(target=self._watch, name="monitor", daemon=True)
@@ -134,12 +134,12 @@ class Nodes:
         self._wake.set()
         self._links.stop()
 
-    def every_second(self, job: Callable[[], None]) -> None:
+    def every_second(self, job: Callable[[], None], error_event: str = "MONITOR_ERROR") -> None:
         """Have the monitor call ``job`` now, with each poll, and whenever a guard changes.
 
         ``job`` must not block. What it sends shares the poll's round trip.
         """
-        self._jobs.append(job)
+        self._jobs.append((job, error_event))
         self._run_jobs_now()
 
     def _run_jobs_now(self) -> None:
@@ -305,11 +305,11 @@ class Nodes:
                 self._wake.clear()
 
     def _run_jobs(self) -> None:
-        for job in self._jobs:
+        for job, error_event in self._jobs:
             try:
                 job()
             except Exception:
-                LOG.exception("MONITOR_ERROR")
+                LOG.exception(error_event)
 
     def _check(self, name: str, trial: bool, then: Callable[[str], None] = lambda _name: None) -> None:
         now = time.monotonic()

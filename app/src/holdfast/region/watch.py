@@ -66,7 +66,7 @@ class PeerWatch:
             self._peers.start()
             self._thread.start()
             self._looked.wait(self._settings.network_timeout_sec + FIRST_LOOK_MARGIN_SEC)
-            self._nodes.every_second(self._heartbeat)
+            self._nodes.every_second(self._heartbeat, "REGION_WATCH_ERROR")
 
     def stop(self) -> None:
         self._stop.set()

@@ -56,7 +56,7 @@ class Runtime:
                 lambda name, fields: self.audit.record(name, **fields),
             )
             clocks.expose(self.metrics)
-            self.nodes.every_second(clocks.look)
+            self.nodes.every_second(clocks.look, "CLOCK_WATCH_ERROR")
             self.ap = ApService(
                 self.nodes,
                 settings.local_node,
