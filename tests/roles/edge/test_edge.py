@@ -21,6 +21,7 @@ GIVEN = {
     "ansible_managed": "",
     "edge_zone": "a",
     "edge_certificate_file": "",
+    "edge_cpus": "1.0",
     "edge_maxconn": 100,
     "edge_server_timeout_seconds": 10,
     "edge_replicas": 1,
