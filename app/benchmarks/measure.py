@@ -9,6 +9,7 @@ from contextlib import closing, contextmanager
 from dataclasses import dataclass, field
 
 from load import BenchmarkError, Client, Operation, Result
+from processes import machine_cpu_seconds
 from targets import System
 
 LOW_RATE = 200
@@ -27,8 +28,12 @@ class Load:
 
 @dataclass
 class Round:
-    """``idle_cores`` and ``memory_mib`` are by component; the loads are by operation."""
+    """``idle_cores`` and ``memory_mib`` are by component; the loads are by operation.
 
+    ``other_cores``: what the rest of the machine used while the system was idle.
+    """
+
+    other_cores: float = 0.0
     idle_cores: dict[str, float] = field(default_factory=dict)
     memory_mib: dict[str, float] = field(default_factory=dict)
     low: dict[str, Load] = field(default_factory=dict)
@@ -56,10 +61,11 @@ def measure(system: System, only: Collection[str], seconds: float) -> Round:
             with _client(system, name, operation) as client:
                 sent[name] += len(client.run(count=len(operation.requests)).latencies)
         time.sleep(SETTLE_SEC)
-        before, start = system.processes.cpu_seconds(), time.monotonic()
+        before, machine_before, start = system.processes.cpu_seconds(), machine_cpu_seconds(), time.monotonic()
         time.sleep(2 * seconds)
         after, elapsed = system.processes.cpu_seconds(), time.monotonic() - start
         measured.idle_cores = {part: (after[part] - before[part]) / elapsed for part in after}
+        measured.other_cores = (machine_cpu_seconds() - machine_before) / elapsed - sum(measured.idle_cores.values())
         for name, operation in operations.items():
             with _client(system, name, operation) as client:
                 measured.low[name] = load(name, client, LOW_RATE)

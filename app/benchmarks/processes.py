@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ctypes
+import os
 import re
 import subprocess
 import time
@@ -75,6 +76,12 @@ class Processes:
                 raise BenchmarkError(f"{name} has exited:\n{self.log(name).read_text()[-3000:]}")
             sums[component] += sum(map(read, _with_descendants(server.pid)))
         return {**sums, "log pipes": sum(read(logger.pid) for logger in self._loggers)}
+
+
+def machine_cpu_seconds() -> float:
+    """CPU time so far of everything on this machine, including what the hypervisor gave to others."""
+    user, nice, system, _idle, _iowait, *interrupts_and_steal = map(int, Path("/proc/stat").read_text().split()[1:9])
+    return (user + nice + system + sum(interrupts_and_steal)) / os.sysconf("SC_CLK_TCK")
 
 
 def _wait(processes: Sequence[subprocess.Popen[bytes]]) -> None:

@@ -9,6 +9,7 @@ from measure import LOW_RATE, Load, Round
 
 #: The names of the systems. SOURCE is the checkout given with --source.
 HOLDFAST, SOURCE, ETCD = "holdfast", "source", "etcd"
+QUIET_CORES = 0.1
 
 
 def report(systems: Mapping[str, Sequence[Round]]) -> None:
@@ -41,6 +42,9 @@ def report(systems: Mapping[str, Sequence[Round]]) -> None:
     ]
     _table(["system", "idle CPU in cores", "memory after the loads, PSS in MiB"], idle)
     _table(["operation", at_low, "CPU ms per request at peak", "load generator at peak"], cpu)
+    other_cores = max(one.other_cores for rounds in systems.values() for one in rounds)
+    if other_cores > QUIET_CORES:
+        print(f"\nWarning: other processes used up to {other_cores:.2f} cores. Repeat the run on an idle machine.")
 
 
 def _cpu(loads: Sequence[Load]) -> str:

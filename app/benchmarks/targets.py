@@ -226,7 +226,7 @@ backend etcd
     http-request set-path /v3/kv/put if {{ path_beg /write/ }}
     http-request set-path /v3/kv/range if {{ path_beg /read/ }}
     option httpchk GET /health
-    server leader 127.0.0.1:{leader} check ssl verify required ca-file {self.ca} crt {self.cert}
+    server leader 127.0.0.1:{leader} pool-purge-delay 1h check ssl verify required ca-file {self.ca} crt {self.cert}
 """
 
 

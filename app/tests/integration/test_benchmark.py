@@ -1,44 +1,117 @@
-"""The benchmark runs: one command, a table with a line for each of the service's operations."""
+"""The benchmark of the deployed path reports every operation, and fails rather than report an invalid figure."""
 
 from __future__ import annotations
 
-import os
 import re
 import shutil
+import socket
+import ssl
 import subprocess
 import sys
+import threading
+import time
+from collections.abc import Iterator
+from contextlib import closing, suppress
 from pathlib import Path
 
+import pki
 import pytest
-from cluster import SRC
 
-#: Of the load, as benchmarks/load.py has it.
-CONNECTIONS = 64
-RUN = Path(__file__).resolve().parents[2] / "benchmarks" / "run.py"
+ROOT = Path(__file__).resolve().parents[3]
+sys.path.append(str(ROOT / "app/benchmarks"))
+import load  # noqa: E402
+
+OK = b"HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nvalue"
+RESPONSES = {
+    b"/ok": [OK],
+    b"/stall": [OK],
+    b"/chunked": [b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n", b"5\r\nvalue\r\n", b"0\r\nA: b\r\n\r\n"],
+    b"/refused": [OK.replace(b"200 OK", b"503 Service Unavailable")],
+    b"/wrong": [OK.replace(b"value", b"other")],
+}
+STALL_SEC = 0.1
+
+
+@pytest.fixture(scope="module")
+def tls(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, ssl.SSLContext]:
+    directory = tmp_path_factory.mktemp("tls")
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(*pki.certificate(directory, pki.authority(directory, "ca"), "server", "DNS:localhost"))
+    return directory / "ca.crt", context
+
+
+@pytest.fixture
+def send(tls: tuple[Path, ssl.SSLContext], monkeypatch: pytest.MonkeyPatch) -> Iterator:
+    """Sends one request per path over a single connection. The server closes it on a path that it does not know."""
+    monkeypatch.setattr(load, "CONNECTIONS", 1)
+    ca, context = tls
+
+    def serve() -> None:
+        with context.wrap_socket(listener.accept()[0], server_side=True) as connection, suppress(OSError, LookupError):
+            while path := connection.recv(4096).split()[1]:
+                time.sleep(STALL_SEC if path == b"/stall" else 0)
+                for part in RESPONSES[path]:
+                    connection.sendall(part)
+
+    def run(paths: list[str], rate: float | None = None) -> load.Result:
+        requests = [load.request("GET", path, {}) for path in paths]
+        with closing(load.Client(load.Operation(listener.getsockname()[1], requests, b"value"), ca)) as client:
+            return client.run(count=len(paths), rate=rate)
+
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        threading.Thread(target=serve, daemon=True).start()
+        yield run
+
+
+def test_a_stall_counts_against_every_request_that_it_delays(send) -> None:
+    result = send(["/stall", *["/ok"] * 9], rate=200)
+    assert result.percentile_ms(50) >= STALL_SEC / 2 * 1000
+
+
+def test_requests_are_paced_and_each_is_counted(send) -> None:
+    result = send(["/chunked", *["/ok"] * 10], rate=100)
+    assert len(result.latencies) == 11
+    assert result.seconds >= 0.1
+
+
+@pytest.mark.parametrize("path", ["/refused", "/wrong", "/closed"])
+def test_one_failed_request_fails_the_load(send, path: str) -> None:
+    with pytest.raises(load.BenchmarkError):
+        send(["/ok", path, "/ok"])
+
+
+def benchmark(*arguments: str) -> subprocess.CompletedProcess[str]:
+    command = [sys.executable, str(ROOT / "app/benchmarks/run.py"), *arguments]
+    return subprocess.run(command, capture_output=True, text=True, timeout=600)
 
 
 @pytest.mark.long
 def test_quick_run() -> None:
-    if shutil.which("wrk") is None:
-        pytest.fail("this test needs wrk (Debian: apt-get install wrk)")
-    done = subprocess.run(
-        [sys.executable, str(RUN), "--quick", "--only", "cp,ap,empty", "--workers", "1"],
-        env={**os.environ, "PYTHONPATH": str(SRC)},
-        capture_output=True,
-        text=True,
-        timeout=180,
-    )
-    found = re.finditer(r"^\| ([a-z ]+) \| (\d+) \|.*\| (\d+) \|$", done.stdout, re.M)
-    rows = {m[1]: (int(m[2]), int(m[3])) for m in found}
-    assert set(rows) == {"cp write", "cp read", "ap write", "ap read", "empty route"}, done.stdout + done.stderr
-    for name, (rate, errors) in rows.items():
-        assert rate > 0, name
-        assert errors <= CONNECTIONS + rate * 0.02, f"{name}: a stall of a busy machine costs each connection an answer"
-    assert done.returncode == (1 if any(errors for _rate, errors in rows.values()) else 0)
+    done = benchmark("--quick")
+    assert done.returncode == 0, done.stderr
+    peaks = {name: int(rate) for name, rate in re.findall(r"(?m)^\| (\w+ \w+) \| (\d+) \|", done.stdout)}
+    assert set(peaks) == {f"{mode} {kind}" for mode in ("cp", "ap", "etcd") for kind in ("write", "read")}
+    ratios = dict(re.findall(r"(?m)^\| (\w+ \w+) \|.* ([\d.]+) x etcd ", done.stdout))
+    assert float(ratios["cp read"]) == pytest.approx(peaks["cp read"] / peaks["etcd read"], abs=0.01)
+    idle = dict(re.findall(r"(?m)^\| (holdfast|etcd) \| ([\d.]+) ", done.stdout))
+    assert float(idle["holdfast"]) > 0
+    assert float(idle["etcd"]) > 0
 
 
-def test_a_missing_tool_is_named(tmp_path: Path) -> None:
-    env = {**os.environ, "PYTHONPATH": str(SRC), "PATH": str(tmp_path)}
-    done = subprocess.run([sys.executable, str(RUN)], env=env, capture_output=True, text=True, timeout=30)
-    assert done.returncode == 2
-    assert "wrk" in done.stderr
+@pytest.mark.long
+def test_a_checkout_that_acknowledges_writes_without_auditing_them_fails(tmp_path: Path) -> None:
+    for part in ("app/src", "roles"):
+        shutil.copytree(ROOT / part, tmp_path / part)
+    template = tmp_path / "roles/edge/templates/haproxy.cfg.j2"
+    shortcut = f"    http-request return status 200 content-type text/plain string {'v' * 100} if {{ path_end 0007 }}\n"
+    template.write_text(template.read_text().replace("\nfrontend {{ mode }}\n", "\nfrontend {{ mode }}\n" + shortcut))
+    done = benchmark("--only", "cp", "--rounds", "1", "--seconds", "0.1", "--source", str(tmp_path))
+    assert (done.returncode, done.stdout) == (1, "")
+    assert re.search("source.*audit", done.stderr), done.stderr
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("arguments", [("--only", "webdis"), ("--rounds", "0"), ("--source", str(ROOT / "docs"))])
+def test_bad_arguments_are_refused(arguments: tuple[str, str]) -> None:
+    done = benchmark(*arguments)
+    assert (done.returncode, done.stdout) == (2, "")
