@@ -13,6 +13,7 @@ from collections.abc import Iterator
 
 import jinja2
 import pytest
+from edge_config import on_loopback
 from local_servers import free_port, until
 from redis_tasks import ROOT
 
@@ -64,20 +65,11 @@ class Names(socketserver.BaseRequestHandler):
 
 class Edge:
     def __init__(self, place, names: int, service: int) -> None:
-        self.port, self.numbers, self.log = free_port(), free_port(), place / "log"
         template = jinja2.Environment(trim_blocks=True).from_string((ROOT / "roles/edge/templates/haproxy.cfg.j2").read_text())
-        settings = template.render(GIVEN)
-        for ours, here in {
-            "127.0.0.11:53": f"127.0.0.1:{names}",
-            ":8000": f":{service}",
-            "127.0.0.1:8404": f"127.0.0.1:{free_port()}",
-            "bind :8405": f"bind 127.0.0.1:{self.numbers}",
-            "/run/haproxy": str(place),
-            "bind :5001 ssl crt /etc/haproxy/tls/tls.crt alpn h2,http/1.1": f"bind 127.0.0.1:{self.port}",
-            "bind :5002 ssl crt /etc/haproxy/tls/tls.crt alpn h2,http/1.1": f"bind 127.0.0.1:{free_port()}",
-        }.items():
-            assert ours in settings
-            settings = settings.replace(ours, here)
+        addresses = {"127.0.0.11:53": f"127.0.0.1:{names}"} | {f"{name}:8000": f"{name}:{service}" for name in ("app_cp_1", "app_ap_1")}
+        settings, ports = on_loopback(template.render(GIVEN), place, addresses, free_port)
+        settings = settings.replace(f" ssl crt {place}/tls/tls.crt alpn h2,http/1.1", "")
+        self.port, self.numbers, self.log = ports[5001], ports[8405], place / "log"
         (place / "haproxy.cfg").write_text(settings)
         with self.log.open("w") as log:
             self.process = subprocess.Popen([HAPROXY, "-db", "-f", place / "haproxy.cfg"], stdout=log, stderr=log)
