@@ -142,6 +142,7 @@ class Node:
             "appendfsync always",
             "aof-load-truncated no",
             "maxmemory-policy noeviction",
+            "hash-max-listpack-value 2048",
         ]
         if self.tls:
             config += [

@@ -27,4 +27,5 @@ __restore_region_private:
   - --entrypoint=redis-server
 __restore_region_options: >-
   {{ ('--port 0 --daemonize no --appendonly yes --appendfsync always --aof-load-truncated no --aof-timestamp-enabled yes'
-      ~ ' --auto-aof-rewrite-percentage 0 --maxmemory-policy noeviction --unixsocketperm 700') | split + ['--save', ''] }}
+      ~ ' --auto-aof-rewrite-percentage 0 --maxmemory-policy noeviction --hash-max-listpack-value 2048 --unixsocketperm 700')
+     | split + ['--save', ''] }}

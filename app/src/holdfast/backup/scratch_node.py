@@ -19,7 +19,7 @@ from .refusals import Refused
 _OPTIONS = (
     *("--port", "0", "--daemonize", "no", "--save", "", "--appendonly", "yes", "--appendfsync", "always"),
     *("--aof-load-truncated", "no", "--aof-timestamp-enabled", "yes", "--auto-aof-rewrite-percentage", "0"),
-    *("--maxmemory-policy", "noeviction", "--unixsocketperm", "700"),
+    *("--maxmemory-policy", "noeviction", "--hash-max-listpack-value", "2048", "--unixsocketperm", "700"),
 )
 START_SEC, STOP_SEC = 600.0, 60.0
 
