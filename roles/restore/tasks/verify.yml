@@ -24,7 +24,15 @@
   ansible.builtin.shell:
     cmd: |
       set -euo pipefail
-      count() { docker exec {{ item | quote }} redis-cli "$@" --raw --scan --pattern '[ca]p:*' | wc -l; }
+      count() {
+        local cursor=0 total=0 page
+        while page=$(docker exec {{ item | quote }} redis-cli "$@" -e --raw scan "$cursor" match '[ca]p:*' count 10000); do
+          read -r cursor <<< "$page"
+          total=$((total + $(grep -c '^[ca]p:' <<< "$page" || true)))
+          if [ "$cursor" = 0 ]; then echo "$total"; return; fi
+        done
+        return 1
+      }
       {% for peer in restore_peers %}
       peer_{{ loop.index }}=$(count -h {{ peer.address | quote }} -p {{ peer.port }}) || peer_{{ loop.index }}=0
       {% endfor %}
