@@ -13,10 +13,26 @@ from random import Random
 from events import Events
 
 from holdfast.cp.collect import Busy, Drop, Dropped, Held, Hold, Lock, Locked
-from holdfast.cp.contract import Ask, Differs, Floored, NotDone, Query, Reply
+from holdfast.cp.contract import Ask, Differs, Floored, NotDone, Query, Reply, Store
 from holdfast.cp.registers import EMPTY
 from holdfast.nodes.guard import RECOVERING, Guard
-from holdfast.repair.plan import Compare, Floor, Forget, Look, Move, Moved, Older, Page, Rows, Seen, Step, Told
+from holdfast.repair.plan import (
+    Compare,
+    Fetch,
+    Fetched,
+    Floor,
+    Forget,
+    Look,
+    Merge,
+    Move,
+    Moved,
+    Older,
+    Page,
+    Rows,
+    Seen,
+    Step,
+    Told,
+)
 
 PAGE_KEYS = 2
 Answer = Callable[[Told], None]
@@ -130,7 +146,14 @@ class SimNode:
         if isinstance(request, Page):
             return self._page(request)
         if isinstance(request, Compare):
-            return Older(tuple(k for k, tag in request.rows if self.registers.get(k, EMPTY).tag < tag))
+            return Older({k: tag for k, tag in request.page if self.registers.get(k, EMPTY).tag < tag})
+        if isinstance(request, Fetch):
+            keys = request.keys[: self._events.random.randint(1, PAGE_KEYS)]  # values may be large
+            return Fetched(len(keys), [(k, self.registers[k]) for k in keys if k in self.registers])
+        if isinstance(request, Merge):
+            guard = request.guard
+            told = [self._register(Ask(guard, k, Store(new, guard.incarnation))) for k, new in request.registers]
+            return next((t for t in told if isinstance(t, Floored)), Moved())
         if isinstance(request, Ask):
             return self._register(request)
         if isinstance(request, Group):
@@ -231,4 +254,4 @@ class SimNode:
         after = [pair for pair in order if pair[0] > int(page.cursor)]
         rows = tuple((key, self.registers[key].tag) for _, key in after[:PAGE_KEYS])
         cursor = "0" if len(after) <= PAGE_KEYS else str(after[PAGE_KEYS - 1][0])
-        return Rows(self.run_id, cursor, rows)
+        return Rows(self.run_id, cursor, len(rows), rows)

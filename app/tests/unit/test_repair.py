@@ -2,20 +2,24 @@
 
 from __future__ import annotations
 
+import itertools
 from dataclasses import replace
 
 import pytest
 
-from holdfast.cp.contract import Differs, NotDone, Query, Register, Reply
+from holdfast.cp.contract import Differs, NotDone, Register, Reply
 from holdfast.nodes.guard import FENCED, MEMBER, RECOVERING, Guard
-from holdfast.repair.heal import heal, readmit
+from holdfast.repair.heal import WINDOW, copy_all, heal, readmit
 from holdfast.repair.last_resort import heal_all, readmit_all, usable
 from holdfast.repair.plan import (
     Code,
     Compare,
+    Fetch,
+    Fetched,
     Floor,
     Forget,
     Look,
+    Merge,
     Move,
     Moved,
     Older,
@@ -52,7 +56,7 @@ class Nodes:
         self.floors: dict[str, str] = dict.fromkeys(NAMES, "")
         self.histories = dict.fromkeys(NAMES, 0)
         self.away: set[str] = set()
-        self.largest_round = 0
+        self.rounds, self.largest_round, self.values_per_fetch = 0, 0, 10
 
     def put(self, node: str, key: str, counter: int, value: str) -> None:
         self.data[node][key] = Register(f"{counter:016x}", "v", value)
@@ -62,7 +66,7 @@ class Nodes:
         try:
             while True:
                 wanted: Round = next(steps) if told is None else steps.send(told)
-                self.largest_round = max(self.largest_round, len(wanted))
+                self.rounds, self.largest_round = self.rounds + 1, max(self.largest_round, len(wanted))
                 told = [self.answer(node, step) for node, step in wanted]
         except StopIteration as end:
             return end.value
@@ -90,15 +94,18 @@ class Nodes:
                     del data[key]
             return Moved()
         if isinstance(step, Page):
-            return Rows(f"run-{node}", "0", tuple((k, r.tag) for k, r in data.items()))
+            end = int(step.cursor) + 10
+            page = [(k, r.tag) for k, r in data.items()][end - 10 : end]
+            return Rows(f"run-{node}", str(end) if end < len(data) else "0", len(page), page)
         if isinstance(step, Compare):
-            return Older(tuple(k for k, tag in step.rows if k not in data or data[k].tag < tag))
-        register = data.get(step.key, Register("", "v", None))
-        if isinstance(step.request, Query):
-            return Reply(register)
-        if step.request.register.tag > register.tag:
-            data[step.key] = step.request.register
-        return Reply(step.request.register)
+            return Older({k: tag for k, tag in step.page if k not in data or data[k].tag < tag})
+        if isinstance(step, Fetch):
+            keys = step.keys[: self.values_per_fetch]
+            return Fetched(len(keys), {k: data[k] for k in keys})
+        if isinstance(step, Merge):
+            data.update({k: r for k, r in step.registers.items() if k not in data or data[k].tag < r.tag})
+            return Moved()
+        return Reply(data.get(step.key, Register("", "v", None)))
 
 
 def quiet(_phase: str, _source: str, _looked: int, _copied: int) -> None:
@@ -118,7 +125,7 @@ def test_who_is_valid() -> None:
     assert set(valid(older, NAMES, "lab", frozenset())) == {"a", "c"}
 
 
-def test_the_largest_tag_of_both_others_wins_and_rounds_stay_small() -> None:
+def test_the_largest_tag_of_both_others_wins() -> None:
     nodes = Nodes(guard("a"), guard("b"), None)
     for i in range(100):
         nodes.put("a", f"k{i}", 1, "old")
@@ -130,6 +137,50 @@ def test_the_largest_tag_of_both_others_wins_and_rounds_stay_small() -> None:
     assert nodes.drive(readmit("c", healed, NAMES, "lab")) == Guard(MEMBER, "lab", "c", 1, 2, "fresh")  # type: ignore[arg-type]
     assert len(nodes.data["c"]) == 101
     assert nodes.data["c"]["k1"].value == "new"
+
+
+def filled(nodes: Nodes) -> Nodes:
+    for i in range(1000):
+        nodes.put("a", f"k{i}", 1, "value")
+    return nodes
+
+
+def copied(nodes: Nodes) -> bool:
+    return nodes.drive(copy_all("c", guard("c"), "a", guard("a"), quiet)) and nodes.data["c"] == nodes.data["a"]
+
+
+def test_a_copy_takes_one_round_per_page_and_large_values_do_not_pile_up() -> None:
+    small, large = (filled(Nodes(*map(guard, NAMES))) for _ in range(2))
+    large.values_per_fetch = 1
+    assert copied(small)
+    assert small.rounds == 100 + 3
+    assert copied(large)
+    assert large.largest_round <= 2 * WINDOW
+
+
+@pytest.mark.parametrize("kind", [Page, Compare, Fetch, Merge])
+@pytest.mark.parametrize("every", [1, 7])
+def test_a_copy_survives_occasional_failures_but_not_a_lasting_one(kind: type, every: int) -> None:
+    asked = itertools.count()
+
+    class Flaky(Nodes):
+        def answer(self, node: str, step: Step) -> Told:
+            if isinstance(step, kind) and next(asked) % every == 0:
+                return NotDone("timeout", False)
+            return super().answer(node, step)
+
+    assert copied(filled(Flaky(*map(guard, NAMES)))) is (every > 1)
+
+
+@pytest.mark.parametrize(("changed", "ends"), [(guard("a", 2), True), (replace(guard("a"), incarnation="new"), False)])
+def test_a_copy_follows_a_raised_epoch_but_no_other_change_of_its_source(changed: Guard, ends: bool) -> None:
+    class Changing(Nodes):
+        def answer(self, node: str, step: Step) -> Told:
+            if self.rounds == 50:
+                self.guards["a"] = changed
+            return super().answer(node, step)
+
+    assert copied(filled(Changing(*map(guard, NAMES)))) is ends
 
 
 def test_from_all_names_old_values_that_may_have_been_collected_and_no_others() -> None:

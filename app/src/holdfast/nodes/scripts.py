@@ -79,6 +79,8 @@ REPAIR_LOOK = load("repair_look")
 REPAIR_MOVE = load("repair_move")
 REPAIR_PAGE = load("repair_page")
 REPAIR_OLDER = load("repair_older")
+REPAIR_FETCH = load("repair_fetch")
+REPAIR_MERGE = load("repair_merge")
 REPAIR_AP_PURGE = load("repair_ap_purge")
 REPAIR_AP_MARKS = load("repair_ap_marks")
 

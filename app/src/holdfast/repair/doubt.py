@@ -13,7 +13,7 @@ from __future__ import annotations
 from ..cp.contract import Ask, Query, Reply
 from ..nodes.guard import Guard
 from ..versions import NO_TAG, TOMBSTONE
-from .plan import Code, Page, Rows, Steps, Stopped
+from .plan import Code, Page, Rows, Steps, Stopped, older_on
 
 ATTEMPTS = 5
 
@@ -38,7 +38,7 @@ def _on(source: str, guards: dict[str, Guard], floor: str, kept: frozenset[str])
         if run_id and page.run_id != run_id:  # restarted: the cursor belongs to a process that is gone
             cursor, run_id, failures, found = "0", "", failures + 1, set()
             continue
-        doubted = yield from _of_page([k for k, tag in page.rows if tag <= floor], source, guards, floor, kept)
+        doubted = yield from _of_page(page, source, guards, floor, kept)
         if doubted is None:
             failures += 1
             continue
@@ -50,9 +50,13 @@ def _on(source: str, guards: dict[str, Guard], floor: str, kept: frozenset[str])
 
 
 def _of_page(
-    keys: list[str], source: str, guards: dict[str, Guard], floor: str, kept: frozenset[str]
+    page: Rows, source: str, guards: dict[str, Guard], floor: str, kept: frozenset[str]
 ) -> Steps[set[str] | None]:
     """None: a node did not answer."""
+    older = yield from older_on({n: g for n, g in guards.items() if n != source}, page)
+    if older is None:
+        return None
+    keys = sorted({key for tags in older for key, tag in tags.items() if tag <= floor})
     asked = [(n, key) for key in keys for n in guards]
     if not asked:
         return set()

@@ -10,14 +10,32 @@ from ..cp.storage import floored, query_word
 from ..nodes import scripts
 from ..nodes.command import Answer, Failed, Outcome
 from ..nodes.guard import Guard
-from ..nodes.links import Links, drive
+from ..nodes.links import Call, Links, drive
 from ..nodes.scripts import Script
 from ..settings import NodeSettings
 from ..versions import VALUE
-from .plan import Compare, Floor, Forget, Look, Move, Moved, Older, Page, Round, Rows, Seen, Step, Steps, Told
+from .plan import (
+    Compare,
+    Fetch,
+    Fetched,
+    Floor,
+    Forget,
+    Look,
+    Merge,
+    Move,
+    Moved,
+    Older,
+    Page,
+    Round,
+    Rows,
+    Seen,
+    Step,
+    Steps,
+    Told,
+)
 
-#: COUNT of a SCAN page: a node is locked for about a millisecond. Values travel in chunks (repair.CHUNK).
-PAGE_KEYS = 500
+#: COUNT of a SCAN page, and the values fetched in one call: either blocks a node for a few milliseconds at most.
+PAGE_KEYS, FETCH_BYTES = 500, 256 * 1024
 #: Pause after a round in which some node did not answer.
 PAUSE_SEC = 0.3
 T = TypeVar("T")
@@ -44,11 +62,15 @@ class RepairNodes:
 
     def ask(self, node: str, script: Script, keys: list[Any], args: list[Any]) -> Outcome:
         """One script on one node."""
-        [outcome] = self._links.run([(node, script, keys, args)], self._timeout)
+        [outcome] = self.ask_all([(node, script, keys, args)])
         return outcome
 
+    def ask_all(self, calls: list[Call]) -> list[Outcome]:
+        """Several scripts in parallel."""
+        return self._links.run(calls, self._timeout)
+
     def _round(self, wanted: Round) -> list[Told]:
-        outcomes = self._links.run([(node, *_command(request)) for node, request in wanted], self._timeout)
+        outcomes = self.ask_all([(node, *_command(request)) for node, request in wanted])
         told = [_told(request, outcome) for (_, request), outcome in zip(wanted, outcomes, strict=True)]
         if any(isinstance(t, NotDone) for t in told):
             time.sleep(PAUSE_SEC)
@@ -72,8 +94,11 @@ def _command(step: Step) -> tuple[Script, list[Any], list[Any]]:
     if isinstance(step, Page):
         return scripts.REPAIR_PAGE, [scripts.GUARD], [*believed, step.cursor, PAGE_KEYS]
     if isinstance(step, Compare):
-        keys = [scripts.GUARD, *(scripts.cp_key(key) for key, _ in step.rows)]
-        return scripts.REPAIR_OLDER, keys, [*believed, *(tag for _, tag in step.rows)]
+        return scripts.REPAIR_OLDER, [scripts.GUARD], [*believed, step.page]
+    if isinstance(step, Fetch):
+        return scripts.REPAIR_FETCH, [scripts.GUARD, *map(scripts.cp_key, step.keys)], [*believed, FETCH_BYTES]
+    if isinstance(step, Merge):
+        return scripts.REPAIR_MERGE, [scripts.GUARD, scripts.CP_STATE], [*believed, step.registers]
     if isinstance(step, Floor):
         return scripts.REPAIR_FLOOR, [scripts.GUARD, scripts.CP_STATE], [*believed, step.floor]
     if isinstance(step, Forget):
@@ -106,10 +131,14 @@ def _told(step: Step, outcome: Answer | Failed) -> Told:
     if isinstance(step, Move | Floor | Forget):
         return Moved()
     if isinstance(step, Page):
-        flat = [field.decode() for field in rest[2]]
-        return Rows(rest[0].decode(), rest[1].decode(), tuple(zip(flat[::2], flat[1::2], strict=True)))
+        return Rows(rest[0].decode(), rest[1].decode(), rest[2], rest[3])
     if isinstance(step, Compare):
-        return Older(tuple(step.rows[index][0] for index in rest))
+        fields = map(bytes.decode, rest[0])
+        return Older(dict(zip(fields, fields, strict=True)))
+    if isinstance(step, Fetch):
+        return Fetched(*rest)
+    if isinstance(step, Merge):
+        return Moved() if head == b"OK" else NotDone("floor", True)
     if isinstance(step, Ask) and isinstance(step.request, Query):
         tag, kind, value = (field.decode() for field in rest)
         return Reply(Register(tag, kind or VALUE, value if kind == VALUE else None))

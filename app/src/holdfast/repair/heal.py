@@ -27,6 +27,8 @@ majority Q:
 - SCAN returns each key that is there from its beginning to its end; only tombstones are ever removed (cp/collect.py),
   and while X is no member no new collection comes to its end. A cursor means nothing to another process, so a pass over
   a source that was restarted (another run id) begins again.
+- Step 3 works on several pages at once. Their order does not matter, because a store keeps the larger tag, and a pass
+  ends only when every store has been acknowledged.
 
 Deletes that were collected stay deleted. Every collection that removed anything had raised the floor of all nodes
 before, those that step 2 raises under their old epoch; so their largest floor, read after step 2, is not below anything
@@ -48,35 +50,39 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
-from ..cp.contract import Ask, Differs, Query, Register, Reply, Store
+from ..cp.contract import Ask, Differs, Query, Reply
 from ..nodes.guard import MEMBER, RECOVERING, Guard, recorded_by
 from ..versions import NO_TAG
 from .plan import (
     Code,
     Compare,
+    Fetch,
+    Fetched,
     Floor,
     Forget,
-    Look,
+    Merge,
     Move,
     Moved,
     Older,
     Page,
     Progress,
     Rows,
-    Seen,
     Steps,
     Stopped,
     Told,
     check_target,
     look,
     majority,
+    older_on,
     valid,
 )
 
-#: Values fetched and stored in one round; bounds the memory (a value has at most MAX_VALUE_BYTES).
-CHUNK = 16
+#: A copy asks for its next page only while fewer requests than this are waiting, which bounds its memory.
+WINDOW = 4
 #: How often a step is tried when nodes change or do not answer meanwhile.
 ATTEMPTS = 5
+
+CopyStep = Page | Compare | Fetch | Merge
 
 
 @dataclass(frozen=True, slots=True)
@@ -187,7 +193,7 @@ def _settle_floor(
         floor = max(seen[n].floor for n in sources)
         told = yield [(target, Floor(guard, floor))]
         _still_ours(target, told)
-        if isinstance(told[0], Moved) and (yield from _sweep(target, guard, floor, sources)):
+        if isinstance(told[0], Moved) and (not floor or (yield from _sweep(target, guard, floor, sources))):
             return
     raise Stopped(Code.NO_MAJORITY, f"{target}: needs the tombstone floor of {majority(names)} others; run this again")
 
@@ -200,7 +206,11 @@ def _sweep(target: str, guard: Guard, floor: str, sources: dict[str, Guard]) -> 
         page = told[0]
         if not isinstance(page, Rows) or (run_id and page.run_id != run_id):
             return False
-        old = [(key, tag) for key, tag in page.rows if tag <= floor]
+        older = yield from older_on(sources, page)
+        if older is None:
+            return False
+        # A source that is not behind on a key has it, so only the others need a closer look.
+        old = [(key, tag) for key, tag in older[0].items() if tag <= floor and all(key in tags for tags in older)]
         asked = [(n, key) for key, _ in old for n in sources]
         if asked:
             told = yield [(n, Ask(sources[n], key, Query(want_value=False, bare=True))) for n, key in asked]
@@ -247,59 +257,52 @@ def _copy_from_majority(
 
 
 def copy_all(target: str, guard: Guard, source: str, held: Guard, progress: Progress) -> Steps[bool]:
-    """One pass over ``source``: every key of it that is newer is stored on ``target``. False: the pass did not end."""
-    cursor, run_id, looked, copied, failures = "0", "", 0, 0, 0
-    while failures < ATTEMPTS:
-        (page,) = yield [(source, Page(held, cursor))]
-        if isinstance(page, Differs) and _raised(held, page.guard):
-            held = page.guard or held
-            continue
-        if isinstance(page, Differs):
+    """One pass over ``source``: every key of it that is newer is stored on ``target``. False: the pass did not end.
+
+    A page goes through Page (source), Compare (target), Fetch (source) and Merge (target). A round takes each page in
+    progress one step further, so both nodes work at once and a page costs one round trip. A failed step is repeated.
+    """
+    waiting: list[CopyStep] = []
+    cursor: str | None = "0"
+    run_id, looked, copied, failures, restarts = "", 0, 0, 0, 0
+    while waiting or cursor is not None:
+        if cursor is not None and len(waiting) < WINDOW:
+            waiting.append(Page(held, cursor))
+        steps, waiting, failed = waiting, [], False
+        sent = [(source, replace(s, guard=held)) if isinstance(s, Page | Fetch) else (target, s) for s in steps]
+        told = yield [*sent]
+        for (node, step), answer in zip(sent, told, strict=True):
+            match step, answer:
+                case Page(), Rows() if run_id not in (
+                    "",
+                    answer.run_id,
+                ):  # restarted: the cursor is void
+                    cursor, run_id, restarts = "0", "", restarts + 1
+                case Page(), Rows():
+                    cursor, run_id = None if answer.cursor == "0" else answer.cursor, answer.run_id
+                    looked += answer.count
+                    waiting += [Compare(guard, answer.page)] if answer.count else []
+                case Compare(), Older():
+                    waiting += [Fetch(held, tuple(answer.tags))] if answer.tags else []
+                case Fetch(_, keys), Fetched(count, registers):
+                    copied += count
+                    waiting += [Merge(guard, registers), *([Fetch(held, keys[count:])] if keys[count:] else [])]
+                case Merge(), Moved():
+                    pass
+                case _, Differs(now) if node == source and now is not None and _raised(step.guard, now):
+                    held = max(held, now, key=lambda g: g.membership_epoch)
+                    waiting += [] if isinstance(step, Page) else [step]
+                case _, Differs() if node == source:
+                    return False
+                case _:
+                    _still_ours(target, [answer])
+                    waiting += [] if isinstance(step, Page) else [step]
+                    failed = True
+        failures = failures + 1 if failed else 0
+        if max(failures, restarts) >= ATTEMPTS:
             return False
-        if not isinstance(page, Rows):
-            failures += 1
-            continue
-        if run_id and page.run_id != run_id:  # restarted: the cursor belongs to a process that is gone
-            cursor, run_id, failures = "0", "", failures + 1
-            continue
-        behind = yield from _behind(target, guard, page.rows)
-        for start in range(0, len(behind), CHUNK):
-            chunk = behind[start : start + CHUNK]
-            if not (yield from _copy(target, guard, source, held, chunk)):
-                break
-        else:
-            run_id, cursor = page.run_id, page.cursor
-            looked, copied = looked + len(page.rows), copied + len(behind)
-            progress("heal", source, looked, copied)
-            if cursor == "0":
-                return True
-            continue
-        failures += 1  # this page again
-        (told,) = yield [(source, Look())]
-        if isinstance(told, Seen) and _raised(held, told.guard):
-            held = told.guard or held
-    return False
-
-
-def _behind(target: str, guard: Guard, rows: tuple[tuple[str, str], ...]) -> Steps[list[str]]:
-    """The keys of ``rows`` whose tag is newer than the target's; if it does not answer, all of them."""
-    if not rows:
-        return []
-    told = yield [(target, Compare(guard, rows))]
-    _still_ours(target, told)
-    return list(told[0].keys) if isinstance(told[0], Older) else [key for key, _ in rows]
-
-
-def _copy(target: str, guard: Guard, source: str, held: Guard, keys: list[str]) -> Steps[bool]:
-    told = yield [(source, Ask(held, key, Query(want_value=True))) for key in keys]
-    found: list[tuple[str, Register]] = [
-        (k, t.register) for k, t in zip(keys, told, strict=True) if isinstance(t, Reply)
-    ]
-    if len(found) < len(keys):
-        return False
-    told = yield [(target, Ask(guard, key, Store(register, guard.incarnation))) for key, register in found]
-    _still_ours(target, told)
-    return all(isinstance(t, Reply) for t in told)
+        progress("heal", source, looked, copied)
+    return True
 
 
 def readmit(target: str, healed: Healed, names: tuple[str, ...], region: str) -> Steps[Guard]:
@@ -328,14 +331,9 @@ def _recovering(target: str, region: str, able: dict[str, Guard], fresh: str) ->
     )
 
 
-def _raised(held: Guard, now: Guard | None) -> bool:
+def _raised(held: Guard, now: Guard) -> bool:
     """The same unbroken history under a higher membership epoch."""
-    return (
-        now is not None
-        and now != held
-        and now.membership_epoch > held.membership_epoch
-        and replace(now, membership_epoch=held.membership_epoch) == held
-    )
+    return now.membership_epoch > held.membership_epoch and replace(now, membership_epoch=held.membership_epoch) == held
 
 
 def _still_ours(target: str, told: list[Told]) -> None:

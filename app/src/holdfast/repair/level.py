@@ -9,8 +9,11 @@ from __future__ import annotations
 from ..cp.contract import Ask, NotDone, Reply
 from ..cp.registers import Read, Verdict
 from ..nodes.guard import Guard
-from .heal import ATTEMPTS, CHUNK
-from .plan import Code, Compare, Older, Page, Progress, Rows, Steps, Stopped
+from .heal import ATTEMPTS
+from .plan import Code, Page, Progress, Rows, Steps, Stopped, older_on
+
+#: Keys read in one round; bounds the memory (a value has at most MAX_VALUE_BYTES).
+CHUNK = 16
 
 
 def level(voters: dict[str, Guard], progress: Progress) -> Steps[None]:
@@ -23,7 +26,7 @@ def level(voters: dict[str, Guard], progress: Progress) -> Steps[None]:
                 raise Stopped(Code.UNREACHABLE, f"{source}: restarted during the sync; run this again")
             for start in range(0, len(differing), CHUNK):
                 yield from _spread(voters, differing[start : start + CHUNK])
-            cursor, run_id, looked, copied = page.cursor, page.run_id, looked + len(page.rows), copied + len(differing)
+            cursor, run_id, looked, copied = page.cursor, page.run_id, looked + page.count, copied + len(differing)
             progress("level", source, looked, copied)
 
 
@@ -32,10 +35,9 @@ def _page(voters: dict[str, Guard], source: str, cursor: str) -> Steps[tuple[Row
     for _attempt in range(ATTEMPTS):
         (page,) = yield [(source, Page(voters[source], cursor))]
         if isinstance(page, Rows):
-            told = yield [(n, Compare(g, page.rows)) for n, g in voters.items() if n != source]
-            older = [t.keys for t in told if isinstance(t, Older)]
-            if len(older) == len(told):
-                return page, sorted({key for keys in older for key in keys})
+            older = yield from older_on({n: g for n, g in voters.items() if n != source}, page)
+            if older is not None:
+                return page, sorted({key for tags in older for key in tags})
     raise Stopped(Code.UNREACHABLE, "a node failed or was repaired during the key comparison; run this again")
 
 

@@ -6,10 +6,13 @@ from collections import Counter
 from collections.abc import Callable, Generator
 from dataclasses import dataclass
 from enum import IntEnum
-from typing import TypeVar
+from typing import Any, TypeVar
 
 from ..cp.contract import Ask, Differs, NotDone, Reply
 from ..nodes.guard import FENCED, MEMBER, PROMOTED, Guard, differing, recorded
+
+#: Data that goes from one node to another unread, so that a copy costs this process little per key.
+Packed = Any
 
 
 class Code(IntEnum):
@@ -66,11 +69,29 @@ class Page:
 
 @dataclass(frozen=True, slots=True)
 class Compare:
-    """Which of these registers are older on the node than in ``rows`` (key, tag), or are not there. Executed only under
+    """Which registers of another node's page are older on this node, or missing. Executed only under exactly this
+    guard."""
+
+    guard: Guard
+    page: Packed
+
+
+@dataclass(frozen=True, slots=True)
+class Fetch:
+    """Read the registers of the first of ``keys``: at least one, and as many as fit a size limit. Executed only under
     exactly this guard."""
 
     guard: Guard
-    rows: tuple[tuple[str, str], ...]
+    keys: tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Merge:
+    """A ``Store`` of each fetched register, vouched for by the guard's incarnation; not done if one is refused.
+    Executed only under exactly this guard."""
+
+    guard: Guard
+    registers: Packed
 
 
 @dataclass(frozen=True, slots=True)
@@ -111,18 +132,31 @@ class Moved:
 
 @dataclass(frozen=True, slots=True)
 class Rows:
+    """``page``: the keys and tags of ``count`` registers."""
+
     run_id: str
     cursor: str
-    rows: tuple[tuple[str, str], ...]
+    count: int
+    page: Packed
 
 
 @dataclass(frozen=True, slots=True)
 class Older:
-    keys: tuple[str, ...]
+    """``tags``: by key, as the page has them."""
+
+    tags: dict[str, str]
 
 
-Step = Look | Move | Page | Compare | Ask | Floor | Forget
-Told = Seen | Moved | Rows | Older | Reply | Differs | NotDone
+@dataclass(frozen=True, slots=True)
+class Fetched:
+    """``count``: how many of the keys were read. ``registers``: those of them that exist."""
+
+    count: int
+    registers: Packed
+
+
+Step = Look | Move | Page | Compare | Fetch | Merge | Ask | Floor | Forget
+Told = Seen | Moved | Rows | Older | Fetched | Reply | Differs | NotDone
 Round = list[tuple[str, Step]]
 T = TypeVar("T")
 Steps = Generator[Round, list[Told], T]
@@ -142,6 +176,13 @@ def look(names: tuple[str, ...]) -> Steps[dict[str, Seen]]:
     if twice:
         raise Stopped(Code.WRONG_NODE, f"{', '.join(twice)}: one server is listed under several names; correct NODES")
     return seen
+
+
+def older_on(nodes: dict[str, Guard], rows: Rows) -> Steps[list[dict[str, str]] | None]:
+    """For each of ``nodes``, the keys and tags of ``rows`` that it is behind on. None: a node did not answer."""
+    told = yield [(n, Compare(g, rows.page)) for n, g in nodes.items()]
+    older = [t.tags for t in told if isinstance(t, Older)]
+    return older if len(older) == len(told) else None
 
 
 def check_recorded(seen: dict[str, Seen], names: tuple[str, ...]) -> None:

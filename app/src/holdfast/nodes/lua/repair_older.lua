@@ -1,13 +1,16 @@
 #!lua flags=allow-oom
 -- include _guard
--- Repair, on the node that is healed: which of these registers are older there than on a source, or not there at all.
--- KEYS: guard, registers. ARGV[7..]: the source's tag of each. Tags are fixed-width hexadecimal: see cp_store.
--- Returns {'OK', index of such a register (from 0), ...}.
+-- Repair: which registers of another node's page are older here, or missing. Tags are fixed-width hexadecimal: see cp_store.
+-- KEYS[1] guard; reads cp:* keys by name (one server, no cluster). ARGV[7]: the page, as repair_page packed it.
+-- Returns {'OK', {key without its prefix, the page's tag, ...}}.
 local refusal = guard_refusal()
 if refusal then return refusal end
-local out = {'OK'}
-for i = 2, #KEYS do
-  local held = redis.call('HGET', KEYS[i], 't')
-  if not held or held < ARGV[i + 5] then out[#out + 1] = i - 2 end
+local page, out, n = cmsgpack.unpack(ARGV[7]), {}, 0
+for i = 1, #page, 2 do
+  local held = redis.call('HGET', page[i], 't')
+  if not held or held < page[i + 1] then
+    out[n + 1], out[n + 2] = string.sub(page[i], 4), page[i + 1]
+    n = n + 2
+  end
 end
-return out
+return {'OK', out}
