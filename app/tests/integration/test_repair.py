@@ -121,11 +121,10 @@ def test_a_killed_repair_is_started_again(cluster: Cluster) -> None:
     fill(cluster, 6000)
     empty(cluster, "db_g2")
     with load(app) as seen:
-        for seconds in (0.35, 0.6, 0.9):
-            process = subprocess.Popen([*ARGUMENTS, "--all"], env=cluster.env("cp"), stdout=subprocess.DEVNULL)
-            time.sleep(seconds)
-            process.kill()
-            process.wait()
+        for event in ("REPAIR_PLAN", "REPAIR_PROGRESS", "REPAIR_PROGRESS"):
+            with subprocess.Popen([*ARGUMENTS, "--all"], env=cluster.env("cp"), stdout=subprocess.PIPE) as process:
+                next((line for line in process.stdout if event.encode() in line), None)
+                process.kill()
         code, lines = repair(cluster, "--all")
     assert code == 0, lines
     assert guard(cluster, "db_g2")["state"] == "member"
@@ -133,6 +132,23 @@ def test_a_killed_repair_is_started_again(cluster: Cluster) -> None:
     cluster.nodes["db_g3"].kill()
     wait_for("reads go on", lambda: app.read("old1").status == 200)
     assert all(int(app.read(k).json["value"]) >= n for k, n in seen["acknowledged"].items())
+
+
+def test_large_values_are_copied_in_small_batches_and_old_ones_pass_the_floor(cluster: Cluster) -> None:
+    values = {f"ü\\{i}": str(i) * (100_000 if i % 2 else i) for i in range(100)}
+    for name in ("db_g2", "db_g3"):
+        client = cluster.nodes[name].client()
+        client.hset("holdfast:cp", "floor", f"00000001.{9:016x}.{0:028x}")
+        for key, value in values.items():
+            client.hset(f"cp:{key}", mapping={"t": f"00000001.{1:016x}.{0:028x}", "k": "v", "v": value})
+            client.hset(f"ap:{key}", mapping={"ver": f"00000001.{1:016x}.db_g2", "k": "v", "v": value})
+    empty(cluster, "db_g1")
+    target = cluster.nodes["db_g1"].client()
+    target.config_set("proto-max-bulk-len", "4mb")  # each mode has 10 MB
+    code, lines = repair(cluster, "db_g1")
+    assert code == 0, lines
+    for mode in ("cp", "ap"):
+        assert {key: target.hget(f"{mode}:{key}", "v").decode() for key in values} == values
 
 
 def test_an_interrupted_raise_is_ended(cluster: Cluster) -> None:

@@ -26,15 +26,12 @@ from .collector import fence
 from .counters import Counters
 from .positions import Next, Position, between, judge, raw_position
 
-#: Keys of a full merge's first page, before anything is known of how large the values are.
-FIRST_PAGE = 8
 #: How often an idle origin's position is written, so that the staleness of its data stays known.
 BEAT_MS = 500
 #: A node's clock is assumed to run at least this fast, relative to ours. chrony slews by at most a twelfth.
 MIN_CLOCK_RATE = 0.9
 BATCH_ENTRIES = 500
 BATCH_BYTES = 4 * 1024 * 1024
-PAGE_BYTES = 2 * 1024 * 1024
 #: States in which the zone's own node takes entries.
 ADMITTED = (*VOTING, RECOVERING)
 
@@ -200,21 +197,18 @@ class Puller:
         args = [*guard.expectation(*ADMITTED), self.origin, expected, str(position), self._drift, batch]
         return self._note(self._ask(self._local, scripts.AP_REPLAY, keys, args))
 
-    def _apply(self, guard: Guard, expected: str, position: Position | None, rows: Sequence[tuple[bytes, ...]]) -> int:
-        """Apply ``rows`` (key, version, kind, value, rep); ``position`` None: a page of a full merge. Returns the local
-        node's clock in ms."""
+    def _apply(self, guard: Guard, expected: str, position: Position | None, page: Sequence[int | bytes]) -> int:
+        """Move the cursor to ``position`` or, if that is None, apply a ``page`` of a full merge (number of entries,
+        packed entries). Returns the local node's clock in ms."""
         keys: list[Any] = [scripts.GUARD, scripts.PEERS, scripts.AP_STATE, scripts.PARKED]
-        keys += [b"ap:" + row[0] for row in rows]
         args: list[Any] = [
             *guard.expectation(*ADMITTED),
             self.origin,
             "*" if position is None else expected,
             str(self._mark if position is None else position),
             self._drift,
-            len(rows),
+            *(page or [0]),
         ]
-        for row in rows:
-            args += row
         return self._note(self._ask(self._local, scripts.AP_APPLY, keys, args))
 
     def _note(self, reply: list[Any]) -> int:
@@ -241,37 +235,27 @@ class Puller:
             raise Skip(too_old)
         copy = partial(self._copy, local, raw, pulled, held)
         try:
-            merged = copy(scripts.AP_PARKED, [scripts.GUARD, scripts.PARKED]) + copy(scripts.AP_SCAN, [scripts.GUARD])
+            merged = copy("parked") + copy("values")
         except Full:
-            self._search_for_deletes(lambda: copy(scripts.AP_SCAN, [scripts.GUARD], past_full=True))
+            self._search_for_deletes(lambda: copy("values", past_full=True))
             raise
         self._apply(local.guard, raw, Position(pulled.guard.incarnation, pulled.head, pulled.asked_ms), [])
         self._counters.merges.labels(self.origin).inc()
         event(LOG, 20, "FULL_MERGE_FINISHED", origin=self.origin, entries=merged)
 
     def _copy(
-        self,
-        local: _Local,
-        raw: str,
-        pulled: _Pulled,
-        held: threading.Event,
-        script: scripts.Script,
-        keys: list[Any],
-        past_full: bool = False,
+        self, local: _Local, raw: str, pulled: _Pulled, held: threading.Event, part: str, past_full: bool = False
     ) -> int:
-        cursor, count, merged, run_id = b"0", FIRST_PAGE, 0, b""
+        keys, cursor, merged, run_id = [scripts.GUARD, scripts.PARKED], b"0", 0, b""
         while True:
-            fields, cursor, flat, server = self._ask(self.origin, script, keys, [cursor, count])
+            fields, cursor, count, page, server = self._ask(self.origin, scripts.AP_SCAN, keys, [cursor, part])
             if self._admit(self.origin, fields) != pulled.guard or run_id not in (b"", server):
                 raise Skip("the origin restarted or its guard changed during the full merge")
             run_id = server
-            rows = [tuple(flat[i : i + 5]) for i in range(0, len(flat), 5)]
-            if rows:
+            if count:
                 with suppress(Full) if past_full else nullcontext():
-                    self._apply(local.guard, raw, None, rows)
-                merged += len(rows)
-            size = sum(len(f) for f in flat)
-            count = max(1, count // 2) if size > PAGE_BYTES else min(1000, count * 2)
+                    self._apply(local.guard, raw, None, (count, page))
+                merged += count
             if cursor == b"0":
                 return merged
             if not held.is_set():

@@ -20,13 +20,10 @@ from typing import Any
 from ..ap.collect import Marks, highest
 from ..ap.positions import Position, raw_position
 from ..nodes import scripts
-from ..nodes.command import Answer
+from ..nodes.command import Answer, Outcome
 from ..nodes.guard import RECOVERING, Guard
+from ..nodes.links import Call
 from .driver import RepairNodes
-
-PAGE_BYTES = 2 * 1024 * 1024
-#: Keys of the first page, before anything is known of how large the values are.
-FIRST_PAGE = 8
 
 
 class Unread(Exception):
@@ -80,8 +77,8 @@ class ApMerge:
         head = self._ask(origin, scripts.AP_PULL, _PULL_KEYS, [0, 0, 0, self._target])[1]
         merged = self._copy_all(origin, theirs, progress)
         # A moved cursor means that the zone's replicator has merged this origin already.
-        self._apply(
-            self._target, self._guard, origin, self._record, str(Position(theirs.incarnation, int(head), now)), []
+        self._move_cursor(
+            self._target, self._guard, origin, self._record, str(Position(theirs.incarnation, int(head), now))
         )
         return merged
 
@@ -101,13 +98,12 @@ class ApMerge:
         for _attempt in range(5):  # the zone's replicator moves it too
             _guard, now, *_, peers = self._ask(self._target, scripts.AP_STATUS, _STATUS_KEYS, [])
             last = str(Position(theirs.incarnation, head, int(now)))
-            if self._apply(self._target, self._guard, origin, raw_position(peers, origin), last, []):
+            if self._move_cursor(self._target, self._guard, origin, raw_position(peers, origin), last):
                 return merged
         raise Unread("its replication position kept changing")
 
     def _copy_all(self, origin: str, theirs: Guard, progress: Callable[[int], None]) -> int:
-        merged = self._copy(origin, theirs, scripts.AP_PARKED, [scripts.GUARD, scripts.PARKED], progress, 0)
-        return self._copy(origin, theirs, scripts.AP_SCAN, [scripts.GUARD], progress, merged)
+        return self._copy(origin, theirs, "values", progress, self._copy(origin, theirs, "parked", progress, 0))
 
     def _close(self, origin: str) -> Guard:
         closed = str(Position(f"{self._guard.incarnation}-closed", 0, None))
@@ -117,7 +113,7 @@ class ApMerge:
             if theirs is None or theirs.region_epoch != self._guard.region_epoch or theirs.node != origin:
                 raise Unread("it does not belong to this region epoch")
             held = raw_position(peers, self._target)
-            if self._apply(origin, theirs, self._target, held, closed, []) and self._end_copies(origin, theirs):
+            if self._move_cursor(origin, theirs, self._target, held, closed) and self._end_copies(origin, theirs):
                 return theirs
         raise Unread("its replication position kept changing")
 
@@ -130,53 +126,48 @@ class ApMerge:
     def _marks(self, node: str) -> Marks:
         return Marks.parse(self._ask(node, scripts.AP_MARKS, [scripts.GUARD, scripts.AP_STATE], [])[1:])
 
-    def _copy(
-        self,
-        origin: str,
-        theirs: Guard,
-        script: scripts.Script,
-        keys: list[Any],
-        progress: Callable[[int], None],
-        merged: int,
-    ) -> int:
-        cursor, count, run_id = b"0", FIRST_PAGE, b""
+    def _copy(self, origin: str, theirs: Guard, part: str, progress: Callable[[int], None], merged: int) -> int:
+        """Each page is applied while the next one is read."""
+        keys, run_id = [scripts.GUARD, scripts.PARKED], b""
+        scanned = self._nodes.ask(origin, scripts.AP_SCAN, keys, [0, part])
         while True:
-            fields, cursor, flat, server = self._ask(origin, script, keys, [cursor, count])
+            fields, cursor, count, page, server = _reply(origin, scanned)
             now = Guard.from_fields(fields)
             if now is None or now.incarnation != theirs.incarnation or run_id not in (b"", server):
                 raise Unread("it changed or restarted during the merge")
             run_id = server
-            rows = [tuple(flat[i : i + 5]) for i in range(0, len(flat), 5)]
-            self._apply(self._target, self._guard, origin, "*", str(self._mark), rows)
-            merged += len(rows)
+            args = [*self._guard.expectation(self._guard.state), origin, "*", self._mark, self._drift, count, page]
+            calls: list[Call] = [(self._target, scripts.AP_APPLY, _APPLY_KEYS, args)]
+            if cursor != b"0":
+                calls.append((origin, scripts.AP_SCAN, keys, [cursor, part]))
+            applied, *following = self._nodes.ask_all(calls)
+            _reply(self._target, applied)
+            merged += count
             progress(merged)
-            size = sum(len(f) for f in flat)
-            count = max(1, count // 2) if size > PAGE_BYTES else min(1000, count * 2)
-            if cursor == b"0":
+            if not following:
                 return merged
+            [scanned] = following
 
-    def _apply(
-        self, node: str, guard: Guard, origin: str, expected: str, position: str, rows: list[tuple[bytes, ...]]
-    ) -> bool:
+    def _move_cursor(self, node: str, guard: Guard, origin: str, expected: str, position: str) -> bool:
         """False: the cursor is not the expected one."""
-        keys: list[Any] = [scripts.GUARD, scripts.PEERS, scripts.AP_STATE, scripts.PARKED]
-        keys += [b"ap:" + row[0] for row in rows]
-        args: list[Any] = [*guard.expectation(guard.state), origin, expected, position, self._drift, len(rows)]
-        for row in rows:
-            args += row
-        return len(self._ask(node, scripts.AP_APPLY, keys, args, also=b"CURSOR")) > 1
+        args = [*guard.expectation(guard.state), origin, expected, position, self._drift, 0]
+        return len(self._ask(node, scripts.AP_APPLY, _APPLY_KEYS, args, also=b"CURSOR")) > 1
 
     def _ask(
         self, node: str, script: scripts.Script, keys: list[Any], args: list[Any], also: bytes = b"OK"
     ) -> list[Any]:
-        outcome = self._nodes.ask(node, script, keys, args)
-        if not isinstance(outcome, Answer):
-            raise Unread(f"{node}: {outcome.reason}")
-        if outcome.value[0] not in (b"OK", also):
-            raise Unread(f"{node}: guard changed")
-        rest: list[Any] = outcome.value[1:]
-        return rest
+        return _reply(node, self._nodes.ask(node, script, keys, args), also)
 
 
+def _reply(node: str, outcome: Outcome, also: bytes = b"OK") -> list[Any]:
+    if not isinstance(outcome, Answer):
+        raise Unread(f"{node}: {outcome.reason}")
+    if outcome.value[0] not in (b"OK", also):
+        raise Unread(f"{node}: guard changed")
+    rest: list[Any] = outcome.value[1:]
+    return rest
+
+
+_APPLY_KEYS = [scripts.GUARD, scripts.PEERS, scripts.AP_STATE, scripts.PARKED]
 _STATUS_KEYS = [scripts.GUARD, scripts.AP_STATE, scripts.PEERS, scripts.PARKED, scripts.OUTBOX]
 _PULL_KEYS = [scripts.GUARD, scripts.OUTBOX, scripts.AP_STATE, scripts.PEERS]

@@ -4,11 +4,12 @@
 -- include _room
 -- include _apply
 -- On the reader: apply entries that were copied from another node, or only move a cursor, in one step.
--- KEYS: guard, peers, AP state, parked, then the value's key of each entry.
+-- KEYS: guard, peers, AP state, parked; touches ap:* keys by name (one server, no cluster).
 -- ARGV[7..11]: origin; the record expected in peers ('' for none, '*' for a page of a copy: the record is neither
 -- compared nor changed); the new record 'incarnation sequence caught-up-ms', for a page the mark this node had before the
 -- page was read ('0' for none, see ap_marks); largest drift in ms; number of entries.
 -- Then per entry: key, version, kind, value, replaces (the field rep of the value it was copied from, see _ap.lua).
+-- Or all of these in one argument: a page as ap_scan packed it.
 -- A version beyond the drift is parked: kept and counted, neither applied nor dropped.
 -- Returns {'OK', applied, lost, parked, clock in ms, {loser's key, loser's version, ...}, {key, version, ...} of those that
 -- were held under this version with another content}, or {'CURSOR', the record held}, or {'MARK', the mark held}:
@@ -25,9 +26,10 @@ else
 end
 local now = now_ms()
 local limit = string.format('%012x', now + tonumber(ARGV[10]))
-for i = 1, tonumber(ARGV[11]) do
-  local a = 11 + (i - 1) * 5
-  take(ARGV[a + 1], ARGV[a + 2], ARGV[a + 3], ARGV[a + 4], '', ARGV[a + 5], limit, KEYS[4], ARGV[8] ~= '*')
+local rows, first = ARGV, 12
+if #ARGV == 12 then rows, first = cmsgpack.unpack(ARGV[12]), 1 end
+for i = first, first + 5 * tonumber(ARGV[11]) - 1, 5 do
+  take(rows[i], rows[i + 1], rows[i + 2], rows[i + 3], '', rows[i + 4], limit, KEYS[4], ARGV[8] ~= '*')
 end
 if top ~= '' then raise_hlc(KEYS[3], top) end
 if skipped then return out_of_memory() end

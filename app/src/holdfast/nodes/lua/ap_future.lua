@@ -1,7 +1,7 @@
 #!lua flags=allow-oom
 -- Parked entries, on any node: one page of the AP entries held here whose version is beyond a limit. KEYS: guard.
 -- ARGV: SCAN cursor, COUNT, limit (12 hex digits of milliseconds). Changes nothing; not guarded: the caller judges.
--- Returns what ap_scan returns: {'OK', {guard's seven fields}, next cursor, {key, version, kind, value, rep, ...}, run id}.
+-- Returns what ap_parked returns: {'OK', {guard's seven fields}, next cursor, {key, version, kind, value, rep, ...}, run id}.
 local g = redis.call('HMGET', KEYS[1], 'state', 'region', 'node', 'region_epoch', 'membership_epoch', 'incarnation', 'nodes')
 for i = 1, 7 do
   if not g[i] then g[i] = '' end

@@ -1,6 +1,6 @@
 #!lua flags=allow-oom
--- Full merge, on the origin: one page of its parked entries. KEYS: guard, parked. ARGV: HSCAN cursor, COUNT.
--- Returns what ap_scan returns: {'OK', {guard's seven fields}, next cursor, {key, version, kind, value, replaces, ...}, run id}.
+-- `holdfast parked`: one page of a node's parked entries. KEYS: guard, parked. ARGV: HSCAN cursor, COUNT.
+-- Returns {'OK', {guard's seven fields}, next cursor, {key, version, kind, value, replaces, ...}, run id}.
 local g = redis.call('HMGET', KEYS[1], 'state', 'region', 'node', 'region_epoch', 'membership_epoch', 'incarnation', 'nodes')
 for i = 1, 7 do
   if not g[i] then g[i] = '' end
