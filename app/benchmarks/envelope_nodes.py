@@ -1,0 +1,112 @@
+"""The envelope benchmark's nodes and data: a region with the shipped Redis settings, and keys that can be verified."""
+
+from __future__ import annotations
+
+import base64
+import os
+import random
+import re
+import sys
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "tests" / "integration"))
+
+import redis
+from cluster import Node, Tls, wait_for
+from pki import authority, certificate
+from two_regions import Region
+
+TEMPLATE = Path(__file__).resolve().parents[2] / "roles/redis_node/templates/redis.conf.j2"
+#: Templated lines, and those that name the container's addresses and files; the test cluster has its own.
+NOT_PORTABLE = re.compile(r"#|.*\{\{|.* /|(port|tls-port|bind) ")
+#: For steps that grow with the data.
+PATIENCE_SEC = 3600.0
+MODES = ("cp", "ap")
+SCRIPT = Path(__file__).with_name("envelope_keys.lua").read_text()
+KEYS_PER_CALL = 20_000
+
+
+def shipped_settings() -> list[str]:
+    return [line for line in TEMPLATE.read_text().splitlines() if line and not NOT_PORTABLE.match(line)]
+
+
+def new_region(root: Path) -> Region:
+    """Three nodes with mutual TLS, not started."""
+    ca = authority(root, "ca")
+    tls = Tls(ca.with_suffix(".crt"), *certificate(root, ca, "node", "IP:127.0.0.1"))
+    region = Region(root / "nodes", "west", tls)
+    for node in region.nodes.values():
+        node.extra = shipped_settings()
+    return region
+
+
+def client_of(node: Node) -> redis.Redis:
+    client = node.client()
+    client.connection_pool.connection_kwargs["socket_timeout"] = PATIENCE_SEC
+    return client
+
+
+def start(node: Node) -> None:
+    """Returns when the node has loaded its data."""
+    node.start(wait=False)
+    client = client_of(node)
+
+    def loaded() -> bool:
+        if node.process is not None and node.process.poll() is not None:
+            raise RuntimeError(f"{node.name} exited: {(node.directory / 'redis.log').read_text()[-500:]}")
+        try:
+            return bool(client.ping())
+        except redis.ConnectionError:  # not listening yet, or LOADING
+            return False
+
+    wait_for(f"{node.name} has loaded its data", loaded, PATIENCE_SEC)
+
+
+def rewriting(client: redis.Redis) -> bool:
+    state = client.info("persistence")
+    if state["aof_last_bgrewrite_status"] != "ok":
+        raise RuntimeError("an AOF rewrite failed; check the free disk space and memory")
+    return bool(state["aof_rewrite_in_progress"] or state["aof_rewrite_scheduled"])
+
+
+def peak_mib(pid: int) -> float:
+    """The peak RSS of a running process."""
+    return int(Path(f"/proc/{pid}/status").read_text().partition("VmHWM:")[2].split()[0]) / 1024
+
+
+def cpu_seconds(nodes: list[Node]) -> float:
+    """Used so far by the running ``nodes``, by all child processes that have ended, and by the children of both."""
+    running = [node.process.pid for node in nodes if node.process is not None and node.process.poll() is None]
+    ticks = sum(int(n) for pid in running for n in Path(f"/proc/{pid}/stat").read_text().split(")")[-1].split()[11:15])
+    times = os.times()
+    return ticks / os.sysconf("SC_CLK_TCK") + times.children_user + times.children_system
+
+
+class DataSet:
+    """``keys`` keys of 25 bytes, half CP and half AP, in the service's format. Values are incompressible text."""
+
+    def __init__(self, keys: int, value_bytes: int) -> None:
+        self.keys, self.value_bytes = keys, value_bytes
+        self.numbers = range(keys // len(MODES))
+        self._text = base64.b64encode(random.Random(0).randbytes(value_bytes + 4096))  # noqa: S311
+
+    def run(self, client: redis.Redis, action: str, numbers: range, modes: tuple[str, ...] = MODES) -> int:
+        """Runs envelope_keys.lua for the keys ``numbers`` of each mode."""
+        parts = [numbers[at : at + KEYS_PER_CALL] for at in range(0, len(numbers), KEYS_PER_CALL)]
+        return sum(
+            int(client.eval(SCRIPT, 0, action, mode, part[0], part[-1], part.step, self.value_bytes, self._text))
+            for mode in modes
+            for part in parts
+        )
+
+    def check(self, node: Node, numbers: range, modes: tuple[str, ...] = MODES) -> None:
+        """Raises RuntimeError unless the node has each of these keys with its version and value."""
+        if wrong := self.run(client_of(node), "check", numbers, modes):
+            raise RuntimeError(f"{node.name} has {wrong} missing or wrong keys")
+
+    def bytes_per_key(self, client: redis.Redis, mode: str) -> float:
+        """Loads the keys of one mode into a node, and returns the memory that each took."""
+        self.run(client, "check", range(1))  # the first script and the first call of each command allocate memory
+        before = client.info("memory")["used_memory"]
+        self.run(client, "load", self.numbers, (mode,))
+        return float(client.info("memory")["used_memory"] - before) / len(self.numbers)
