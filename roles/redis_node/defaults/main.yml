@@ -4,7 +4,7 @@ redis_node_maxmemory_bytes: 1073741824
 redis_node_memory_limit_bytes: "{{ redis_node_maxmemory_bytes | int * 2 }}"
 redis_node_cpus: "1.0"
 redis_node_maxclients: 10000
-redis_node_start_timeout_seconds: 120
+redis_node_start_timeout_seconds: 300
 redis_node_sync_timeout_seconds: 3600
 redis_node_replace_lost: []
 redis_node_planned: false

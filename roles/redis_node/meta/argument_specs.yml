@@ -47,7 +47,7 @@ argument_specs:
         description: Maximum client connections per node. The open file limit is set to match.
       redis_node_start_timeout_seconds:
         type: int
-        default: 120
+        default: 300
         description: Startup timeout, including loading the AOF.
       redis_node_sync_timeout_seconds:
         type: int
