@@ -22,9 +22,9 @@ CHANGING = frozenset(FIVE[3:])
 LAST_RESORT = "left to repair --all --confirm"
 #: What a test can take away: a seed in which the checker finds that, and within how many it must have.
 CONTROLS = {
-    "two nodes at once": (13, 500),
-    "next node before the keys are level": (43, 500),
-    "collected beside a new node": (59, 500),
+    "two nodes at once": (59, 500),
+    "next node before the keys are level": (30, 500),
+    "collected beside a new node": (78, 500),
 }
 
 

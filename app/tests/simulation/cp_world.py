@@ -28,12 +28,12 @@ CONTROLS = {
     "repeated tags": (20, 50),
     "voting blank node": (5, 100),
     "no write-back": (28, 150),
-    "answers before the disk": (5, 300),
+    "answers before the disk": (19, 300),
     "guard checked when connecting": (13, 1000),
-    "epoch not raised": (1464, 2500),
+    "epoch not raised": (376, 2500),
     "collected before all nodes hold it": (97, 1500),
     "no floor": (43, 1500),
-    "floor not taken by repair": (117, 1500),
+    "floor not taken by repair": (337, 1500),
     "vouching without asking": (86, 1500),
 }
 
