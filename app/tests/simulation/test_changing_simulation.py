@@ -15,7 +15,8 @@ from holdfast.nodes.guard import MEMBER, Guard, GuardBook, recorded
 from holdfast.repair.membership import Goal
 from holdfast.repair.plan import Move
 
-CHANGING_WANTED = WANTED * 5 // 100
+#: About one seed in 500 needs the last resort. With 100 seeds or fewer, the bound of 1% would allow none.
+CHANGING_WANTED = max(150, WANTED * 5 // 100)
 
 
 def test_a_region_grows_and_shrinks_and_stays_linearizable() -> None:
