@@ -14,6 +14,8 @@ local function has_room(reserve)
     used_memory, max_memory = field('used_memory') - field('mem_not_counted_for_evict'), field('maxmemory')
     if max_memory > 0 and used_memory > max_memory then
       for i = 1, #ARGV do used_memory = used_memory - 2 * #ARGV[i] end
+      -- Since 7.4, used_memory includes Lua's heap, which holds two more copies.
+      if redis.REDIS_VERSION_NUM >= 0x070400 then used_memory = used_memory - field('used_memory_vm_eval') end
     end
   end
   return max_memory == 0 or used_memory <= max_memory * (1 + reserve)
