@@ -55,6 +55,10 @@ CASES = {
     "no-number": ("app", {"app_replicas": "some"}, "app_replicas"),
     "nothing": ("app", {"app_replicas": None}, "app_replicas"),
     "memory": ("app", {"app_memory_limit": "a lot"}, "app_memory_limit is a lot.* 256M"),
+    "workers": ("app", {"app_workers": "4", "app_cpus": "3.5", "app_memory_limit": "0.5 GiB"}, "^passed$"),
+    "no-workers": ("app", {"app_workers": 0}, "^app_workers is 0: .* 1 to 32"),
+    "workers-without-cores": ("app", {"app_workers": 2}, "app_cpus to 2 "),
+    "workers-without-memory": ("app", {"app_workers": 4, "app_cpus": "4"}, "app_memory_limit to at least 512M"),
     "token-twice": ("app", {"app_api_tokens": [*TOKENS, TOKENS[0]]}, r"^app_api_tokens, entry 4 \(read\) .* unique"),
     "not-filled-in": ("app", {"app_secret_key": "<write 32 random characters here>"}, "vault_app_secret_key"),
     "pass-phrases": (

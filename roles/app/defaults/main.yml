@@ -1,4 +1,5 @@
 app_replicas: 2
+app_workers: 1
 app_peer_nodes: []
 app_changing_nodes: []
 app_peer_region: ""

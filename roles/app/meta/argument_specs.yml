@@ -47,6 +47,10 @@ argument_specs:
         type: int
         default: 2
         description: App instances per mode in the zone. With 1, a deployment interrupts the zone.
+      app_workers:
+        type: int
+        default: 1
+        description: Worker processes per app instance, from 1 to 32. With several, allow one core of app_cpus and 128 MiB of app_memory_limit for each.
       app_redis_password:
         type: str
         required: true

@@ -59,6 +59,21 @@
     fail_msg: "{{ __app_refused.stdout }}."
     quiet: true
 
+# Docker reads a limit of 0 as unlimited.
+- name: Assert that the resource limits fit the number of workers
+  ansible.builtin.assert:
+    that:
+      - app_cpus | float == 0 or app_cpus | float > app_workers | int - 1
+      - __app_memory_bytes == 0 or __app_memory_bytes >= app_workers | int * 128 * 1024 ** 2
+    fail_msg: >-
+      app_workers is {{ app_workers | int }}, but app_cpus is {{ app_cpus }} and app_memory_limit is {{ app_memory_limit }}. The workers share these limits, and
+      would be throttled or run out of memory. Set app_cpus to {{ app_workers | int }} and app_memory_limit to at least {{ app_workers | int * 128 }}M, or lower
+      app_workers.
+    quiet: true
+  vars:
+    __app_memory_bytes: "{{ app_memory_limit | string | upper | regex_replace('I?B?$', '') | human_to_bytes }}"
+  when: app_workers | int > 1
+
 - name: Assert that these settings were not rolled back
   ansible.builtin.include_role: {name: versions, tasks_from: agreed}
   when: versions_known | default([]) | selectattr('left', 'defined') | length > 0

@@ -15,6 +15,8 @@ from typing import Any
 
 Version = dict[str, Any]
 KEPT = 10
+#: Settings that a version records only if they differ from these values.
+IMPLIED = {"app_workers": 1}
 
 
 def settings_of(version: Version, host: str) -> dict[str, Any]:
@@ -104,7 +106,7 @@ def _has(here: Mapping[str, Any], version: Version) -> bool:
 
 def versions_values(version: Version, host: str) -> dict[str, Any]:
     """The variables of the roles that make a host run it."""
-    return {f"{name}_image": image for name, image in version["images"].items()} | settings_of(version, host)
+    return {f"{name}_image": image for name, image in version["images"].items()} | IMPLIED | settings_of(version, host)
 
 
 def versions_recorded(known: Sequence[Version], version: Version, at: str) -> list[Version]:
@@ -129,7 +131,8 @@ def versions_again(known: Sequence[Version], settings: Mapping[str, Any], host: 
         return {}
     for one in known:
         if "left" in one and settings == settings_of(one, host):
-            runs = {name: value for name, value in settings_of(current, host).items() if settings.get(name) != value}
+            given = {**IMPLIED, **settings}
+            runs = {name: value for name, value in (IMPLIED | settings_of(current, host)).items() if given.get(name) != value}
             return {"version": one["version"], "left": one["left"], "runs": runs}
     return {}
 

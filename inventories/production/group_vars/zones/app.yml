@@ -40,6 +40,9 @@ app_drain_seconds: 5
 app_circuit_breaker_threshold: 5
 app_circuit_breaker_window_seconds: 10
 
+# Worker processes per instance. Each uses up to one core; with several, raise the limits below to one core and at least 128M per worker.
+app_workers: 1
+
 # CPU (cores) and memory (K, M, G) limits of each container.
 app_cpus: "1.0"
 app_memory_limit: 512M
