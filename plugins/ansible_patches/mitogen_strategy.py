@@ -15,8 +15,14 @@ from ansible_mitogen import affinity, planner, transport_config
 from ansible_mitogen.strategy import StrategyMixin
 
 from . import ROOT
+from .task_threads import ThreadsMixin
 
 split_at_spaces = transport_config.parse_python_path
+propagate_anew = planner._propagate_deps
+scan_anew = planner.NewStylePlanner.get_module_map
+#: The (context, file) pairs that the hosts have, and the imports of each module. Mitogen asks its multiplexer for both in every task.
+propagated: set[tuple[int, str]] = set()
+module_maps: dict[str, Any] = {}
 
 
 def parse_python_path(interpreter: str | None, **others: Any) -> Any:
@@ -35,10 +41,28 @@ def find_collections(invocation: Any) -> None:
     invocation._extra_sys_paths.update(found.values())
 
 
+def propagate_once(invocation: Any, module_planner: Any, context: Any) -> None:
+    key = context.context_id, invocation.module_path
+    if key not in propagated:
+        if "ansible_collections" in invocation.module_path:  # Mitogen does this for the first host only, which another may overtake
+            find_collections(invocation)
+        propagate_anew(invocation, module_planner, context)
+        propagated.add(key)
+
+
+def scan_once(module_planner: Any) -> Any:
+    path = module_planner._inv.module_path
+    if path not in module_maps:
+        module_maps[path] = scan_anew(module_planner)
+    return module_maps[path]
+
+
 # Mitogen pins its processes to cores; with two cores that puts Ansible, its workers and SSH all on the second.
 affinity.policy = affinity.Policy()
 transport_config.parse_python_path = parse_python_path
-planner._load_collections = find_collections
+planner._load_collections = lambda invocation: None
+planner._propagate_deps = propagate_once
+planner.NewStylePlanner.get_module_map = scan_once
 
 
 def with_file_name(error: AnsibleParserError) -> AnsibleParserError:
@@ -55,7 +79,7 @@ def with_file_name(error: AnsibleParserError) -> AnsibleParserError:
     return AnsibleParserError(f"{source} cannot be read: {message}")
 
 
-class StrategyModule(StrategyMixin, Linear):
+class StrategyModule(ThreadsMixin, StrategyMixin, Linear):
     def run(self, *args: Any, **kwargs: Any) -> Any:
         # Every task forks: keep what is in memory by now out of the children's garbage collection.
         gc.collect()

@@ -78,9 +78,14 @@ def is_skipped(worker: Any) -> bool:
     return False
 
 
+def needs_no_process(worker: Any) -> bool:
+    task = worker._task
+    return (task.action in COMPUTING and not (task.until or task.retries)) or is_skipped(worker)
+
+
 def compute_in_place() -> None:
     def start(self: Any) -> None:
-        if (self._task.action in COMPUTING and not (self._task.until or self._task.retries)) or is_skipped(self):
+        if needs_no_process(self):
             run_in_place(self)
         else:
             start_process(self)

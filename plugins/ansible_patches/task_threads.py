@@ -1,0 +1,123 @@
+"""Runs module tasks in threads of the main process. Forking a worker for each task and host costs several times as much as the task.
+
+Ansible is not thread-safe, so the threads are cooperative: only the holder of TURN runs Ansible's code. A task gives it up while it waits
+for Mitogen, and the main thread while it waits for results. Hosts still work in parallel. Once the main thread stops waiting, as on Ctrl-C,
+no task takes another step. Anything that could block in another way still gets a process. Importing this module patches Mitogen.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import threading
+from collections.abc import Callable, Iterator
+from typing import Any
+
+import mitogen.core
+import mitogen.select
+from ansible.executor.process.worker import WorkerProcess
+from ansible.plugins.loader import action_loader
+from ansible_mitogen import process
+
+from . import prepared_workers
+
+TURN = threading.RLock()
+#: Action plugins that wait only for the modules they run. A module without an action plugin qualifies too.
+ACTIONS = {f"ansible.builtin.{name}" for name in "command copy script service shell template uri".split()}
+start_otherwise = WorkerProcess.start
+
+
+@contextlib.contextmanager
+def turn_released() -> Iterator[None]:
+    TURN.release()
+    try:
+        yield
+    finally:
+        TURN.acquire()
+
+
+class TaskThread(threading.Thread):
+    def __init__(self, worker: Any, strategy: ThreadsMixin) -> None:
+        super().__init__(daemon=True)
+        self.worker, self.strategy = worker, strategy
+
+    def run(self) -> None:
+        with self.strategy.slots, TURN:
+            try:
+                prepared_workers.run_in_place(self.worker)
+            except BaseException as error:  # noqa: BLE001 - without a result the play would wait forever
+                self.strategy.crash = error
+
+
+def in_task_thread() -> bool:
+    return isinstance(threading.current_thread(), TaskThread)
+
+
+def releasing_turn(wait: Callable[..., Any]) -> Callable[..., Any]:
+    def waiting(*args: Any, **kwargs: Any) -> Any:
+        with turn_released() if in_task_thread() and kwargs.get("block", True) else contextlib.nullcontext():
+            return wait(*args, **kwargs)
+
+    return waiting
+
+
+def close_binding(binding: Any) -> None:
+    """The threads share one connection to Mitogen's multiplexer, which stays open until the next fork or the end of the play."""
+    if not in_task_thread():
+        binding.model.on_binding_close()
+
+
+def fits_a_thread(worker: Any) -> bool:
+    task, variables = worker._task, worker._task_vars
+    if task.until or task.retries or task.async_val or task.timeout or task.throttle or (task.loop_control and task.loop_control.pause):
+        return False
+    if task.delegate_to not in (None, "localhost") or variables.get("ansible_connection", task.connection) not in ("ssh", "local"):
+        return False
+    return task.action in ACTIONS or (
+        "{" not in task.action and not action_loader.has_plugin(task.action, collection_list=task.collections)
+    )
+
+
+class ThreadsMixin:
+    """For a strategy that also has Mitogen's StrategyMixin."""
+
+    _tqm: Any
+    crash: BaseException | None = None
+
+    def run(self, *args: Any, **kwargs: Any) -> Any:
+        model = process.get_classic_worker_model()
+        self.slots = threading.Semaphore(self._tqm._forks)
+
+        def start(worker: Any) -> None:
+            if prepared_workers.needs_no_process(worker):
+                prepared_workers.run_in_place(worker)
+            elif len(model._muxes) == 1 and fits_a_thread(worker):  # MITOGEN_CPU_COUNT starts several multiplexers
+                model.broker = model.broker or process.Broker(install_watcher=False)  # by default it ends with the thread that made it
+                TaskThread(worker, self).start()
+            else:
+                model.on_binding_close()  # a child must not inherit the connection
+                prepared_workers.start_process(worker)
+
+        WorkerProcess.start = start
+        TURN.acquire()  # kept after an exception, so that unfinished tasks stay suspended
+        try:
+            result = super().run(*args, **kwargs)  # type: ignore[misc]
+        finally:
+            model.on_binding_close()
+            WorkerProcess.start = start_otherwise
+        TURN.release()
+        return result
+
+    def _wait_on_pending_results(self, iterator: Any) -> Any:
+        with turn_released():
+            return super()._wait_on_pending_results(iterator)  # type: ignore[misc]
+
+    def _process_pending_results(self, *args: Any, **kwargs: Any) -> Any:
+        with TURN:
+            if self.crash:
+                raise self.crash
+            return super()._process_pending_results(*args, **kwargs)  # type: ignore[misc]
+
+
+mitogen.core.Receiver.get = releasing_turn(mitogen.core.Receiver.get)
+mitogen.select.Select.get_event = releasing_turn(mitogen.select.Select.get_event)
+process.ClassicBinding.close = close_binding
