@@ -84,6 +84,7 @@ class StrategyModule(ThreadsMixin, StrategyMixin, Linear):
         # Every task forks: keep what is in memory by now out of the children's garbage collection.
         gc.collect()
         gc.freeze()
+        gc.set_threshold(50_000)  # a single template allocates more than the default of 700 objects
         # Ansible has one worker slot per host, so a task would wait for the previous task's process to exit.
         self._workers.extend([None] * (self._tqm._forks - len(self._workers)))
         for ours in ROOT.glob("playbooks/vars/*.yml"):  # as vars_files they would be parsed again for each task and host

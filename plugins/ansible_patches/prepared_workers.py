@@ -97,14 +97,21 @@ def share_templates(directory: str) -> None:
     """`directory` must be the user's alone: what is in it is run."""
     place = Path(directory) / "templates"
     place.mkdir(mode=0o700, exist_ok=True)
+    loaded: dict[tuple[Any, ...], Any] = {}
 
     def compile_once(self: Any, source: Any, name: Any = None, filename: Any = None, raw: bool = False, defer_init: bool = False) -> Any:
         if not isinstance(source, str) or name or filename or raw:
             return compile_anew(self, source, name, filename, raw, defer_init)
+        key = settings(self), defer_init, str(source)
+        if key not in loaded:
+            loaded[key] = load_or_compile(self, source, defer_init)
+        return loaded[key]
+
+    def load_or_compile(self: Any, source: str, defer_init: bool) -> Any:
         compiled = place / hashlib.sha256(f"{settings(self)} {defer_init} {source}".encode()).hexdigest()
         with contextlib.suppress(FileNotFoundError):
             return marshal.loads(compiled.read_bytes())
-        code = compile_anew(self, source, name, filename, raw, defer_init)
+        code = compile_anew(self, source, None, None, False, defer_init)
         draft = compiled.with_suffix(f".{os.getpid()}")
         with contextlib.suppress(OSError):  # a full disk
             draft.write_bytes(marshal.dumps(code))

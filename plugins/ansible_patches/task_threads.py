@@ -7,6 +7,7 @@ no task takes another step. Anything that could block in another way still gets 
 
 from __future__ import annotations
 
+import collections
 import contextlib
 import threading
 from collections.abc import Callable, Iterator
@@ -14,6 +15,7 @@ from typing import Any
 
 import mitogen.core
 import mitogen.select
+from ansible.errors import AnsibleError
 from ansible.executor.process.worker import WorkerProcess
 from ansible.plugins.loader import action_loader
 from ansible_mitogen import process
@@ -21,6 +23,7 @@ from ansible_mitogen import process
 from . import prepared_workers
 
 TURN = threading.RLock()
+DEAD_WORKER_CHECK_SECONDS = 0.2
 #: Action plugins that wait only for the modules they run. A module without an action plugin qualifies too.
 ACTIONS = {f"ansible.builtin.{name}" for name in "command copy script service shell template uri".split()}
 start_otherwise = WorkerProcess.start
@@ -77,14 +80,29 @@ def fits_a_thread(worker: Any) -> bool:
     )
 
 
+class Results(collections.deque[Any]):
+    """The strategy's queue of results, which Ansible itself would poll."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.arrived = threading.Event()
+
+    def append(self, result: Any) -> None:
+        super().append(result)
+        self.arrived.set()
+
+
 class ThreadsMixin:
     """For a strategy that also has Mitogen's StrategyMixin."""
 
     _tqm: Any
+    _pending_results: int
+    _process_pending_results: Callable[[Any], list[Any]]
     crash: BaseException | None = None
 
     def run(self, *args: Any, **kwargs: Any) -> Any:
         model = process.get_classic_worker_model()
+        self._results = Results()
         self.slots = threading.Semaphore(self._tqm._forks)
 
         def start(worker: Any) -> None:
@@ -107,15 +125,17 @@ class ThreadsMixin:
         TURN.release()
         return result
 
-    def _wait_on_pending_results(self, iterator: Any) -> Any:
-        with turn_released():
-            return super()._wait_on_pending_results(iterator)  # type: ignore[misc]
-
-    def _process_pending_results(self, *args: Any, **kwargs: Any) -> Any:
-        with TURN:
-            if self.crash:
-                raise self.crash
-            return super()._process_pending_results(*args, **kwargs)  # type: ignore[misc]
+    def _wait_on_pending_results(self, iterator: Any) -> list[Any]:
+        results = []
+        while self._pending_results > 0 and not self._tqm._terminated:
+            if self.crash or self._tqm.has_dead_workers():
+                raise AnsibleError("A worker was found in a dead state") from self.crash
+            if not self._results:
+                with turn_released():
+                    self._results.arrived.wait(DEAD_WORKER_CHECK_SECONDS)
+            self._results.arrived.clear()
+            results += self._process_pending_results(iterator)
+        return results
 
 
 mitogen.core.Receiver.get = releasing_turn(mitogen.core.Receiver.get)
