@@ -1,3 +1,9 @@
+- name: Check whether the containers are up to date
+  compose_status:
+    project_src: /opt/holdfast
+    services: "{{ app_only or __app_services }}"
+  register: __app_containers_status
+
 - name: Check which containers need to be started or recreated
   community.docker.docker_compose_v2:
     project_src: /opt/holdfast
@@ -8,7 +14,9 @@
   check_mode: true
   register: __app_plan
   changed_when: __app_plan is changed and ansible_check_mode
-  when: not ansible_check_mode or app_image != ''
+  when:
+    - not __app_containers_status.current
+    - not ansible_check_mode or app_image != ''
 
 - name: Clean up after an interrupted run
   ansible.builtin.include_role: {name: docker_engine, tasks_from: settled}

@@ -1,3 +1,9 @@
+- name: Check whether the containers are up to date
+  compose_status:
+    project_src: /opt/holdfast
+    services: "{{ __backup_services }}"
+  register: __backup_containers_status
+
 - name: Start the backup containers and wait until they are healthy
   community.docker.docker_compose_v2:
     project_src: /opt/holdfast
@@ -8,7 +14,9 @@
     remove_orphans: false
     wait: true
     wait_timeout: 60
-  when: not ansible_check_mode or (backup_image != '' and __backup_packages is not changed)
+  when:
+    - not __backup_containers_status.current
+    - not ansible_check_mode or (backup_image != '' and __backup_packages is not changed)
 
 - name: Start the timers
   ansible.builtin.systemd_service:

@@ -4,6 +4,12 @@
   changed_when: "'The edge is replaced' in __edge_replaced.stdout"
   when: not ansible_check_mode
 
+- name: Check whether the containers are up to date
+  compose_status:
+    project_src: /opt/holdfast
+    services: [edge]
+  register: __edge_containers_status
+
 - name: Start the edge and wait until it is healthy
   community.docker.docker_compose_v2:
     project_src: /opt/holdfast
@@ -13,7 +19,9 @@
     remove_orphans: false
     wait: true
     wait_timeout: 60
-  when: not ansible_check_mode or edge_image != ''
+  when:
+    - not __edge_containers_status.current
+    - not ansible_check_mode or edge_image != ''
 
 - name: Reload the edge now if its configuration changed
   ansible.builtin.meta: flush_handlers

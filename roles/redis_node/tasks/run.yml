@@ -1,3 +1,9 @@
+- name: Check whether the containers are up to date
+  compose_status:
+    project_src: /opt/holdfast
+    services: "{{ redis_node_nodes | map(attribute='name') }}"
+  register: __redis_node_containers_status
+
 - name: Check whether any node needs to be started or recreated
   community.docker.docker_compose_v2:
     project_src: /opt/holdfast
@@ -7,7 +13,9 @@
     remove_orphans: false
   check_mode: true
   register: __redis_node_plan
-  when: not ansible_check_mode or __redis_node_directory.stat.exists
+  when:
+    - not __redis_node_containers_status.current
+    - not ansible_check_mode or __redis_node_directory.stat.exists
   changed_when: __redis_node_plan is changed and ansible_check_mode
 
 - name: Clean up after an interrupted run

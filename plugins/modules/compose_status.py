@@ -1,0 +1,51 @@
+#!/usr/bin/python
+"""An Ansible module that tells whether `docker compose up --wait` has anything to do."""
+
+from __future__ import annotations
+
+import re
+
+from ansible.module_utils.basic import AnsibleModule
+
+DOCUMENTATION = """
+module: compose_status
+short_description: Checks whether Compose services are running, healthy and up to date
+description:
+  - Lets a role skip community.docker.docker_compose_v2, which runs Compose four times even if nothing changes.
+  - Changes nothing and never fails. An error or unexpected output means not current, so that the full module runs and reports it.
+options:
+  project_src: {type: path, required: true, description: The project's directory.}
+  services: {type: list, elements: str, required: true, description: The services to check.}
+author: Holdfast
+"""
+EXAMPLES = """
+- compose_status: {project_src: /opt/holdfast, services: [edge]}
+"""
+RETURN = """
+current: {type: bool, returned: success, description: Whether every service runs as its Compose file describes it and is healthy.}
+"""
+
+RUNNING = re.compile(r"\s*(DRY-RUN MODE -)?\s*Container \S+\s+Running\s*")
+NOT_HEALTHY = ["ps", "--filter=health=starting", "--filter=health=unhealthy", '--format={{.Label "com.docker.compose.service"}}']
+
+
+def is_current(module: AnsibleModule, docker: str) -> bool:
+    services = module.params["services"]
+    plan = ["compose", "--ansi=never", "--progress=plain", "--project-directory", module.params["project_src"], "up", "--dry-run"]
+    code, _, events = module.run_command([docker, *plan, "--detach", "--pull=never", "--", *services], cwd=module.params["project_src"])
+    lines = events.splitlines()
+    if code != 0 or len(lines) < len(services) or not all(map(RUNNING.fullmatch, lines)):
+        return False
+    code, not_healthy, _ = module.run_command([docker, *NOT_HEALTHY])
+    return code == 0 and set(services).isdisjoint(not_healthy.split())
+
+
+def main() -> None:
+    arguments = {"project_src": {"type": "path", "required": True}, "services": {"type": "list", "elements": "str", "required": True}}
+    module = AnsibleModule(argument_spec=arguments, supports_check_mode=True)
+    docker = module.get_bin_path("docker")
+    module.exit_json(changed=False, current=bool(docker) and is_current(module, docker))
+
+
+if __name__ == "__main__":
+    main()
