@@ -84,7 +84,7 @@ def main() -> None:
             found = list(errors(amtool, json.loads(module.params["receivers"])))
         if found:
             module.fail_json(msg=" ".join([*found, "Correct the inventory (docs/monitoring.md has examples), then run this again."]))
-    module.exit_json(changed=False)
+    module.exit_json(changed=False, checked=bool(shutil.which("amtool")))
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 # Again after preflight, which finds no amtool on a new host.
 - name: Verify the alert receivers
-  ansible.builtin.import_tasks: receivers.yml
+  ansible.builtin.include_tasks: receivers.yml
+  when: not __monitoring_amtool.checked | default(false)
 
 - name: Create the configuration directories
   ansible.builtin.file:

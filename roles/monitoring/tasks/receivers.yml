@@ -6,3 +6,4 @@
   monitoring_amtool:
     receivers: "{{ __monitoring_all_receivers | to_json }}"
     templates: "{{ __monitoring_templates | to_json }}"
+  register: __monitoring_amtool
