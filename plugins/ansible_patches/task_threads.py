@@ -23,7 +23,8 @@ from ansible_mitogen import process
 from . import prepared_workers
 
 TURN = threading.RLock()
-DEAD_WORKER_CHECK_SECONDS = 0.2
+#: How often to look for dead workers and, since 2.21, for their inventory calls. Results need no polling.
+POLL_SECONDS = 0.02
 #: Action plugins that wait only for the modules they run. A module without an action plugin qualifies too.
 ACTIONS = {f"ansible.builtin.{name}" for name in "command copy script service shell template uri".split()}
 start_otherwise = WorkerProcess.start
@@ -132,7 +133,7 @@ class ThreadsMixin:
                 raise AnsibleError("A worker was found in a dead state") from self.crash
             if not self._results:
                 with turn_released():
-                    self._results.arrived.wait(DEAD_WORKER_CHECK_SECONDS)
+                    self._results.arrived.wait(POLL_SECONDS)
             self._results.arrived.clear()
             results += self._process_pending_results(iterator)
         return results

@@ -32,6 +32,8 @@ MEET = """
   gather_facts: false
   tasks:
     - ansible.builtin.shell: cd {{ place }}; >{{ inventory_hostname }}; timeout 30 sh -c 'until [ -e one -a -e two ]; do sleep .05; done'
+    - ansible.builtin.shell: "{{ 'kill -KILL $PPID' if inventory_hostname == 'two' else 'sleep 0.2' }}"
+    - ansible.builtin.ping:
 """
 ALONE = """
 - hosts: all
@@ -77,9 +79,10 @@ def test_the_results_are_those_of_worker_processes(tmp_path):
     assert outputs[0] == outputs[1] and "two wrote two" in outputs[1]
 
 
-def test_hosts_work_in_parallel(tmp_path):
+def test_hosts_work_in_parallel_and_a_lost_one_does_not_affect_the_other(tmp_path):
     done = subprocess.run(command(tmp_path, MEET), cwd=ROOT, capture_output=True, text=True)
-    assert done.returncode == 0, done.stdout + done.stderr
+    recap = re.findall(r"(\w+) +: ok=(\d) .* unreachable=(\d) +failed=(\d)", done.stdout)
+    assert recap == [("one", "3", "0", "0"), ("two", "1", "1", "0")], done.stdout + done.stderr
 
 
 def test_forks_limits_the_hosts_at_work(tmp_path):

@@ -1,0 +1,36 @@
+"""Only containers that are running, healthy and up to date let a role skip Compose. The lines are those of Compose 2.26."""
+
+from types import SimpleNamespace
+
+import pytest
+from role_modules import load
+
+MODULE = load("docker_engine", "compose_status")
+
+
+def events(**states: str) -> str:
+    return "".join(f" DRY-RUN MODE -  Container {name}  {state}\n" for name, state in states.items())
+
+
+BOTH = events(metrics="Running", node_metrics="Running")
+
+
+@pytest.mark.parametrize(
+    ("plan", "not_healthy", "current"),
+    [
+        ((0, "", BOTH), "", True),
+        ((0, "", BOTH), "edge\n", True),
+        ((0, "", BOTH), "edge\nmetrics\n", False),
+        ((0, "", events(metrics="Running", node_metrics="Creating")), "", False),
+        ((0, "", events(metrics="Running")), "", False),
+        ((0, "", BOTH + "WARN[0000] Found orphan containers\n"), "", False),
+        ((1, "", BOTH), "", False),
+    ],
+    ids=["current", "another is unhealthy", "unhealthy", "missing", "not mentioned", "unknown line", "error"],
+)
+def test_current(plan, not_healthy, current):
+    module = SimpleNamespace(
+        params={"project_src": "/opt/holdfast", "services": ["metrics", "node_metrics"]},
+        run_command=lambda command, **_: plan if "compose" in command else (0, not_healthy, ""),
+    )
+    assert MODULE.is_current(module, "docker") is current
