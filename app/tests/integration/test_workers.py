@@ -5,12 +5,14 @@ from __future__ import annotations
 import json
 import os
 import re
+import resource
 import signal
 import socket
 import subprocess
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
@@ -116,6 +118,23 @@ def test_a_refused_body_is_not_taken_for_the_next_request(app: App) -> None:
     with connection:
         assert re.findall(rb"HTTP/1\.1 (\d+)", got) == [b"401", b"200"]
         assert json.loads(got.rpartition(b"\r\n\r\n")[2])["key"] == "k"
+
+
+def test_a_worker_out_of_descriptors_accepts_again_once_clients_leave(app: App) -> None:
+    [worker] = workers(app)
+    descriptors = Path(f"/proc/{worker}/fd")
+    before = len(list(descriptors.iterdir()))
+    limits = resource.prlimit(worker, resource.RLIMIT_NOFILE)
+    resource.prlimit(worker, resource.RLIMIT_NOFILE, (before + 5, limits[1]))
+    try:
+        with ExitStack() as clients:
+            for _ in range(20):
+                clients.enter_context(socket.create_connection(("127.0.0.1", app.port)))
+            wait_for("accept fails", lambda: any(entry["event"] == "ACCEPT_FAILED" for entry in app.entries()))
+        for _ in range(20):  # more than the limit allows, if one were left open
+            assert app.read("k").status == 200
+    finally:
+        resource.prlimit(worker, resource.RLIMIT_NOFILE, limits)
 
 
 def test_close_is_closed(app: App) -> None:
