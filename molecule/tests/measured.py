@@ -1,4 +1,7 @@
-"""Load during a change on the lab: 200 requests a second (PROBE_REQUESTS) through the public names, in both modes."""
+"""Load during a change on the lab: 40 requests a second through the public names, in both modes.
+
+With more than two cores, set PROBE_REQUESTS=200. On two, that load leaves Ansible too little CPU for the proofs' time limits.
+"""
 
 import json
 import os
@@ -12,7 +15,7 @@ from pathlib import Path
 from clients import ROOT, wait_until_ready
 
 #: Writes and as many reads a second, on each face.
-RATE = int(os.environ.get("PROBE_REQUESTS", "200")) // 4
+RATE = int(os.environ.get("PROBE_REQUESTS", "40")) // 4
 SLOWEST_MS = 500
 #: The weight of all containers together, where no systemd shares the processors out between services and users.
 SHARES = Path("/sys/fs/cgroup/cpu/docker/cpu.shares")
