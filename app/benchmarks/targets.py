@@ -13,6 +13,7 @@ import socket
 import ssl
 import subprocess
 import sys
+from abc import ABC, abstractmethod
 from collections.abc import Mapping
 from functools import partial
 from pathlib import Path
@@ -37,7 +38,7 @@ TOKEN = "benchmark-token-0001"  # noqa: S105
 EDGE_PORTS = {"cp": 5001, "ap": 5002}
 
 
-class System:
+class System(ABC):
     """One run of a system, with its files in ``directory`` and the roles of the checkout ``source``."""
 
     def __init__(self, directory: Path, source: Path) -> None:
@@ -49,11 +50,11 @@ class System:
         self.cert, self.key = pki.certificate(self.tls, authority, "tls", "DNS:localhost,IP:127.0.0.1")
         self.ca = Path(shutil.copy(f"{authority}.crt", self.tls / "ca.pem"))
 
+    @abstractmethod
     def start(self) -> dict[str, Operation]:
         """Start everything and wait until it is ready. Returns the operations by name, each write before its read."""
-        raise NotImplementedError
 
-    def verify(self, sent: Mapping[str, int]) -> None:
+    def verify(self, sent: Mapping[str, int]) -> None:  # noqa: B027  optional
         """Check the stopped system against the number of requests of each operation."""
 
     def _edge_config(self) -> str:

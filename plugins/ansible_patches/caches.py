@@ -28,7 +28,7 @@ def builtin_plugin(loader: Any, name: str, *args: Any, **kwargs: Any) -> Hashabl
 
 
 def variables_files(loader: Any, path: str, entities: Any, cache: bool = True) -> Hashable | None:
-    """Ansible already reads each file of group_vars and host_vars only once, but merges them anew."""
+    """Ansible already reads each file of group_vars and host_vars only once, but merges them again for every task."""
     return (loader, path, *((type(entity), entity.name) for entity in entities)) if cache and isinstance(entities, list) else None
 
 
