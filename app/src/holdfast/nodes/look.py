@@ -75,7 +75,7 @@ class RegionNodes:
         self.stop()
 
     def ask(self, seconds: float = 0, brief: bool = False) -> Asked:
-        """Begin a look at all nodes; ``Asked.wait`` ends it. Two regions are looked at side by side that way.
+        """Start polling all nodes; ``Asked.wait`` collects the replies, so two regions can be polled in parallel.
 
         ``brief``: read only each node's role and guard.
         """

@@ -273,10 +273,7 @@ def copy_all(target: str, guard: Guard, source: str, held: Guard, progress: Prog
         told = yield [*sent]
         for (node, step), answer in zip(sent, told, strict=True):
             match step, answer:
-                case Page(), Rows() if run_id not in (
-                    "",
-                    answer.run_id,
-                ):  # restarted: the cursor is void
+                case Page(), Rows() if run_id not in ("", answer.run_id):  # restarted: the cursor is void
                     cursor, run_id, restarts = "0", "", restarts + 1
                 case Page(), Rows():
                     cursor, run_id = None if answer.cursor == "0" else answer.cursor, answer.run_id
