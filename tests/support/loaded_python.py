@@ -4,6 +4,7 @@ It is a program like any other. It hands what it is called with (script, directo
 """
 
 import atexit
+import contextlib
 import functools
 import os
 import signal
@@ -179,7 +180,8 @@ class Started:
 
     def send_signal(self, number: int) -> None:
         if self.poll() is None:
-            os.kill(self.pid, number)
+            with contextlib.suppress(ProcessLookupError):  # it has exited, and its exit code is still on the way
+                os.kill(self.pid, number)
 
     def terminate(self) -> None:
         self.send_signal(signal.SIGTERM)
