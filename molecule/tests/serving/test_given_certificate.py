@@ -135,5 +135,5 @@ def test_a_ca_that_the_hosts_do_not_trust_is_refused_before_anything_changes(lab
     before = lab.host(zone).check_output("sha256sum /etc/holdfast/tls/*/*")
     done = play("playbooks/site.yml", "--limit", zone, variables=variables)
     assert done.returncode == 2 and f"{zone} trusts a different CA" in done.stdout, done.stdout[-3000:]
-    assert "changed=0" in done.stdout.split("PLAY RECAP")[1] and not list(tmp_path.glob("certificates"))
+    assert "changed=0" in done.stdout.split("PLAY RECAP")[1]
     assert lab.host(zone).check_output("sha256sum /etc/holdfast/tls/*/*") == before

@@ -1,13 +1,15 @@
-# An existing CA is never replaced.
+# An existing CA is left alone, including the modes of its files, which Git does not preserve.
 - name: Create the CA on the control machine
   delegate_to: localhost  # a play's `connection: local` would lose against ansible_connection in the inventory
   become: false
+  when: __pki_made_file is not file
   block:
     - name: Create the CA's directory
       ansible.builtin.file:
-        path: "{{ __pki_made_key_file | dirname }}/certificates"
+        path: "{{ __pki_made_key_file | dirname }}"
         state: directory
         mode: "0700"
+      when: __pki_made_key_file | dirname is not directory
 
     - name: Create the CA's key
       community.crypto.openssl_privatekey:

@@ -44,10 +44,24 @@
   changed_when: false
   when: not (ansible_check_mode and __pki_keys is changed)
 
+# The hosts hold the only copies, so that every operator's control machine sees the same certificates.
+- name: Read the certificates that are not due for renewal
+  ansible.builtin.shell:
+    cmd: if openssl x509 -in {{ __pki_file | quote }} -checkend {{ pki_renew_before_days | int * 86400 }} > /dev/null 2>&1; then cat {{ __pki_file | quote }}; fi
+  loop: "{{ pki_certificates }}"
+  loop_control:
+    label: "{{ item.name }}"
+  vars:
+    __pki_file: /etc/holdfast/tls/{{ item.name }}/tls.crt
+  register: __pki_current
+  changed_when: false
+  check_mode: false
+
+# Returns the current certificate if it matches the request and the CA.
 - name: Sign the certificates on the control machine
-  community.crypto.x509_certificate:
-    path: "{{ pki_ca_key_file | dirname }}/certificates/{{ inventory_hostname }}.{{ item.item.name }}.pem"
-    csr_content: "{{ item.csr }}"
+  community.crypto.x509_certificate_pipe:
+    content: "{{ item.1.stdout or omit }}"
+    csr_content: "{{ item.0.csr }}"
     provider: ownca
     ownca_path: "{{ pki_ca_file }}"
     ownca_privatekey_path: "{{ pki_ca_key_file }}"
@@ -55,52 +69,22 @@
     ownca_not_before: "{{ __pki_not_before }}"
     ownca_not_after: "+{{ pki_certificate_days | int }}d"
     ignore_timestamps: true
-    mode: "0644"
-  loop: "{{ __pki_requests.results | rejectattr('skipped', 'defined') }}"
+  loop: "{{ __pki_requests.results | zip(__pki_current.results) | selectattr('0.csr', 'defined') }}"
   loop_control:
-    label: "{{ item.item.name }}"
-  delegate_to: localhost
-  become: false
-
-- name: Check the certificates' remaining lifetime
-  community.crypto.x509_certificate_info:
-    path: "{{ pki_ca_key_file | dirname }}/certificates/{{ inventory_hostname }}.{{ item.item.name }}.pem"
-    valid_at:
-      renewal: "+{{ pki_renew_before_days | int }}d"
-  loop: "{{ __pki_requests.results | rejectattr('skipped', 'defined') }}"
-  loop_control:
-    label: "{{ item.item.name }}"
-  register: __pki_lives
-  delegate_to: localhost
-  become: false
-  when: not ansible_check_mode
-
-- name: Renew certificates that expire soon
-  community.crypto.x509_certificate:
-    path: "{{ pki_ca_key_file | dirname }}/certificates/{{ inventory_hostname }}.{{ item.item.item.name }}.pem"
-    csr_content: "{{ item.item.csr }}"
-    provider: ownca
-    ownca_path: "{{ pki_ca_file }}"
-    ownca_privatekey_path: "{{ pki_ca_key_file }}"
-    ownca_privatekey_passphrase: "{{ pki_ca_passphrase }}"
-    ownca_not_before: "{{ __pki_not_before }}"
-    ownca_not_after: "+{{ pki_certificate_days | int }}d"
-    force: true
-    mode: "0644"
-  loop: "{{ __pki_lives.results | default([]) | rejectattr('valid_at', 'undefined') | rejectattr('valid_at.renewal') }}"
-  loop_control:
-    label: "{{ item.item.item.name }}"
+    label: "{{ item.0.item.name }}"
+  register: __pki_signed
+  changed_when: false
+  check_mode: false
   delegate_to: localhost
   become: false
 
 - name: Write the certificates
   ansible.builtin.copy:
-    src: "{{ pki_ca_key_file | dirname }}/certificates/{{ inventory_hostname }}.{{ item.name }}.pem"
-    dest: "/etc/holdfast/tls/{{ item.name }}/tls.crt"
+    content: "{{ item.certificate | trim }}\n"
+    dest: "/etc/holdfast/tls/{{ item.item.0.item.name }}/tls.crt"
     owner: root
     group: root
     mode: "0644"
-  loop: "{{ pki_certificates }}"
+  loop: "{{ __pki_signed.results | default([]) }}"
   loop_control:
-    label: "{{ item.name }}"
-  when: not ansible_check_mode or (pki_ca_key_file | dirname ~ '/certificates/' ~ inventory_hostname ~ '.' ~ item.name ~ '.pem') is file
+    label: "{{ item.item.0.item.name }}"

@@ -37,8 +37,7 @@
   changed_when: false
 
 - name: Sign the new certificates on the control machine
-  community.crypto.x509_certificate:
-    path: "{{ pki_ca_key_file | dirname }}/certificates/{{ inventory_hostname }}.{{ item.item.name }}.pem"
+  community.crypto.x509_certificate_pipe:
     csr_content: "{{ item.csr }}"
     provider: ownca
     ownca_path: "{{ pki_ca_file }}"
@@ -46,24 +45,23 @@
     ownca_privatekey_passphrase: "{{ pki_ca_passphrase }}"
     ownca_not_before: "{{ __pki_not_before }}"
     ownca_not_after: "+{{ pki_certificate_days | int }}d"
-    force: true
-    mode: "0644"
   loop: "{{ __pki_new_requests.results }}"
   loop_control:
     label: "{{ item.item.name }}"
+  register: __pki_new_certificates
   delegate_to: localhost
   become: false
 
 - name: Stage the new certificates
   ansible.builtin.copy:
-    src: "{{ pki_ca_key_file | dirname }}/certificates/{{ inventory_hostname }}.{{ item.name }}.pem"
-    dest: "/etc/holdfast/tls/{{ item.name }}/new.crt"
+    content: "{{ item.certificate }}"
+    dest: "/etc/holdfast/tls/{{ item.item.item.name }}/new.crt"
     owner: root
     group: root
     mode: "0644"
-  loop: "{{ pki_certificates }}"
+  loop: "{{ __pki_new_certificates.results }}"
   loop_control:
-    label: "{{ item.name }}"
+    label: "{{ item.item.item.name }}"
 
 - name: Switch to the new keys and certificates
   ansible.builtin.command: sh -c 'mv new.key tls.key && mv new.crt tls.crt'

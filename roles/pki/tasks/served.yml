@@ -1,3 +1,11 @@
+- name: Read the installed certificates
+  ansible.builtin.slurp:
+    src: /etc/holdfast/tls/{{ item.name }}/tls.crt
+  loop: "{{ pki_endpoints }}"
+  loop_control:
+    label: "{{ item.name }}"
+  register: __pki_installed
+
 # What a client is shown, asked from another host: a file that was replaced and a service that still holds the old one look alike from inside. The
 # certificate must be the one that was signed last, and the CA that signs now must be enough to trust it.
 - name: Verify the served certificates from another host
@@ -7,15 +15,14 @@
       # A node that wants a certificate of its clients ends the connection, and then s_client says that it failed, or not: whoever is faster.
       look() { openssl s_client -connect {{ item.address }}:{{ item.port }} -servername {{ inventory_hostname }} < /dev/null 2> /dev/null || true; }
       shown=$(look | openssl x509)
-      signed='{{ lookup("ansible.builtin.file", __pki_signed) }}'
+      signed='{{ __pki_installed.results[__pki_index].content | b64decode | trim }}'
       test "$(openssl x509 -noout -fingerprint -sha256 <<< "$shown")" = "$(openssl x509 -noout -fingerprint -sha256 <<< "$signed")"
       openssl verify -CAfile <(openssl x509 <<< '{{ lookup("given_pem", pki_ca_file) }}') <<< "$shown"
       openssl x509 -noout -serial <<< "$shown"
   loop: "{{ pki_endpoints }}"
   loop_control:
     label: "{{ item.name }} {{ item.address }}:{{ item.port }}"
-  vars:
-    __pki_signed: "{{ pki_ca_key_file | dirname }}/certificates/{{ inventory_hostname }}.{{ item.name }}.pem"
+    index_var: __pki_index
   register: __pki_shown
   changed_when: false
   check_mode: false
