@@ -2,7 +2,7 @@
 # `holdfast-deploy site` runs this when needed. To run it by itself:
 #   export ANSIBLE_VAULT_PASSWORD_FILE="$(bin/vault-password)"
 #   holdfast-deploy secrets -i INVENTORY
-# Client tokens are written to the directory shown at the end, one per file. The vault stores only their hashes.
+# Client tokens are written to the directory shown at the end, one per file. The vault stores their hashes, and the runbooks' own token.
 - name: Generate missing secrets
   hosts: operations
   connection: local
@@ -17,7 +17,7 @@
     password_file: "{{ lookup('ansible.builtin.config', 'DEFAULT_VAULT_PASSWORD_FILE') | default('', true) }}"
     tokens_dir: "{{ kept_directory }}/tokens"
     owner_file: "{{ kept_directory }}/inventory"
-    # Credentials for an external backup server that holdfast-deploy site prompted for, as JSON.
+    # Secrets from holdfast-deploy, as JSON: the keys of an external backup server, or the runbooks' token that move-state found.
     given: "{{ lookup('ansible.builtin.env', 'HOLDFAST_GIVEN_SECRETS') | default('{}', true) | from_json }}"
     names:
       - vault_app_secret_key
@@ -144,6 +144,8 @@
     - name: Show where the secrets are
       ansible.builtin.debug:
         msg: >-
-          The vault is {{ vault_file }}. The client tokens are in {{ tokens_dir }}. Distribute them, then delete them from this machine,
-          except for the file named runbooks.
+          The vault is {{ vault_file }}. The client tokens are in {{ tokens_dir }}. Distribute them, then delete them from this machine.
+          {{ '' if token_in_vault else 'Keep the file named runbooks.' }}
+      vars:
+        token_in_vault: "{{ held.vault_drill_token is defined or vault_app_api_tokens is undefined }}"
       run_once: true

@@ -23,15 +23,21 @@ operations_repository: "rest:https://{{ given_hosts[groups.operations | first].a
 backup_repository: "{{ operations_repository }}"
 drills_allowed: false
 
-# What the control machine keeps, outside the checkout: the CA, the runbooks' records and tokens. Each inventory has a directory of its own.
+# Each operator's own directory for this inventory: logs, copies of the run records, and tokens to hand out.
 # The default is for inventories that name none; playbooks/secrets.yml refuses a directory that belongs to another inventory.
 folder_state_directory: "{{ lookup('ansible.builtin.env', 'HOME') }}/holdfast-{{ inventory_dir | basename }}"
 kept_directory: "{{ production_state_dir | default(folder_state_directory) | expanduser }}"
-pki_ca_file: "{{ kept_directory }}/pki/ca.pem"
-pki_ca_key_file: "{{ kept_directory }}/pki/ca.key"
 evidence_directory: "{{ kept_directory }}/evidence"
 rotation_handout_directory: "{{ kept_directory }}/tokens"
-drill_authorization_file: "{{ kept_directory }}/tokens/runbooks"
+
+# What operators share is in the inventory (docs/team.md). Older deployments have the CA and the token in kept_directory until `holdfast-deploy move-state`.
+ca_directory: "{{ kept_directory if (inventory_dir ~ '/pki/ca.key') is not file and (kept_directory ~ '/pki') is directory else inventory_dir }}/pki"
+pki_ca_file: "{{ ca_directory }}/ca.pem"
+pki_ca_key_file: "{{ ca_directory }}/ca.key"
+state_in_inventory: "{{ pki_ca_key_file.startswith(inventory_dir ~ '/') }}"
+drill_authorization_file: >-
+  {{ lookup('secret_file', kept_directory ~ '/runbooks.token', secret=vault_drill_token) if vault_drill_token is defined
+     else kept_directory ~ '/tokens/runbooks' }}
 
 # How operators run a playbook on this inventory; its path replaces <playbook>. Alerts, their pages and `holdfast health` print commands in this form.
 playbook_command: >-

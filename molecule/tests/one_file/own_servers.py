@@ -55,7 +55,7 @@ class Own(Lab):
         self.kept, self.ssh_options = self.home / "holdfast-mine", ""
         self.where = {"cwd": place, "env": USERS_ENVIRONMENT | {"HOME": str(self.home), "PATH": os.environ["PATH"]}}
         self.hosts = {host.name: {"address": host.address} for host in with_one_more().hosts}
-        self.ca_file = str(self.kept / "pki/ca.pem")
+        self.ca_file = str(place / "mine/pki/ca.pem")
         self.data = {
             "ssh": {"known_hosts_file": paths.KNOWN_HOSTS, "user": "admin", "key_file": str(paths.SSH_KEY)},
             "token_files": {"write": str(self.kept / "tokens/write")},

@@ -16,5 +16,6 @@ __drill_all_accepted:
     sys.exit(0 if all(writes["accepted"] and writes["availability"] == 1.0 for writes in faces.values()) else 1)
 __drill_times_file: "{{ drill_directory }}/times.jsonl"
 __drill_recovery: >-
-  Copy the state directory from the machine that deployed this inventory, or give other files: -e drill_authorization_file=<file with a
-  write token that has no rate limit>, -e drill_ca_file=<CA certificate; every zone host has it as /etc/holdfast/tls/app/ca.pem>.
+  Run holdfast-deploy move-state on the machine that deployed this inventory and pull the result, or give other files:
+  -e drill_authorization_file=<file with a write token that has no rate limit>,
+  -e drill_ca_file=<CA certificate; every zone host has it as /etc/holdfast/tls/app/ca.pem>.

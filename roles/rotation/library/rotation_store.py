@@ -57,6 +57,8 @@ KINDS = {
 #: What hosts accept beside the one in use.
 OVERLAPPING = KINDS["redis"] + KINDS["secret_key"]
 TOKENS = "app_api_tokens"
+#: The one token that a vault holds in the clear. Older vaults lack it.
+DRILL_TOKEN = "vault_drill_token"
 OLD = ".old"
 ROTATION = "rotation"
 Store = dict[str, Any]
@@ -100,6 +102,8 @@ def accept(held: Store, kinds: list[str], tokens_directory: Path) -> Store:
             rotation["tokens"][name] = token
             if file.is_file() and sha256(file.read_text().strip()) == entry["sha256"]:
                 rotation["retired_tokens"][name] = file.read_text().strip()
+            elif name == drill_client(held):
+                rotation["retired_tokens"][name] = held[DRILL_TOKEN]
             listed += [entry | {"sha256": sha256(token)}, entry | {"name": name + OLD}]
         after[TOKENS] = listed
     return after | {ROTATION: rotation}
@@ -109,6 +113,8 @@ def use(held: Store) -> Store:
     """The new values are used, the old ones still accepted."""
     rotation = held[ROTATION]
     after: Store = held | rotation["new"] | {f"{name}_previous": old for name, old in rotation["retired"].items() if name in OVERLAPPING}
+    if (client := drill_client(held)) in rotation["tokens"]:
+        after[DRILL_TOKEN] = rotation["tokens"][client]
     return after | {ROTATION: rotation | {"stage": "use", "reached": False}}
 
 
@@ -119,6 +125,12 @@ def drop(held: Store) -> Store:
     if "tokens" in rotation["kinds"]:
         after[TOKENS] = [entry for entry in held[TOKENS] if not entry["name"].endswith(OLD)]
     return after | {ROTATION: rotation | {"stage": "drop", "reached": False}}
+
+
+def drill_client(held: Store) -> str:
+    """The name of the client whose token the runbooks use; empty if the store does not hold that token."""
+    digest = sha256(held[DRILL_TOKEN]) if DRILL_TOKEN in held else None
+    return next((str(entry["name"]).removesuffix(OLD) for entry in held.get(TOKENS, []) if entry["sha256"] == digest), "")
 
 
 def sha256(text: str) -> str:
@@ -140,7 +152,7 @@ class Vault:
     """One encrypted YAML file. What is in it beside our variables is kept."""
 
     def __init__(self, path: Path, names: dict[str, str], password_file: str, program: str) -> None:
-        self.path, self.names = path, names | {ROTATION: "vault_rotation"}
+        self.path, self.names = path, names | {ROTATION: "vault_rotation", DRILL_TOKEN: DRILL_TOKEN}
         self.command = [program, "{}", *(["--vault-password-file", password_file] if password_file else [])]
         self.all: Store = {}
 

@@ -3,7 +3,7 @@
   ansible.builtin.copy:
     content: "{{ __versions_header ~ {'versions': {'vars': {'known': __versions_now}}} | to_nice_yaml(indent=2, sort_keys=false) }}"
     dest: "{{ versions_file }}"
-    mode: "0644"
+    mode: "{{ omit if versions_file is file else '0644' }}"  # a clone's mode follows its owner's umask
   vars:
     __versions_now: "{{ versions_known | versions_recorded(__versions_noted | default(versions_running), now(utc=true).strftime('%Y-%m-%dT%H:%M:%SZ')) }}"
   delegate_to: localhost
