@@ -4,13 +4,15 @@ The login is a separate ssh process with the options of the task's connection. I
 which outlives a lockout under both mitogen and ControlPersist.
 
 Argument `verify`: `always`, `never`, or `with_password` (only if Ansible was given an SSH password).
-Returns `user`, and `uses_su`: whether privilege escalation depends on root's password.
+Argument `removed`: {fingerprint: operator} of keys that the login must not depend on.
+Returns `user`, `known_as` (the host's name in known_hosts), and `uses_su`: whether privilege escalation depends on root's password.
 """
 
 from __future__ import annotations
 
 import getpass
 import os
+import re
 import shlex
 import subprocess
 import tempfile
@@ -58,12 +60,35 @@ def run(command: list[str], timeout_seconds: float) -> tuple[list[str], str]:
         return stdout.read().splitlines(), " ".join(stderr.read().split())
 
 
+def known_as(settings: list[str]) -> str:
+    """The name under which ssh looks up the host's key, from the output of `ssh -G`."""
+    value = dict(line.partition(" ")[::2] for line in settings)
+    return value.get("hostkeyalias") or (value["hostname"] if value["port"] == "22" else f"[{value['hostname']}]:{value['port']}")
+
+
+def check_key_stays(command: list[str], removed: dict[str, str], timeout_seconds: float) -> None:
+    """Only ssh knows which key it uses: it may come from an agent or from the user's configuration."""
+    _, log = run([command[0], "-oLogLevel=DEBUG1", *command[1:], "true"], timeout_seconds)
+    accepted = re.findall(r"Server accepts key: .*? (SHA256:\S+)", log)  # a jump host's comes first
+    if not accepted:
+        raise AnsibleActionFail(
+            f"Cannot remove the key of {', '.join(removed.values())}, because ssh does not report which key logs in to {command[-1]}. "
+            "Remove -q and -E from the SSH options, and use a key that needs no prompt, such as one in an agent."
+        )
+    if name := removed.get(accepted[-1]):
+        raise AnsibleActionFail(
+            f"You log in to {command[-1]} with the key of {name} ({accepted[-1]}), which is no longer among the operators. "
+            f"Restore operators/{name}.pub, or log in with a key that stays: HOLDFAST_SSH_KEY=<private key file>."
+        )
+
+
 class ActionModule(ActionBase):
     _requires_connection = False
 
     def run(self, tmp: None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         super().run(tmp, task_vars)
-        _, arguments = self.validate_argument_spec({"verify": {"choices": ["always", "never", "with_password"], "required": True}})
+        verify = {"choices": ["always", "never", "with_password"], "required": True}
+        _, arguments = self.validate_argument_spec({"verify": verify, "removed": {"type": "dict", "default": {}}})
         become = self._connection.become
         result = {"changed": False, "uses_su": bool(become) and become.name == "su"}
         if self._connection.transport not in ("ssh", "mitogen_ssh"):
@@ -88,7 +113,9 @@ class ActionModule(ActionBase):
                     f"Holdfast turns password logins off. If {user} has no key there, install one: ssh-copy-id {user}@{host}. "
                     "Otherwise `journalctl -u ssh` on the host shows the reason."
                 )
-        return result | {"user": user}
+        if arguments["removed"]:
+            check_key_stays([*command, host], arguments["removed"], timeout_seconds)
+        return result | {"user": user, "known_as": known_as(settings)}
 
     def _user_without_ssh(self) -> str:
         """On the control machine itself, the user who logged in to run Ansible."""

@@ -2,7 +2,9 @@ baseline_admin_networks: "{{ firewall_admin_networks | default([]) }}"
 baseline_extra_ca_certificates: ""
 baseline_journal_max_bytes: 1073741824
 baseline_keeps_time: true
+baseline_known_hosts_file: ""
 baseline_ntp_servers: []
+baseline_operators_directory: ""
 baseline_root_login: auto
 baseline_ssh_rollback_seconds: 120
 baseline_sysctl:

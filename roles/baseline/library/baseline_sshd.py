@@ -24,6 +24,7 @@ pending: {type: bool, returned: success, description: Whether an interrupted run
 root_login: {type: bool, returned: success, description: Whether the last confirmed drop-in lets root log in.}
 root_locked: {type: bool, returned: success, description: Whether root's password is locked.}
 has_penalties: {type: bool, returned: success, description: Whether sshd knows PerSourcePenaltyExemptList.}
+host_keys: {type: list, returned: success, description: The server's public keys as type and base64 text.}
 obstacle: {type: str, returned: success, description: "Why a restart of sshd would lock the user out; empty if nothing is known."}
 """
 
@@ -60,6 +61,12 @@ def groups_of(user: str) -> list[str]:
     return subprocess.run(["id", "--groups", "--name", "--zero", user], capture_output=True, text=True, check=False).stdout.split("\0")
 
 
+def public_keys(private_files: list[str]) -> list[str]:
+    """Derived from the private keys, because the .pub files may be missing or outdated."""
+    derived = (subprocess.run(["ssh-keygen", "-y", "-f", file], capture_output=True, text=True, check=False) for file in private_files)
+    return [" ".join(done.stdout.split()[:2]) for done in derived if done.returncode == 0]
+
+
 def read(path: Path) -> str:
     return path.read_text() if path.is_file() else ""
 
@@ -90,6 +97,7 @@ def main() -> None:
         root_locked=any(line.startswith("root:!") for line in read(Path("/etc/shadow")).splitlines()),
         has_penalties=module.run_command([sshd, "-t", "-f", "/dev/null", "-o", "PerSourcePenaltyExemptList=127.0.0.1"])[0] == 0,
         obstacle=obstacle,
+        host_keys=public_keys(effective.get("hostkey", [])),
     )
 
 

@@ -19,6 +19,14 @@ argument_specs:
         type: bool
         default: true
         description: Whether the host runs chrony. Set to false only for hosts that share another system's clock, such as containers.
+      baseline_known_hosts_file:
+        type: path
+        default: ""
+        description: File on the control machine in which to record the hosts' SSH keys; empty for none.
+      baseline_operators_directory:
+        type: path
+        default: ""
+        description: Directory on the control machine with a file NAME.pub for each operator, whose keys are installed for the user that Ansible connects as.
       baseline_ntp_servers:
         type: list
         elements: str

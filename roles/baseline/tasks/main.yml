@@ -11,5 +11,8 @@
 - name: Configure SSH
   ansible.builtin.import_tasks: ssh.yml
 
+- name: Install the operators' keys and record the host's
+  ansible.builtin.import_tasks: keys.yml
+
 - name: Configure updates, the journal and NTP
   ansible.builtin.import_tasks: upkeep.yml

@@ -32,3 +32,18 @@
       baseline_root_login is disable, but Ansible connects to {{ inventory_hostname }} as root and would be locked out.
       Set ansible_user to a user with a key and sudo, or remove baseline_root_login.
     quiet: true
+
+- name: Read which operators' keys would be removed
+  baseline_authorized_keys:
+    user: "{{ __baseline_login.user }}"
+    operators: "{{ baseline_operators_directory | operator_keys }}"
+  register: __baseline_operators
+  check_mode: true
+  changed_when: false
+  diff: false
+
+- name: Verify that the key in use stays
+  baseline_login:
+    verify: always
+    removed: "{{ __baseline_operators.removed }}"
+  when: __baseline_operators.removed | length > 0

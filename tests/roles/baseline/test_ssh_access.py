@@ -184,3 +184,35 @@ def test_behind_port_forwarding_the_port_on_the_host_counts(server):
     (server.etc / "holdfast/firewall").mkdir(parents=True, exist_ok=True)
     code, output = server.deploy("firewall/isolate", firewall_ssh_port=2201, ansible_port=2201)
     assert code == 0 and "dport { 2201, 2222 }" in server.run("nft", "list", "table", "inet", "holdfast_isolation").stdout, output
+
+
+@pytest.mark.long
+def test_a_colleague_logs_in_from_the_inventory_and_cannot_remove_their_own_key(server):
+    (operators := server.place / "operators").mkdir()
+    subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", server.place / "second"], check=True)
+    for name, key in (("anna", "key.pub"), ("ben", "second.pub")):
+        (operators / f"{name}.pub").write_text((server.place / key).read_text())
+    shared = {"baseline_operators_directory": str(operators), "baseline_known_hosts_file": f"{server.place}/known_hosts"}
+    entries = ("baseline/preflight", "baseline/ssh", "baseline/keys")
+    (server.etc / "os-release").unlink()
+    (server.etc / "os-release").write_text("ID=debian\nNAME=Debian\nVERSION_ID=13\n")
+    (server.etc / "debian_version").write_text("13.1\n")
+    code, output = server.deploy(*entries, **shared)
+    assert code == 0, output
+
+    (server.place / "known").unlink()
+    assert server.run("ssh", "-F", "config", "-O", "exit", "127.0.0.1").returncode == 0
+    ben = shared | {"env": {"HOLDFAST_SSH_KEY": "second"}, "ansible_ssh_private_key_file": "/home/anna/key"}
+    code, output = server.deploy(*entries, **ben)
+    assert code == 0 and "changed=0 " in output, output
+
+    authorized = (server.place / "key.pub").read_text()
+    (operators / "ben.pub").rename(server.place / "ben.pub")
+    code, output = server.deploy(*entries, **ben)
+    assert code == 2 and "operators/ben.pub" in output and (server.place / "key.pub").read_text() == authorized, output
+
+    (server.place / "ben.pub").replace(operators / "anna.pub")
+    code, output = server.deploy(*entries, strategy="linear", **ben)
+    assert code == 0, output
+    login = ["ssh", "-F", "config", "-S", "none", "-oBatchMode=yes", "-oUserKnownHostsFile=known_hosts", "127.0.0.1", "true"]
+    assert "Permission denied" in server.run(*login).stderr
