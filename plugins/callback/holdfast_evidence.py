@@ -31,6 +31,7 @@ import signal
 import socket
 import sys
 import time
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -99,6 +100,7 @@ class CallbackModule(CallbackBase):
         self.undo: list[runbook_cleanup.Undo] = []  # how to take back what the run changes, in the order of the changes
         self.locked: dict[str, tuple[bool, str]] = {}  # host with our lock -> whether become is needed there, and the lock's path
         self.metrics: dict[str, Any] = {}  # where the numbers of drills are scraped: hosts, directory, become
+        self.shared: dict[str, Any] = {}  # where the team's records are kept: hosts, directory
         self.closed = self.done = False
 
     # What Ansible tells.
@@ -203,6 +205,9 @@ class CallbackModule(CallbackBase):
             self.console.status("Writing the report ...")
             drill_evidence.stop_client(self.place.parent)
             self._after_a_drill()
+        elif self.place:
+            with self._sharing():
+                self.console.status("Sending the record to the monitors ...")
         checked = [("Verdict", "dry run passed; nothing was changed")] if context.CLIARGS.get("check") and not self.stop else []
         self.console.summary(self._result() or checked, failure)
 
@@ -230,7 +235,21 @@ class CallbackModule(CallbackBase):
         assert self.place
         drill_evidence.make_pages(self.place.parent, self._display.warning)
         bring = functools.partial(self._bring_metrics, self.metrics["hosts"])
-        drill_evidence.bring_metrics(self.place.parents[1], self.metrics["hosts"], bring, self._display.warning)
+        with self._sharing():
+            drill_evidence.bring_metrics(self.place.parents[1], self.metrics["hosts"], bring, self._display.warning)
+
+    @contextlib.contextmanager
+    def _sharing(self) -> Iterator[None]:
+        """Exchange records with the monitors meanwhile. One that misses this run gets it with the next."""
+        assert self.place
+        hosts = self.shared.get("hosts", [])
+        given = {"local": str(self.place.parents[1]), "directory": self.shared.get("directory", "")}
+        wait = runbook_cleanup.start_module(
+            [host for host in hosts if host not in self.away], self.metrics["become"], "share_records", given
+        )
+        yield
+        if left := wait() + [host for host in hosts if host in self.away]:
+            self._display.warning(f"Could not send the record to {', '.join(left)}. The next runbook or `holdfast-deploy site` sends it.")
 
     def _bring_metrics(self, hosts: list[str], text: str) -> list[str]:
         return runbook_cleanup.run_module(
@@ -245,6 +264,7 @@ class CallbackModule(CallbackBase):
             if not self.place:
                 self.record |= {name: opened[name] for name in ("reason", "drill", "targets")}
                 self.metrics = opened.get("metrics", {}) | {"become": become}
+                self.shared = opened.get("records", {})
                 self.place = Path(opened["directory"]) / self.run["name"] / "record.json"
                 self.place.parent.mkdir(parents=True)
             if opened.get("taken_over"):

@@ -13,6 +13,7 @@ import re
 import shlex
 import subprocess
 import sys
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
@@ -95,14 +96,34 @@ def roll_back(directory: Path, undo: list[Undo], unreachable: set[str]) -> str:
 
 
 def run_module(hosts: list[str], become: bool, module: str, arguments: dict[str, str]) -> list[str]:
-    """Run a module of role `evidence`; returns the hosts on which it did not succeed."""
+    """Run a module or action of role `evidence`; returns the hosts on which it did not succeed."""
+    return start_module(hosts, become, module, arguments)()
+
+
+def start_module(hosts: list[str], become: bool, module: str, arguments: dict[str, str]) -> Callable[[], list[str]]:
+    """The same in the background; returns the function that waits for it. No thread, because this also runs in exit handlers."""
+    if not hosts:
+        return list
     command = [str(Path(sys.argv[0]).with_name("ansible")), ",".join(hosts), *_options(), *(["--become"] if become else [])]
     command += ["-m", module, "-a", json.dumps(arguments)]
-    env = os.environ | {"ANSIBLE_LIBRARY": str(ROOT / "roles/evidence/library")}
-    with contextlib.suppress(OSError, subprocess.SubprocessError):
-        done = subprocess.run(command, env=env, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=90, check=False)
-        return [host for host in hosts if not re.search(rf"^{re.escape(host)} \| (SUCCESS|CHANGED)", done.stdout, re.MULTILINE)]
-    return hosts
+    env = os.environ | {
+        "ANSIBLE_LIBRARY": f"{ROOT}/roles/evidence/library",
+        "ANSIBLE_ACTION_PLUGINS": f"{ROOT}/roles/evidence/action_plugins",
+    }
+    try:
+        process = subprocess.Popen(command, env=env, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
+    except OSError:
+        return lambda: hosts
+
+    def wait() -> list[str]:
+        try:
+            output = process.communicate(timeout=90)[0]
+        except subprocess.TimeoutExpired:
+            process.kill()
+            return hosts
+        return [host for host in hosts if not re.search(rf"^{re.escape(host)} \| (SUCCESS|CHANGED)", output, re.MULTILINE)]
+
+    return wait
 
 
 def _options() -> list[str]:

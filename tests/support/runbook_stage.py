@@ -114,6 +114,13 @@ class ActionModule(ActionBase):
         call = self._shared_loader_obj.action_loader.get("call", task, *given)
         return call.run(tmp, task_vars) | {"taken": True, "taken_over": {}, "lock": {}}
 """
+#: The module deployed_checkout, on hosts that nobody has deployed to.
+NO_CHECKOUT = """
+from ansible.plugins.action import ActionBase
+class ActionModule(ActionBase):
+    def run(self, tmp=None, task_vars=None):
+        return {"record": {}}
+"""
 #: Ansible's own strategy, but that tasks run in its process: a process for each would take most of the time.
 HERE = f"""
 import sys
@@ -191,7 +198,8 @@ class Stage:
         )
         for program in (place / "bin").iterdir():
             program.chmod(0o755)
-        for name, text in {"actions/call.py": CALL, "actions/runbook_lock.py": LOCK, "strategies/here.py": HERE}.items():
+        actions = {"actions/call.py": CALL, "actions/runbook_lock.py": LOCK, "actions/deployed_checkout.py": NO_CHECKOUT}
+        for name, text in (actions | {"strategies/here.py": HERE}).items():
             (place / name).parent.mkdir(exist_ok=True)
             (place / name).write_text(text)
         self._roles()

@@ -47,6 +47,19 @@ argument_specs:
         type: path
         default: /var/lib/prometheus/node-exporter
         description: The textfile collector's directory, created if missing. The default is that of Debian's package.
+      evidence_records_hosts:
+        type: list
+        elements: str
+        default: []
+        description: Inventory names of the hosts that keep the team's run records and drill reports. Updated after each run.
+      evidence_records_directory:
+        type: path
+        default: /var/lib/holdfast-records
+        description: Where those hosts keep them.
+      evidence_accept_stale_checkout: &accept_stale_checkout
+        type: bool
+        default: "{{ accept_stale_checkout | default(false) }}"
+        description: Whether to deploy from a checkout that lacks the last deployment (-e accept_stale_checkout=true).
       evidence_facts:
         type: dict
         default: {}
@@ -69,6 +82,12 @@ argument_specs:
   renew: *main
   record: *main
   close: *main
+  share: *main
+  checkout: &checkout
+    short_description: Check the inventory's checkout against the last deployment, and with `deployed` record it
+    options:
+      evidence_accept_stale_checkout: *accept_stale_checkout
+  deployed: *checkout
   confirm:
     short_description: Show the plan and ask for confirmation
     options:

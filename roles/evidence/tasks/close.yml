@@ -9,6 +9,10 @@
     quiet: true
   when: evidence_drill | bool and evidence_measured | length > 0
 
+- name: Record the deployed checkout
+  ansible.builtin.include_tasks: deployed.yml
+  when: __evidence_deploys
+
 - name: Release the lock
   runbook_lock:
     path: "{{ evidence_lock_file }}"

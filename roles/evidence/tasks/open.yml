@@ -10,6 +10,9 @@
   become: false
   run_once: true
 
+- name: Check that the checkout is current
+  ansible.builtin.import_tasks: checkout.yml
+
 - name: Take the lock
   ansible.builtin.import_tasks: lock.yml
 
@@ -24,6 +27,7 @@
           drill: "{{ evidence_drill | bool }}"
           targets: "{{ evidence_targets }}"
           metrics: {hosts: "{{ evidence_metrics_hosts }}", directory: "{{ evidence_metrics_directory }}"}
+          records: {hosts: "{{ evidence_records_hosts }}", directory: "{{ evidence_records_directory }}"}
           taken_over: "{{ __evidence_lock.taken_over }}"
   when: not ansible_check_mode
 

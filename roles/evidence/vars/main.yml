@@ -1,3 +1,9 @@
 # What the callback plugin holdfast_evidence says about this run: name, runbook, operator, pid, the names of what is given
 # with -e, and gate: that no phase begins after one that failed. Empty where it is not enabled.
 __evidence_run: "{{ lookup('ansible.builtin.env', 'HOLDFAST_RUN') | default('{}', true) | from_json }}"
+
+__evidence_checkout_file: "{{ evidence_lock_file | dirname }}/deployed.json"
+# Playbooks and these runbooks apply the inventory to the hosts. The other runbooks are for incidents, and a stale checkout must not stop them.
+__evidence_deploys: >-
+  {{ __evidence_run.runbook | default('')
+     in ['', 'change_zones', 'deploy', 'replace_host', 'roll_back', 'rotate_certificates', 'rotate_secrets', 'update_hosts'] }}

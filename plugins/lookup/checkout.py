@@ -1,0 +1,35 @@
+"""Describes the inventory's checkout, and compares it with the one that was deployed. The logic is in cli/holdfast_cli/checkout.py."""
+
+from __future__ import annotations
+
+DOCUMENTATION = """
+name: checkout
+short_description: Describes an inventory's Git checkout, or says why it is stale
+description: Without C(deployed), returns the description that hosts record. With it, returns what the checkout lacks, or an empty string.
+options:
+  _terms: {description: The inventory's directory., required: true}
+  deployed: {description: The hosts' records. The newest counts., type: list, elements: dict}
+author: Holdfast
+"""
+EXAMPLES = """
+description: "{{ lookup('checkout', inventory_dir) }}"
+"""
+
+import sys
+from pathlib import Path
+from typing import Any
+
+from ansible.plugins.lookup import LookupBase
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "cli"))
+
+from holdfast_cli import checkout
+
+
+class LookupModule(LookupBase):
+    def run(self, terms: list[str], variables: Any = None, **options: Any) -> list[Any]:
+        directory = Path(terms[0])
+        if "deployed" not in options:
+            return [checkout.describe(directory)]
+        newest = max(filter(None, options["deployed"]), key=lambda record: record["time"], default=None)
+        return [checkout.staleness(directory, newest) if newest else ""]

@@ -1,0 +1,56 @@
+#!/usr/bin/python
+"""A monitor's copy of the run records. The action plugin share_records drives it."""
+
+from __future__ import annotations
+
+import os
+import tempfile
+from pathlib import Path
+
+from ansible.module_utils.basic import AnsibleModule
+
+DOCUMENTATION = """
+module: run_records
+short_description: Stores run records on a monitor, and compares them with the control machine's
+description: A stored record or report is never replaced. Only C(index.html) is.
+options:
+  directory: {type: path, required: true, description: Holds a subdirectory for each run.}
+  known: {type: list, elements: str, required: true, description: Relative paths of the files that the control machine has.}
+  files: {type: dict, default: {}, description: Text to store by relative path.}
+author: Holdfast
+"""
+EXAMPLES = "- run_records: {directory: /var/lib/holdfast-records, known: []}"
+RETURN = """
+missing: {type: list, returned: success, description: The known paths that the monitor lacks.}
+files: {type: dict, returned: success, description: Text by relative path of the files that are not known.}
+"""
+
+
+def main() -> None:
+    module = AnsibleModule(
+        argument_spec={
+            "directory": {"type": "path", "required": True},
+            "known": {"type": "list", "elements": "str", "required": True},
+            "files": {"type": "dict", "default": {}},
+        },
+        supports_check_mode=True,
+    )
+    root, known = Path(module.params["directory"]), set(module.params["known"])
+    os.umask(0o022)  # Prometheus serves them
+    for name, text in module.params["files"].items():
+        path = root / name
+        if name == "index.html" or not path.exists():
+            path.parent.mkdir(parents=True, exist_ok=True)
+            with tempfile.NamedTemporaryFile("w", encoding="utf-8", dir=path.parent, prefix=".", delete=False) as new:
+                new.write(text)
+                new.flush()
+                os.fchmod(new.fileno(), 0o644)
+                os.fsync(new.fileno())
+            Path(new.name).replace(path)
+    stored = {str(path.relative_to(root)) for path in root.glob("*/[!.]*")}
+    files = {name: (root / name).read_text("utf-8", errors="replace") for name in stored - known}
+    module.exit_json(changed=bool(module.params["files"]), missing=sorted(known - stored), files=files)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,10 @@
+# Call before the first change to a host, and again after writing a file of the inventory.
+- name: Check the checkout
+  ansible.builtin.include_tasks: checkout.yml
+  when: ansible_play_hosts | map('extract', hostvars) | selectattr('__evidence_stale', 'undefined') | list | length > 0
+
+- name: Record the deployed checkout
+  deployed_checkout:
+    path: "{{ __evidence_checkout_file }}"
+    checkout: "{{ lookup('checkout', inventory_dir) }}"
+  when: __evidence_stale == '' or __evidence_deploys

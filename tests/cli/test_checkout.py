@@ -1,0 +1,118 @@
+"""Which checkouts count as stale. Anna deploys, and Ben has a clone; both are real Git repositories."""
+
+import shutil
+import subprocess
+
+import pytest
+from git_clones import clone, commit, git
+from holdfast_cli import checkout
+
+LONG_AGO = {"GIT_COMMITTER_DATE": "2020-01-01T00:00:00Z"}
+
+
+@pytest.fixture
+def anna(tmp_path):
+    """The inventory is a subdirectory of its repository."""
+    (inventory := tmp_path / "anna/prod").mkdir(parents=True)
+    (inventory / "hosts.yml").write_text("first\n")
+    (inventory / "former.pub").write_text("a key\n")
+    commit(inventory.parent, **LONG_AGO)
+    return inventory
+
+
+@pytest.fixture
+def ben(anna, tmp_path):
+    return clone(anna.parent, tmp_path / "Ben's clone") / "prod"
+
+
+def edit(inventory, name="hosts.yml", text="second\n", committed=True):
+    (inventory / name).write_text(text)
+    if committed:
+        commit(inventory.parent)
+
+
+def cured_by_its_advice(inventory, deployed):
+    subprocess.run(checkout.staleness(inventory, deployed).rpartition(": ")[2], shell=True, check=True, capture_output=True)
+    return checkout.staleness(inventory, deployed) == ""
+
+
+def test_a_clone_without_the_deployed_commit_is_stale_until_it_pulls(anna, ben):
+    (anna / "former.pub").unlink()
+    commit(anna.parent)
+    deployed = checkout.describe(anna)
+    git(ben, "fetch", "--quiet")
+    assert cured_by_its_advice(ben, deployed)
+    edit(ben, committed=False)
+    assert checkout.staleness(ben, deployed) == "", "his own edits come on top"
+
+
+def test_commits_outside_the_inventory_and_files_that_nothing_reads_do_not_count(anna, ben):
+    edit(anna, "../other-project")
+    edit(anna, "known_hosts.old", committed=False)
+    edit(ben, committed=False)
+    assert checkout.staleness(ben, checkout.describe(anna)) == ""
+
+
+def test_uncommitted_changes_stop_others_until_they_are_pushed(anna, ben):
+    edit(anna, "vault.yml", committed=False)
+    deployed = checkout.describe(anna)
+    edit(anna, committed=False)
+    assert checkout.staleness(anna, deployed) == "" and "vault.yml" in checkout.reminder(anna)
+    assert "vault.yml" in checkout.staleness(ben, deployed)
+    git(anna, "add", "vault.yml")
+    git(anna, "commit", "--quiet", "--message=Rotate")
+    commit(anna.parent)
+    assert cured_by_its_advice(ben, deployed) and checkout.reminder(anna) == ""
+
+
+def test_an_old_commit_with_the_deployed_files_does_not_hide_a_revert(anna, ben):
+    edit(anna)
+    git(ben, "pull", "--quiet")
+    edit(anna, text="first\n")
+    assert checkout.staleness(ben, checkout.describe(anna))
+
+
+def test_a_rebase_and_a_squash_pass_but_dropped_changes_do_not(anna, ben, tmp_path):
+    edit(ben, "other.yml")
+    deployed = checkout.describe(ben)
+    edit(anna)
+    git(ben, "pull", "--quiet", "--rebase")
+    assert checkout.staleness(ben, deployed) == ""
+    assert checkout.staleness(anna, deployed), "she never got that commit"
+
+    deployed = checkout.describe(anna)
+    git(anna, "commit", "--quiet", "--amend", "--message=Squashed")
+    edit(anna, text="third\n")
+    assert checkout.staleness(clone(anna.parent, tmp_path / "new") / "prod", deployed) == ""
+    git(anna, "reset", "--quiet", "--hard", "HEAD~2")
+    assert checkout.staleness(anna, deployed), "the deploying checkout can go stale too"
+
+
+def test_a_shallow_clone_passes_with_the_same_files_and_is_told_to_deepen_otherwise(anna, tmp_path):
+    edit(anna, committed=False)
+    deployed = checkout.describe(anna)
+    commit(anna.parent)
+    assert checkout.staleness(clone(anna.parent, tmp_path / "same", "--depth=1") / "prod", deployed) == ""
+    edit(anna, text="third\n")
+    assert cured_by_its_advice(clone(anna.parent, tmp_path / "newer", "--depth=1") / "prod", deployed)
+
+
+def test_an_inventory_outside_git_works_until_a_repository_has_deployed(anna, tmp_path):
+    copy = shutil.copytree(anna, tmp_path / "copy")
+    assert checkout.staleness(copy, checkout.describe(copy)) == checkout.staleness(anna, checkout.describe(copy)) == ""
+    assert checkout.staleness(copy, checkout.describe(anna))
+
+
+def test_an_ignored_ca_key_is_noticed(anna):
+    (anna / "pki").mkdir()
+    edit(anna, ".gitignore", "*.key\n")
+    edit(anna, "pki/ca.key")
+    subprocess.run(checkout.reminder(anna).rpartition(": ")[2], shell=True, check=True)
+    assert "pki/ca.key" in git(anna, "ls-files")
+
+
+def test_an_older_holdfast_is_stale(anna):
+    deployed = checkout.describe(anna)
+    assert checkout.staleness(anna, deployed | {"holdfast": {"committed": deployed["holdfast"]["committed"] + 1}})
+    old, new = {"version": "0.1.dev99+gffffff"}, {"version": "0.1.dev100+gaaaaaa"}
+    assert checkout.is_older(old, new) and not checkout.is_older(new, old) and not checkout.is_older(old, deployed["holdfast"])
