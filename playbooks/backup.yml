@@ -8,6 +8,10 @@
   become: true
   tags: [backup]
   tasks:
+    - name: Check and record the checkout
+      ansible.builtin.include_role: {name: evidence, tasks_from: deployed}
+      when: not preflight_passed | default(false) | bool
+
     - name: Set up repository storage and maintenance
       ansible.builtin.include_role:
         name: backup

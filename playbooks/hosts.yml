@@ -1,3 +1,12 @@
+- name: Record the checkout
+  hosts: zones:operations
+  gather_facts: false
+  become: true
+  tags: always
+  tasks:
+    - name: Check and record the checkout
+      ansible.builtin.import_role: {name: evidence, tasks_from: deployed}
+
 - name: Create the private CA
   hosts: zones:operations
   connection: local
@@ -25,6 +34,10 @@
     - {role: docker_engine, tags: [docker_engine]}
     - {role: logs, tags: [logs]}
     - {role: audit, tags: [audit]}
+  post_tasks:
+    - name: Record the checkout with its CA and known hosts
+      ansible.builtin.import_role: {name: evidence, tasks_from: deployed}
+      tags: always
 
 - name: Set up audit log collection
   hosts: zones:operations

@@ -10,6 +10,15 @@
       - {name: redis_node, context: "{{ playbook_dir }}/../roles/redis_node/files/image"}
       - {name: app, context: "{{ playbook_dir }}/../app"}
       - {name: edge, context: "{{ playbook_dir }}/../roles/edge/files/image"}
+  pre_tasks:
+    - name: Check the checkout
+      ansible.builtin.import_role: {name: evidence, tasks_from: checkout}
+      when: not preflight_passed | default(false) | bool
+      tags: always
   roles:
     - {role: registry, tags: [registry, images]}
     - {role: images, tags: [images]}
+  post_tasks:
+    - name: Record the checkout with its image lock
+      ansible.builtin.import_role: {name: evidence, tasks_from: deployed}
+      tags: always

@@ -14,6 +14,10 @@
         apply: {tags: [monitoring]}
       when: inventory_hostname in monitors_there and not preflight_passed | default(false) | bool
 
+    - name: Check and record the checkout
+      ansible.builtin.include_role: {name: evidence, tasks_from: deployed}
+      when: not preflight_passed | default(false) | bool
+
     - name: Deploy the exporters
       ansible.builtin.include_role:
         name: exporters
@@ -26,6 +30,10 @@
         apply: {tags: [monitoring]}
       vars:
         preflight_passed: true  # noqa: var-naming[no-role-prefix] - shared by all roles
+      when: inventory_hostname in monitors_there
+
+    - name: Exchange run records with the monitors
+      ansible.builtin.include_role: {name: evidence, tasks_from: share}
       when: inventory_hostname in monitors_there
 
 - name: Export files for an external Prometheus and Grafana

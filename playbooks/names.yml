@@ -6,6 +6,10 @@
   become: true
   tags: [dns_failover]
   tasks:
+    - name: Check and record the checkout
+      ansible.builtin.include_role: {name: evidence, tasks_from: deployed}
+      when: not preflight_passed | default(false) | bool
+
     - name: Query each name server from the control machine
       ansible.builtin.import_role: {name: dns_failover, tasks_from: observe}
 

@@ -111,6 +111,8 @@
         certificates_hidden: >-
           {{ ((['redis_node', 'app', 'edge'] if 'zones' in group_names else []) + (['registry'] if 'operations' in group_names else []))
              | difference(pki_certificates | map(attribute='name')) }}
+    - name: Check that the checkout is current
+      ansible.builtin.import_role: {name: evidence, tasks_from: checkout}
     - name: Run preflight checks for baseline
       ansible.builtin.import_role: {name: baseline, tasks_from: preflight}
     - name: Run preflight checks for firewall

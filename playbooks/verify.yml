@@ -23,6 +23,10 @@
       ansible.builtin.include_role: {name: monitoring, tasks_from: verify}
       when: inventory_hostname in monitors_there
 
+    - name: Download other operators' drill records
+      ansible.builtin.include_role: {name: evidence, tasks_from: share, apply: {check_mode: true}}
+      when: inventory_hostname in monitors_there
+
     - name: Check the host
       ansible.builtin.import_role: {name: verify}
       vars:

@@ -36,6 +36,10 @@
       ansible.builtin.include_role: {name: region, tasks_from: recorded}
       when: not preflight_passed | default(false)
 
+    - name: Check and record the checkout
+      ansible.builtin.include_role: {name: evidence, tasks_from: deployed}
+      when: not preflight_passed | default(false) | bool
+
 # This comes first because other nodes cannot restart without the new node's vote. If no active region is known, all nodes are new.
 - name: Join new nodes to the quorum
   hosts: zones
@@ -101,3 +105,6 @@
     - name: Record the version for rollback
       ansible.builtin.import_role: {name: versions, tasks_from: note}
       when: ansible_limit is not defined and not ansible_check_mode  # all hosts must have it, and empty ones have no Docker to ask
+
+    - name: Record the checkout with its version history
+      ansible.builtin.import_role: {name: evidence, tasks_from: deployed}

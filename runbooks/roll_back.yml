@@ -105,6 +105,9 @@
       vars: {images_recorded: "{{ __versions_to }}"}
       when: __versions_any and not ansible_check_mode
 
+    - name: Record the checkout with its lock files
+      ansible.builtin.import_role: {name: evidence, tasks_from: deployed}
+
 # One zone as a canary, then two at a time. The regions proceed in parallel, so the active one never waits for the standby.
 - name: "5 Switch: roll back the zones"
   hosts: "{{ turns | flatten or 'zones' }}"

@@ -84,6 +84,10 @@
       ansible.builtin.include_role: {name: pki, tasks_from: ca_stage}
       when: step == 'accept' and not ansible_check_mode and inventory_hostname == ansible_play_hosts_all | first
 
+    - name: Record the checkout with its changed CA
+      ansible.builtin.include_role: {name: evidence, tasks_from: deployed}
+      when: step == 'accept'
+
     - name: Distribute both CA certificates
       ansible.builtin.include_role: {name: pki, tasks_from: trust}
       when: step == 'accept' and not ansible_check_mode
@@ -102,6 +106,10 @@
     - name: Make the new CA the signer
       ansible.builtin.include_role: {name: pki, tasks_from: ca_stage}
       when: step == 'use' and not ansible_check_mode and inventory_hostname == ansible_play_hosts_all | first
+
+    - name: Record the checkout with its changed CA
+      ansible.builtin.include_role: {name: evidence, tasks_from: deployed}
+      when: step == 'use'
 
     - name: Issue new keys and certificates
       ansible.builtin.include_role: {name: pki, tasks_from: renew}
@@ -133,6 +141,10 @@
     - name: Remove the old CA from the trust bundle
       ansible.builtin.include_role: {name: pki, tasks_from: ca_stage}
       when: step == 'drop' and not ansible_check_mode and inventory_hostname == ansible_play_hosts_all | first
+
+    - name: Record the checkout with its changed CA
+      ansible.builtin.include_role: {name: evidence, tasks_from: deployed}
+      when: step == 'drop'
 
     - name: Distribute the new CA certificate
       ansible.builtin.include_role: {name: pki, tasks_from: trust}

@@ -76,6 +76,10 @@
       ansible.builtin.include_role: {name: rotation, tasks_from: advance}
       when: rotation_step in __rotation_steps
 
+    - name: Record the checkout with its new vault
+      ansible.builtin.include_role: {name: evidence, tasks_from: deployed}
+      when: rotation_step in __rotation_steps
+
     - name: Apply the values to the roles
       ansible.builtin.set_fact: {"{{ item.key }}": "{{ item.value }}"}
       loop: "{{ __rotation_store.given | dict2items }}"
@@ -137,7 +141,7 @@
     - name: Show the next step
       ansible.builtin.debug:
         msg: "{{ {'accept': 'Old and new values are accepted. Next: -e stage=use.',
-          'use': 'The new values are in use. Distribute the tokens in ' ~ rotation_handout_directory ~
+          'use': 'The new values are in use. Commit and push the vault. Distribute the tokens in ' ~ rotation_handout_directory ~
             '; once every client has its own and an hour has passed, run -e stage=drop.',
           'drop': 'The old values are rejected. Commit the vault and delete the tokens from this machine.'}[stage] }}"
       run_once: true

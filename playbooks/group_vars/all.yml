@@ -35,6 +35,8 @@ ca_directory: "{{ kept_directory if (inventory_dir ~ '/pki/ca.key') is not file 
 pki_ca_file: "{{ ca_directory }}/ca.pem"
 pki_ca_key_file: "{{ ca_directory }}/ca.key"
 state_in_inventory: "{{ pki_ca_key_file.startswith(inventory_dir ~ '/') }}"
+baseline_operators_directory: "{{ inventory_dir }}/operators"
+baseline_known_hosts_file: "{{ inventory_dir ~ '/known_hosts' if state_in_inventory else '' }}"
 drill_authorization_file: >-
   {{ lookup('secret_file', kept_directory ~ '/runbooks.token', secret=vault_drill_token) if vault_drill_token is defined
      else kept_directory ~ '/tokens/runbooks' }}
@@ -198,6 +200,9 @@ region_export_file: "{{ drill_directory }}/only-there.jsonl"
 drill_replay_file: "{{ region_export_file }}"
 evidence_drills_allowed: "{{ drills_allowed }}"
 evidence_metrics_hosts: "{{ groups.operations }}"
+evidence_records_hosts: "{{ monitors_there }}"
+evidence_records_directory: "{{ monitoring_records_directory }}"
+monitoring_records_directory: /var/lib/holdfast-records
 
 # Where runbooks/rotate_secrets.yml finds the secrets, and where it tries the old ones.
 rotation_store: "{{ inventory_dir }}/group_vars/all/vault.yml"
