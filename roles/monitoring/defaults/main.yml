@@ -17,6 +17,7 @@ monitoring_max_staleness_ms: 5000
 monitoring_rpo_seconds: 300
 monitoring_backup_seconds: 0
 monitoring_keeps_time: true
+monitoring_records_directory: /var/lib/holdfast-records
 monitoring_playbook_command: ansible-playbook <playbook> -i inventories/<env>
 monitoring_runbook_base_url: ""
 monitoring_data_directories: [/srv/holdfast/redis, /srv/holdfast/backup, /srv/holdfast/restic]

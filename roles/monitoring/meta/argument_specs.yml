@@ -76,6 +76,10 @@ argument_specs:
           type: bool
           default: true
           description: Whether the hosts synchronize their own clocks (baseline_keeps_time).
+        monitoring_records_directory:
+          type: path
+          default: /var/lib/holdfast-records
+          description: Directory with run records and drill reports, which Prometheus serves at /user/.
         monitoring_playbook_command:
           type: str
           default: ansible-playbook <playbook> -i inventories/<env>
