@@ -66,6 +66,7 @@ def test_one_command_makes_every_secret_encrypted_strong_and_unseen(mine):
         **{role: (role, None) for role in ("read", "write", "admin")},
         "runbooks": ("write", "unlimited"),
     }
+    assert held["vault_drill_token"] == tokens["runbooks"].read_text()
     shown = done.stdout + done.stderr
     assert not [value for value in [*secrets, *(path.read_text() for path in tokens.values())] if str(value) in shown]
 
@@ -252,6 +253,6 @@ def test_nothing_is_asked_of_a_host_with_a_vault_that_cannot_be_opened(mine):
     refused = run(mine, *look, password="other")
     said = refused.stdout + refused.stderr
     assert refused.returncode != 0 and "ok: [" not in said, said[-2000:]
-    assert "Decryption failed" in said and "vault" in said, said[-2000:]
+    assert "Decryption failed" in said and "ANSIBLE_VAULT_PASSWORD_FILE" in said, said[-2000:]
     opened = run(mine, *look)
     assert "TASK [Gather facts]" in opened.stdout and "Decryption failed" not in opened.stdout + opened.stderr

@@ -15,13 +15,14 @@ from .. import paths
 from ..playbook import COLLECTIONS, ansible, with_progress
 from ..progress import Problem, answered
 from ..version import version
-from . import extra_vars, init, site
+from . import extra_vars, init, move_state, site
 
 NAME = "holdfast-deploy" if paths.INSTALLED else "bin/holdfast-deploy"
 COMMANDS = {
     "init": "create an inventory, prompting for hosts, networks and the backup target: init FOLDER",
     "site": "deploy everything, then test a write and a read through every zone: site -i INVENTORY",
     "run": "run a runbook: run RUNBOOK -i INVENTORY ...; without options, describe it",
+    "move-state": "move an older deployment's CA and token into its inventory, to share them: move-state -i INVENTORY",
     "lab": "try Holdfast on five containers on this machine; see lab --help",
     "vault-password": "print the path of the vault password file, creating the file if needed",
     "where": "print the directory that contains the playbooks, runbooks and roles",
@@ -32,7 +33,8 @@ NOTES = """Any playbook is also a command: %(prog)s health -i INVENTORY
 {runbooks}
 
 Options after a playbook or runbook go to ansible-playbook unchanged: --check, --diff, --limit HOST,
--e NAME=VALUE. ANSIBLE_* variables apply; your own ansible.cfg does not.
+-e NAME=VALUE. ANSIBLE_* variables apply; your own ansible.cfg does not. HOLDFAST_SSH_KEY names
+your private key, if it is not where the inventory says.
 
 site generates missing secrets and prompts for unknown SSH host keys (--accept-host-keys skips that)
 and the sudo password. With options other than -i and -e it shows Ansible's own output."""
@@ -88,6 +90,8 @@ def _run(words: list[str]) -> int:
         print(paths.ROOT)
     elif given.command == "init":
         return init.main(rest, NAME)
+    elif given.command == "move-state":
+        return move_state.main(rest, NAME, os.environ | _environment(rest))
     elif given.command == "site":
         return _playbook("site", rest)
     elif given.command == "run":

@@ -47,12 +47,12 @@
 # The hosts hold the only copies, so that every operator's control machine sees the same certificates.
 - name: Read the certificates that are not due for renewal
   ansible.builtin.shell:
-    cmd: if openssl x509 -in {{ __pki_file | quote }} -checkend {{ pki_renew_before_days | int * 86400 }} > /dev/null 2>&1; then cat {{ __pki_file | quote }}; fi
+    cmd: |
+      file=/etc/holdfast/tls/{{ item.name | quote }}/tls.crt
+      if openssl x509 -in "$file" -checkend {{ pki_renew_before_days | int * 86400 }} > /dev/null 2>&1; then cat "$file"; fi
   loop: "{{ pki_certificates }}"
   loop_control:
     label: "{{ item.name }}"
-  vars:
-    __pki_file: /etc/holdfast/tls/{{ item.name }}/tls.crt
   register: __pki_current
   changed_when: false
   check_mode: false

@@ -59,9 +59,9 @@
       or __pki_trusted.stdout | regex_findall(__pki_certificate) | map('regex_replace', '[^A-Za-z0-9+/=]', '')
       | intersect(__pki_ours | regex_findall(__pki_certificate) | map('regex_replace', '[^A-Za-z0-9+/=]', '')) | length > 0
     fail_msg: >-
-      {{ inventory_hostname }} trusts a different CA than pki_ca_file ({{ pki_ca_file }}), so the other hosts would reject its new certificates. Pull the inventory's
-      repository. If the CA is not in it yet, run holdfast-deploy move-state on the machine that has the CA, and commit. To switch all hosts to this CA at
-      once, add -e pki_accepts_new_ca=true.
+      {{ inventory_hostname }} trusts a different CA than pki_ca_file ({{ pki_ca_file }}), so the other hosts would reject its new certificates. Pull the
+      inventory's repository. If the CA is not in it yet, run holdfast-deploy move-state on the machine that has the CA, and commit. To switch all hosts to
+      this CA at once, add -e pki_accepts_new_ca=true.
     quiet: true
   vars:
     __pki_ours: "{{ lookup('ansible.builtin.file', pki_ca_file) if pki_ca_file is file else '' }}"

@@ -158,3 +158,12 @@ def test_a_kill_between_two_writes(place, survives, monkeypatch):
 
 def go_read(place) -> dict:
     return go(place, "read", "use")
+
+
+def test_the_runbooks_token_follows_its_client_and_is_tried_after_the_drop(tmp_path):
+    """On a machine that has no token files."""
+    held = {"app_api_tokens": [entry("read", "other"), entry("write", "old-token")], "vault_drill_token": "old-token"}
+    accepted = rotation.accept(held, ["tokens"], tmp_path)
+    assert accepted["vault_drill_token"] == "old-token" and accepted["rotation"]["retired_tokens"] == {"write": "old-token"}
+    used = rotation.use(accepted)
+    assert rotation.use(used) == used and entry("write", used["vault_drill_token"]) in rotation.drop(used)["app_api_tokens"]
