@@ -12,9 +12,12 @@ shape_summary: >-
 # Settings that follow from the order of the hosts or from the directory's name, unless the inventory pins them.
 shape_unpinned: >-
   {{ (['  main_region: ' ~ main_region_assumed] if main_region is undefined and regions | length > 1 and lookup('topology', 'is_derived') else [])
-     + (['  production_state_dir: ' ~ kept_directory] if production_state_dir is undefined and pki_ca_file.startswith(folder_state_directory ~ '/') else []) }}
+     + (['  production_state_dir: ' ~ kept_directory]
+        if production_state_dir is undefined and evidence_directory.startswith(folder_state_directory ~ '/') else []) }}
 shape_advice: >-
   {{ (['Set these inventory variables, so that reordering the hosts or renaming the directory changes nothing:'] + shape_unpinned if shape_unpinned else [])
+     + (['The CA is only on this machine. To share it through Git: holdfast-deploy move-state -i ' ~ inventory_dir | quote]
+        if not state_in_inventory and pki_ca_file == ca_directory ~ '/ca.pem' else [])
      + (['given_groups is no longer read. You can remove it from the inventory.'] if given_groups is defined else []) }}
 shape_lines: "{{ shape_summary + shape_advice + ['', 'To deploy, and after each edit of the inventory: holdfast-deploy site -i ' ~ inventory_dir | quote] }}"
 

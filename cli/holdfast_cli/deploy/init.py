@@ -13,7 +13,7 @@ from typing import Any
 
 from .. import paths
 from ..progress import Problem
-from . import decisions
+from . import decisions, team
 from .decisions import Decisions, Host
 
 #: Option, how its text is read, and what a terminal is asked.
@@ -28,7 +28,7 @@ ASKED: list[tuple[str, Callable[[str], Any], str]] = [
 HOSTS = "Host as NAME,ADDRESS,REGION,ZONE (empty line to finish)"
 #: What YAML takes for something else than text.
 WORDS = re.compile("true|false|yes|no|on|off|null|y|n", re.I)
-NEXT = """{about} Its CA, tokens and run records will be stored in {state}.
+NEXT = """{about} Keep it in Git. Logs and the clients' tokens will be stored in {state}.
 To deploy it (you will be prompted for anything missing):
   {name} site -i {folder}"""
 ACCESS = {
@@ -49,8 +49,10 @@ def main(arguments: list[str], name: str) -> int:
         state = given.state_directory or _claim_state_directory(folder, "production" if given.example else folder.resolve().name)
         if decided:
             (folder / "hosts.yml").write_text(text(decided, state))
+            team.add_first_operator(folder, decided.key)
         else:
             _copy_example(folder, state)
+        team.pin_command(folder, str(folder), name)
     except OSError as problem:
         raise Problem(f"cannot write to {folder}: {problem.strerror or problem}", "choose a writable directory") from None
     except (KeyboardInterrupt, EOFError):
@@ -93,7 +95,7 @@ def _parser(name: str) -> argparse.ArgumentParser:
     parser.add_argument("--example", action="store_true", help="copy the full, commented example inventory instead")
     about = "repeat for each host; the first region starts as the active one. NAME,ADDRESS adds a dedicated operations host"
     parser.add_argument("--host", action="append", metavar="NAME,ADDRESS,REGION,ZONE", help=about)
-    about = "where to keep the CA, tokens and run records (default: ~/holdfast-FOLDER, numbered if already in use)"
+    about = "where to keep logs and the clients' tokens (default: ~/holdfast-FOLDER, numbered if already in use)"
     parser.add_argument("--state-directory", type=_state_directory, metavar="DIRECTORY", help=about)
     for option, _, question in ASKED:
         parser.add_argument(f"--{option}", help=question)
@@ -175,7 +177,7 @@ def text(decided: Decisions, state: str) -> str:
         f"      vars: {{ansible_user: {_yaml(decided.user)}{key}}}",
         "  vars:",
         f"    main_region: {_yaml(regions[0])}  # one node per host, active at first; do not change it after a failover",
-        f"    {_state_variable(state)}  # CA, tokens, run records",
+        f"    {_state_variable(state)}  # logs, tokens to hand out",
         f"    public_domain: {_yaml(decided.domain)}",
         f"    firewall_admin_networks: {json.dumps(decided.admins)}  # allowed to use SSH",
         f"    served_networks: {json.dumps(decided.clients)}  # allowed to use the API",

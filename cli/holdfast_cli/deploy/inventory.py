@@ -7,6 +7,7 @@ import subprocess
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 from .. import paths
 from ..playbook import ansible
@@ -45,19 +46,26 @@ class Inventory:
         return Client(self.ca_file, {"read": self.token_file, "write": self.token_file})
 
 
-def read_inventory(arguments: Sequence[str], environment: dict[str, str]) -> Inventory | None:
-    """With the arguments that name it and give variables. None if Ansible cannot read it."""
-    variables = [f"-e@{paths.ROOT}/playbooks/vars/{name}.yml" for name in ("asked", "shape")]
+def evaluate(variable: str, files: Sequence[str], arguments: Sequence[str], environment: dict[str, str]) -> Any:
+    """The value of a variable from these files of playbooks/vars. None if Ansible cannot read the inventory that the arguments name."""
+    variables = [f"-e@{paths.ROOT}/playbooks/vars/{name}.yml" for name in files]
     command = [str(ansible("ansible")), "operations[0]", "--playbook-dir", f"{paths.ROOT}/playbooks", *variables, *arguments]
-    command += ["-m", "ansible.builtin.debug", "-a", "msg={{ asked | to_json | b64encode }}"]  # Ansible masks words that equal a password
+    # Encoded, because Ansible masks words that equal a password.
+    command += ["-m", "ansible.builtin.debug", "-a", "msg={{ " + variable + " | to_json | b64encode }}"]
     done = subprocess.run(command, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True)
     answer = re.search(r'^\s*"msg": (".*")$', done.stdout, re.M)
     if "no vault secrets" in done.stdout + done.stderr:
-        cure = "copy it to ~/.holdfast-vault-password, or set ANSIBLE_VAULT_PASSWORD_FILE to its path"
-        raise Problem("the inventory's vault is encrypted, and its password is not on this machine", cure)
-    if done.returncode != 0 or not answer:
+        cause = "the vault password is wrong" if "Decryption failed" in done.stdout + done.stderr else "there is no vault password"
+        cure = "copy this inventory's password to ~/.holdfast-vault-password, or set ANSIBLE_VAULT_PASSWORD_FILE to its path"
+        raise Problem(f"the inventory's vault cannot be opened: {cause}. Nothing was changed", cure)
+    return json.loads(base64.b64decode(json.loads(answer[1]))) if done.returncode == 0 and answer else None
+
+
+def read_inventory(arguments: Sequence[str], environment: dict[str, str]) -> Inventory | None:
+    """With the arguments that name it and give variables. None if Ansible cannot read it."""
+    told = evaluate("asked", ["asked", "shape"], arguments, environment)
+    if told is None:
         return None
-    told = json.loads(base64.b64decode(json.loads(answer[1])))
     told["wrong"] = [*host_checks.of_regions(told["regions"]), *host_checks.of_addresses(told.pop("bound"))]
     told["needs"] = {name: host_checks.Needs(**one) for name, one in told["needs"].items()}
     edges = [

@@ -14,7 +14,7 @@ import sys
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from .. import paths, playbook, smoke_test
+from .. import checkout, paths, playbook, smoke_test
 from ..progress import Problem, Report
 from . import backup_keys, host_checks, host_keys, ssh, ssh_failures
 from .inventory import Inventory, read_inventory
@@ -74,6 +74,8 @@ def run(given: argparse.Namespace, words: Sequence[str], name: str, environment:
     except (KeyboardInterrupt, EOFError):
         print(f"\nInterrupted. To resume, run: {again}")
         return INTERRUPTED
+    if (directory := inventory.vault_file.parents[2]) in inventory.ca_file.parents and (reminder := checkout.reminder(directory)):
+        print(f"\n{reminder}")
     token = inventory.tokens_directory / "write"  # until it was handed out
     print(NEXT.format(ca=inventory.ca_file, token=token if token.exists() else inventory.token_file, edge=edge, name=name, where=where))
     return 0
@@ -109,7 +111,7 @@ def _have_secrets(report: Report, inventory: Inventory, words: Sequence[str], ag
         given = {"HOLDFAST_GIVEN_SECRETS": json.dumps(backup_keys.ask(inventory.backup_keys_missing))}
         with report.step("Generate the secrets") as step:
             playbook.play(report, step, [f"{paths.ROOT}/playbooks/secrets.yml", *words], again, env=environment | password | given)
-        print(f"Secrets are in {inventory.vault_file}, client tokens in {inventory.tokens_directory}. Back both up off this machine.")
+        print(f"Secrets are in {inventory.vault_file}, client tokens in {inventory.tokens_directory}.")
     return password
 
 
