@@ -13,11 +13,11 @@ KNOWN = ("the runbook failed in the task: Check RTO and RPO", STALLED)
 REGION = ["docker", "exec", "app_cp_1", "holdfast", "region"]
 
 
-def runbook(name: str, *arguments: str, **variables: object) -> tuple[subprocess.CompletedProcess[str], dict]:
-    """Run one, and what its record says."""
-    before = set(EVIDENCE.glob(f"*-{name}"))
-    done = play(f"runbooks/{name}.yml", *arguments, variables={"reason": "a test of the lab", **variables})
-    made = sorted(set(EVIDENCE.glob(f"*-{name}")) - before)
+def runbook(name: str, *arguments: str, evidence=EVIDENCE, machine=None, **variables) -> tuple[subprocess.CompletedProcess[str], dict]:
+    """Run one, and what its record says. `machine` is another operator's inventory and environment."""
+    started = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())  # earlier records may arrive from the monitors
+    done = play(f"runbooks/{name}.yml", *arguments, variables={"reason": "a test of the lab", **variables}, **machine or {})
+    made = sorted(run for run in evidence.glob(f"*-{name}") if run.name >= started)
     return done, json.loads((made[-1] / "record.json").read_text()) if made else {}
 
 

@@ -133,11 +133,14 @@ def make(report: Report, lab: Lab, image: str) -> str:
 
 def _make_key(report: Report) -> None:
     paths.SSH_KEY.parent.mkdir(mode=0o700, exist_ok=True)
-    if not paths.SSH_KEY.exists():
-        report.command(
-            ["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "holdfast-lab", "-f", str(paths.SSH_KEY)],
-            cure=f"remove {paths.shown(paths.SSH_KEY.parent)} and try again",
-        )
+    (operators := paths.SSH_KEY.with_name("operators")).mkdir(exist_ok=True)
+    for name, key in (("lab", paths.SSH_KEY), ("colleague", paths.SSH_KEY.with_name("colleague"))):  # a team of two
+        if not key.exists():
+            report.command(
+                ["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", f"holdfast-{name}", "-f", str(key)],
+                cure=f"remove {paths.shown(key.parent)} and try again",
+            )
+        (operators / f"{name}.pub").write_text(key.with_suffix(".pub").read_text())
 
 
 def _make_network(report: Report, lab: Lab) -> None:
@@ -187,7 +190,8 @@ def _prepare_ssh(lab: Lab, host: Host) -> str:
     public = paths.SSH_KEY.with_suffix(".pub").read_text()
     place = f"/home/{lab.user}/.ssh/authorized_keys"
     script = (
-        f"until systemctl is-active --quiet ssh; do sleep 0.2; done; printf %s '{public}' > {place}; "
+        f"until systemctl is-active --quiet ssh; do sleep 0.2; done; "
+        f"grep -qsF '{public.split()[1]}' {place} || printf %s '{public}' >> {place}; "
         f"chown {lab.user}: {place}; chmod 0600 {place}; cat /etc/ssh/ssh_host_ed25519_key.pub"
     )
     for _ in range(3):

@@ -1,14 +1,20 @@
-"""A region without power, its return, and a promotion that nobody fenced: by the shipped runbooks, judged by what a client saw."""
+"""A region without power, its return, and a promotion that nobody fenced: by the shipped runbooks, judged by what a client saw.
+
+A second operator runs both drills, on a new laptop.
+"""
 
 import json
 import subprocess
 import time
+from pathlib import Path
+from urllib.parse import urljoin
 
 import pytest
 from clients import ROOT, play, wait_until_ready
+from colleague import Colleague
 from measured import hosts_first
 from programs import succeeded
-from regions import EVIDENCE, REGION, health, judge, region_status, runbook, start_hosts, until, west
+from regions import REGION, health, judge, region_status, runbook, start_hosts, until, west
 
 #: Two processors may do the work of all hosts: a client that asks more often would measure them.
 CLIENT = {"drill": True, "drill_writes_per_second": 20, "drill_reads_per_second": 5}
@@ -22,12 +28,17 @@ def control_machine_apart():
 
 
 @pytest.fixture(scope="module")
-def failed_over(lab):
+def colleague(tmp_path_factory):
+    return Colleague(tmp_path_factory.mktemp("colleague"))
+
+
+@pytest.fixture(scope="module")
+def failed_over(lab, colleague):
     """The region east loses its power; west has taken over."""
     wait_until_ready(lab)
     edges = {edge["zone"]: edge for edge in lab.edges}
     lab.client().post(f"{edges['a']['cp']}/write/before", data="the fault", timeout=5).raise_for_status()
-    done, record = runbook("dr_failover", to="west", fault="power", **CLIENT)
+    done, record = colleague.runbook("dr_failover", to="west", fault="power", **CLIENT)
     return done, record
 
 
@@ -52,11 +63,20 @@ def test_who_is_on_call_would_have_been_told(failed_over):
     assert {alert.split()[0] for alert in fired} <= of_the_fault | of_a_busy_machine, fired
 
 
-def test_evidence_shows_the_drill(failed_over):
-    place = sorted(EVIDENCE.glob("*-dr_failover"))[-1]
-    page = (place / "report.html").read_text()
-    assert "<svg" in page and "http://" not in page.replace("http://www.w3.org", "")
-    assert place.name in (EVIDENCE / "index.html").read_text()
+def test_a_stale_checkout_was_only_a_warning(failed_over):
+    """The colleague's repository lacks the commit that deployed the lab."""
+    assert "this checkout is stale" in failed_over[0].stdout
+
+
+def test_every_monitor_shows_the_drill(lab, colleague, failed_over):
+    run = max(colleague.evidence.glob("*-dr_failover")).name
+    client = lab.client(None)
+    for monitor in lab.data["monitors"]:
+        client.auth = ("holdfast", Path(monitor["password_file"]).read_text().strip())
+        index = urljoin(monitor["url"], "/user/")
+        assert run in client.get(index, timeout=10).text
+        page = client.get(f"{index}{run}/report.html", timeout=10).text
+        assert "<svg" in page and "http://" not in page.replace("http://www.w3.org", "")
 
 
 def test_west_settles_by_itself(lab, failed_over):
@@ -100,9 +120,9 @@ def test_a_deploy_keeps_west_primary_and_removes_a_replica_too_many(lab, failed_
     assert health(lab, west(lab, "cp")) == "ready"
 
 
-def test_east_comes_back_without_losing_a_write(lab, failed_over):
+def test_east_comes_back_without_losing_a_write(lab, colleague, failed_over):
     lab.client().post(f"{west(lab, 'cp')}/write/meanwhile", data="in west", timeout=5).raise_for_status()
-    done, record = runbook("dr_failback", to="east", replay="none", **CLIENT)
+    done, record = colleague.runbook("dr_failback", to="east", replay="none", **CLIENT)
     if judge(done, record):
         assert record["lost_acked_writes"] == 0 and record["rto_seconds"] < 60
     wait_until_ready(lab)
