@@ -69,6 +69,7 @@ class ActionModule(ActionBase):
             found = exchange(shared_files(root), {})
             downloaded, missing = store(root, found["files"]), [] if self._task.check_mode else found["missing"]
             if downloaded or missing:
+                root.mkdir(parents=True, exist_ok=True)
                 code, _, error = holdfast("index", str(root))
                 if code != 0:
                     raise AnsibleActionFail(f"Cannot write the index of the run records: {error}")

@@ -21,7 +21,7 @@ author: Holdfast
 """
 EXAMPLES = "- run_records: {directory: /var/lib/holdfast-records, known: []}"
 RETURN = """
-missing: {type: list, returned: success, description: The known paths that the monitor lacks.}
+missing: {type: list, returned: success, description: The known paths that the monitor lacks; also index.html if it has none.}
 files: {type: dict, returned: success, description: Text by relative path of the files that are not known.}
 """
 
@@ -49,7 +49,8 @@ def main() -> None:
             Path(new.name).replace(path)
     stored = {str(path.relative_to(root)) for path in root.glob("*/[!.]*")}
     files = {name: (root / name).read_text("utf-8", errors="replace") for name in stored - known}
-    module.exit_json(changed=bool(module.params["files"]), missing=sorted(known - stored), files=files)
+    missing = sorted(known - stored) + ([] if (root / "index.html").exists() else ["index.html"])
+    module.exit_json(changed=bool(module.params["files"]), missing=missing, files=files)
 
 
 if __name__ == "__main__":
