@@ -1,5 +1,6 @@
 """What hosts resolve to: inventories decide, playbooks/group_vars makes the rest of it, and those that were released go on as they are."""
 
+import functools
 import io
 import json
 import re
@@ -111,11 +112,13 @@ def test_hosts_resolve_to_what_they_did_when_released(place, environment):
     """With the inventory of then, and with that of today, which leaves most of it to the wiring."""
     names = released_names(environment)
     then = place.add("then", environment, released=True)
-    alone = place.resolve(then, names, wired=False)
+    (place.root / "state/pki").mkdir(parents=True)  # a deployment whose CA has not been moved
+    resolve = functools.partial(place.resolve, production_state_dir=str(place.root / "state"))
+    alone = resolve(then, names, wired=False)
     assert len(alone) > 4 and sum(map(len, alone.values())) > 500
-    assert differing(alone, place.resolve(then, names)) == {}
+    assert differing(alone, resolve(then, names)) == {}
     now = place.add("now", environment, released=False)
-    assert differing(alone, place.resolve(now, names, monitoring_wanted=False)) == {}  # nobody watched then
+    assert differing(alone, resolve(now, names, monitoring_wanted=False)) == {}  # nobody watched then
 
 
 def test_whatever_an_inventory_says_wins(place):
