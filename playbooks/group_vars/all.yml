@@ -23,15 +23,23 @@ operations_repository: "rest:https://{{ given_hosts[groups.operations | first].a
 backup_repository: "{{ operations_repository }}"
 drills_allowed: false
 
-# What the control machine keeps, outside the checkout: the CA, the runbooks' records and tokens. Each inventory has a directory of its own.
+# Each operator's own directory for this inventory: logs, copies of the run records, and tokens to hand out.
 # The default is for inventories that name none; playbooks/secrets.yml refuses a directory that belongs to another inventory.
 folder_state_directory: "{{ lookup('ansible.builtin.env', 'HOME') }}/holdfast-{{ inventory_dir | basename }}"
 kept_directory: "{{ production_state_dir | default(folder_state_directory) | expanduser }}"
-pki_ca_file: "{{ kept_directory }}/pki/ca.pem"
-pki_ca_key_file: "{{ kept_directory }}/pki/ca.key"
 evidence_directory: "{{ kept_directory }}/evidence"
 rotation_handout_directory: "{{ kept_directory }}/tokens"
-drill_authorization_file: "{{ kept_directory }}/tokens/runbooks"
+
+# What operators share is in the inventory (docs/team.md). Older deployments have the CA and the token in kept_directory until `holdfast-deploy move-state`.
+ca_directory: "{{ kept_directory if (inventory_dir ~ '/pki/ca.key') is not file and (kept_directory ~ '/pki') is directory else inventory_dir }}/pki"
+pki_ca_file: "{{ ca_directory }}/ca.pem"
+pki_ca_key_file: "{{ ca_directory }}/ca.key"
+state_in_inventory: "{{ pki_ca_key_file.startswith(inventory_dir ~ '/') }}"
+baseline_operators_directory: "{{ inventory_dir }}/operators"
+baseline_known_hosts_file: "{{ inventory_dir ~ '/known_hosts' if state_in_inventory else '' }}"
+drill_authorization_file: >-
+  {{ lookup('secret_file', kept_directory ~ '/runbooks.token', secret=vault_drill_token) if vault_drill_token is defined
+     else kept_directory ~ '/tokens/runbooks' }}
 
 # How operators run a playbook on this inventory; its path replaces <playbook>. Alerts, their pages and `holdfast health` print commands in this form.
 playbook_command: >-
@@ -192,6 +200,9 @@ region_export_file: "{{ drill_directory }}/only-there.jsonl"
 drill_replay_file: "{{ region_export_file }}"
 evidence_drills_allowed: "{{ drills_allowed }}"
 evidence_metrics_hosts: "{{ groups.operations }}"
+evidence_records_hosts: "{{ monitors_there }}"
+evidence_records_directory: "{{ monitoring_records_directory }}"
+monitoring_records_directory: /var/lib/holdfast-records
 
 # Where runbooks/rotate_secrets.yml finds the secrets, and where it tries the old ones.
 rotation_store: "{{ inventory_dir }}/group_vars/all/vault.yml"
