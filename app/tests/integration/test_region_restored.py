@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import pytest
+from backups import Backups
 from backups import moment as shown
-from cluster import App, wait_for
+from cluster import PASSWORD, App, wait_for
 from restored import Restorable
-from two_regions import NAMES
+from two_regions import FAST, NAMES, Regions
 
 
 def start(east: Restorable) -> tuple[App, App]:
@@ -230,3 +231,35 @@ def test_control_a_node_that_was_not_put_back_brings_all_back_when_it_is_taken(e
     serve_again(cp, ap)
     wait_for("CP reads it", lambda: cp.read("k").json.get("value") == "second")
     wait_for("AP merges it", lambda: ap.read("k").json.get("value") == "second")
+
+
+def test_the_newest_backups_of_replicas_are_merged_and_an_empty_standby_follows(regions: Regions) -> None:
+    """As runbooks/recover.yml does it. Only the last node's backup has the last key."""
+    west, east = regions.west, regions.east
+    cp, stores = west.run("serve", "cp"), {name: Backups(east, east.root / f"{name}.store", name) for name in NAMES}
+    for name, store in stores.items():
+        wait_for("it takes a write", lambda name=name: cp.write(name, "kept").status == 200)
+        everywhere(west, f"cp:{name}", "kept")
+        regions.in_step()
+        store.store.mkdir()
+        wait_for("the first sync is on disk", lambda store=store: store.collect().code == 0)
+    west.stop()
+    for name, node in east.nodes.items():
+        node.kill()
+        node.wipe()
+        assert stores[name].restore("newest", stores[name].data).code == 0
+        node.extra = list(FAST)
+        node.start()
+        standby = west.nodes[name]
+        standby.wipe()
+        standby.extra = [*FAST, f"replicaof 127.0.0.1 {node.port}", "masteruser tester", f"masterauth {PASSWORD}"]
+        standby.start(wait=False)
+    adopt = ("adopt", "--epoch", "11", "--confirm", "east", "--to")
+    assert east.region(*adopt, "2026-05-01T10:14:59Z")[0] == 6, "the control: a point in time must match every node's"
+    code, told, words = east.region(*adopt, "newest")
+    assert code == 0, (told, words)
+    east.run("replicate", "ap")
+    cp = east.run("serve", "cp")
+    for name in NAMES:
+        wait_for("it is read", lambda name=name: cp.read(name).json.get("value") == "kept")
+    wait_for("the standby follows", lambda: [west.guard(name).get("region_epoch") for name in NAMES] == ["11"] * 3)

@@ -37,6 +37,9 @@ from ..nodes.status import Status, Statuses, majority, superseded_by
 from .promotion import Promotion, check_ages, check_histories, check_nodes, giving_up
 from .serving import RegionRefused
 
+#: Each node was restored to its own newest backup. The nodes are merged like replicas with different lag.
+NEWEST = "newest"
+
 
 @dataclass(frozen=True, slots=True)
 class PutBack:
@@ -62,7 +65,7 @@ class PutBack:
             return "" if ok else f"is {guard.state} at epoch {guard.region_epoch}, not fenced at {self.fenced_at}"
         if guard.state in VOTING or not status.restored_to:
             return f"was not restored ({guard.state} at epoch {guard.region_epoch})"
-        return "" if status.restored_to == self.moment else f"was restored to {status.restored_to}"
+        return "" if self.moment in (status.restored_to, NEWEST) else f"was restored to {status.restored_to}"
 
 
 def adopt_plan(

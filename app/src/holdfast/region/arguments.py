@@ -39,7 +39,7 @@ def add_arguments(parser: ArgumentParser) -> None:
     adopt.add_argument("--reason", default="adopted by hand", help="recorded in the audit log and the guards")
     put_back = adopt.add_mutually_exclusive_group(required=True)
     put_back.add_argument(
-        "--to", type=_moment, metavar="TIME", help="the point in time that all nodes were restored to"
+        "--to", type=_moment, metavar="TIME", help="the point in time that all nodes were restored to, or newest"
     )
     put_back.add_argument(
         "--fenced-at", type=_epoch, metavar="N", help="undo a restore: the nodes hold their previous data, fenced at N"
@@ -106,7 +106,7 @@ def _add_replay(replay: ArgumentParser) -> None:
 def _moment(text: str) -> str:
     """As the guards of restored nodes have it."""
     try:
-        return moments.shown(moments.parse(text))
+        return text if text == "newest" else moments.shown(moments.parse(text))
     except ValueError as why:
         raise ArgumentTypeError(f"{why}. Fix: {moments.CURE}") from None
 
