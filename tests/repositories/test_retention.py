@@ -103,6 +103,10 @@ def test_copies_that_lie_about_their_date_push_no_good_one_out(operations):
     operations.now += 40 * DAY
     operations.copy("a lie", operations.now)
     assert operations.keep.main(["retain"]) == 0
+    assert good.keys() <= operations.copies().keys(), "an outage does not age them"
+    settings = operations.keep.SETTINGS
+    settings.write_text(json.dumps(json.loads(settings.read_text()) | {"keep_days": 3}))
+    assert operations.keep.main(["retain"]) == 0
     assert not good.keys() & operations.copies().keys(), "the control: what is too old goes"
 
 

@@ -295,6 +295,20 @@ def test_copies_of_a_host_that_is_gone_stay(keep):
         assert kept.run(now + days * DAY) == []
 
 
+@pytest.mark.parametrize("state_survives", [True, False])
+def test_the_first_backups_after_a_long_outage_expire_no_recent_one_from_before_it(keep, state_survives):
+    kept, now = Kept(keep), 1_780_000_000.0
+    kept.add(*[now - day * DAY for day in range(30)])
+    kept.run(now)
+    kept.noted = kept.noted if state_survives else None
+    gone = []
+    for day in range(100, 137):
+        kept.add(now + day * DAY)
+        gone.append(kept.run(now + day * DAY))
+    assert gone[:3] == [[]] * 3 and max(map(len, gone)) == 1, "the oldest goes each day, as if there had been no outage"
+    assert all(keep.seconds(copy["time"]) > now for copy in kept.copies)
+
+
 @pytest.mark.parametrize("wrong", [-400, 400])
 def test_a_wrong_clock_of_the_operations_host_removes_nothing_early(keep, wrong):
     kept, now = Kept(keep), 1_780_000_000.0
