@@ -108,7 +108,7 @@ argument_specs:
         type: int
         default: 8100
         description: TCP port (TLS) of the `rest:` server.
-      backup_server_directory:
+      backup_server_directory: &server_directory
         type: path
         default: /srv/holdfast/restic
         description: With `rest:`, the directory with one repository for each host.
@@ -141,13 +141,28 @@ argument_specs:
   server_preflight: *server
   log_repository:
     short_description: Create the repository for the host's audit log, nested in its backup repository
-    options:
+    options: &client
       backup_repository: *repository
       backup_access: *access
       backup_ca_file: *ca_file
       backup_trusts_system_cas: *system_cas
       backup_repository_password: *repository_password
       backup_server_secret: *server_secret
+  connect:
+    short_description: Install restic and the host's credentials, without creating a repository or a timer
+    options: *client
+  inventory:
+    short_description: Store an encrypted copy of the inventory in an off-site repository, if it has changed
+    options: *client
+  unused:
+    short_description: Fail if the host's repository has snapshots
+    options:
+      backup_repository: *repository
+      backup_server_directory: *server_directory
+      backup_server_host:
+        type: str
+        required: true
+        description: Inventory name of the operations host, which holds the repositories with `rest:`.
   drill: &drill
     short_description: Restore backups into a scratch directory, start them three times and compare every key
     options:

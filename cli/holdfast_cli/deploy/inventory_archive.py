@@ -1,0 +1,73 @@
+"""The copy of an inventory that a deployment stores in its backup repository: gzipped JSON, which the caller encrypts."""
+
+import base64
+import gzip
+import hashlib
+import json
+import os
+from collections.abc import Iterator, Sequence
+from dataclasses import asdict, dataclass
+from pathlib import Path
+
+#: Its restic repository below backup_repository, and its file in a snapshot. No host's name starts with an underscore.
+REPOSITORY, FILE = "_inventory", "inventory.vault"
+#: What belongs to an inventory that is given as a file. Its directory may contain anything else.
+PARTS = ("group_vars", "host_vars", "pki", "operators", "templates", "images.lock.yml", "versions.lock.yml", "sbom")
+#: New hosts have new SSH keys, and playbooks/monitoring.yml regenerates its files.
+SKIPPED = ("known_hosts", "known_hosts.old", "monitoring")
+#: Rewritten by every rollout. A recovery rebuilds the images, so older ones do no harm.
+GENERATED = ("images.lock.yml", "versions.lock.yml", "sbom")
+#: Where files that the inventory refers to outside its directory are unpacked. Ansible skips hidden directories.
+OUTSIDE = ".outside"
+
+
+@dataclass(frozen=True)
+class Archive:
+    """`files`: relative path -> (executable, Base64). `outside`: name below OUTSIDE -> original path."""
+
+    holdfast: str
+    hosts: list[str]
+    files: dict[str, tuple[bool, str]]
+    outside: dict[str, str]
+
+    @classmethod
+    def of(cls, directory: Path, sources: Sequence[Path], referenced: dict[str, Path], hosts: list[str], holdfast: str) -> "Archive":
+        """`sources`: what -i names. `referenced`: variable -> the file that it names. Raises OSError."""
+        parts = [*directory.iterdir()] if directory in sources else [directory / name for name in PARTS]
+        others = {f"inventory-{source.name}": source for source in sources if source != directory} | referenced
+        parts += [path for path in others.values() if path.is_relative_to(directory)]
+        found = {str(file.relative_to(directory)): file for part in parts if part.name not in SKIPPED for file in _files(part)}
+        found = {name: file for name, file in found.items() if not name.startswith(".") or file in others.values()}
+        outside = {name: path for name, path in others.items() if not path.is_relative_to(directory) and path.exists()}
+        found |= {str(Path(OUTSIDE, name, file.relative_to(path))): file for name, path in outside.items() for file in _files(path)}
+        files = {name: (bool(file.stat().st_mode & 0o100), base64.b64encode(file.read_bytes()).decode()) for name, file in found.items()}
+        return cls(holdfast, sorted(hosts), dict(sorted(files.items())), {name: str(path) for name, path in outside.items()})
+
+    @classmethod
+    def loads(cls, data: bytes) -> "Archive":
+        fields = json.loads(gzip.decompress(data))
+        return cls(fields["holdfast"], fields["hosts"], fields["files"], fields["outside"])
+
+    def dumps(self) -> bytes:
+        return gzip.compress(json.dumps(asdict(self)).encode())
+
+    def digests(self) -> list[str]:
+        """Of what a recovery depends on, and of everything. Both are the same in every clone."""
+        needed = {name: file for name, file in self.files.items() if Path(name).parts[0] not in GENERATED}
+        return [hashlib.sha256(json.dumps(part).encode()).hexdigest()[:32] for part in (needed, [self.files, self.holdfast])]
+
+    def unpack(self, directory: Path) -> None:
+        for name, (executable, data) in self.files.items():
+            (directory / name).parent.mkdir(parents=True, exist_ok=True)
+            (directory / name).touch(mode=0o700 if executable else 0o600)
+            (directory / name).write_bytes(base64.b64decode(data))
+
+
+def _files(path: Path) -> Iterator[Path]:
+    """Follows links: their targets will be gone too."""
+    if path.is_file():
+        yield path
+    elif not path.name.startswith(".") and path.name != "__pycache__":
+        for parent, directories, names in os.walk(path, followlinks=True):
+            directories[:] = [name for name in directories if not name.startswith(".") and name != "__pycache__"]
+            yield from (file for name in names if not name.startswith(".") and (file := Path(parent, name)).is_file())
