@@ -7,6 +7,7 @@ import shlex
 from pathlib import Path
 
 from holdfast.cli import arguments_parser
+from holdfast_cli.deploy.main import COMMANDS
 from runs import ROOT
 
 #: What an inventory may say.
@@ -48,7 +49,7 @@ def problem(command: str) -> str:
         return refused(*words) and refused(*words, *(["--help"] if named else []))
     paths = re.findall(r"(?:runbooks|playbooks)/[\w.]+", command)
     for run, name in re.findall(r"holdfast-deploy (run )?([a-z_]+) -i ", command):
-        paths.append(f"{'runbooks' if run else 'playbooks'}/{name}.yml")
+        paths += [f"{'runbooks' if run else 'playbooks'}/{name}.yml"] if run or name not in COMMANDS else []
     missing = [path for path in paths if not (ROOT / path).exists()]
     known = "".join(told(ROOT / path) for path in paths if (ROOT / path).is_file()) + VARIABLES
     unknown = [name for name in re.findall(r" -e '?(\w+)=", command) if paths and not re.search(rf"\b{name}\b", known)]

@@ -15,13 +15,15 @@ from .. import paths
 from ..playbook import COLLECTIONS, ansible, with_progress
 from ..progress import Problem, answered
 from ..version import version
-from . import extra_vars, init, site
+from . import extra_vars, init, kit, site
 
 NAME = "holdfast-deploy" if paths.INSTALLED else "bin/holdfast-deploy"
 COMMANDS = {
     "init": "create an inventory, prompting for hosts, networks and the backup target: init FOLDER",
     "site": "deploy everything, then test a write and a read through every zone: site -i INVENTORY",
     "run": "run a runbook: run RUNBOOK -i INVENTORY ...; without options, describe it",
+    "kit": "print the recovery kit, which contains secrets: kit -i INVENTORY",
+    "fetch-inventory": "download a lost inventory from the backup repository: fetch-inventory KIT FOLDER",
     "lab": "try Holdfast on five containers on this machine; see lab --help",
     "vault-password": "print the path of the vault password file, creating the file if needed",
     "where": "print the directory that contains the playbooks, runbooks and roles",
@@ -90,6 +92,10 @@ def _run(words: list[str]) -> int:
         return init.main(rest, NAME)
     elif given.command == "site":
         return _playbook("site", rest)
+    elif given.command == "kit":
+        return kit.print_kit(rest, NAME, os.environ | _environment(rest))
+    elif given.command == "fetch-inventory":
+        return kit.fetch_inventory(rest, NAME, os.environ | _environment(rest), PASSWORD)
     elif given.command == "run":
         _runbook(given.runbook, rest)
     else:
@@ -111,6 +117,8 @@ def _runbook(name: str, rest: list[str]) -> None:
     runbook = _file("runbooks", name)
     if rest:
         _check_quoting(runbook, rest)
+        if runbook.stem == "recover":
+            rest = kit.trust_new_hosts(rest, os.environ | _environment(rest))
         _keep_callback()
         os.environ["HOLDFAST_COMMAND"] = f"{NAME} run {runbook.stem} {shlex.join(rest)}"
         if "ANSIBLE_STDOUT_CALLBACK" not in os.environ:
