@@ -1,0 +1,3 @@
+recovery_to: newest
+recovery_without: ""
+recovery_activated: false

@@ -1,0 +1,165 @@
+"""Plans a recovery from the backups: which region and nodes to restore, and at which region epoch. Pure: no I/O, no clock.
+
+Each node is restored to its own newest backup, and the nodes are merged like replicas with different lag after a promotion. The result
+has everything that the newest of them has. It takes a majority at one region epoch, because a majority has every acknowledged CP write.
+"""
+
+from __future__ import annotations
+
+import math
+import re
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from datetime import UTC, datetime
+from typing import Any
+
+#: A node whose data is this much older than the newest had stopped backing up or replicating. It is refilled from the others.
+STALE_SECONDS = 900
+#: A failover or restore after the last backup used epochs that no backup shows. Clients may still hold versions from them.
+EPOCH_MARGIN = 10
+CURES = {
+    "Unreachable": "Install restic on the control machine, and check the network, backup_repository and backup_access",
+    "Empty": "Check backup_repository, and that the hosts have their old names",
+    "WrongPassword": "This inventory belongs to another deployment, or vault_backup_repository_password was changed",
+    "Damaged": "Restore the repository from the bucket's old versions or the server's snapshots, or choose an earlier -e to=<time>",
+}
+Record = dict[str, Any]
+
+
+@dataclass(frozen=True)
+class Backup:
+    """`era` orders histories: a fence and the promotion after it may share an epoch. `ends` is the time of its newest data."""
+
+    region: str
+    node: str
+    era: tuple[int, bool]
+    primary: bool
+    ends: float
+    size: int
+
+    @classmethod
+    def of(cls, region: str, node: str, made: Mapping[str, Any], limit: float) -> Backup | None:
+        """None if the node had no identity or was being repaired, so that it may lack any write."""
+        facts = made["facts"]
+        guard = facts["guard"] or {}
+        if guard.get("state") not in ("member", "promoted", "fenced"):
+            return None
+        voting, primary = guard["state"] != "fenced", facts["role"] == "master"
+        # A replica or a fenced node is still backed up when its data has long stopped changing. The heartbeat stops with the data.
+        ends = int(facts["sentinel"]) / 1000 if facts["sentinel"] and not (voting and primary) else made["moment"]
+        return cls(region, node, (int(guard["region_epoch"]), voting), primary, min(ends, limit), facts["keys"])
+
+
+def recovery_progress(hosts: Sequence[Record]) -> Record:
+    """`hosts`: name, unused, and record (of an earlier run, or empty).
+
+    Returns "plan", of a run that has activated the region; "region", of one that has begun; and "used", hosts with other data.
+    """
+    records = [host["record"] for host in hosts if host["record"]]
+    plan = next((record for record in records if record["activated"]), {})
+    if plan:
+        lines = [f"{plan['region']} has already been restored: leave its data as it is, and finish the deployment"]
+        return {"plan": {**plan, "lines": lines}, "region": plan["region"], "used": []}
+    used = [host["name"] for host in hosts if not host["unused"] and not host["record"]]
+    return {"plan": {}, "region": records[0]["region"] if records else "", "used": used}
+
+
+def recovery_nodes(regions: Mapping[str, Record], without: object) -> list[Record]:
+    """The nodes of both regions whose backups are read. `without` names hosts, nodes, or <host>/<node>."""
+    return [
+        {"name": node["name"], "host": node["host"]}
+        for region in regions.values()
+        for node in region["nodes"]
+        if _names(node).isdisjoint(_words(without))
+    ]
+
+
+def recovery_plan(found: Sequence[Record], regions: Mapping[str, Record], to: str, without: object, begun_in: str) -> Record:
+    """`found`: the result of recovery_survey. Returns "refusal", or the plan, whose "lines" are for the operator."""
+    region_of = {node["host"]: name for name, region in regions.items() for node in region["nodes"]}
+    known = {name for region in regions.values() for node in region["nodes"] for name in _names(node)}
+    if unknown := [word for word in _words(without) if word not in known]:
+        return {"refusal": f"without names {', '.join(unknown)}; the hosts are {', '.join(region_of)}"}
+    if any("problem" in node for node in found):
+        return {"refusal": _unreadable(found, _words(without))}
+    limit = math.inf if to == "newest" else datetime.fromisoformat(to).timestamp()
+    backups = [b for node in found if node["chosen"] and (b := Backup.of(region_of[node["host"]], node["name"], node["chosen"], limit))]
+    chosen = _majority(backups, regions)
+    if not chosen:
+        return {"refusal": _no_majority(found, to)}
+    region, restored = chosen[0].region, sorted(backup.node for backup in chosen)
+    if begun_in not in ("", region):
+        return {"refusal": f"an earlier run set up {begun_in} as the active region, but these backups are of {region}. Reinstall the hosts"}
+    guards = [made["facts"]["guard"] or {} for node in found for made in (node["newest"], node["chosen"]) if made]
+    epoch = max(int(guard.get("region_epoch", 0)) for guard in guards) + EPOCH_MARGIN
+    emptied = [node["name"] for node in regions[region]["nodes"] if node["name"] not in restored]
+    ends = _shown(max(backup.ends for backup in chosen))
+    lines = [
+        "Deploy every host, building the images from this version of Holdfast",
+        *(f"Restore {b.node} of {region} to {_shown(b.ends)}: region epoch {b.era[0]}, about {b.size} Redis keys" for b in chosen),
+        *(f"Refill {node} from the other nodes: its backup is left out, too old, or from another region epoch" for node in emptied),
+        f"Activate {region} at region epoch {epoch}, then start the edges, DNS, backups and monitoring",
+        f"LOST for clients: every write after {ends}",
+    ]
+    return {
+        "refusal": "",
+        "region": region,
+        "epoch": epoch,
+        "to": to,
+        "ends": ends,
+        "restored": restored,
+        "emptied": emptied,
+        "replicas": [node["name"] for name, other in regions.items() if name != region for node in other["nodes"]],
+        "uploaded": max(node["uploaded"] for node in found),
+        "activated": False,
+        "lines": lines,
+    }
+
+
+def _majority(backups: list[Backup], regions: Mapping[str, Record]) -> list[Backup]:
+    """The recent backups of one region and era: the newest era that has a majority, from the primaries if both regions have one."""
+    if not backups:
+        return []
+    _, newest = max((backup.era, backup.ends) for backup in backups)
+    groups: dict[tuple[tuple[int, bool], bool, str], list[Backup]] = {}
+    for backup in backups:
+        if backup.ends >= newest - STALE_SECONDS:
+            groups.setdefault((backup.era, backup.primary, backup.region), []).append(backup)
+    enough = [key for key, group in groups.items() if len(group) > len(regions[key[2]]["nodes"]) // 2]
+    return groups[max(enough)] if enough else []
+
+
+def _unreadable(found: Sequence[Record], without: list[str]) -> str:
+    failed = [node for node in found if "problem" in node]
+    problems = "; ".join(dict.fromkeys(node["problem"] for node in failed))
+    cures = [CURES[kind] for kind in dict.fromkeys(node["kind"] for node in failed)]
+    if len(failed) < len(found):
+        hosts = dict.fromkeys([*without, *(node["host"] for node in failed)])
+        cures.append(f"To recover from the other backups, add -e without={','.join(hosts)}")
+    return f"{'. '.join(cures)}. The backups cannot be read: {problems}"
+
+
+def _no_majority(found: Sequence[Record], to: str) -> str:
+    ends = ", ".join(f"{node['host']}/{node['name']} {_shown(node['newest']['moment'])}" for node in found)
+    wanted = "recent backups" if to == "newest" else f"backups that cover {to}"
+    return (
+        f"no region has {wanted} of a majority of its nodes, so acknowledged writes could be missing. They end at: {ends or 'none'}. "
+        "Give a time that a majority covers with -e to=<time>, or leave out fewer nodes"
+    )
+
+
+def _names(node: Mapping[str, str]) -> set[str]:
+    return {node["name"], node["host"], f"{node['host']}/{node['name']}"}
+
+
+def _words(given: object) -> list[str]:
+    return re.findall(r"""[^\s,'"\[\]]+""", str(given or ""))
+
+
+def _shown(moment: float) -> str:
+    return datetime.fromtimestamp(moment, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+
+
+class FilterModule:
+    def filters(self) -> dict[str, Callable[..., Any]]:
+        return {function.__name__: function for function in (recovery_progress, recovery_nodes, recovery_plan)}

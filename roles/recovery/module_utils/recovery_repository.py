@@ -1,0 +1,1 @@
+../../../cli/holdfast_cli/deploy/repository.py

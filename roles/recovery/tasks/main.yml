@@ -1,0 +1,10 @@
+# Sets __recovery_host for `plan`. Changes nothing.
+- name: Read the recovery record
+  ansible.builtin.import_tasks: read.yml
+
+- name: Read the nodes' state
+  ansible.builtin.include_role: {name: redis_node, tasks_from: observe}
+
+- name: Record whether the host is empty
+  ansible.builtin.set_fact:
+    __recovery_host: {name: "{{ inventory_hostname }}", unused: "{{ __redis_node_unused }}", record: "{{ __recovery_record }}"}
