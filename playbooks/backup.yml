@@ -21,6 +21,10 @@
   become: true
   tags: [backup]
   tasks:
+    - name: Check that no recovery is unfinished
+      ansible.builtin.import_role: {name: recovery, tasks_from: idle}
+      when: backup_wanted | bool
+
     - name: Schedule each node's backups
       ansible.builtin.include_role:
         name: backup
@@ -39,3 +43,16 @@
         tasks_from: archive
         apply: {tags: [backup, logs]}
       when: logs_archive_wanted | bool
+
+- name: Back up the inventory
+  hosts: operations[0]
+  gather_facts: false
+  become: true
+  tags: [backup]
+  tasks:
+    - name: Store the inventory for the recovery kit
+      ansible.builtin.include_role:
+        name: backup
+        tasks_from: inventory
+        apply: {tags: [backup]}
+      when: backup_wanted | bool

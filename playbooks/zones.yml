@@ -36,6 +36,26 @@
       ansible.builtin.include_role: {name: region, tasks_from: recorded}
       when: not preflight_passed | default(false)
 
+- name: Check that empty hosts do not replace a deployment
+  hosts: zones
+  gather_facts: false
+  become: true
+  any_errors_fatal: true
+  tags: always
+  tasks:
+    - name: Check that no recovery is unfinished
+      ansible.builtin.import_role: {name: recovery, tasks_from: idle}
+
+    - name: Check that a new region has no backups yet
+      ansible.builtin.include_role: {name: backup, tasks_from: unused, apply: {tags: always}}
+      vars:
+        backup_server_host: "{{ groups.operations | first }}"
+        backup_server_directory: "{{ hostvars[backup_server_host].backup_server_directory | default('/srv/holdfast/restic') }}"
+      when:
+        - backup_wanted | bool and not ansible_check_mode and not redis_node_follows_at_first | bool
+        - region_nodes | map(attribute='host') | difference(ansible_play_hosts) | length == 0
+        - ansible_play_hosts | map('extract', hostvars, '__redis_node_unused') is all
+
 # This comes first because other nodes cannot restart without the new node's vote. If no active region is known, all nodes are new.
 - name: Join new nodes to the quorum
   hosts: zones
