@@ -151,5 +151,9 @@
       ansible.builtin.include_role: {name: pki, tasks_from: ca_over}
       when: step == 'drop' and not ansible_check_mode
 
+    - name: Back up the changed inventory
+      ansible.builtin.include_role: {name: backup, tasks_from: inventory}
+      when: backup_wanted | bool and inventory_hostname == groups.operations | first
+
     - name: Close the run
       ansible.builtin.import_role: {name: evidence, tasks_from: close}

@@ -142,5 +142,9 @@
           'drop': 'The old values are rejected. Commit the vault and delete the tokens from this machine.'}[stage] }}"
       run_once: true
 
+    - name: Back up the changed inventory
+      ansible.builtin.include_role: {name: backup, tasks_from: inventory}
+      when: backup_wanted | bool and inventory_hostname == groups.operations | first
+
     - name: Close the run
       ansible.builtin.import_role: {name: evidence, tasks_from: close}
