@@ -6,7 +6,7 @@ shape_summary: >-
   {{ lookup('topology', 'table', regions=regions, monitors=monitors_there, backup_server=backup_server_wanted | bool)
      + ['', 'Clients connect to ' ~ shape_endpoints | join(', ') ~ ' on ports 5001 (CP) and 5002 (AP).']
      + lookup('topology', 'risks', regions=regions, active=region_active_at_first, backup_minutes=shape_backup_minutes,
-              backup_server=backup_server_wanted | bool)
+              backup_risk=lookup('recovery_kit', 'site').risk)
      + ['', 'You can add a standby region or an operations host at any time. To add or remove zones, use the runbook change_zones.'] }}
 
 # Settings that follow from the order of the hosts or from the directory's name, unless the inventory pins them.

@@ -256,7 +256,7 @@ class Topology:
         widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
         return ["  ".join(map(str.ljust, row, widths)).rstrip() for row in rows]
 
-    def risks(self, regions: Mapping[str, Variables], active: str, backup_minutes: int, backup_server: bool) -> list[str]:
+    def risks(self, regions: Mapping[str, Variables], active: str, backup_minutes: int, backup_risk: str) -> list[str]:
         """Failures that the deployment does not tolerate. `backup_minutes` is 0 without backups."""
         risks = []
         if active in regions and len({node["host"] for node in regions[active]["nodes"]}) < 3:
@@ -264,10 +264,8 @@ class Topology:
         if len(regions) == 1:
             loss = f"a restore and up to {backup_minutes} minutes of lost writes" if backup_minutes else "losing all data (backups are off)"
             risks.append(f"There is no standby region: losing the region means {loss}.")
-        if backup_server and (shared := [name for name in self.groups["operations"] if name in self.groups["zones"]]):
-            risks.append(
-                f"The backups are on {', '.join(shared)} and would be lost with its region. Set backup_repository to another site."
-            )
+        if backup_risk:
+            risks.append(backup_risk)
         return ["", "Risks:", *(f"  {risk}" for risk in risks)] if risks else []
 
 
