@@ -27,6 +27,7 @@
       ansible.builtin.import_role: {name: verify}
       vars:
         verify_from: "{{ verify_looked_at[(verify_looked_at.index(inventory_hostname) + 1) % (verify_looked_at | length)] }}"
+        verify_recovery: "{{ lookup('recovery_kit', 'checklist') if inventory_hostname == groups.operations | first else {} }}"
         verify_more_items: "{{ __monitoring_looks['items'] | default([]) }}"
 
 - name: Report the checklist's results

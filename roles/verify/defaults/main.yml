@@ -6,6 +6,7 @@ verify_images: {}
 verify_metrics_directory: /var/lib/prometheus/node-exporter
 verify_backup_nodes: []
 verify_proves_restores: false
+verify_recovery: {}
 verify_more_items: []
 verify_monitors: []
 verify_accepted: {}

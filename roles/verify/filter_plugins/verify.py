@@ -125,6 +125,28 @@ def image_item(result: dict[str, Any]) -> dict[str, Any]:
     }
 
 
+def recovery_items(backups: dict[str, Any], listed: dict[str, Any]) -> list[dict[str, Any]]:
+    """`backups`: verify_recovery. `listed`: the result of listing the newest snapshot of the inventory."""
+
+    def item(title: str, problem: str, evidence: str) -> dict[str, Any]:
+        return {"section": "Data persistence", "item": title, "passed": not problem, "pending": True, "evidence": problem or evidence}
+
+    if not backups:
+        return []
+    site = item("Backups survive the loss of a region", backups["risk"] if backups["lost"] else "", backups["risk"] or backups["server"])
+    if "obstacle" in backups:
+        problem = "{cause}: {cure}".format(**backups["obstacle"])
+    elif "digest" not in backups:
+        return [site]
+    elif listed["rc"] != 0:
+        problem = f"its repository cannot be read ({listed['stderr'][-200:]}): run holdfast-deploy backup -i INVENTORY"
+    elif not any(backups["digest"] in snapshot.get("tags", []) for snapshot in json.loads(listed["stdout"])):
+        problem = "the stored copy differs from this inventory: run holdfast-deploy backup -i INVENTORY"
+    else:
+        problem = ""
+    return [site, item("The inventory is backed up off-site", problem, "holdfast-deploy kit prints the recovery kit")]
+
+
 def drill_item(evidence: str, now: float, has_standby: bool, days: int = 90) -> dict[str, Any]:
     """An item from the records in the directory of evidence: the newest fail-over that was a drill and passed must be young enough."""
     records = [json.loads(path.read_text()) for path in Path(evidence).glob("*-dr_failover/record.json")]
@@ -177,6 +199,7 @@ class FilterModule:
             "verdict_table": verdict_table,
             "host_look": host_look,
             "image_item": image_item,
+            "recovery_items": recovery_items,
             "drill_item": drill_item,
             "runbooks_item": runbooks_item,
         }

@@ -62,6 +62,10 @@ argument_specs:
         type: bool
         default: false
         description: Whether restore drills run on this host.
+      verify_recovery:
+        type: dict
+        default: {}
+        description: On the operations host, the view `checklist` of the lookup recovery_kit. Empty to skip the items about off-site backups.
       verify_more_items:
         type: list
         elements: dict

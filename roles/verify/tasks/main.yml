@@ -40,6 +40,14 @@
     proves: "{{ verify_proves_restores | bool }}"
   register: __verify_backups
 
+- name: Read the digests of the stored inventory
+  ansible.builtin.command: timeout 60 /usr/local/lib/holdfast/holdfast-restic /etc/holdfast/backup_inventory/restic --no-lock snapshots --json --latest=1
+  register: __verify_inventories
+  changed_when: false
+  failed_when: false  # a repository that cannot be read fails its item, with the reason as evidence
+  check_mode: false
+  when: verify_recovery.digest is defined
+
 - name: Check the images for pending security updates
   ansible.builtin.command:
     argv: [docker, run, --rm, --interactive, --user, "0", --network, host, --cpus=1, --memory=1g, --pids-limit=128,
@@ -57,6 +65,6 @@
   ansible.builtin.set_fact:
     __verify_items: >-
       {{ __verify_inside['items'] + __verify_outside['items'] + __verify_backups['items'] + (__verify_image_items if verify_images else [])
-         + ([__verify_client_item] if __verify_client_ports else []) + verify_more_items }}
+         + ([__verify_client_item] if __verify_client_ports else []) + verify_recovery | recovery_items(__verify_inventories) + verify_more_items }}
   vars:
     __verify_image_items: "{{ __verify_images.results | map('image_item') | list }}"
