@@ -42,6 +42,7 @@ GROUPS = {
     "newest": on_own_hosts("from a wheel, on the newest Python and ansible-core: deploy, failover, failback", "one_file/test_newest"),
     "more_zones": on_own_hosts("from three zones to five, with an interrupted run", "one_file/test_more_zones"),
     "fewer_zones": on_own_hosts("from five zones to three", "one_file/test_fewer_zones"),
+    "recover": on_own_hosts("every host and the control machine are lost, and recovered from the kit", "one_file/test_recovery"),
     "upgrade": on_own_hosts("from the first release to this one, and back", "upgrade/test_upgrade"),
     "serving": on_new_lab("DNS, images, app instances, the checklist", long("molecule/tests/serving", f"--ignore={GIVEN_CERTIFICATE}")),
     "edge": on_new_lab("your own certificate; replacing an edge", long(GIVEN_CERTIFICATE), proof("edge")),
