@@ -1,9 +1,7 @@
 """`holdfast-deploy kit` prints the recovery kit, and `fetch-inventory` gets the inventory back with it. Neither writes to a repository."""
 
 import argparse
-import base64
 import configparser
-import json
 import os
 import re
 import shlex
@@ -17,10 +15,10 @@ from pathlib import Path
 
 from .. import paths
 from ..playbook import ansible
-from ..progress import Problem, last_lines
+from ..progress import Problem
 from ..version import commit
 from . import extra_vars, inventory_archive, repository, site, ssh
-from .inventory import read_inventory
+from .inventory import evaluate, read_inventory
 from .inventory_archive import Archive
 
 PAGE = """\
@@ -128,17 +126,9 @@ def parse(text: str, source: str) -> Kit:
 
 
 def _from_inventory(arguments: Sequence[str], environment: dict[str, str]) -> Kit:
-    """Ansible evaluates the inventory. Base64, because it masks words that equal a password."""
-    command = [str(ansible("ansible")), "operations[0]", "--playbook-dir", f"{paths.ROOT}/playbooks", *arguments]
-    command += ["-m", "ansible.builtin.debug", "-a", "msg={{ lookup('recovery_kit', 'kit') | to_json | b64encode }}"]
-    environment = environment | {"ANSIBLE_LOG_PATH": os.devnull, "ANSIBLE_NOCOLOR": "1"}
-    done = subprocess.run(command, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True)
-    if "no vault secrets" in done.stdout + done.stderr:
-        raise Problem("the vault password is missing or wrong", "put it in ~/.holdfast-vault-password, or set ANSIBLE_VAULT_PASSWORD_FILE")
-    answer = re.search(r'^\s*"msg": "([A-Za-z0-9+/=]+)"$', done.stdout, re.M)
-    if done.returncode != 0 or not answer:
-        raise Problem(f"the inventory cannot be read: {last_lines(done.stdout + done.stderr)}", "check -i; `preflight` explains more")
-    kit: Kit = json.loads(base64.b64decode(answer[1]))
+    kit: Kit | None = evaluate("lookup('recovery_kit', 'kit')", [], arguments, environment | {"ANSIBLE_LOG_PATH": os.devnull})
+    if kit is None:
+        raise Problem("Ansible cannot read the inventory", f"holdfast-deploy preflight {shlex.join(arguments)} shows why")
     if "cause" in kit:
         raise Problem(kit["cause"], kit["cure"])
     return kit
