@@ -13,7 +13,6 @@ import time
 from collections.abc import Sequence
 from pathlib import Path
 
-from .. import paths
 from ..playbook import ansible
 from ..progress import Problem
 from ..version import commit

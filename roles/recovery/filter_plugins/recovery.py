@@ -56,7 +56,7 @@ def recovery_progress(hosts: Sequence[Record]) -> Record:
     Returns "plan", of a run that has activated the region; "region", of one that has begun; and "used", hosts with other data.
     """
     records = [host["record"] for host in hosts if host["record"]]
-    plan = next((record for record in records if record["activated"]), {})
+    plan: Record = next((record for record in records if record["activated"]), {})
     if plan:
         lines = [f"{plan['region']} has already been restored: leave its data as it is, and finish the deployment"]
         return {"plan": {**plan, "lines": lines}, "region": plan["region"], "used": []}
