@@ -15,7 +15,7 @@ from .. import paths
 from ..playbook import COLLECTIONS, ansible, with_progress
 from ..progress import Problem, answered
 from ..version import version
-from . import extra_vars, init, move_state, site
+from . import extra_vars, init, kit, move_state, site
 
 NAME = "holdfast-deploy" if paths.INSTALLED else "bin/holdfast-deploy"
 COMMANDS = {
@@ -23,6 +23,8 @@ COMMANDS = {
     "site": "deploy everything, then test a write and a read through every zone: site -i INVENTORY",
     "run": "run a runbook: run RUNBOOK -i INVENTORY ...; without options, describe it",
     "move-state": "move an older deployment's CA and token into its inventory, to share them: move-state -i INVENTORY",
+    "kit": "print the recovery kit, which contains secrets: kit -i INVENTORY",
+    "fetch-inventory": "download a lost inventory from the backup repository: fetch-inventory KIT FOLDER",
     "lab": "try Holdfast on five containers on this machine; see lab --help",
     "vault-password": "print the path of the vault password file, creating the file if needed",
     "where": "print the directory that contains the playbooks, runbooks and roles",
@@ -94,6 +96,10 @@ def _run(words: list[str]) -> int:
         return move_state.main(rest, NAME, os.environ | _environment(rest))
     elif given.command == "site":
         return _playbook("site", rest)
+    elif given.command == "kit":
+        return kit.print_kit(rest, NAME, os.environ | _environment(rest))
+    elif given.command == "fetch-inventory":
+        return kit.fetch_inventory(rest, NAME, os.environ | _environment(rest), PASSWORD)
     elif given.command == "run":
         _runbook(given.runbook, rest)
     else:
@@ -115,6 +121,8 @@ def _runbook(name: str, rest: list[str]) -> None:
     runbook = _file("runbooks", name)
     if rest:
         _check_quoting(runbook, rest)
+        if runbook.stem == "recover":
+            rest = kit.trust_new_hosts(rest, os.environ | _environment(rest))
         _keep_callback()
         os.environ["HOLDFAST_COMMAND"] = f"{NAME} run {runbook.stem} {shlex.join(rest)}"
         if "ANSIBLE_STDOUT_CALLBACK" not in os.environ:

@@ -46,6 +46,10 @@ GROUPS = {
         "a second operator with a fresh clone: site, restore, failover, certificates, keys",
         [[*LAB, "down"], pytest("-s", "-x", "molecule/tests/one_file/test_team.py"), [*LAB, "down"]],
     ),
+    "recover": Group(
+        "every host and the control machine are lost, and recovered from the kit",
+        [pytest("-s", "-x", "molecule/tests/one_file/test_recovery.py")],
+    ),
     "upgrade": on_own_hosts("from the first release to this one, and back", "upgrade/test_upgrade"),
     "serving": on_new_lab("DNS, images, app instances, the checklist", long("molecule/tests/serving", f"--ignore={GIVEN_CERTIFICATE}")),
     "edge": on_new_lab("your own certificate; replacing an edge", long(GIVEN_CERTIFICATE), proof("edge")),
