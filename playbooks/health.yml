@@ -8,7 +8,10 @@
   tasks:
     - name: Record the monitors to query if no host reports
       ansible.builtin.set_fact:
-        health_monitors: "{{ monitoring_readers | combine({'ca_file': monitoring_ca_file}) if monitoring_readers else none }}"
+        health_monitors: "{{ monitoring_readers | combine({'ca_file': monitoring_ca_file}, public if urls else {}) if monitoring_readers else none }}"
+      vars:
+        public: {addresses: "{{ urls }}"}
+        urls: "{{ monitoring_asked | map(attribute='address') | map('regex_replace', '.+', 'https://\\g<0>:9090') | list }}"
       run_once: true
       no_log: true
 
@@ -37,7 +40,7 @@
       {%- endfor -%}
       {{ told }}
     health_regions: "{{ groups.zones | map('extract', hostvars, 'region') }}"
-    health_addresses: "{{ groups.zones | map('extract', hostvars, 'ansible_host') }}"
+    health_addresses: "{{ groups.zones | map('extract', hostvars, 'address') + groups.zones | map('extract', hostvars, 'public_address') }}"
     health_errors: >-
       {%- set errors = {} -%}
       {%- for name in groups.zones -%}
@@ -48,7 +51,7 @@
     health_input:
       hosts: "{{ health_told }}"
       errors: "{{ health_errors }}"
-      regions: "{{ dict((groups.zones + health_addresses) | zip(health_regions * 2)) }}"
+      regions: "{{ dict((groups.zones + health_addresses) | zip(health_regions * 3)) }}"
       monitors: "{{ health_any.health_monitors }}"
   tasks:
     - name: Create the directory for the HTML report

@@ -5,8 +5,6 @@
   gather_facts: false
   become: true
   tags: always
-  vars:
-    verify_looked_at: "{{ (groups.zones + groups.operations) | unique }}"
   tasks:
     # Right after a deployment it has neither scraped every target nor evaluated its rules.
     - name: Wait until Prometheus has run for three scrape intervals
@@ -26,7 +24,6 @@
     - name: Check the host
       ansible.builtin.import_role: {name: verify}
       vars:
-        verify_from: "{{ verify_looked_at[(verify_looked_at.index(inventory_hostname) + 1) % (verify_looked_at | length)] }}"
         verify_more_items: "{{ __monitoring_looks['items'] | default([]) }}"
 
 - name: Report the checklist's results

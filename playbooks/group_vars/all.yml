@@ -8,7 +8,14 @@ main_region_assumed: "{{ main_region | string if main_region is defined else loo
 regions: "{{ lookup('topology', 'regions', main=main_region_assumed) }}"
 region_active_at_first: "{{ main_region_assumed }}"
 region_rpo_seconds: 300
-host_networks: "{{ given_hosts.values() | map(attribute='ansible_host') | list }}"
+# ansible_host is for SSH only. Services listen on address; clients and the control machine connect to public_address. See docs/networks.md.
+address: "{{ ansible_host | default(inventory_hostname) }}"
+public_address: "{{ address }}"
+private_network: ""
+host_addresses: "{{ lookup('topology', 'addresses', names=given_hosts | list, source=inventory_hostname) | map(attribute='address') | list }}"
+host_networks: "{{ host_addresses }}"
+load_balancer_names: []
+load_balancer_networks: []
 # Without a domain there are no public names, and clients are given the edges' addresses.
 public_domain: ""
 firewall_ssh_port: 22
@@ -16,10 +23,11 @@ extra_ca_certificates: ""
 baseline_keeps_time: true
 audit_owns_kernel: true
 app_replicas: 2
-registry_address: "{{ given_hosts[groups.operations | first].ansible_host }}:{{ registry_port | int }}"
+registry_address: "{{ lookup('topology', 'address', name=groups.operations | first, sources=given_hosts | list) }}:{{ registry_port | int }}"
 backup_wanted: true
 # The server of backups on the operations host, as backup_repository has it.
-operations_repository: "rest:https://{{ given_hosts[groups.operations | first].ansible_host }}:{{ backup_server_port | int }}/"
+operations_repository: >-
+  rest:https://{{ lookup('topology', 'address', name=groups.operations | first, sources=[inventory_hostname]) }}:{{ backup_server_port | int }}/
 backup_repository: "{{ operations_repository }}"
 drills_allowed: false
 
@@ -69,25 +77,37 @@ docker_engine_registry_ca_file: "{{ pki_ca_file }}"
 baseline_extra_ca_certificates: "{{ extra_ca_certificates }}"
 
 # Where the nodes of both regions are, and what they connect from.
-node_addresses: "{{ regions.values() | map(attribute='nodes') | flatten | map(attribute='address') | unique }}"
+node_addresses: "{{ lookup('topology', 'node_addresses', regions=regions, source=inventory_hostname) }}"
 
-# Whether a service listens on ansible_host, which must then be an address of the host itself.
+# Whether a service listens on address, which must then be on one of the host's interfaces.
 binds_own_address: >-
-  {{ ansible_host is defined and ansible_host in ([redis_node_bind_address, edge_bind_address] if 'zones' in group_names else [])
-                                                 + ([exporters_bind_address] if exporters_monitors else []) }}
+  {{ address in ([redis_node_bind_address, edge_bind_address] if 'zones' in group_names else []) + ([exporters_bind_address] if exporters_monitors else []) }}
+network_host:
+  address: "{{ address }}"
+  public_address: "{{ public_address }}"
+  private_network: "{{ private_network | default('') | string }}"
+  ssh_host: "{{ ansible_host | default(inventory_hostname) }}"
+  ssh_port: "{{ firewall_ssh_port | int }}"
+  region: "{{ region if 'zones' in group_names else '' }}"
+  edge_port: "{{ edge_cp_port | int if 'zones' in group_names else 0 }}"
+  binds_address: "{{ binds_own_address }}"
+  openings: "{{ firewall_openings }}"
+
+# Image names contain registry_address, so all hosts use the same one. If it is public, the hosts in the registry's own network translate it themselves.
+firewall_redirects: >-
+  {%- set registry, routes = registry_address.rpartition(':'), lookup('topology', 'routes', source=inventory_hostname) -%}
+  {{ [{'address': registry[0], 'port': registry[2] | int, 'to': routes[registry[0]]}] if registry[0] in routes else [] }}
 
 # Names and addresses by which a host is reached. A name that is missing fails the TLS check of whoever uses it.
 pki_subject_alternative_names: "{{ host_names }}"
-host_names:
-  - "DNS:{{ inventory_hostname }}"
-  - "IP:{{ ansible_host }}"
-  - "DNS:localhost"
-  - "IP:127.0.0.1"
+host_names: >-
+  {{ ['DNS:' ~ inventory_hostname, 'IP:' ~ address, 'DNS:localhost', 'IP:127.0.0.1'] + (['IP:' ~ public_address] if public_address != address else []) }}
 pki_ca_passphrase: "{{ vault_pki_ca_passphrase }}"
 
 # What a host opens, has certificates for and runs: the parts of every group that it is in, which stand in their files here.
 firewall_openings: >-
   {{ (zone_openings if 'zones' in group_names else []) + (registry_openings if 'operations' in group_names else [])
+     + (load_balancer_openings if 'zones' in group_names and load_balancer_networks else [])
      + monitor_openings + monitoring_openings | default([]) + name_server_openings | default([])
      + (backup_openings if 'operations' in group_names and backup_server_wanted | bool else []) }}
 pki_certificates: >-
@@ -118,8 +138,8 @@ logs_archive_wanted: "{{ backup_wanted | bool and logs_archive_days | int > 0 }}
 # Who reads the numbers of every host: those of the group monitors (playbooks/monitoring.yml). Without one nothing is installed and no port is open.
 monitoring_wanted: true
 monitors_there: "{{ groups.monitors | default([]) if monitoring_wanted | bool else [] }}"
-exporters_monitors: "{{ lookup('topology', 'addresses', names=monitors_there) }}"
-exporters_bind_address: "{{ ansible_host }}"
+exporters_monitors: "{{ lookup('topology', 'addresses', names=monitors_there, source=inventory_hostname) }}"
+exporters_bind_address: "{{ address }}"
 exporters_host_port: 9100
 exporters_containers_port: 9101
 monitor_openings: >-
@@ -134,7 +154,7 @@ monitor_pki_roles: >-
 logs_monitors: "{{ lookup('topology', 'log_collectors', monitors=monitors_there) }}"
 logs_fallback_monitor: "{{ logs_monitors[''] | default(logs_monitors.values() | first | default('')) }}"
 logs_monitor: "{{ logs_monitors[region | default('')] | default(logs_fallback_monitor) }}"
-logs_collector: "{{ lookup('topology', 'addresses', names=[logs_monitor]) | first if logs_monitors else {} }}"
+logs_collector: "{{ lookup('topology', 'addresses', names=[logs_monitor], source=inventory_hostname) | first if logs_monitors else {} }}"
 logs_port: 6514
 logs_hides_addresses: "{{ region | default('') not in logs_monitors }}"
 
@@ -152,12 +172,12 @@ monitoring_data_directories: >-
       + groups.operations | map('extract', hostvars) | map(attribute='backup_server_directory', default='/srv/holdfast/restic')) | unique }}
 
 # Every host of both regions, and what it shows.
-monitoring_hosts: "{{ lookup('topology', 'scrape_targets') }}"
+monitoring_hosts: "{{ lookup('topology', 'scrape_targets', source=inventory_hostname) }}"
 # Certificates that the edges' health probes do not see: those of the nodes, the registry and the backups' server, and edge_certificate_file.
 monitoring_tls: >-
   {{ lookup('topology', 'tls_targets', hosts=monitoring_hosts,
             operations_ports=[registry_port | int] + ([backup_server_port | int] if backup_server_wanted | bool else [])) }}
-monitoring_name_servers: "{{ lookup('topology', 'addresses', names=groups.name_servers | default([])) }}"
+monitoring_name_servers: "{{ lookup('topology', 'addresses', names=groups.name_servers | default([]), source=inventory_hostname) }}"
 
 # Thresholds that follow from other decisions, or from those roles' own defaults.
 monitoring_max_staleness_ms: "{{ lookup('ansible.builtin.vars', 'app_max_staleness_ms', default=5000) | int }}"
@@ -171,10 +191,12 @@ drill_urls:
   cp: "https://{{ 'cp.' ~ public_domain if public_domain else asked_edge }}:5001"
   ap: "https://{{ 'ap.' ~ public_domain if public_domain else asked_edge }}:5002"
 # Without public names: an edge of the region that a runbook moves to, else of the one that is named as active.
-asked_edge: "{{ (regions[to if to | default('') in regions else region_active_at_first].edges | first).address }}"
+asked_edge: "{{ (public_edges[to if to | default('') in regions else region_active_at_first] | first).address }}"
+public_edges: "{{ lookup('topology', 'public_edges', regions=regions) }}"
+drill_edge_addresses: "{{ public_edges.values() | flatten | map(attribute='address') | list }}"
 drill_ca_file: "{{ pki_ca_file }}"
 # A drill wakes nobody, and its record says who would have been woken.
-monitoring_asked: "{{ exporters_monitors if monitors_there else [] }}"
+monitoring_asked: "{{ lookup('topology', 'public', records=exporters_monitors, key='name') if monitors_there else [] }}"
 monitoring_password: "{{ vault_monitoring_password if exporters_monitors else '' }}"
 # For `holdfast health` on hosts. Who has this password cannot tell the one above.
 monitoring_readers: >-
@@ -209,13 +231,18 @@ rotation_variables:
   - registry_password
 rotation_ca_file: "{{ pki_ca_file }}"
 rotation_nodes: "{{ redis_node_nodes | default([]) | map(attribute='name') | list }}"
-rotation_urls: "{{ ['https://' ~ ansible_host ~ ':5001', 'https://' ~ ansible_host ~ ':5002'] if inventory_hostname in groups.zones else [] }}"
+rotation_urls: "{{ ['https://' ~ public_address ~ ':5001', 'https://' ~ public_address ~ ':5002'] if inventory_hostname in groups.zones else [] }}"
 rotation_registry_address: "{{ registry_address if inventory_hostname in groups.operations else '' }}"
 rotation_registry_username: "{{ registry_username }}"
 rotation_roles: "{{ (['redis_node', 'app'] if 'zones' in group_names else []) + (['registry'] if 'operations' in group_names else []) + ['docker_engine'] }}"
 
 # What the checklist (playbooks/verify.yml) holds the hosts against: the same variables that made them. Drills are looked for beside the report.
-verify_address: "{{ ansible_host }}"
+verify_from: "{{ lookup('topology', 'neighbour', name=inventory_hostname) }}"
+verify_address: "{{ lookup('topology', 'address', name=inventory_hostname, sources=[verify_from]) }}"
+verify_public_address: "{{ public_address if public_address != address else verify_address }}"
+verify_source_address: >-
+  {{ lookup('topology', 'address', name=verify_from, sources=[inventory_hostname])
+     if lookup('topology', 'apart', names=[inventory_hostname, verify_from]) else '' }}
 verify_openings: "{{ firewall_openings | default([]) }}"
 verify_admin_networks: "{{ firewall_admin_networks }}"
 verify_ssh_port: "{{ firewall_ssh_port | int }}"
@@ -231,7 +258,10 @@ verify_report_file: "{{ evidence_directory }}/verify.json"
 
 # For runbooks/replace_host.yml and runbooks/update_hosts.yml.
 upkeep_regions: "{{ regions }}"
-upkeep_addresses: "{{ dict(monitoring_hosts | map(attribute='name') | zip(monitoring_hosts | map(attribute='address'))) }}"
+# As seen from the host that is replaced, because two private networks may contain the same address.
+upkeep_addresses: >-
+  {{ lookup('topology', 'addresses', names=(groups.zones + groups.operations) | unique, source=host if host | default('') in groups.all else inventory_hostname)
+     | items2dict(key_name='name', value_name='address') }}
 upkeep_only_here: >-
   {{ (['the backups of all hosts (/srv/holdfast/restic)'] if 'operations' in group_names and backup_server_wanted | bool else [])
      + (['the metrics and the collected audit logs of its monitor (/var/lib/prometheus, /var/log/holdfast/hosts)']

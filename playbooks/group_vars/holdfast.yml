@@ -3,4 +3,4 @@ app_log_level: WARNING
 # The checklist warns of what is not set up or not due yet, such as alert receivers, and does not fail for it.
 verify_strict: false
 # Runbooks look as clients do, and need not wait for the domain to be delegated.
-drill_resolvers: "{{ groups.name_servers | default([]) | map('extract', given_hosts, 'ansible_host') | list }}"
+drill_resolvers: "{{ lookup('topology', 'name_servers', domain=public_domain) | map(attribute='address') | list }}"

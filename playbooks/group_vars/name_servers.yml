@@ -1,8 +1,10 @@
 # Who answers for the public names. As in all.yml, an inventory's own values win.
 dns_failover_domain: "{{ public_domain }}"
-dns_failover_bind_address: "{{ ansible_host }}"
+dns_failover_bind_address: "{{ address }}"
+dns_failover_public_address: "{{ public_address if public_address != address else dns_failover_bind_address }}"
+dns_failover_routes: "{{ lookup('topology', 'routes', source=inventory_hostname) }}"
 dns_failover_ca_file: "{{ pki_ca_file }}"
-dns_failover_regions: "{{ dict(regions.keys() | zip(regions.values() | map(attribute='edges'))) }}"
+dns_failover_regions: "{{ public_edges }}"
 dns_failover_name_servers: "{{ lookup('topology', 'name_servers', domain=public_domain) }}"
 # Where the first name server begins. Later each keeps what it holds, or takes over what the other one holds under a higher epoch.
 dns_failover_initial_region: "{{ region_active_at_first }}"

@@ -20,6 +20,6 @@ backup_certificates:
 
 # Where they are shown: for runbooks/rotate_certificates.yml.
 operations_endpoints:
-  - {name: registry, address: "{{ ansible_host }}", port: 5000}
+  - {name: registry, address: "{{ address }}", port: 5000}
 backup_endpoints:
-  - {name: backup, address: "{{ ansible_host }}", port: "{{ backup_server_port | int }}"}
+  - {name: backup, address: "{{ address }}", port: "{{ backup_server_port | int }}"}

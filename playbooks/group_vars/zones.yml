@@ -2,17 +2,20 @@
 region: "{{ group_names | select('match', 'region_') | first | regex_replace('^region_', '') }}"
 region_other: "{{ regions | reject('eq', region) | first | default('') }}"
 region_nodes: "{{ regions[region].nodes }}"
+# The other region's nodes, at the addresses that lead there from this host.
+peer_nodes: "{{ lookup('topology', 'nodes', nodes=regions[region_other].nodes | default([]), source=inventory_hostname) }}"
 # Where what only this region held is written back: an edge of the other one, which serves then, wherever the public names lead.
 drill_replay_urls:
-  cp: "https://{{ (regions[region_other if region_other in regions else region].edges | first).address }}:5001"
-  ap: "https://{{ (regions[region_other if region_other in regions else region].edges | first).address }}:5002"
+  cp: "https://{{ (public_edges[region_other if region_other in regions else region] | first).address }}:5001"
+  ap: "https://{{ (public_edges[region_other if region_other in regions else region] | first).address }}:5002"
 
 redis_node_image: "{{ images_locked.redis_node | default('') }}"
 redis_node_nodes: "{{ regions[region].nodes | selectattr('host', 'eq', inventory_hostname) }}"
 redis_node_peers: "{{ regions[region].nodes | rejectattr('host', 'eq', inventory_hostname) }}"
-redis_node_other_region: "{{ regions[region_other].nodes | default([]) }}"
+redis_node_other_region: "{{ peer_nodes }}"
 redis_node_follows_at_first: "{{ region != region_active | default(region_active_at_first) }}"
-redis_node_bind_address: "{{ ansible_host }}"
+redis_node_bind_address: "{{ address }}"
+redis_node_advertise_address: "{{ public_address if lookup('topology', 'apart', names=groups.zones) else '' }}"
 redis_node_service_password: "{{ vault_redis_node_service_password }}"
 redis_node_operator_password: "{{ vault_redis_node_operator_password }}"
 redis_node_replica_password: "{{ vault_redis_node_replica_password }}"
@@ -28,7 +31,8 @@ app_image: "{{ images_locked.app | default('') }}"
 app_region: "{{ region }}"
 app_zone: "{{ zone }}"
 app_nodes: "{{ regions[region].nodes }}"
-app_peer_nodes: "{{ regions[region_other].nodes | default([]) }}"
+app_peer_nodes: "{{ peer_nodes }}"
+app_node_access: "{{ lookup('topology', 'node_access', nodes=regions[region].nodes) }}"
 app_peer_region: "{{ region_other }}"
 app_local_nodes: "{{ regions[region].nodes | selectattr('host', 'eq', inventory_hostname) | map(attribute='name') }}"
 app_redis_password: "{{ redis_node_service_password }}"
@@ -43,12 +47,15 @@ edge_cp_port: 5001
 edge_ap_port: 5002
 edge_image: "{{ images_locked.edge | default('') }}"
 edge_zone: "{{ zone }}"
-edge_bind_address: "{{ ansible_host }}"
+edge_bind_address: "{{ address }}"
 edge_replicas: "{{ app_replicas | int }}"
 edge_peers: "{{ regions[region].edges | rejectattr('zone', 'eq', zone) }}"
+edge_proxy_networks: "{{ load_balancer_networks }}"
+edge_direct_addresses: "{{ host_addresses if edge_proxy_networks else [] }}"
 
 versions_images: {app: "{{ app_image }}", edge: "{{ edge_image }}"}
 versions_serving: "{{ groups.versions_serving | default([]) }}"
+drill_edge_port: "{{ edge_cp_port | int }}"
 # Clients that judge a new version ask each zone by itself.
 drill_zones: >-
   {{ lookup('topology', 'edge_urls', edges=regions[region].edges | selectattr('host', 'in', versions_serving), cp=edge_cp_port | int, ap=edge_ap_port | int) }}
@@ -86,7 +93,7 @@ restore_region_nodes: "{{ regions[region].nodes }}"
 upkeep_region: "{{ region }}"
 upkeep_nodes: "{{ redis_node_nodes | map(attribute='name') | list }}"
 upkeep_zone: "{{ zone }}"
-upkeep_urls: "{{ rotation_urls }}"
+upkeep_urls: "{{ ['https://' ~ address ~ ':5001', 'https://' ~ address ~ ':5002'] if public_address != address else rotation_urls }}"
 # A name server notices within three seconds that a zone hands requests on, and clients keep its answers for their time to live.
 upkeep_names_seconds: "{{ 7 + lookup('ansible.builtin.vars', 'dns_failover_ttl_seconds', default=3) | int if public_domain else 0 }}"
 
@@ -103,6 +110,8 @@ served_networks: [any]
 zone_openings:
   - {name: edge, ports: ["{{ edge_cp_port | int }}", "{{ edge_ap_port | int }}"], from: "{{ client_networks }}"}
   - {name: redis_node, ports: "{{ redis_node_nodes | map(attribute='port') }}", from: "{{ node_addresses + ['containers'] }}"}
+load_balancer_openings:
+  - {name: load_balancer, ports: ["{{ edge_cp_port | int }}", "{{ edge_ap_port | int }}"], from: "{{ load_balancer_networks }}"}
 
 # Parts of pki_certificates. One key and certificate per service, readable by its container's user only.
 zone_certificates:
@@ -112,11 +121,13 @@ zone_certificates:
 backup_certificates:
   - {name: backup, owner: 10002}
 
-# A zone's edge is reached by the public names as well.
-pki_subject_alternative_names: "{{ host_names + (['DNS:cp.' ~ public_domain, 'DNS:ap.' ~ public_domain] if public_domain else []) }}"
+# A zone's edge is also reached by the public names, and through a load balancer.
+pki_subject_alternative_names: >-
+  {{ host_names + (['DNS:cp.' ~ public_domain, 'DNS:ap.' ~ public_domain] if public_domain else [])
+     + load_balancer_names | map('regex_replace', '^', 'DNS:') | map('regex_replace', '^DNS:(?=[0-9.]+$|.*:)', 'IP:') | list }}
 
 # Where they are shown: for runbooks/rotate_certificates.yml.
 pki_edge_endpoints:
-  - {name: edge, address: "{{ ansible_host }}", port: 5001}
-  - {name: edge, address: "{{ ansible_host }}", port: 5002}
+  - {name: edge, address: "{{ address }}", port: 5001}
+  - {name: edge, address: "{{ address }}", port: 5002}
 pki_node_endpoints: "{{ lookup('topology', 'node_endpoints', nodes=redis_node_nodes) }}"

@@ -7,6 +7,7 @@ asked:
   needs: "{{ lookup('topology', 'requirements') }}"
   bound: "{{ dict(groups.zones | zip(groups.zones | map('extract', hostvars, 'redis_node_bind_address'))) }}"
   regions: "{{ asked_any.regions }}"
+  edges: "{{ asked_any.public_edges }}"
   active_at_first: "{{ asked_any.region_active_at_first }}"
   # By its name and not by what it is made from: an inventory may have its secrets from elsewhere.
   has_secrets: "{{ asked_any.app_secret_key is defined }}"

@@ -1,8 +1,8 @@
 # What the inventory knows of who talks to the hosts, and they to whom: Docker must not take these networks for containers.
 docker_engine_reached:
-  - name: ansible_host of the inventory's hosts
+  - name: the addresses of the inventory's hosts
     needed: true
-    networks: "{{ (groups.zones + groups.operations) | map('extract', hostvars) | map(attribute='ansible_host', default='') | unique }}"
+    networks: "{{ lookup('topology', 'addresses', names=groups.zones + groups.operations, source=inventory_hostname) | map(attribute='address') | unique }}"
   - name: regions
     needed: true
     networks: "{{ reached_regions | map(attribute='address', default='') | unique }}"

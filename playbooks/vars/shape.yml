@@ -1,7 +1,7 @@
 # The topology summary that preflight and `holdfast-deploy site` print, as lists of lines.
 shape_backup_minutes: "{{ lookup('ansible.builtin.vars', 'backup_aof_minutes', default=4) | int if backup_wanted | bool else 0 }}"
 shape_endpoints: >-
-  {{ ['cp.' ~ public_domain, 'ap.' ~ public_domain] if public_domain else regions.values() | map(attribute='edges') | flatten | map(attribute='address') }}
+  {{ load_balancer_names or (['cp.' ~ public_domain, 'ap.' ~ public_domain] if public_domain else drill_edge_addresses) }}
 shape_summary: >-
   {{ lookup('topology', 'table', regions=regions, monitors=monitors_there, backup_server=backup_server_wanted | bool)
      + ['', 'Clients connect to ' ~ shape_endpoints | join(', ') ~ ' on ports 5001 (CP) and 5002 (AP).']

@@ -11,12 +11,13 @@ name: topology
 short_description: Derives nodes, edges, monitors and endpoints from the inventory
 description:
   - Each term names a view, which is a public method of the class Topology. Keyword arguments are passed to that method.
-  - Reads the groups zones, region_NAME and operations, and the host variables ansible_host, zone and node_number. --limit has no effect.
+  - Reads the groups zones, region_NAME and operations, and each host's addresses, zone and node_number. --limit has no effect.
+  - Hosts with the same private_network reach each other at their address, and all others at their public_address.
 author: Holdfast
 """
 EXAMPLES = """
 regions: "{{ lookup('topology', 'regions', main='east') }}"
-exporters_monitors: "{{ lookup('topology', 'addresses', names=groups.monitors) }}"
+exporters_monitors: "{{ lookup('topology', 'addresses', names=groups.monitors, source=inventory_hostname) }}"
 """
 
 import os
@@ -33,7 +34,7 @@ from jinja2 import UndefinedError
 Record = dict[str, Any]
 Variables = Mapping[str, Any]
 REDIS_PORT = 6379
-PLACEMENT = ("ansible_host", "zone", "node_number", "region")
+PLACEMENT = ("ansible_host", "address", "public_address", "private_network", "zone", "node_number", "region")
 BACKUP_KEYS = {"s3": ["s3_key_id", "s3_secret_key"], "sftp": ["ssh_key"]}
 
 
@@ -62,7 +63,7 @@ def numbered_edges(hosts: Mapping[str, Variables]) -> dict[int, Record]:
             raise AnsibleError(f"node_number of {name} is {given!r}. Set it to an integer from 1 up.")
         if number in edges:
             raise AnsibleError(f"{edges[number]['host']} and {name} would both run db_g{number}. Give each a distinct node_number.")
-        edges[number] = {"zone": host["zone"], "host": name, "address": host["ansible_host"]}
+        edges[number] = {"zone": host["zone"], "host": name, "address": host.get("address") or host["ansible_host"]}
     return edges
 
 
@@ -86,6 +87,11 @@ def place_nodes(hosts_by_region: Mapping[str, Mapping[str, Variables]], main: st
     return regions
 
 
+def aligned(rows: Sequence[Sequence[str]]) -> list[str]:
+    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+    return ["  ".join(map(str.ljust, row, widths)).rstrip() for row in rows]
+
+
 class Topology:
     """The views of one inventory."""
 
@@ -97,6 +103,16 @@ class Topology:
         """Cached, because every access to hostvars merges all variables of the host. set_fact therefore cannot move a host."""
         variables = self.hostvars[name]
         return {key: value for key in PLACEMENT if (value := get(variables, key, default="")) != ""}
+
+    def _private(self, name: str) -> str:
+        placement = self._placement(name)
+        return str(placement.get("address") or placement.get("ansible_host", name))
+
+    def _public(self, name: str) -> str:
+        return str(self._placement(name).get("public_address") or self._private(name))
+
+    def _behind_nat(self, name: str) -> bool:
+        return name in self.hostvars and self._public(name) != self._private(name)
 
     def _members(self, *groups: str) -> list[str]:
         return list(dict.fromkeys(name for group in groups for name in self.groups.get(group, [])))
@@ -111,8 +127,9 @@ class Topology:
         hosts = {}
         for name in self._members("operations", "zones"):
             in_zone = name in self.groups["zones"]
-            hosts[name] = {key: value for key, value in self._placement(name).items() if key != "region"}
-            if missing := [key for key in (("ansible_host", "zone") if in_zone else ("ansible_host",)) if key not in hosts[name]]:
+            hosts[name] = self._placement(name)
+            required = (["ansible_host"] if hosts[name].get("address", name) == name else []) + (["zone"] if in_zone else [])
+            if missing := [key for key in required if key not in hosts[name]]:
                 example = "ansible_host=192.0.2.11 zone=a" if in_zone else "ansible_host=192.0.2.20"
                 raise AnsibleError(f"{name} has no {' and no '.join(missing)}. Set it in the inventory, for example: {example}")
         return hosts
@@ -134,7 +151,8 @@ class Topology:
         return regions
 
     def hosts(self) -> dict[str, Record]:
-        return {name: dict(host) for name, host in self._hosts.items()}
+        keys = ("ansible_host", "zone", "node_number")
+        return {name: {key: host[key] for key in keys if key in host} for name, host in self._hosts.items()}
 
     def is_derived(self) -> bool:
         """False if the inventory writes out `regions` itself."""
@@ -146,11 +164,64 @@ class Topology:
     def regions(self, main: str) -> dict[str, Record]:
         return place_nodes(self._hosts_by_region, main)
 
-    def addresses(self, names: Sequence[str]) -> list[Record]:
-        return [{"name": name, "address": self._placement(name).get("ansible_host", name)} for name in names]
+    def apart(self, names: Sequence[str]) -> bool:
+        """Whether these hosts are in more than one private network."""
+        return len({str(self._placement(name).get("private_network", "")) for name in names}) > 1
+
+    def address(self, name: str, sources: Sequence[str]) -> str:
+        """The address at which all of `sources` reach a host. With 1:1 NAT, they also see its connections come from there."""
+        return self._public(name) if self.apart([name, *sources]) else self._private(name)
+
+    def addresses(self, names: Sequence[str], source: str = "") -> list[Record]:
+        """As seen from the host `source`; without one, from each host's own network."""
+        return [{"name": name, "address": self.address(name, [source or name])} for name in names]
+
+    def public_addresses(self, names: Sequence[str]) -> dict[str, str]:
+        """By name, for the hosts whose public address is not their own."""
+        return {name: self._public(name) for name in names if self._behind_nat(name)}
+
+    def public(self, records: Sequence[Variables], key: str = "host") -> list[Record]:
+        """Edges or monitors as clients and the control machine reach them. `key` is the field with the inventory name."""
+        public = self.public_addresses([record.get(key, "") for record in records])
+        return [{**record, "address": public[record[key]]} if record.get(key) in public else dict(record) for record in records]
+
+    def public_edges(self, regions: Mapping[str, Variables]) -> dict[str, list[Record]]:
+        return {name: self.public(region["edges"]) for name, region in regions.items()}
+
+    def routes(self, source: str) -> dict[str, str]:
+        """Public address -> private address, for the hosts in the network of `source`. Many NAT gateways do not hairpin."""
+        public = self.public_addresses(self._members("zones", "operations"))
+        return {address: self._private(name) for name, address in public.items() if not self.apart([name, source])}
+
+    def nodes(self, nodes: Sequence[Variables], source: str) -> list[Record]:
+        """One region's nodes as seen from `source`. Role membership names a departing host after its public address."""
+        hosts = [node["host"] for node in nodes if node.get("host") in self.groups["zones"]]
+        if not hosts or not self.apart([hosts[0], source]):
+            return [dict(node) for node in nodes]
+        return [{**node, "address": self._public(node["host"]) if node["host"] in hosts else node["host"]} for node in nodes]
+
+    def node_addresses(self, regions: Mapping[str, Variables], source: str) -> list[str]:
+        return list(dict.fromkeys(node["address"] for region in regions.values() for node in self.nodes(region["nodes"], source)))
+
+    def node_access(self, nodes: Sequence[Variables]) -> dict[str, Record]:
+        """The SSH host and public address of each node's host, if either differs from its private address."""
+        access = {}
+        for node in nodes:
+            if (host := node.get("host")) in self.groups["zones"]:
+                found = {"ssh": self._placement(host).get("ansible_host", host), "public_address": self._public(host)}
+                if set(found.values()) != {self._private(host)}:
+                    access[node["name"]] = found
+        return access
+
+    def neighbour(self, name: str) -> str:
+        """The next host of the inventory, in the same private network if there is one."""
+        names = self._members("zones", "operations")
+        others = names[names.index(name) + 1 :] + names[: names.index(name)] or [name]
+        return next((other for other in others if not self.apart([name, other])), others[0])
 
     def name_servers(self, domain: str) -> list[Record]:
-        return [host | {"name": f"ns{number}.{domain}"} for number, host in enumerate(self.addresses(self._members("name_servers")), 1)]
+        names = self._members("name_servers")
+        return [{"name": f"ns{number}.{domain}", "address": self._public(name)} for number, name in enumerate(names, 1)]
 
     def log_collectors(self, monitors: Sequence[str]) -> dict[str, str]:
         """The first monitor of each region. A monitor outside the regions has the key ''."""
@@ -163,11 +234,11 @@ class Topology:
         names = self._members("zones", "operations")
         return [name for name in names if collectors.get(self._placement(name).get("region", ""), fallback) == monitor]
 
-    def scrape_targets(self) -> list[Record]:
+    def scrape_targets(self, source: str = "") -> list[Record]:
         return [
             {
                 "name": name,
-                "address": placement.get("ansible_host", name),
+                "address": self.address(name, [source or name]),
                 "region": placement.get("region", ""),
                 "zone": str(placement.get("zone", "")),
                 "containers": get(host, "exporters_containers", default=[]),
@@ -193,7 +264,10 @@ class Topology:
         return [{"name": "redis_node", "address": node["address"], "port": node["port"]} for node in nodes]
 
     def edge_urls(self, edges: Sequence[Variables], **ports: int) -> list[Record]:
-        return [{"zone": str(edge["zone"])} | {mode: f"https://{edge['address']}:{port}" for mode, port in ports.items()} for edge in edges]
+        return [
+            {"zone": str(edge["zone"])} | {mode: f"https://{edge['address']}:{port}" for mode, port in ports.items()}
+            for edge in self.public(edges)
+        ]
 
     def connections(self, ssh_options: Sequence[str]) -> list[Record]:
         """How Ansible reaches each host. `ssh_options` are the configured ssh_args, ssh_common_args and ssh_extra_args."""
@@ -231,9 +305,23 @@ class Topology:
                 "ports": [int(port) for port in ports],
                 "directory": host["redis_node_data_directory"] if nodes else "/srv/holdfast",
                 "data_bytes": len(nodes) * int(get(host, "redis_node_maxmemory_bytes", default=1 << 30)),
+                "address": self._private(name),
                 "binds_address": host["binds_own_address"],
             }
         return requirements
+
+    def inbound_rules(self) -> list[str]:
+        """A table of what each host's firewall lets in from other machines."""
+        rows = [["HOST", "PROTOCOL", "PORTS", "PURPOSE", "FROM"]]
+        for name in self._members("zones", "operations"):
+            host = self.hostvars[name]
+            ssh = {"name": "ssh", "ports": [host["firewall_ssh_port"]], "from": host["firewall_admin_networks"]}
+            for opening in [ssh, *host["firewall_openings"]]:
+                sources = [source for source in dict.fromkeys(opening["from"]) if source not in ("containers", self._private(name))]
+                if sources:
+                    allowed = "0.0.0.0/0" if "any" in sources else ",".join(sources)
+                    rows.append([name, opening.get("protocol", "tcp"), ",".join(map(str, opening["ports"])), opening["name"], allowed])
+        return aligned(rows)
 
     def missing_backup_keys(self, kind: str, access: Variables, vault: Sequence[str]) -> list[str]:
         """Vault variables that backup_access refers to and that do not exist yet."""
@@ -253,8 +341,7 @@ class Topology:
             runs = [node["name"] for region in regions.values() for node in region["nodes"] if node["host"] == name]
             runs += [service for service, hosts in services.items() if name in hosts]
             rows.append([name, *(str(self._placement(name).get(key, "-")) for key in ("region", "zone")), ", ".join(runs)])
-        widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-        return ["  ".join(map(str.ljust, row, widths)).rstrip() for row in rows]
+        return aligned(rows)
 
     def risks(self, regions: Mapping[str, Variables], active: str, backup_minutes: int, backup_server: bool) -> list[str]:
         """Failures that the deployment does not tolerate. `backup_minutes` is 0 without backups."""

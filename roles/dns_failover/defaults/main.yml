@@ -6,6 +6,8 @@ dns_failover_ttl_seconds: 3
 dns_failover_check_interval_seconds: 1
 dns_failover_check_timeout_seconds: 2
 dns_failover_contact: hostmaster
+dns_failover_public_address: "{{ dns_failover_bind_address }}"
+dns_failover_routes: {}
 dns_failover_asked_servers: "{{ dns_failover_name_servers | map(attribute='address') | list }}"
 dns_failover_known: []
 dns_failover_update_server: ""

@@ -36,6 +36,14 @@ argument_specs:
         type: str
         required: true
         description: The address on which this host serves port 53 (UDP and TCP).
+      dns_failover_public_address:
+        type: str
+        default: "{{ dns_failover_bind_address }}"
+        description: The address at which the control machine reaches that port.
+      dns_failover_routes:
+        type: dict
+        default: {}
+        description: Maps the public address of an edge or name server to the private one that this host must use instead.
       dns_failover_ca_file:
         type: str
         required: true

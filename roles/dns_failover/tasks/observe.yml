@@ -3,7 +3,7 @@
 - name: Query this name server from the control machine
   dns_failover_ask:
     domain: "{{ dns_failover_domain }}"
-    servers: ["{{ __dns_failover_own_server }}"]
+    servers: ["{{ __dns_failover_public_server }}"]
   register: __dns_failover_asked
   delegate_to: localhost
   become: false

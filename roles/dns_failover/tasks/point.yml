@@ -17,7 +17,7 @@
     - name: Query every name server
       dns_failover_ask:
         domain: "{{ dns_failover_domain }}"
-        servers: "{{ dns_failover_asked_servers }}"
+        servers: "{{ __dns_failover_asked_servers }}"
       register: __dns_failover_left
 
     - name: Fail and report what each name server answers

@@ -21,6 +21,17 @@
       {{ __dns_failover_unreached | map('extract', hostvars, '__dns_failover_observed') | selectattr('answers') | map(attribute='server')
          | reject('in', __dns_failover_updated) | list }}
 
+- name: Warn that unreachable name servers could not be queried
+  ansible.builtin.debug:
+    msg: >-
+      WARNING: no name server answers queries from the control machine, so it cannot verify that {{ __dns_failover_unreached | join(', ') }} is down. If
+      only its SSH fails, it will keep sending clients to the old region. Query it from a client's network:
+      dig @<its address> epoch.{{ dns_failover_domain }} TXT
+  vars:
+    __dns_failover_unreached: "{{ ansible_play_hosts_all | difference(__region_answers.answering) }}"
+  run_once: true
+  when: __dns_failover_unreached | length > 0 and ansible_play_hosts | map('extract', hostvars, ['__dns_failover_observed', 'answers']) is not any
+
 - name: Skip unreachable name servers
   ansible.builtin.meta: end_host
   when: inventory_hostname not in __region_answers.answering

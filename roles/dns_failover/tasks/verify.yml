@@ -2,7 +2,7 @@
 - name: Query the name servers
   dns_failover_ask:
     domain: "{{ dns_failover_domain }}"
-    servers: "{{ dns_failover_asked_servers }}"
+    servers: "{{ __dns_failover_asked_servers }}"
   register: __dns_failover_asked
 
 - name: Check that every name server answers

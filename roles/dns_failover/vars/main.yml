@@ -1,6 +1,8 @@
 __dns_failover_providers: [gdnsd, rfc2136]
 # Who is asked when it matters what this host's move came to.
 __dns_failover_own_server: "{{ dns_failover_update_server if dns_failover_provider == 'rfc2136' else dns_failover_bind_address }}"
+__dns_failover_public_server: "{{ dns_failover_update_server if dns_failover_provider == 'rfc2136' else dns_failover_public_address }}"
+__dns_failover_asked_servers: "{{ dns_failover_asked_servers | dns_failover_routed(dns_failover_routes) }}"
 # What to look at when an answer is missing, wrong, or not that of the others.
 __dns_failover_look: "{{ __dns_failover_looks[dns_failover_provider] }}"
 __dns_failover_looks:
@@ -48,12 +50,13 @@ __dns_failover_watched: >-
   {%- set watched = [] -%}
   {%- for edge in __dns_failover_edges -%}
   {%- for address in [edge.address] + ([edge.address6] if edge.address6 is defined else []) -%}
-  {%- set _ = watched.append({'address': address, 'zone': edge.zone | string, 'host': edge.host | default(address)}) -%}
+  {%- set via = {'via': dns_failover_routes[address]} if address in dns_failover_routes else {} -%}
+  {%- set _ = watched.append({'address': address, 'zone': edge.zone | string, 'host': edge.host | default(address)} | combine(via)) -%}
   {%- endfor -%}
   {%- endfor -%}
   {{ watched }}
 __dns_failover_other_servers: >-
-  {{ dns_failover_name_servers | map(attribute='address') | reject('equalto', dns_failover_bind_address) | list }}
+  {{ dns_failover_name_servers | map(attribute='address') | dns_failover_routed(dns_failover_routes) | reject('equalto', dns_failover_bind_address) | list }}
 # The one that is ahead, and all that are as far ahead as it is.
 __dns_failover_highest: >-
   {{ dns_failover_known | sort(attribute='epoch') | last | default({'region': '', 'epoch': -1}, true) }}

@@ -1,2 +1,3 @@
 firewall_openings: []
 firewall_revert_seconds: 120
+firewall_redirects: []

@@ -23,6 +23,15 @@ argument_specs:
           ports: {type: list, elements: int, required: true, description: "Ports, 1 to 65535."}
           protocol: {type: str, default: tcp, choices: [tcp, udp], description: Transport protocol.}
           from: {type: list, elements: str, required: true, description: "Networks (CIDR or address); `any`; `containers` for this host's own containers."}
+      firewall_redirects:
+        type: list
+        elements: dict
+        default: []
+        description: Outbound TCP connections of the host that go to another address, for a NAT gateway that does not hairpin.
+        options:
+          address: {type: str, required: true, description: The IPv4 address that programs connect to.}
+          port: {type: int, required: true, description: Its port.}
+          to: {type: str, required: true, description: The IPv4 address to connect to instead.}
       firewall_revert_seconds:
         type: int
         default: 120

@@ -88,7 +88,7 @@ class Edge:
             writer.close()
 
 
-def with_edge(certificate: Path, scenario, host: str = "edge", trusted: bool = True, seconds: float = 30, zone: str = "a") -> None:
+def with_edge(certificate: Path, scenario, host="edge", trusted=True, seconds: float = 30, zone="a", **addresses: str) -> None:
     """``seconds``: how long an answer is waited for."""
 
     async def run() -> None:
@@ -98,7 +98,7 @@ def with_edge(certificate: Path, scenario, host: str = "edge", trusted: bool = T
         server = await asyncio.start_server(edge.serve, "127.0.0.1", 0, ssl=served)
         tls = ssl.create_default_context(cafile=f"{certificate}.crt" if trusted else None)
         port = server.sockets[0].getsockname()[1]
-        target = MODULE.Target({"address": "127.0.0.1", "zone": zone, "host": host}, port, seconds, tls)
+        target = MODULE.Target({"address": "127.0.0.1", "zone": zone, "host": host} | addresses, port, seconds, tls)
         await scenario(edge, target, server)
         target.close()
         server.close()
@@ -117,6 +117,13 @@ def test_an_edge_is_alive_while_its_own_zone_answers_200(certificate):
         assert await target.check() == ""
 
     with_edge(certificate, scenario)
+
+
+def test_an_edge_behind_the_same_nat_is_checked_at_its_private_address(certificate):
+    async def scenario(_edge, target, _server):
+        assert await target.check() == "" and target.address == "127.0.0.2"
+
+    with_edge(certificate, scenario, address="127.0.0.2", via="127.0.0.1")
 
 
 def test_connections_are_kept_and_renewed(certificate):

@@ -36,10 +36,10 @@ link.sendto(b"ADVERTISE", client)
 """
 
 
-def rules(name: str) -> str:
+def rules(name: str, **more) -> str:
     environment = jinja2.Environment(trim_blocks=True, keep_trailing_newline=True)
     environment.tests["search"] = lambda text, pattern: re.search(pattern, text) is not None
-    return environment.from_string((ROOT / f"roles/firewall/templates/{name}.nft.j2").read_text()).render(GIVEN)
+    return environment.from_string((ROOT / f"roles/firewall/templates/{name}.nft.j2").read_text()).render(GIVEN | more)
 
 
 @pytest.fixture
@@ -69,3 +69,17 @@ def test_a_host_keeps_its_address_and_its_neighbours(neighbours, isolated):
     assert answering.wait() == 0
     seen = dict(line.split() for line in host.run("cat", "/proc/net/snmp6").stdout.splitlines())
     assert seen["Icmp6InGroupMembQueries"] == "1"
+
+
+@pytest.mark.parametrize("private", ["10.0.0.1", "10.0.0.2"], ids=["itself", "neighbour"])
+def test_a_redirect_replaces_hairpinning(neighbours, private):
+    for number, host in enumerate(neighbours, 1):
+        succeeded(host.run("sh", "-ec", f"ip address add 10.0.0.{number}/24 dev up0; ip route add default dev up0"))
+    host, redirects = neighbours[0], [{"address": "192.0.2.1", "port": 5000, "to": private}]
+    succeeded(host.run("nft", "--file", "-", input=rules("rules", firewall_redirects=redirects)))
+    succeeded(host.run("sh", "-ec", "nft list table inet holdfast | nft --check --file -"))  # as the rollback saves them
+    serve = f"import socket; s = socket.create_server(('{private}', 5000)); print(flush=True); print(s.accept()[1][0])"
+    server = neighbours[int(private[-1]) - 1].start("timeout", "30", "python3", "-c", serve)
+    server.stdout.readline()
+    succeeded(host.run("python3", "-c", "import socket; socket.create_connection(('192.0.2.1', 5000), 10)"))
+    assert server.communicate()[0] == "10.0.0.1\n"
