@@ -1,4 +1,6 @@
 monitoring_bind_address: 127.0.0.1
+monitoring_advertise_address: "{{ monitoring_bind_address }}"
+monitoring_public_addresses: {}
 monitoring_username: holdfast
 monitoring_readers: {}
 monitoring_health_image: ""

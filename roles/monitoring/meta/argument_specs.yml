@@ -98,6 +98,14 @@ argument_specs:
         type: str
         default: 127.0.0.1
         description: Listen address of Prometheus (9090) and Alertmanager (9093, 9094).
+      monitoring_advertise_address:
+        type: str
+        default: "{{ monitoring_bind_address }}"
+        description: The address at which the other Alertmanagers reach this one.
+      monitoring_public_addresses:
+        type: dict
+        default: {}
+        description: The address that links use for each monitor behind NAT, by inventory name.
       monitoring_username:
         type: str
         default: holdfast

@@ -1,4 +1,5 @@
 __monitoring_ports: {prometheus: 9090, alertmanager: 9093, cluster: 9094}
+__monitoring_link_address: "{{ monitoring_public_addresses[inventory_hostname] | default(monitoring_bind_address) }}"
 # Names and passwords: people, then hosts.
 __monitoring_people: >-
   {{ [[monitoring_username, monitoring_password]] + ([[monitoring_readers.username, monitoring_readers.password]] if monitoring_readers else []) }}

@@ -14,8 +14,8 @@
   ansible.builtin.assert:
     that: __pki_no_addresses | length == 0
     fail_msg: >-
-      {{ inventory_hostname }}: pki_subject_alternative_names has {{ __pki_no_addresses | join(', ') }}, which is not an IP address. Set the host's ansible_host
-      (now {{ ansible_host | default(inventory_hostname) }}) to its own IP address: its services listen on it and their certificates contain it.
+      {{ inventory_hostname }}: pki_subject_alternative_names has {{ __pki_no_addresses | join(', ') }}, which is not an IP address. Set the host's
+      variable address to its own IP address; it defaults to ansible_host. Its services listen on it, and their certificates contain it.
     quiet: true
 
 - name: Assert that the CA is usable and trusted by the host

@@ -1,4 +1,5 @@
 redis_node_bind_address: 127.0.0.1
+redis_node_advertise_address: ""
 redis_node_data_directory: /srv/holdfast/redis
 redis_node_maxmemory_bytes: 1073741824
 redis_node_memory_limit_bytes: "{{ redis_node_maxmemory_bytes | int * 2 }}"

@@ -90,6 +90,10 @@ argument_specs:
         elements: dict
         default: []
         description: The other region's nodes; replication pairs nodes by name. Same format as redis_node_nodes. Empty with a single region.
+      redis_node_advertise_address:
+        type: str
+        default: ""
+        description: The address at which the other region reaches this host's nodes, if it differs from theirs in redis_node_nodes.
       redis_node_follows_at_first:
         type: bool
         default: false

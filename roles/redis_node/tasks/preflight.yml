@@ -21,7 +21,7 @@
       - redis_node_data_directory is match('^/[^:$"\\\\]*$')
       - redis_node_cpus | string is match('^[0-9]+([.][0-9]+)?$')
     fail_msg: >-
-      One of these settings is invalid. redis_node_bind_address is {{ redis_node_bind_address }} and must be an IP address of the host (ansible_host in the
+      One of these settings is invalid. redis_node_bind_address is {{ redis_node_bind_address }} and must be an IP address of the host (address in the
       inventory). redis_node_data_directory is {{ redis_node_data_directory }} and must be an absolute path without : $ " or \. redis_node_cpus is {{
       redis_node_cpus }} and must be a number of cores, such as 1.5.
     quiet: true

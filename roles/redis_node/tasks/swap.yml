@@ -12,7 +12,7 @@
       - swap
       - "{{ __redis_node_namesakes[item.name].address }}"
       - "{{ __redis_node_namesakes[item.name].port }}"
-      - "{{ item.address }}"
+      - "{{ redis_node_advertise_address or item.address }}"
       - "{{ item.port }}"
   loop: "{{ redis_node_nodes }}"
   loop_control:
@@ -26,7 +26,7 @@
   ansible.builtin.lineinfile:
     path: "/etc/holdfast/redis/{{ item.item.name }}/replication.conf"
     regexp: "^replicaof "
-    line: "replicaof {{ item.item.address }} {{ item.item.port }}"
+    line: "replicaof {{ redis_node_advertise_address or item.item.address }} {{ item.item.port }}"
   delegate_to: "{{ __redis_node_namesakes[item.item.name].host }}"
   loop: "{{ __redis_node_swapped.results | default([]) | select('changed') }}"
   loop_control:
