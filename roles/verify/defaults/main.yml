@@ -12,3 +12,5 @@ verify_accepted: {}
 verify_strict: true
 verify_pending: []
 verify_has_standby: true
+verify_public_address: "{{ verify_address }}"
+verify_source_address: ""

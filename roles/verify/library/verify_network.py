@@ -25,6 +25,7 @@ short_description: Checklist items that are checked from another host
 description: Read-only. Scans every TCP port once, and retries declared ports before reporting them closed.
 options:
   address: {type: str, required: true, description: The host to check.}
+  source: {type: str, default: "", description: "This host's address as the other one sees it, if there is NAT between them."}
   openings: {type: list, elements: dict, required: true, description: "Its firewall's openings: name, ports, from."}
   admin_networks: {type: list, elements: str, required: true, description: Networks that may connect over SSH.}
   ssh_port: {type: int, required: true, description: Its SSH port.}
@@ -106,7 +107,7 @@ def listed(ports: list[int]) -> str:
 
 
 def exposure(given: dict[str, Any]) -> tuple[bool, str]:
-    own, address = own_address(given["address"]), given["address"]
+    own, address = given.get("source") or own_address(given["address"]), given["address"]
     declared = {int(port) for opening in given["openings"] if lets_in(opening["from"], own) for port in opening["ports"]}
     if lets_in(given["admin_networks"], own):
         declared.add(given["ssh_port"])
@@ -214,6 +215,7 @@ def main() -> None:
     lists = {"openings": "dict", "admin_networks": "str", "edge_ports": "int"}
     module = AnsibleModule(
         argument_spec={
+            "source": {"type": "str", "default": ""},
             **{name: {"type": kind, "required": True} for name, kind in kinds.items()},
             **{name: {"type": "list", "elements": kind, "required": True} for name, kind in lists.items()},
         },

@@ -10,6 +10,14 @@ argument_specs:
         type: str
         required: true
         description: Another inventory host, from which the network checks run.
+      verify_source_address:
+        type: str
+        default: ""
+        description: The address from which the host sees verify_from connect, if there is NAT between them.
+      verify_public_address:
+        type: str
+        default: "{{ verify_address }}"
+        description: The address at which the control machine reaches the host's services.
       verify_openings:
         type: list
         elements: dict

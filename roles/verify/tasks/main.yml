@@ -5,6 +5,7 @@
 - name: Run the network checks from another host
   verify_network:
     address: "{{ verify_address }}"
+    source: "{{ verify_source_address }}"
     openings: "{{ verify_openings }}"
     admin_networks: "{{ verify_admin_networks }}"
     ssh_port: "{{ verify_ssh_port | int }}"
@@ -17,7 +18,7 @@
 
 - name: Check that the control machine can reach the service ports
   ansible.builtin.wait_for:
-    host: "{{ verify_address }}"
+    host: "{{ verify_public_address }}"
     port: "{{ item }}"
     timeout: 5
   loop: "{{ __verify_client_ports }}"

@@ -7,7 +7,7 @@ __verify_client_item:
   passed: "{{ __verify_client_silent | length == 0 }}"
   evidence: >-
     {{ 'ports ' ~ __verify_client_ports | join(', ') if not __verify_client_silent
-       else 'cannot reach ' ~ verify_address ~ ', port ' ~ __verify_client_silent | join(', ') ~ ': the client checks of runbooks would fail. '
+       else 'cannot reach ' ~ verify_public_address ~ ', port ' ~ __verify_client_silent | join(', ') ~ ': runbooks cannot test the service as a client. '
             ~ 'Allow the control machine through, or run them from a machine with access; a jump host only carries SSH' }}
 __verify_client_silent: "{{ __verify_client.results | rejectattr('state', 'defined') | map(attribute='item') }}"
 # The same items as role monitoring finds on a monitor.
