@@ -11,7 +11,7 @@
 #   confirm=<host>  skip the prompt
 #
 # 1. If the old host is still up at its inventory address, the command drains it without failing a request and stops. Swap the machine.
-# 2. Add the new host's SSH key to known_hosts. If its address differs, update the inventory (ansible_host, and regions if you list them).
+# 2. Add the new host's SSH key to known_hosts. If its address differs, update the inventory (also regions, if you list them).
 #   An old host that is still running at the old address is drained first.
 # 3. Run the same command. It applies playbooks/site.yml, so that all hosts learn of the new one. Repeat it to resume an interrupted run.
 - name: "1 Open: check arguments"
@@ -117,7 +117,7 @@
 
     - name: Drain the old host at its old address
       ansible.builtin.include_role: {name: upkeep, tasks_from: drain}
-      vars: {ansible_host: "{{ __upkeep_plan.before }}"}
+      vars: {ansible_host: "{{ __upkeep_plan.before_ssh }}"}
       when: not ansible_check_mode and hostvars[__upkeep_plan.asked or inventory_hostname].__upkeep_before_runs | default(false)
 
 - name: "5 Switch: stop if the old host is still in place"

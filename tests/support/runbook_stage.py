@@ -77,7 +77,7 @@ FOUND: dict[str, Any] = {
         "lines": ["db_g4 leaves"],
     },
     "__slow_plan": {"host": "a1", "nodes": ["db_g1"], "replicas": ["app_cp_1"]},
-    "__upkeep_plan": {"lives": False, "nodes": ["db_g2"], "before": "", "asked": "a1", "votes": True},
+    "__upkeep_plan": {"lives": False, "nodes": ["db_g2"], "before": "", "before_ssh": "", "asked": "a1", "votes": True},
     "__upkeep_chosen": {
         "hosts": ["a1", "o1"],
         "there": ["a1", "b1", "d1", "o1"],

@@ -20,3 +20,4 @@ app_playbook_command: ansible-playbook <playbook> -i inventories/<env>
 app_cpus: "1.0"
 app_memory_limit: 256M
 app_only: []
+app_node_access: {}

@@ -29,6 +29,12 @@ argument_specs:
         elements: dict
         default: []
         description: The other region's nodes, in the format of app_nodes; empty with a single region. They tell this region when it has been superseded.
+      app_node_access:
+        type: dict
+        default: {}
+        description: >-
+          By node name, the SSH host (ssh) and public_address of its host, if they differ from the node's address. Recorded on the host, so that runbooks can
+          reach a machine that has left the inventory.
       app_changing_nodes:
         type: list
         elements: str

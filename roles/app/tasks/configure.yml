@@ -37,13 +37,14 @@
 
 - name: Write the names that `holdfast health` puts into suggested commands
   ansible.builtin.copy:
-    content: "{{ {'command': app_playbook_command, 'host': inventory_hostname, 'names': __app_host_names} | to_json }}"
+    content: "{{ {'command': app_playbook_command, 'host': inventory_hostname, 'names': __app_host_names} | combine(__app_access) | to_json }}"
     dest: /etc/holdfast/deployment.json
     owner: root
     group: root
     mode: "0644"
   vars:
     __app_host_names: "{{ (app_nodes + app_peer_nodes) | items2dict(key_name='address', value_name='host') }}"
+    __app_access: "{{ {'access': app_node_access} if app_node_access else {} }}"
 
 - name: Write the service's Compose file
   ansible.builtin.template:

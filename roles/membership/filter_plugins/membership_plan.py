@@ -22,12 +22,23 @@ def _known(hosts: Table) -> Places:
     return known
 
 
-def _with_leaving(region: dict[str, Any], places: dict[str, str], leaving: list[str]) -> dict[str, Any]:
-    """A host that the inventory has no more is called by its address."""
+def _access(hosts: Table) -> dict[str, Table]:
+    """Region -> node -> ``ssh`` and ``public_address`` of its host, where they differ from the node's address."""
+    access: dict[str, Table] = {}
+    for host in hosts.values():
+        for region, nodes in (*host["note"].get("access", {}).items(), (host["region"], host.get("access", {}))):
+            if nodes:
+                access.setdefault(region, {}).update(nodes)
+    return access
+
+
+def _with_leaving(region: dict[str, Any], places: dict[str, str], access: Table, leaving: list[str]) -> dict[str, Any]:
+    """A host that the inventory has no more is called by its public address: a private one may exist in both regions."""
     homes, nodes = {node["address"]: node["host"] for node in region["nodes"]}, list(region["nodes"])
     for name in leaving:
         address, _, port = places[name].rpartition(":")
-        nodes.append({"name": name, "host": homes.get(address, address), "address": address, "port": int(port)})
+        host = homes.get(address) or access.get(name, {}).get("public_address", address)
+        nodes.append({"name": name, "host": host, "address": address, "port": int(port)})
     return dict(region) | {"nodes": nodes}
 
 
@@ -60,7 +71,7 @@ def _lines(wanted: set[str], changing: set[str], hosts: list[str], without: list
 
 
 def membership_plan(hosts: Table, regions: Table, gone: list[str]) -> dict[str, Any]:
-    """``hosts``: by name, the ``region`` and ``nodes`` of its service, the ``note`` there, and who its nodes know to be ``serving``.
+    """``hosts``: by name, its service's ``region``, ``nodes`` and ``access``, its ``note``, and who its nodes know to be ``serving``.
 
     ``gone``: addresses of hosts that leave and are lost for good. The answer has a ``refusal``, and nothing else unless that is empty.
     """
@@ -73,8 +84,8 @@ def membership_plan(hosts: Table, regions: Table, gone: list[str]) -> dict[str, 
     changing = noted.union(*(wanted ^ set(host["nodes"]) for host in hosts.values() if host["nodes"]))
     if refusal := _refusal(regions, known, wanted, changing, bool(noted)):
         return {"refusal": refusal}
-    leaving = sorted(changing - wanted)
-    during = {name: _with_leaving(region, known.get(name, {}), leaving) for name, region in regions.items()}
+    leaving, access = sorted(changing - wanted), _access(hosts)
+    during = {name: _with_leaving(region, known.get(name, {}), access.get(name, {}), leaving) for name, region in regions.items()}
     outside = {n["host"]: one["nodes"][0]["host"] for one in during.values() for n in one["nodes"] if n["host"] not in hosts}
     if unknown := sorted(set(gone) - set(outside)):
         return {"refusal": f"gone names {unknown[0]}, which is not a departing host. Departing hosts: {', '.join(outside) or 'none'}"}
@@ -93,9 +104,10 @@ def membership_plan(hosts: Table, regions: Table, gone: list[str]) -> dict[str, 
         "leaving": leaving,
         "without": sorted({*without, *left}),
         "leaving_hosts": reached,  # address -> a host of its region, like which it is reached
+        "ssh_hosts": {one["public_address"]: one["ssh"] for nodes in access.values() for one in nodes.values()},
         "during": during,
         "after": regions,
-        "note": {"changing": sorted(changing), "places": places, "left": left},
+        "note": {"changing": sorted(changing), "places": places, "left": left, "access": access},
         "lines": _lines(wanted, changing, list(reached), without),
     }
 

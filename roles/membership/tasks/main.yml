@@ -12,6 +12,7 @@
     __membership_told:
       region: "{{ __upkeep_look.region }}"
       nodes: "{{ __upkeep_look.nodes }}"
+      access: "{{ __upkeep_look.access | combine(app_node_access | default({})) if __upkeep_look.region else {} }}"
       serving: "{{ __redis_node_serving | default([]) }}"
       note: "{{ (__membership_note.stdout or '{}') | from_json }}"
 
@@ -27,11 +28,12 @@
     quiet: true
   run_once: true
 
-# Each is reached at its address, as a host of its region is that stays.
+# Each is reached at its recorded SSH host, with the settings of a host of its region that stays.
 - name: Add the departing hosts to the run
   ansible.builtin.add_host:
     name: "{{ item.key }}"
     groups: leaving
+    ansible_host: "{{ __membership_plan.ssh_hosts[item.key] | default(item.key) }}"
     ansible_user: "{{ item.value | extract(hostvars, 'ansible_user') | default(omit) }}"
     ansible_port: "{{ item.value | extract(hostvars, 'ansible_port') | default(omit) }}"
     ansible_ssh_private_key_file: "{{ item.value | extract(hostvars, 'ansible_ssh_private_key_file') | default(omit) }}"

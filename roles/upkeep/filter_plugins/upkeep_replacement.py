@@ -23,7 +23,7 @@ def upkeep_replacement(
 
     - ``region`` and its ``nodes``; empty for one without any. ``others``: the region's other nodes
     - ``lives``: the old machine is there still, so it has to leave before an empty one can come
-    - ``before``: the old machine's address, where the inventory has a new one
+    - ``before``: the old machine's address, where the inventory has a new one. ``before_ssh``: its SSH host
     - ``asked``: another host of its region that answers. ``votes``: whether its region is the one that serves
     - ``refusal``: cause and cure; empty if nothing speaks against it
 
@@ -40,14 +40,15 @@ def upkeep_replacement(
     known = told[asked]["nodes"] if asked else {}
     places = [known[node["name"]].rpartition(":")[0] for node in nodes if node["name"] in known]
     moved = [place for place in places if place not in [node["address"] for node in nodes]]
+    access = told[asked].get("access", {}).get(names[0], {}) if moved else {}
     twins = sorted(name for name, other in addresses.items() if other == address and name != host)
 
     refusal = ""
     if twins:
-        refusal = f"{host} and {', '.join(twins)} share the address {address} in the inventory. Give {host} its own ansible_host"
+        refusal = f"{host} and {', '.join(twins)} share the address {address} in the inventory. Give {host} its own address"
     elif nodes and any(node["address"] != address for node in nodes):
         refusal = (
-            f"regions has the nodes of {host} at {nodes[0]['address']}, but its ansible_host is {address}. "
+            f"regions has the nodes of {host} at {nodes[0]['address']}, but its address is {address}. "
             "Set the new address in both places and for its edge"
         )
     elif wrong := _not_this_host(host, address, region, names, look):
@@ -63,6 +64,7 @@ def upkeep_replacement(
         "others": others,
         "lives": look["deployed"] and look["work"] != "replace",
         "before": moved[0] if moved else "",
+        "before_ssh": access.get("ssh", moved[0]) if moved else "",
         "asked": asked,
         "votes": bool(region) and region == serving,
         "refusal": refusal,

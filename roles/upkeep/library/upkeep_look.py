@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import contextlib
+import json
 import os
 import re
 from pathlib import Path
@@ -29,6 +30,7 @@ control: {type: bool, returned: success, description: Whether it is the control 
 recorded: {type: list, returned: success, description: The nodes that have had data on this host.}
 region: {type: str, returned: success, description: "The region that its service is for; empty where there is none."}
 nodes: {type: dict, returned: success, description: "Where its service looks for each of the region's nodes, as address:port."}
+access: {type: dict, returned: success, description: "By node, the SSH host (ssh) and public_address, if they are not its address."}
 """
 
 #: A line of /proc/PID/maps: executable, from a package's directories, and deleted. Captures the file's name.
@@ -86,6 +88,7 @@ def look(top: Path, mark: str, control: str = "") -> dict[str, object]:
         "recorded": sorted(path.parent.name for path in (top / "etc/holdfast/redis").glob("*/recorded")),
         "region": setting(text, "REGION"),
         "nodes": {name.strip(): place.strip() for name, _, place in places},
+        "access": json.loads(text_of(top / "etc/holdfast/deployment.json") or "{}").get("access", {}),
     }
 
 

@@ -11,3 +11,11 @@
     __upkeep_before_runs: "{{ __upkeep_found | selectattr('value.reachable') | list | length > 0 }}"
   vars:
     __upkeep_found: "{{ (__upkeep_status.stdout | from_json).nodes | dict2items | selectattr('key', 'in', upkeep_nodes) }}"
+
+- name: Assert that a running old host can be reached for draining
+  ansible.builtin.assert:
+    that: not __upkeep_before_runs or __upkeep_plan.before_ssh != upkeep_host | extract(hostvars, 'ansible_host') | default(upkeep_host)
+    fail_msg: >-
+      The old {{ upkeep_host }} still runs at {{ __upkeep_plan.before }}, but cannot be drained: its SSH host {{ __upkeep_plan.before_ssh }} now leads to the
+      new machine. Shut the old machine down, then run the same command again. Nothing was changed.
+    quiet: true

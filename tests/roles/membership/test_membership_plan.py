@@ -8,7 +8,8 @@ from role_modules import load
 from runs import ROOT
 
 PLAN = load("membership", "membership_plan", "filter_plugins").membership_plan
-PLACE_NODES = runpy.run_path(str(ROOT / "plugins/lookup/topology.py"))["place_nodes"]
+TOPOLOGY = runpy.run_path(str(ROOT / "plugins/lookup/topology.py"))
+PLACE_NODES = TOPOLOGY["place_nodes"]
 FOUR_AND_FIVE = ["db_g4", "db_g5"]
 
 
@@ -23,13 +24,14 @@ def regions(east: str, west: str = "w", **numbers: int) -> dict:
     return PLACE_NODES({name: hosts(zones) for name, zones in (("east", east), ("west", west)) if zones}, "east")
 
 
-def plan(running: dict, wanted: dict, gone=(), note=None, serving="east") -> dict:
+def plan(running: dict, wanted: dict, gone=(), note=None, serving="east", access=None) -> dict:
     """The hosts of `wanted` say what `running` has given them."""
     hosts = {edge["host"]: {"region": "", "nodes": {}, "note": {}, "serving": []} for one in wanted.values() for edge in one["edges"]}
     for name, region in running.items():
         places = {node["name"]: f"{node['address']}:{node['port']}" for node in region["nodes"]}
         for host in {edge["host"] for edge in region["edges"]} & set(hosts):
             hosts[host] = {"region": name, "nodes": places, "note": note or {}, "serving": [{"epoch": 1, "region": serving}]}
+            hosts[host]["access"] = (access or {}).get(name, {})
     return PLAN(hosts, wanted, list(gone))
 
 
@@ -45,6 +47,17 @@ def test_hosts_that_leave_are_known_by_their_addresses_and_get_no_clients():
     assert (made["leaving"], made["leaving_hosts"]) == (FOUR_AND_FIVE, {at("d"): "a", at("e"): "a"})
     assert made["during"]["west"] == regions("abcde")["west"], "copies on a host that stays go on until the end"
     assert made["during"]["east"]["edges"] == regions("abc")["east"]["edges"]
+
+
+def test_departing_hosts_behind_nat_are_known_by_their_public_addresses():
+    access = {"east": {name: {"ssh": f"{name}.example.net", "public_address": f"198.51.100.{name[-1]}"} for name in FOUR_AND_FIVE}}
+    made = plan(regions("abcde"), regions("abc"), gone=["198.51.100.5"], access=access)
+    assert made["leaving_hosts"] == {"198.51.100.4": "a"} and made["ssh_hosts"]["198.51.100.4"] == "db_g4.example.net"
+    resumed = plan(regions("abc"), regions("abc"), note=made["note"])
+    assert resumed["during"] == made["during"], "the note remembers them after the hosts have forgotten"
+    placement = {zone: {"ansible_host": at(zone), "private_network": "west" if zone == "w" else "east"} for zone in "abcw"}
+    from_west = TOPOLOGY["Topology"]({"zones": [*placement]}, placement).nodes(made["during"]["east"]["nodes"], "w")
+    assert [node["address"] for node in from_west[3:]] == ["198.51.100.4", "198.51.100.5"]
 
 
 def test_only_nodes_of_the_region_that_serves_are_given_up():

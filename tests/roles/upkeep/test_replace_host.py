@@ -29,7 +29,7 @@ def deployed(host: str) -> dict:
     return {"deployed": True, "work": "", "recorded": held, "region": region, "nodes": nodes}
 
 
-EMPTY = {"deployed": False, "work": "", "restart": "", "control": False, "recorded": [], "region": "", "nodes": {}}
+EMPTY = {"deployed": False, "work": "", "restart": "", "control": False, "recorded": [], "region": "", "nodes": {}, "access": {}}
 
 
 def plan(host: str, serving: str = "east", moved: dict | None = None, **others: dict | None) -> dict:
@@ -54,6 +54,12 @@ def test_another_host_is_asked_that_answers():
 
 def test_a_new_address_is_noticed_and_the_old_one_named():
     assert plan("b1", moved={"b1": "192.0.2.99"}, b1=EMPTY)["before"] == "192.0.2.12"
+
+
+def test_the_old_machine_is_reached_at_its_recorded_ssh_host():
+    moved = {"moved": {"b1": "192.0.2.99"}, "b1": EMPTY}
+    assert plan("b1", **moved)["before_ssh"] == "192.0.2.12"
+    assert plan("b1", **moved, a1=deployed("a1") | {"access": {"db_g2": {"ssh": "b1.example.net"}}})["before_ssh"] == "b1.example.net"
 
 
 def test_the_standby_and_the_host_for_operations_need_no_votes():
