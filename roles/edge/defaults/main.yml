@@ -3,6 +3,8 @@ edge_cp_port: 5001
 edge_ap_port: 5002
 edge_replicas: 2
 edge_peers: []
+edge_proxy_networks: []
+edge_direct_addresses: []
 edge_certificate_file: ""
 edge_key_file: ""
 edge_trust_file: ""

@@ -35,6 +35,16 @@ argument_specs:
           zone: {type: str, required: true, description: The peer's zone.}
           host: {type: str, required: true, description: Name in the peer's certificate.}
           address: {type: str, required: true, description: The peer's address.}
+      edge_proxy_networks:
+        type: list
+        elements: str
+        default: []
+        description: Networks of load balancers. Their connections must begin with a PROXY protocol header (version 1 or 2); no others may.
+      edge_direct_addresses:
+        type: list
+        elements: str
+        default: []
+        description: Addresses within edge_proxy_networks that connect without the header, such as the other hosts.
       edge_certificate_file:
         type: path
         default: ""

@@ -4,6 +4,16 @@
     fail_msg: "edge_cp_port and edge_ap_port are both {{ edge_cp_port }}. Give each mode its own port."
     quiet: true
 
+- name: Assert that only specific networks may send the PROXY header
+  ansible.builtin.assert:
+    that: __edge_wrong_networks | length == 0
+    fail_msg: >-
+      load_balancer_networks (edge_proxy_networks) contains {{ __edge_wrong_networks | join(', ') }}. List only the addresses or networks from which the load
+      balancer connects, such as 192.0.2.0/28: whoever connects from there can claim any client address.
+    quiet: true
+  vars:
+    __edge_wrong_networks: "{{ edge_proxy_networks | reject('match', '[0-9A-Fa-f]*[.:][0-9A-Fa-f.:]*(/[1-9][0-9]*)?$') | list }}"
+
 - name: List listeners on the edge's ports
   ansible.builtin.command: "ss -Hltnp sport = :{{ item }}"
   loop: ["{{ edge_cp_port | int }}", "{{ edge_ap_port | int }}"]

@@ -1,0 +1,111 @@
+"""The edge behind a second real HAProxy, configured as in docs/networks.md. Each party connects from its own loopback address."""
+
+import contextlib
+import http.client
+import http.server
+import re
+import socket
+import ssl
+import subprocess
+import threading
+
+import jinja2
+import pytest
+from authority import Authority, pem
+from edge_config import on_loopback
+from local_servers import free_port, until
+from redis_tasks import ROOT
+
+HAPROXY = ROOT / ".venv/bin/haproxy"
+BALANCER, PEER, CLIENT = "127.0.1.1", "127.0.1.2", "127.0.2.1"
+GIVEN = {
+    "edge_zone": "a",
+    "edge_cpus": "1.0",
+    "edge_maxconn": 100,
+    "edge_server_timeout_seconds": 10,
+    "edge_replicas": 1,
+    "edge_cp_port": 1,
+    "edge_ap_port": 1,
+    "edge_peers": [{"zone": "b", "host": "b1", "address": PEER}],
+    "edge_proxy_networks": ["127.0.1.0/24"],
+    "edge_direct_addresses": [PEER],
+    "__edge_ciphers": ["ECDHE-ECDSA-AES128-GCM-SHA256"],
+    "__edge_certificate": {"stdout_lines": []},
+}
+FORGED = {"X-Forwarded-For": "127.9.9.9", "X-Holdfast-Forwarded-By": "b"}
+
+
+class Service(http.server.BaseHTTPRequestHandler):
+    """Answers with the client address that the service would rate-limit and audit."""
+
+    def do_GET(self):
+        self.send_response(200)
+        self.end_headers()
+        self.wfile.write(self.headers.get("X-Forwarded-For", "").encode())
+
+    def log_message(self, *_):
+        pass
+
+
+@pytest.fixture(scope="module")
+def stack(tmp_path_factory):
+    """`client_seen(through, source)`, once the load balancer's health check has passed."""
+    place, authority = tmp_path_factory.mktemp("edge"), Authority("Test root")
+    (place / "tls").mkdir()
+    (place / "tls/tls.crt").write_text("".join(map(pem, authority.issue(["kv.example.net"]))))
+    (place / "tls/ca.pem").write_text(pem(authority.certificate))
+    service = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Service)
+    threading.Thread(target=service.serve_forever, kwargs={"poll_interval": 0.05}, daemon=True).start()
+
+    template = jinja2.Environment(trim_blocks=True).from_string((ROOT / "roles/edge/templates/haproxy.cfg.j2").read_text())
+    backends = {f"app_{mode}_1:8000": f"127.0.0.1:{service.server_port}" for mode in ("cp", "ap")}
+    edge, mapped = on_loopback(template.render(GIVEN), place, backends, free_port)
+    ports = {"edge": mapped[5001], "balancer": free_port()}
+    balancer = re.search(r"(?s)```\n(listen cp.*?)```", (ROOT / "docs/networks.md").read_text())[1]
+    balancer = balancer.replace("bind :5001", f"bind 127.0.0.1:{ports['balancer']}").replace("ca.pem", f"{place}/tls/ca.pem")
+    balancer = balancer.replace("10.0.1.11:5001", f"127.0.0.1:{ports['edge']} source {BALANCER} inter 100")
+    balancer += "    option log-health-checks\n    log stdout format raw daemon\n"
+
+    def client_seen(through, source, first=b"", headers=None):
+        connection = http.client.HTTPConnection("kv.example.net")
+        with socket.create_connection(("127.0.0.1", ports[through]), 10, (source, 0)) as plain:
+            plain.sendall(first)
+            connection.sock = ssl.create_default_context(cafile=place / "tls/ca.pem").wrap_socket(plain, server_hostname="kv.example.net")
+        with contextlib.closing(connection):
+            connection.request("GET", "/read/key", headers=headers or {})
+            return connection.getresponse().read().decode()
+
+    with contextlib.ExitStack() as running:
+        running.callback(service.shutdown)
+        for name, text in (("edge", edge), ("balancer", balancer)):
+            (place / f"{name}.cfg").write_text(text)
+            log = running.enter_context((place / f"{name}.log").open("w"))
+            process = running.enter_context(subprocess.Popen([HAPROXY, "-db", "-f", place / f"{name}.cfg"], stdout=log, stderr=log))
+            running.callback(process.kill)
+        logs = place / "edge.log", place / "balancer.log"
+        until(lambda: re.search("succeeded, reason: Layer7 check passed.* UP", logs[1].read_text()), *logs, seconds=30)
+        yield client_seen
+
+
+def header(address):
+    return f"PROXY TCP4 {address} 127.0.0.1 1234 5001\r\n".encode()
+
+
+def test_the_service_sees_the_load_balancers_client(stack):
+    assert stack("balancer", CLIENT) == CLIENT
+    assert stack("edge", BALANCER, header(CLIENT)) == CLIENT, "version 1"
+
+
+def test_clients_and_hosts_still_connect_directly(stack):
+    assert stack("edge", CLIENT) == CLIENT
+    assert stack("edge", PEER, headers=FORGED) == "127.9.9.9", "a peer hands over its own client"
+
+
+@pytest.mark.parametrize(("source", "first"), [(CLIENT, header("127.9.9.9")), (PEER, header("127.9.9.9")), (BALANCER, b"")])
+def test_the_header_is_required_from_listed_addresses_and_refused_from_others(stack, source, first):
+    with pytest.raises((ssl.SSLError, ConnectionError)):
+        stack("edge", source, first)
+
+
+def test_a_client_with_a_peers_address_is_not_trusted_as_a_peer(stack):
+    assert stack("balancer", PEER, headers=FORGED) == PEER
