@@ -21,6 +21,7 @@
   roles:
     - {role: baseline, tags: [baseline]}
     - {role: firewall, tags: [firewall]}
+    - {role: network, tags: [firewall]}
     - {role: pki, tags: [pki]}
     - {role: docker_engine, tags: [docker_engine]}
     - {role: logs, tags: [logs]}

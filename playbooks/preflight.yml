@@ -60,9 +60,18 @@
       - docker_engine_builds_images
       - drills_allowed
       - monitoring_wanted
+      - network_checks_connections
       - pki_accepts_new_ca
       - verify_strict
-    lists: [baseline_ntp_servers, dns_failover_asked_servers, dns_failover_left_out, edge_server_names, firewall_admin_networks, logs_service_events]
+    lists:
+      - baseline_ntp_servers
+      - dns_failover_asked_servers
+      - dns_failover_left_out
+      - edge_server_names
+      - firewall_admin_networks
+      - load_balancer_names
+      - load_balancer_networks
+      - logs_service_events
   tasks:
     - name: Check boolean variables
       ansible.builtin.assert:
@@ -82,23 +91,11 @@
         quiet: true
       vars:
         invalid: "{{ lists | zip(q('ansible.builtin.vars', *lists, default=[])) | selectattr('1', 'string') | map('first') }}"
-    # A test bind would always succeed, because the role baseline sets ip_nonlocal_bind.
-    - name: Read the local IP addresses
-      ansible.builtin.command: cat /proc/net/fib_trie
-      register: routes
-      changed_when: false
-      check_mode: false
-    - name: Check that ansible_host is a local address
+    - name: Check the load balancer's names
       ansible.builtin.assert:
-        that: ansible_host in own_addresses
-        fail_msg: >-
-          {{ inventory_hostname }} does not have the address {{ ansible_host }}, only {{ own_addresses | join(', ') or 'loopback' }}.
-          Its services would be unreachable, because NAT is not supported. Set ansible_host to one of the host's own addresses,
-          and deploy from a machine that can reach it.
+        that: load_balancer_names | reject('match', '[A-Za-z0-9.-]+$|[0-9A-Fa-f]*:[0-9A-Fa-f]*:[0-9A-Fa-f:]*$') | length == 0
+        fail_msg: "load_balancer_names is {{ load_balancer_names }}. List host names or IP addresses without a scheme or port, such as kv.example.net."
         quiet: true
-      vars:
-        own_addresses: "{{ routes.stdout | regex_findall('-- (?!127[.])([0-9.]+)\n(?: +/.*\n)*? +/32 host LOCAL') | unique }}"
-      when: binds_own_address and ansible_host is match('(?!127[.])[0-9.]+$')
     - name: Check that every service gets a certificate
       ansible.builtin.assert:
         that: certificates_hidden | length == 0
@@ -115,6 +112,8 @@
       ansible.builtin.import_role: {name: baseline, tasks_from: preflight}
     - name: Run preflight checks for firewall
       ansible.builtin.import_role: {name: firewall, tasks_from: preflight}
+    - name: Run preflight checks for network
+      ansible.builtin.import_role: {name: network, tasks_from: preflight}
     - name: Run preflight checks for docker_engine
       ansible.builtin.import_role: {name: docker_engine, tasks_from: preflight}
     - name: Run preflight checks for pki

@@ -1,0 +1,121 @@
+"""Decides which connections to test, and what the results mean. Pure: no I/O.
+
+`hosts` maps each inventory name to its network_host, combined with the result of the module network_state.
+"""
+
+import ipaddress
+import re
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+Host = Mapping[str, Any]
+Hosts = Mapping[str, Host]
+Answers = Mapping[str, str]
+
+
+def _is_ipv4(text: str) -> bool:
+    try:
+        ipaddress.IPv4Address(text)
+    except ValueError:
+        return False
+    return True
+
+
+def _behind_nat(host: Host) -> bool:
+    return bool(host["public_address"] != host["address"])
+
+
+def _address(host: Host, peer: Host) -> str:
+    """The address of `host` as `peer` sees it."""
+    return str(host["address" if host["private_network"] == peer["private_network"] else "public_address"])
+
+
+def _admits(sources: Sequence[str], address: str) -> bool:
+    networks = [ipaddress.ip_network(source, strict=False) for source in sources if source not in ("any", "containers")]
+    return "any" in sources or (_is_ipv4(address) and any(ipaddress.ip_address(address) in network for network in networks))
+
+
+def address_problems(hosts: Hosts, name: str) -> list[str]:
+    """Cause and fix of everything that is wrong with one host's addresses and can be seen without a connection."""
+    host, problems = hosts[name], []
+    address, public = host["address"], host["public_address"]
+    if host["binds_address"] and re.fullmatch(r"(?!127\.)[0-9.]+", address) and address not in host["interfaces"]:
+        problems.append(
+            f"{name} does not have the address {address}, only {', '.join(host['interfaces']) or 'loopback'}, so its services would be "
+            f"unreachable. Set its variable address to one of these. If {address} leads there through NAT, set public_address to it."
+        )
+    if _behind_nat(host):
+        if not _is_ipv4(public):
+            problems.append(f"public_address of {name} is {public!r}. Set it to an IPv4 address; only ansible_host may be a name.")
+        elif public in host["interfaces"] and host["binds_address"]:
+            problems.append(
+                f"public_address {public} is on an interface of {name}, so nothing forwards it to {address}, where the services listen. "
+                f"Set address to {public}, or remove public_address."
+            )
+        if twins := [other for other in hosts if other != name and hosts[other]["public_address"] == public]:
+            problems.append(f"{name} and {', '.join(twins)} share the public_address {public}. Give each host its own.")
+    region = [other for other in hosts if host["region"] and hosts[other]["region"] == host["region"]]
+    if apart := [other for other in region if hosts[other]["private_network"] != host["private_network"]]:
+        problems.append(f"{name} and {apart[0]} are in one region but differ in private_network. Set it once, on the region's group.")
+    return problems
+
+
+def _to_verify(hosts: Hosts) -> dict[str, Host]:
+    """A public address that Ansible is connected through needs no test."""
+    return {name: host for name, host in hosts.items() if _behind_nat(host) and host["public_address"] != host["ssh_host"]}
+
+
+def public_probes(hosts: Hosts) -> list[list[Any]]:
+    """Targets for the module network_connect, on the control machine."""
+    chosen = _to_verify(hosts).values()
+    ssh = [[host["public_address"], host["ssh_port"], "ssh"] for host in chosen]
+    return ssh + [[host["public_address"], host["edge_port"]] for host in chosen if host["edge_port"]]
+
+
+def public_verdict(hosts: Hosts, answers: Answers) -> dict[str, list[str]]:
+    """`problems`, and the hosts that stay `unverified`.
+
+    Silence is normal behind a jump host. It is a problem only if another edge of the region answers.
+    """
+
+    def answer(host: Host, port: str) -> str:
+        return answers.get(f"{host['public_address']}:{host[port]}", "")
+
+    reachable = {host["region"] for host in hosts.values() if answer(host, "edge_port")}
+    problems, unverified = [], []
+    for name, host in _to_verify(hosts).items():
+        key, subject = answer(host, "ssh_port"), f"public_address {host['public_address']} of {name}"
+        if key == "refused":
+            problems.append(f"{subject} leads to another machine: it refuses connections to the SSH port {host['ssh_port']}.")
+        elif not key and not answer(host, "edge_port") and host["region"] in reachable:
+            problems.append(f"{subject} does not answer on port {host['edge_port']}, although others in {host['region']} do.")
+        elif key in ("", "open") or not host["ssh_key"]:
+            unverified.append(name)
+        elif key != host["ssh_key"]:
+            owner = next((other for other in hosts if hosts[other]["ssh_key"] == key), "another machine")
+            problems.append(f"{subject} leads to {owner}: it presents a different SSH host key.")
+    return {"problems": problems, "unverified": unverified}
+
+
+def ports(hosts: Hosts, name: str, firewalled: bool) -> list[dict[str, Any]]:
+    """The TCP ports that other hosts open to `name`. `firewalled` selects deployed hosts, or else those without our firewall."""
+    source, found = hosts[name], {}
+    for other, host in hosts.items():
+        selected = host["deployed"] if firewalled else not host["firewalled"]
+        if other == name or not selected or host["isolated"] or source["isolated"]:
+            continue
+        for opening in host["openings"]:
+            if opening.get("protocol", "tcp") == "tcp" and _admits(opening["from"], _address(source, host)):
+                for port in map(int, opening["ports"]):
+                    found[other, port] = {"target": [_address(host, source), port], "label": f"{opening['name']} on {other}"}
+    return list(found.values())
+
+
+def blocked(targets: Sequence[Mapping[str, Any]], answers: Answers) -> list[str]:
+    labels = {"{}:{}".format(*one["target"]): one["label"] for one in targets}
+    return [f"{target} ({label})" for target, label in labels.items() if target not in answers]
+
+
+class FilterModule:
+    def filters(self) -> dict[str, Any]:
+        return {f"network_{each.__name__}": each for each in (address_problems, public_probes, public_verdict, ports, blocked)}

@@ -1,0 +1,81 @@
+#!/usr/bin/python
+"""Opens TCP connections in parallel, to tell reachable ports from filtered ones."""
+
+import queue
+import socket
+import subprocess
+import threading
+from typing import Any
+
+from ansible.module_utils.basic import AnsibleModule
+
+DOCUMENTATION = """
+module: network_connect
+short_description: Test which TCP ports can be reached
+description: Read-only. A refused connection is an answer, because it proves the route.
+options:
+  targets:
+    type: list
+    elements: list
+    required: true
+    description: "Each is [address, port], or [address, port, 'ssh'] to also read the SSH server's Ed25519 host key."
+  seconds: {type: int, default: 3, description: How long to wait for a connection.}
+  first: {type: bool, default: false, description: Return as soon as one target has answered.}
+author: Holdfast
+"""
+EXAMPLES = "- network_connect: {targets: [[192.0.2.11, 6379]]}"
+RETURN = """
+answers: {type: dict, returned: always, description: "By address:port, refused, open, or the host key. Silent targets are left out."}
+"""
+
+KEY_SECONDS = 10
+
+
+def connect(address: str, port: int, ssh: bool, seconds: int) -> str:
+    try:
+        socket.create_connection((address, port), seconds).close()
+    except OSError as error:
+        return "refused" if isinstance(error, ConnectionRefusedError) else ""
+    if ssh:
+        scan = ["ssh-keyscan", "-t", "ed25519", "-T", str(KEY_SECONDS), "-p", str(port), address]
+        for line in subprocess.run(scan, capture_output=True, text=True).stdout.splitlines():
+            if not line.startswith("#"):
+                return line.split()[2]
+    return "open"
+
+
+def connect_all(targets: list[list[Any]], seconds: int, first: bool) -> dict[str, str]:
+    results: queue.Queue[tuple[str, str]] = queue.Queue()
+
+    def attempt(address: str, port: int, kind: str = "") -> None:
+        answer = ""
+        try:
+            answer = connect(address, int(port), kind == "ssh", seconds)
+        finally:
+            results.put((f"{address}:{port}", answer))
+
+    # Daemon threads, unlike a pool, let the module exit while a dead host is still being waited for.
+    for target in targets:
+        threading.Thread(target=attempt, args=target, daemon=True).start()
+    answers = {}
+    for _ in targets:
+        name, answer = results.get()
+        if answer:
+            answers[name] = answer
+            if first:
+                break
+    return answers
+
+
+def main() -> None:
+    options = {
+        "targets": {"type": "list", "elements": "list", "required": True},
+        "seconds": {"type": "int", "default": 3},
+        "first": {"type": "bool", "default": False},
+    }
+    module = AnsibleModule(argument_spec=options, supports_check_mode=True)
+    module.exit_json(changed=False, answers=connect_all(**module.params))
+
+
+if __name__ == "__main__":
+    main()

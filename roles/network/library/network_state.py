@@ -1,0 +1,42 @@
+#!/usr/bin/python
+"""Reads a host's own addresses, its SSH host key, and how far Holdfast is installed."""
+
+import re
+from pathlib import Path
+
+from ansible.module_utils.basic import AnsibleModule
+
+DOCUMENTATION = """
+module: network_state
+short_description: Read a host's addresses and deployment state
+description: Read-only.
+author: Holdfast
+"""
+EXAMPLES = "- network_state:"
+RETURN = """
+state:
+  type: dict
+  returned: always
+  description: >-
+    interfaces (IPv4 addresses, without loopback), ssh_key (Ed25519, or empty), firewalled (by role firewall), isolated (by a drill),
+    deployed (it has certificates).
+"""
+
+
+def main() -> None:
+    module = AnsibleModule(argument_spec={}, supports_check_mode=True)
+    # A test bind would always succeed, because role baseline sets ip_nonlocal_bind.
+    local = re.findall(r"-- (?!127\.)(\S+)\n(?: +/.*\n)*? +/32 host LOCAL", Path("/proc/net/fib_trie").read_text())
+    key = Path("/etc/ssh/ssh_host_ed25519_key.pub")
+    state = {
+        "interfaces": sorted(set(local)),
+        "ssh_key": key.read_text().split()[1] if key.is_file() else "",
+        "firewalled": Path("/etc/holdfast/firewall/rules.nft").exists(),
+        "isolated": Path("/etc/holdfast/firewall/isolation.nft").exists(),
+        "deployed": Path("/etc/holdfast/tls").is_dir(),
+    }
+    module.exit_json(changed=False, state=state)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,24 @@
+- name: Read the hosts' state
+  ansible.builtin.import_tasks: state.yml
+
+- name: Assert that the addresses are valid and on the host's interfaces
+  ansible.builtin.assert:
+    that: __network_problems | length == 0
+    fail_msg: "{{ __network_problems | join(' ') }}"
+    quiet: true
+  vars:
+    __network_problems: "{{ __network_hosts | network_address_problems(inventory_hostname) }}"
+
+- name: Check the public addresses
+  ansible.builtin.include_tasks: public.yml
+  vars:
+    __network_probes: "{{ __network_hosts | network_public_probes }}"
+  run_once: true
+  when: network_checks_connections | bool and __network_probes | length > 0
+
+- name: Check the connections to new hosts
+  ansible.builtin.include_tasks: ports.yml
+  vars:
+    __network_targets: "{{ __network_hosts | network_ports(inventory_hostname, firewalled=false) }}"
+    __network_state_note: Nothing was changed.
+  when: network_checks_connections | bool and __network_targets | length > 0

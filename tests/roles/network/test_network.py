@@ -1,0 +1,71 @@
+"""Which addresses are refused, and which connections are tested. tests/cli/test_whole_site.py runs the role against an SSH server."""
+
+import pytest
+from role_modules import load
+
+NETWORK = load("network", "network", "filter_plugins")
+OPENINGS = [
+    {"name": "redis_node", "ports": [6379], "from": ["10.0.0.0/30", "192.0.2.4", "containers"]},
+    {"name": "dns_udp", "ports": [53], "protocol": "udp", "from": ["any"]},
+]
+
+
+def hosts(**changed):
+    """h1 to h3 are in east, h4 is in west. SSH connects by name."""
+    found = {}
+    for number, region in enumerate(["east"] * 3 + ["west"], 1):
+        name, address = f"h{number}", f"10.0.0.{number}"
+        host = {"address": address, "public_address": f"192.0.2.{number}", "private_network": region, "region": region}
+        host |= {"ssh_host": name, "ssh_port": 22, "ssh_key": f"key{number}", "edge_port": 5001, "openings": OPENINGS}
+        host |= {"binds_address": True, "interfaces": [address], "firewalled": False, "deployed": False, "isolated": False}
+        found[name] = host | changed.get(name, {})
+    return found
+
+
+@pytest.mark.parametrize(
+    ("wrong", "named"),
+    [
+        ({"address": "192.0.2.2"}, "only 10.0.0.2"),
+        ({"public_address": "h2.example.net"}, "'h2.example.net'"),
+        ({"public_address": "192.0.2.3"}, "h2 and h3"),
+        ({"interfaces": ["10.0.0.2", "192.0.2.2"]}, "Set address to 192.0.2.2"),
+        ({"private_network": ""}, "private_network"),
+    ],
+)
+def test_a_wrong_address_is_named(wrong, named):
+    assert NETWORK.address_problems(hosts(), "h2") == []
+    [problem] = NETWORK.address_problems(hosts(h2=wrong), "h2")
+    assert named in problem
+
+
+@pytest.mark.parametrize(
+    ("ssh", "edge", "named", "unverified"),
+    [
+        ("key2", "refused", "", []),
+        ("key3", "open", "leads to h3", []),
+        ("a stranger's", "", "another machine", []),
+        ("refused", "refused", "another machine", []),
+        ("", "", "port 5001", []),
+        ("", "open", "", ["h2"]),
+        ("open", "open", "", ["h2"]),
+    ],
+)
+def test_a_public_address_must_present_the_hosts_key(ssh, edge, named, unverified):
+    answers = {f"192.0.2.{n}:{port}": answer for n in (1, 3, 4) for port, answer in ((22, f"key{n}"), (5001, "open"))}
+    verdict = NETWORK.public_verdict(hosts(), answers | {"192.0.2.2:22": ssh, "192.0.2.2:5001": edge})
+    assert verdict["unverified"] == unverified and [named in problem for problem in verdict["problems"]] == [True] * bool(named)
+
+
+def test_behind_a_jump_host_nothing_is_refused():
+    assert NETWORK.public_verdict(hosts(), {}) == {"problems": [], "unverified": ["h1", "h2", "h3", "h4"]}
+
+
+def test_ports_are_tested_at_the_address_that_leads_there():
+    def targets(source, firewalled=False, **changed):
+        return [one["target"] for one in NETWORK.ports(hosts(**changed), source, firewalled)]
+
+    assert targets("h1") == [["10.0.0.2", 6379], ["10.0.0.3", 6379]], "h4 does not admit the public address of h1"
+    assert targets("h4") == [[f"192.0.2.{n}", 6379] for n in (1, 2, 3)]
+    deployed = {"firewalled": True, "deployed": True}
+    assert targets("h1", h2=deployed) == [["10.0.0.3", 6379]]
+    assert targets("h1", firewalled=True, h2=deployed, h3=deployed | {"isolated": True}) == [["10.0.0.2", 6379]]
