@@ -110,6 +110,11 @@ def through(zones: Sequence[Edge], key: str, client: Client) -> str:
     return f"{count} reads ok"
 
 
+def any_seen_from_here(found: Sequence[Edge]) -> bool:
+    with concurrent.futures.ThreadPoolExecutor(32) as pool:
+        return any(pool.map(seen_from_here, found))
+
+
 def seen_from_here(edge: Edge) -> bool:
     """False where a firewall, or a network of its own, stands between: then nothing follows from its silence."""
     try:

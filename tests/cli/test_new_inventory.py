@@ -13,6 +13,7 @@ from init_arguments import OPTIONS, STANDBY, ZONES, arguments
 from loaded_ansible import ROOT
 
 A, B, C = ZONES
+NAT = [f"{zone}1,10.0.0.{n},east,{zone},public=192.0.2.{n}" for n, zone in enumerate("abc", 1)]
 
 
 @pytest.mark.parametrize(
@@ -35,6 +36,14 @@ A, B, C = ZONES
         ([A, "d1,192.0.2.21,west,d", "g1,192.0.2.31,north,g"], {}, "there are 3 regions: east, west, north"),
         ([A, B, C, "d1,192.0.2.14,east,d"], {}, "east has 4 zones"),
         ([A, *STANDBY], {}, "west has more zones than east"),
+        ([A, B, f"{C},public=c1.example.net"], {}, "'c1.example.net'"),
+        ([A, B, f"{C},public=192.0.2.11"], {}, "2 hosts have the address 192.0.2.11"),
+        ([A, B, f"{C},private=10.0.0.3"], {}, "private="),
+        ([A, B, f"{C},ssh=admin@c1"], {}, "'admin@c1'"),
+        ([*NAT, "d1,10.0.0.1,west,d,public=198.51.100.1"], {}, "--between-regions"),
+        ([*NAT, "d1,10.0.0.1,west,d,public=198.51.100.1"], {"between-regions": "private"}, "2 hosts have the address 10.0.0.1"),
+        ([*NAT, "d1,10.0.0.4,west,d"], {"between-regions": "public"}, "d1 has no public address"),
+        (ZONES, {"jump-host": "jump -v"}, "'jump -v'"),
         (ZONES, {"admins": "10.0.0.0/99"}, "'10.0.0.0/99'"),
         (ZONES, {"admins": "any"}, "'any'"),
         (ZONES, {"clients": "10.0.0.0/8,everybody"}, "'everybody'"),
@@ -130,6 +139,17 @@ def test_a_terminal_is_asked_for_what_is_missing_until_it_can_be_used(tmp_path, 
     assert "'10.0.0.0/99'" in capsys.readouterr().out
     assert init.main(arguments(tmp_path / "same/mine", ZONES), "init") == 0
     assert (tmp_path / "mine/hosts.yml").read_text() == (tmp_path / "same/mine/hosts.yml").read_text()
+
+
+def test_a_terminal_is_asked_for_public_addresses_and_the_route_between_regions(tmp_path, monkeypatch):
+    answers = iter([*NAT, "d1,10.0.0.1,west,d", "d1.example.net", "198.51.100.1", "", "private", "public"])
+    monkeypatch.setattr(sys.stdin, "isatty", lambda: True, raising=False)
+    monkeypatch.setattr("builtins.input", lambda _: next(answers))
+    assert init.main(arguments(tmp_path / "mine", [], **{"jump-host": "admin@jump:2222"}), "init") == 0
+    groups = yaml.safe_load((tmp_path / "mine/hosts.yml").read_text())["all"]["children"]
+    d1 = {"ansible_host": "10.0.0.1", "public_address": "198.51.100.1", "zone": "d", "node_number": 1}
+    assert groups["zones"]["children"]["region_west"] == {"vars": {"private_network": "west"}, "hosts": {"d1": d1}}
+    assert groups["holdfast"]["vars"]["ansible_ssh_common_args"] == "-o ProxyJump=admin@jump:2222"
 
 
 def test_text_stays_text(tmp_path):

@@ -1,6 +1,7 @@
 """`holdfast-deploy site` on servers that nobody has spoken to: what it asks, what it refuses, and what it leaves to ansible-playbook."""
 
 import re
+import shutil
 import subprocess
 
 import pytest
@@ -9,6 +10,8 @@ from ansible.parsing.vault import VaultLib, VaultSecret
 from holdfast_cli.deploy import site
 from holdfast_cli.progress import Problem
 from host_variables import add_vault
+from own_host import PATH
+from programs import succeeded
 from ssh_hosts import Servers
 
 #: Refused by preflight, before any host is touched.
@@ -99,38 +102,69 @@ def test_all_that_is_missing_comes_at_once(servers):
 
 
 def test_what_does_not_fit_comes_in_one_table(servers):
-    """The servers share one network, where the port of their SSH server is taken, and one way is closed."""
+    """The servers share one network, where the port of their SSH server is taken."""
     servers.edit("zone: c, node_number: 3}", "zone: b, edge_cp_port: 2222}\n            d1: {ansible_host: localhost, zone: d}")
     servers.edit("zone: a,", f"zone: a, redis_node_maxmemory_bytes: {1 << 50},")
     servers.edit("zone: b, node_number: 2", "zone: b")
-    rule = "table ip t { chain c { type filter hook output priority 0; ip daddr 127.0.0.12 tcp dport 6379 drop; }; }"
-    assert servers.host.run("nft", rule).returncode == 0
     code, said = servers.site("--accept-host-keys")
     assert code == 2 and "no host was changed" in said, said
     for row in (
         "east +has 4 nodes +use 3, 5 or 7",
         "east +has 2 hosts in zone b",
-        "d1 +localhost .* ansible_host",
+        "d1 +localhost .* set address",
         "c1 +port 2222 .* sport = :2222",
         "a1 +has .* GiB of memory .* lower redis_node_maxmemory_bytes",
         "a1 +has .* GiB free for /srv/holdfast/redis",
-        "a1 +cannot reach 127.0.0.12:6379",
     ):
         assert re.search(f"^ *{row}", said, re.M), f"{row}\n{said}"
     assert "3 of 4 hosts" in said and not (servers.inventory / "group_vars").exists(), said
 
 
-def test_an_address_behind_nat_is_refused(servers):
-    """By the first table, and by preflight for those who run Ansible themselves. 192.0.2.12 leads to the host, which has 10.0.0.12."""
+def behind_nat(servers):
+    """b1 is reached at 192.0.2.12, but has 10.0.0.12."""
     servers.edit("127.0.0.12", "192.0.2.12")
     nat = "table ip t { chain c { type nat hook output priority -100; ip daddr 192.0.2.12 dnat to 10.0.0.12; }; }"
-    made = servers.host.run("sh", "-ec", f"ip address add 10.0.0.12/32 dev lo; ip route add 192.0.2.12 dev lo; nft '{nat}'")
-    assert made.returncode == 0, made.stderr
+    succeeded(servers.host.run("sh", "-ec", f"ip address add 10.0.0.12/32 dev lo; ip route add 192.0.2.0/24 dev lo; nft '{nat}'"))
+
+
+def test_a_public_address_is_refused_as_the_hosts_own(servers):
+    """By the first table, and by preflight for those who run Ansible themselves."""
+    behind_nat(servers)
     code, said = servers.site("--accept-host-keys")
     assert code == 2 and re.search(r"^ *b1 .*192\.0\.2\.12.* 10\.0\.0\.12 ", said, re.M) and "1 of 3 hosts" in said, said
     add_vault(servers.inventory)
     code, said = servers.site("--limit", "b1")
     assert code == 2 and re.search(r"fatal: \[b1\].*192\.0\.2\.12.* 10\.0\.0\.12", said), said
+
+
+def test_a_closed_port_is_refused_once_the_public_address_is_verified(servers):
+    behind_nat(servers)
+    servers.edit("ansible_host: 192.0.2.12", "ansible_host: localhost, address: 10.0.0.12, public_address: 192.0.2.12")
+    add_vault(servers.inventory)
+    rule = "ip daddr 10.0.0.12 tcp dport 9101 reject with icmp type admin-prohibited"
+    succeeded(servers.host.run("nft", f"table ip t {{ chain f {{ type filter hook input priority 0; {rule}; }}; }}"))
+    code, said = servers.site("--accept-host-keys", "-e", "firewall_ssh_port=2222")
+    assert code == 2 and re.search(r"a1 cannot reach 10\.0\.0\.12:9101 \(exporters on b1\)\.", " ".join(said.split())), said
+    [*_, log] = sorted((servers.home / "holdfast-mine/log").iterdir())
+    assert "each public address leads to its host" in log.read_text() and "cannot verify" not in log.read_text()
+
+
+@pytest.mark.long
+def test_a_public_address_that_leads_to_another_machine_is_refused(servers):
+    behind_nat(servers)
+    servers.edit("ansible_host: 192.0.2.12", "ansible_host: 10.0.0.12, public_address: 192.0.2.99")
+    add_vault(servers.inventory)
+    key = servers.home / "other"
+    subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], check=True)
+    other = servers.host.start(shutil.which("sshd", path=PATH), "-D", "-e", "-f/dev/null", "-p2200", f"-h{key}", "-oPidFile=none")
+    try:
+        assert "listening" in other.stderr.readline()
+        succeeded(servers.host.run("nft", "add rule ip t c ip daddr 192.0.2.99 tcp dport 2222 dnat to 10.0.0.12:2200"))
+        code, said = servers.site("--accept-host-keys", "-e", "firewall_ssh_port=2222")
+    finally:
+        other.terminate()
+        other.wait()
+    assert code == 2 and re.search(r"192\.0\.2\.99 of b1 .* different SSH host key", " ".join(said.split())), said
 
 
 @pytest.mark.long

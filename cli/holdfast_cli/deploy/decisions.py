@@ -4,7 +4,7 @@ import ipaddress
 import os
 import re
 from collections import Counter
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from ..progress import Problem
 
@@ -19,6 +19,8 @@ REPOSITORIES = {
     "sftp": r"^sftp:(//[A-Za-z0-9._-]+@[A-Za-z0-9.-]+(:[0-9]+)?//[^/\s]\S*|[A-Za-z0-9._-]+@[A-Za-z0-9.-]+:/\S*)$",
 }
 HOST_CURE = "use NAME,ADDRESS,REGION,ZONE, such as a1.example.net,192.0.2.11,east,a"
+#: ipaddress.is_private would also match the ranges for documentation.
+PRIVATE = [ipaddress.ip_network(network) for network in ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10")]
 
 
 @dataclass(frozen=True)
@@ -29,6 +31,12 @@ class Host:
     address: str
     region: str = ""
     zone: str = ""
+    public: str = ""  # its public address, behind NAT
+    ssh: str = ""  # where SSH connects, if not to one of its addresses
+
+    @property
+    def may_be_behind_nat(self) -> bool:
+        return any(ipaddress.ip_address(self.address) in network for network in PRIVATE)
 
 
 @dataclass(frozen=True)
@@ -42,10 +50,16 @@ class Decisions:
     admins: list[str]
     clients: list[str]
     backups: str
+    jump_host: str = ""
+    regions_apart: bool = False  # they reach each other only at public addresses
 
 
 def host(text: str) -> Host:
     fields = re.split(r"\s*[,;]\s*|\s+", text.strip().lower())
+    options = dict(field.partition("=")[::2] for field in fields if "=" in field)
+    fields = [field for field in fields if "=" not in field]
+    if unknown := sorted(options.keys() - {"public", "ssh"}):
+        raise Problem(f"{unknown[0]}= is not an option of a host", "use public=ADDRESS or ssh=NAME")
     if len(fields) == 4 and not any(fields[2:]):  # a row of a table, for the operations host
         del fields[2:]
     if len(fields) == 4 and fields[3] and not fields[0]:
@@ -61,7 +75,15 @@ def host(text: str) -> Host:
     for kind, value, example in zip(("region", "zone"), place, ("eu-central-1", "eu-central-1a"), strict=False):
         if not PLACE.fullmatch(value) or value == "none":
             raise Problem(f"{value!r} is not a valid {kind} name", f"use up to 50 letters, digits, - and _, such as {example}")
-    return Host(name, _address(address, name), *place)
+    if not re.fullmatch(rf"{LABEL}([._]{LABEL})*", options.get("ssh", name)):
+        raise Problem(f"{name}: {options['ssh']!r} is not a valid SSH host", "use a host name or an IPv4 address, without user or port")
+    found = replace(Host(name, _address(address, name), *place), ssh=options.get("ssh", ""))
+    return with_public_address(found, options["public"]) if "public" in options else found
+
+
+def with_public_address(one: Host, text: str) -> Host:
+    public = "" if text.lower() in ("", "none") else _address(text, one.name)
+    return replace(one, public="" if public == one.address else public)
 
 
 def _address(text: str, name: str) -> str:
@@ -78,7 +100,7 @@ def hosts(given: list[Host]) -> list[Host]:
     """All of them together."""
     keys = {
         "name": [one.name for one in given],
-        "address": [one.address for one in given],
+        "address": [one.public or one.address for one in given],
         "zone": [f"{one.zone} in {one.region}" for one in given if one.zone],
     }
     for what, values in keys.items():
@@ -100,6 +122,26 @@ def hosts(given: list[Host]) -> list[Host]:
     if regions[first] < 3 or regions[first] % 2 == 0:
         raise Problem(f"{first} has {regions[first]} zones", "use 3, 5 or 7: an even count adds no fault tolerance to the quorum")
     return given
+
+
+def regions_apart(text: str, given: list[Host]) -> bool:
+    """Whether the regions reach each other at public addresses. Refuses hosts that could not be reached that way."""
+    if text.lower() not in ("private", "public"):
+        raise Problem(f"{text!r} is neither private nor public", "use private for peered networks or a VPN, otherwise public")
+    apart = text.lower() == "public"
+    first = next(one.region for one in given if one.region)
+    for (_, address), count in Counter(((one.region or first) if apart else "", one.address) for one in given).items():
+        if count > 1:
+            raise Problem(f"{count} hosts have the address {address}", "give each host of a private network its own address")
+    if apart and (hidden := [one for one in given if one.may_be_behind_nat and not one.public]):
+        raise Problem(f"{hidden[0].name} has no public address, so the other region cannot reach it", "add public=ADDRESS to that host")
+    return apart
+
+
+def jump_host(text: str) -> str:
+    if text and not re.fullmatch(r"(\w[\w.-]*@)?\w[\w.-]*(:[0-9]{1,5})?", text, re.ASCII):
+        raise Problem(f"{text!r} is not a valid jump host", "use [USER@]HOST[:PORT], such as admin@jump.example.net")
+    return text
 
 
 def user(text: str) -> str:

@@ -1,6 +1,6 @@
-"""Whether new hosts can carry what the inventory gives them: ports, memory, disk, and the way to each other. Changes nothing.
+"""Whether new hosts can carry what the inventory gives them: address, ports, memory and disk. Changes nothing.
 
-Hosts that have something of Holdfast are left to playbooks/preflight.yml: their ports are ours, and their firewalls drop a look.
+Hosts that have something of Holdfast are left to playbooks/preflight.yml: their ports are ours. It also tests connections between hosts.
 """
 
 import concurrent.futures
@@ -32,7 +32,8 @@ class Needs:
     ports: list[int]
     data_bytes: int
     directory: str
-    binds_address: bool  # a service listens on the address by which Ansible reaches the host
+    address: str
+    binds_address: bool  # a service listens on that address
 
 
 def of_regions(regions: Mapping[str, Any]) -> Iterator[Row]:
@@ -50,7 +51,7 @@ def of_addresses(bound: Mapping[str, str]) -> Iterator[Row]:
         try:
             ipaddress.ip_address(address.strip("[]"))
         except ValueError:
-            yield host, f"{address} is not an IP address", "set ansible_host to the host's own IP address"
+            yield host, f"{address} is not an IP address", "set address to the host's own IP address; only ansible_host may be a name"
 
 
 def of_hosts(seen: Sequence[Seen], needs: Mapping[str, Needs]) -> list[Row]:
@@ -60,23 +61,23 @@ def of_hosts(seen: Sequence[Seen], needs: Mapping[str, Needs]) -> list[Row]:
 
     def ask(host: Seen) -> list[Row]:
         own = needs[host.way.name]
-        others = [(one.way.address, port) for one in new if one is not host for port in needs[one.way.name].ports[:1]]
-        call = f"print(json.dumps(look{(host.way.address, own.ports, own.directory, others)!r}))"
+        call = f"print(json.dumps(look{(own.address, own.ports, own.directory)!r}))"
         code, said, problem = ssh.run(host.way, "python3 -", f"{program}\nimport json\n{call}\n")
         if code != 0:
             return [
                 (host.way.name, f"cannot be checked: {problem.strip().rpartition(chr(10))[2]}", "make sure that python3 runs on the host")
             ]
-        return [(host.way.name, *row) for row in _judge(json.loads(said.splitlines()[-1]), own, host.way.address)]
+        return [(host.way.name, *row) for row in _judge(json.loads(said.splitlines()[-1]), own)]
 
     with concurrent.futures.ThreadPoolExecutor(max_workers=32) as pool:
         return [row for rows in pool.map(ask, new) for row in rows]
 
 
-def _judge(found: Mapping[str, Any], needs: Needs, address: str) -> Iterator[tuple[str, str]]:
+def _judge(found: Mapping[str, Any], needs: Needs) -> Iterator[tuple[str, str]]:
+    address = needs.address
     if needs.binds_address and re.fullmatch(r"(?!127\.)[0-9.]+", address) and address not in found["addresses"]:
         wrong = f"does not have the address {address}, only {', '.join(found['addresses']) or 'loopback'}"
-        yield wrong, "use its own address as ansible_host, from a machine that reaches it: NAT is not supported"
+        yield wrong, f"set address to one of these; behind NAT, also set public_address: {address}"
     for port in found["taken"]:
         yield f"port {port} is in use", f"stop the process that listens on it: sudo ss -ltnp sport = :{port}"
     less = ", or lower redis_node_maxmemory_bytes" if needs.data_bytes else ""
@@ -84,5 +85,3 @@ def _judge(found: Mapping[str, Any], needs: Needs, address: str) -> Iterator[tup
         yield f"has {found['memory'] / GIB:.1f} GiB of memory", f"give it {least / GIB:.1f} GiB or more{less}"
     if found["disk"] < (least := DISK_TIMES * needs.data_bytes + DISK_BESIDES):
         yield f"has {found['disk'] / GIB:.1f} GiB free for {needs.directory}", f"give it {least / GIB:.1f} GiB or more{less}"
-    if found["unreached"]:
-        yield f"cannot reach {', '.join(found['unreached'])}", "check the routes between the hosts, and your provider's firewall"

@@ -8,6 +8,7 @@ import re
 import shutil
 import sys
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -26,6 +27,8 @@ ASKED: list[tuple[str, Callable[[str], Any], str]] = [
     ("backups", decisions.backups, "Backup location (sftp:user@host:/path, s3:https://host/bucket, or 'operations' for that host)"),
 ]
 HOSTS = "Host as NAME,ADDRESS,REGION,ZONE (empty line to finish)"
+PUBLIC = "Public address of {name}, if {address} is behind 1:1 NAT (empty for none)"
+BETWEEN = "Addresses at which the regions reach each other: 'private' (peered networks, a VPN) or 'public'"
 #: What YAML takes for something else than text.
 WORDS = re.compile("true|false|yes|no|on|off|null|y|n", re.I)
 NEXT = """{about} Its CA, tokens and run records will be stored in {state}.
@@ -92,7 +95,10 @@ def _parser(name: str) -> argparse.ArgumentParser:
     parser.add_argument("folder", type=_folder, help="new or empty directory for hosts.yml")
     parser.add_argument("--example", action="store_true", help="copy the full, commented example inventory instead")
     about = "repeat for each host; the first region starts as the active one. NAME,ADDRESS adds a dedicated operations host"
+    about += ". ADDRESS is on the host's interface; append ,public=ADDRESS behind NAT, and ,ssh=NAME to connect by name"
     parser.add_argument("--host", action="append", metavar="NAME,ADDRESS,REGION,ZONE", help=about)
+    parser.add_argument("--between-regions", metavar="private|public", help=f"{BETWEEN}. Needed for two regions with public=")
+    parser.add_argument("--jump-host", default="", metavar="[USER@]HOST[:PORT]", help="SSH through this host, to the private addresses")
     about = "where to keep the CA, tokens and run records (default: ~/holdfast-FOLDER, numbered if already in use)"
     parser.add_argument("--state-directory", type=_state_directory, metavar="DIRECTORY", help=about)
     for option, _, question in ASKED:
@@ -117,10 +123,20 @@ def _decide(given: argparse.Namespace) -> Decisions:
     if missing and not sys.stdin.isatty():
         raise Problem(f"missing options: {', '.join(missing)}", "pass them, or run init in a terminal to be prompted")
     hosts = decisions.hosts([decisions.host(each) for each in given.host]) if given.host else _ask_hosts()
+    apart = _regions_apart(given.between_regions, hosts)
     answers = {
         name: _ask(question, read) if getattr(given, name) is None else read(getattr(given, name).strip()) for name, read, question in ASKED
     }
-    return Decisions(hosts=hosts, **answers)
+    return Decisions(hosts=hosts, jump_host=decisions.jump_host(given.jump_host), regions_apart=apart, **answers)
+
+
+def _regions_apart(answer: str | None, hosts: list[Host]) -> bool:
+    read = partial(decisions.regions_apart, given=hosts)
+    if answer is None and len({host.region for host in hosts if host.region}) > 1 and any(host.public for host in hosts):
+        if not sys.stdin.isatty():
+            raise Problem("missing option: --between-regions", "pass private for peered networks or a VPN, otherwise public")
+        return bool(_ask(BETWEEN, read))
+    return read(answer or "private")
 
 
 def _ask(question: str, read: Callable[[str], Any]) -> Any:
@@ -135,6 +151,8 @@ def _ask(question: str, read: Callable[[str], Any]) -> Any:
 def _ask_hosts() -> list[Host]:
     found: list[Host] = []
     while answer := _ask(HOSTS, lambda line: decisions.host(line) if line else None):
+        if answer.may_be_behind_nat and not answer.public:
+            answer = _ask(PUBLIC.format(name=answer.name, address=answer.address), partial(decisions.with_public_address, answer))
         found.append(answer)
     return decisions.hosts(found)
 
@@ -154,14 +172,16 @@ def text(decided: Decisions, state: str) -> str:
         "      children:",
     ]
     for region in regions:
-        lines += [f"        region_{region}:", "          hosts:"]
+        network = [f"          vars: {{private_network: {_yaml(region)}}}"] if decided.regions_apart else []
+        lines += [f"        region_{region}:", *network, "          hosts:"]
         members = [host for host in zones if host.region == region]
         numbers = {zone: number for number, zone in enumerate(sorted(host.zone for host in members), 1)}
         lines += [
-            f"            {_yaml(host.name)}: {{ansible_host: {host.address}, zone: {_yaml(host.zone)}, node_number: {numbers[host.zone]}}}"
+            f"            {_yaml(host.name)}: {{{_addresses(host, decided)}, zone: {_yaml(host.zone)}, node_number: {numbers[host.zone]}}}"
             for host in members
         ]
-    own = "{}" if operations.zone else f"{{ansible_host: {operations.address}}}"
+    in_main_region = f", private_network: {_yaml(regions[0])}" if decided.regions_apart else ""
+    own = "{}" if operations.zone else f"{{{_addresses(operations, decided)}{in_main_region}}}"
     lines += [
         f"    operations: {{hosts: {{{_yaml(operations.name)}: {own}}}}}  # runs the registry and the backup server",
         f"    monitors: {_members(watching)}",
@@ -169,10 +189,11 @@ def text(decided: Decisions, state: str) -> str:
     if decided.domain and len(regions) > 1:
         lines.append(f"    name_servers: {_members(watching)}  # delegate the domain to these hosts")
     key = f", ansible_ssh_private_key_file: {_yaml(decided.key)}" if decided.key else ""
+    jump = f", ansible_ssh_common_args: {_yaml(f'-o ProxyJump={decided.jump_host}')}" if decided.jump_host else ""
     lines += [
         "    holdfast:",
         "      children: {zones: {}, operations: {}}",
-        f"      vars: {{ansible_user: {_yaml(decided.user)}{key}}}",
+        f"      vars: {{ansible_user: {_yaml(decided.user)}{key}{jump}}}",
         "  vars:",
         f"    main_region: {_yaml(regions[0])}  # one node per host, active at first; do not change it after a failover",
         f"    {_state_variable(state)}  # CA, tokens, run records",
@@ -184,6 +205,13 @@ def text(decided: Decisions, state: str) -> str:
     if decided.backups:
         lines.append(f"    backup_access: {ACCESS[decided.backups.partition(':')[0]]}")
     return "\n".join(lines) + "\n"
+
+
+def _addresses(host: Host, decided: Decisions) -> str:
+    """A host's address variables, without those that equal their defaults."""
+    ssh = _yaml(host.ssh) if host.ssh else host.address if decided.jump_host else host.public or host.address
+    given = {"ansible_host": ssh, "address": host.address if host.address != ssh else "", "public_address": host.public}
+    return ", ".join(f"{name}: {value}" for name, value in given.items() if value)
 
 
 def _members(hosts: list[Host]) -> str:

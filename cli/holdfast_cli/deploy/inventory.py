@@ -58,12 +58,12 @@ def read_inventory(arguments: Sequence[str], environment: dict[str, str]) -> Inv
     if done.returncode != 0 or not answer:
         return None
     told = json.loads(base64.b64decode(json.loads(answer[1])))
-    told["wrong"] = [*host_checks.of_regions(told["regions"]), *host_checks.of_addresses(told.pop("bound"))]
+    told["wrong"] = [*host_checks.of_regions(told.pop("regions")), *host_checks.of_addresses(told.pop("bound"))]
     told["needs"] = {name: host_checks.Needs(**one) for name, one in told["needs"].items()}
     edges = [
         Edge(str(edge.get("zone", "")), region, edge["address"], edge.get("host", ""))
-        for region, held in told.pop("regions").items()
-        for edge in held["edges"]
+        for region, held in told.pop("edges").items()
+        for edge in held
     ]
     for name in ("vault_file", "logs_directory", "ca_file", "token_file", "tokens_directory"):
         told[name] = Path(told[name])

@@ -5,10 +5,7 @@ import os
 import re
 import shutil
 import socket
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-
-ANSWER_SECONDS = 5
 
 
 def is_taken(address: str, port: int) -> bool:
@@ -26,23 +23,11 @@ def addresses() -> list[str]:
     return sorted(set(re.findall(r"-- (?!127\.)(\S+)\n(?: +/.*\n)*? +/32 host LOCAL", Path("/proc/net/fib_trie").read_text())))
 
 
-def is_reached(place: tuple[str, int]) -> bool:
-    """Nothing listens there yet: a refusal is the answer that is hoped for."""
-    try:
-        socket.create_connection(place, ANSWER_SECONDS).close()
-    except OSError as problem:
-        return isinstance(problem, ConnectionRefusedError)
-    return True
-
-
-def look(address: str, ports: list[int], directory: str, others: list[tuple[str, int]]) -> dict[str, object]:
+def look(address: str, ports: list[int], directory: str) -> dict[str, object]:
     nearest = next(place for place in (Path(directory), *Path(directory).parents) if os.access(place, os.F_OK))
-    with ThreadPoolExecutor(32) as pool:
-        reached = pool.map(is_reached, others)
     return {
         "addresses": addresses(),
         "taken": [port for port in ports if is_taken(address, port)],
         "memory": os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES"),
         "disk": shutil.disk_usage(nearest).free,
-        "unreached": [f"{there}:{port}" for there, port in others if not next(reached)],
     }

@@ -26,6 +26,9 @@ OURS = {"ANSIBLE_VAULT_PASSWORD_FILE", "ANSIBLE_INVENTORY", "ANSIBLE_CONFIG"}
 FAILED, UNREACHED, INTERRUPTED = 2, 4, 99
 #: No client's, and not counted where regions are compared.
 KEY = "__drill:site"
+NO_ROUTE = """This machine reaches no edge ({addresses}), so it cannot verify the deployment as a client.
+That is expected behind a jump host. Otherwise, check each host's public_address and your security groups.
+"""
 NEXT = """
 Try next:
   curl --cacert {ca} -H "Authorization: Bearer $(cat {token})" -d hello {edge}/write/greeting
@@ -90,6 +93,8 @@ def _look(report: Report, inventory: Inventory, accept_keys: bool, again: str) -
         print("\n".join(["", *inventory.shape, ""]))
     if inventory.advice:
         print("\n".join([*inventory.advice, ""]))
+    if not smoke_test.any_seen_from_here(inventory.edges):
+        print(NO_ROUTE.format(addresses=", ".join(edge.address for edge in inventory.edges)))
     return password
 
 
@@ -190,7 +195,7 @@ def _prove(inventory: Inventory, cure: str) -> tuple[str, str]:
     active = inventory.active_at_first
     if not inventory.token_file.exists() or not inventory.ca_file.exists():
         note = "skipped: no token"
-    elif not any(map(smoke_test.seen_from_here, inventory.edges)):
+    elif not smoke_test.any_seen_from_here(inventory.edges):
         note = "skipped: no route"  # which is not wrong: a jump host may be the only way in
     else:
         active = smoke_test.active_among(inventory.edges, active, client)
