@@ -47,6 +47,7 @@
   tasks:
     - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
+      vars: {drill_route_required: edges}
 
     - name: Detect the active region
       ansible.builtin.import_role: {name: redis_node, tasks_from: observe}

@@ -53,6 +53,7 @@
   tasks:
     - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
+      vars: {drill_route_required: "{{ 'edges' if replay | default('') == 'safe' else 'none' }}"}
 
     - name: Check that only this region is active
       ansible.builtin.import_role: {name: region, tasks_from: serves}

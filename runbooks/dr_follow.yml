@@ -43,6 +43,7 @@
   tasks:
     - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
+      vars: {drill_route_required: edges}
       when: replay | default('') == 'safe'
 
     - name: Check that only this region is active

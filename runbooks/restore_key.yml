@@ -48,6 +48,7 @@
   tasks:
     - name: Check the client credentials
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
+      vars: {drill_route_required: service}
 
     - name: Detect the active region
       ansible.builtin.import_role: {name: restore_region, tasks_from: side}

@@ -4,6 +4,7 @@ import os
 import re
 import shlex
 import shutil
+import socket
 import time
 
 import pytest
@@ -23,8 +24,9 @@ def real(stage, role, *task_files):
     place, source = stage.place / "roles" / role, ROOT / "roles" / role
     for directory in ("defaults", "vars"):
         shutil.copytree(source / directory, place / directory, dirs_exist_ok=True)
-    if (source / "filter_plugins").exists():
-        (place / "filter_plugins").symlink_to(source / "filter_plugins")
+    for plugins in ("filter_plugins", "library"):
+        if (source / plugins).exists():
+            (place / plugins).symlink_to(source / plugins)
     for name in task_files:
         shutil.copy(source / f"tasks/{name}.yml", place / "tasks")
 
@@ -86,7 +88,7 @@ def test_a_mistyped_node_is_refused_before_the_names_move(failover):
 @pytest.fixture(scope="module")
 def stage(tmp_path_factory):
     made = Stage(tmp_path_factory.mktemp("stage"))
-    real(made, "drill", "credentials")
+    real(made, "drill", "credentials", "route")
     return made
 
 
@@ -139,11 +141,38 @@ def test_a_lost_token_does_not_block_the_rotation_that_replaces_it(stage, creden
     assert (done.code, refused.code) == (0, 2), done.said + refused.said
 
 
+@pytest.fixture
+def no_route():
+    """Variables for an edge that drops connection attempts, because its listen queue is full."""
+    with socket.create_server(("127.0.0.2", 0), backlog=0) as edge, socket.create_connection(edge.getsockname()):
+        yield {"drill_edge_addresses": ["127.0.0.2"], "drill_edge_port": edge.getsockname()[1], "drill_resolvers": ["127.0.0.1"]}
+
+
+def test_without_a_route_a_rollout_is_refused(stage, credentials, no_route):
+    refused = stage.run("deploy", **credentials, **no_route)
+    assert refused.code == 2 and "127.0.0.2" in refused.said and "versions/look" not in called(refused), refused.said
+
+
+@pytest.mark.long
+def test_one_edge_that_refuses_the_connection_proves_the_route(stage, credentials, no_route):
+    done = stage.run("deploy", **credentials, **no_route | {"drill_edge_addresses": ["127.0.0.2", "127.0.0.3"]})
+    assert done.code == 0, done.said
+
+
+@pytest.mark.long
+def test_without_a_route_a_failback_warns_first_and_skips_the_client_test(tmp_path, credentials, no_route):
+    stage = Stage(tmp_path / "stage")
+    real(stage, "drill", "credentials", "route", "client")
+    done = stage.run("dr_failback", **credentials, **no_route)
+    assert done.code == 0 and done.said.index("127.0.0.2") < done.said.index("3 Confirm"), done.said
+    assert done.records[0]["facts"]["outcome"] == "not verified as a client"
+
+
 @pytest.mark.long
 def test_a_partition_drill_isolates_the_old_region_after_the_probe_has_started(tmp_path):
     stage = Stage(tmp_path)
     real(stage, "drill", "setup", "finish")
-    steps = ["monitoring/silence", "drill/start", "firewall/isolate", "drill/end", "monitoring/unsilence"]
+    steps = ["drill/preflight", "monitoring/silence", "drill/start", "firewall/isolate", "drill/end", "monitoring/unsilence"]
     for step in steps:
         stage._role(*step.split("/"))
     done = stage.run("dr_failover", drill=True, fault="partition", evidence_drills_allowed=True)

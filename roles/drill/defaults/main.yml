@@ -16,3 +16,6 @@ drill_epoch: 0
 drill_zones: []
 drill_changed: []
 drill_judge_seconds: 10
+drill_edge_addresses: []
+drill_edge_port: 5001
+drill_route_required: none

@@ -94,7 +94,7 @@ argument_specs:
         description: How long judge probes, at 15 requests per second per mode and zone.
   preflight: *main
   credentials:
-    short_description: Check that the control machine has the client token and the CA certificate
+    short_description: Check that the control machine has the client token and the CA certificate, and reaches the service
     options:
       drill_ca_file: *ca_file
       drill_authorization_file: *authorization_file
@@ -108,6 +108,22 @@ argument_specs:
         type: bool
         default: true
         description: Whether a missing file stops the run. If false, it is a warning.
+      drill_edge_addresses:
+        type: list
+        elements: str
+        default: []
+        description: Public addresses of the edges of all regions; empty to skip the check that one of them can be reached.
+      drill_edge_port:
+        type: int
+        default: 5001
+        description: The edges' port for CP mode.
+      drill_route_required:
+        type: str
+        default: none
+        choices: [none, service, edges]
+        description: >-
+          What the control machine must reach, or the run stops. With service, drill_urls is enough, which may be a load balancer. With none, a missing route
+          is a warning, and `client` does nothing. Drills require service.
   setup: *main
   finish: *main
   start: *main

@@ -13,8 +13,14 @@
   delegate_to: localhost
   become: false
   run_once: true
-  when: not ansible_check_mode
+  when: not ansible_check_mode and not __drill_cut_off
   changed_when: false
   until: __drill_seen.rc == 0
   retries: 20
   delay: 0
+
+- name: Record that the client test was skipped
+  ansible.builtin.set_stats:
+    data: {holdfast_evidence: {facts: {outcome: not verified as a client}}}
+  run_once: true
+  when: not ansible_check_mode and __drill_cut_off

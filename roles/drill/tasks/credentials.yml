@@ -25,3 +25,8 @@
       result as a client. {{ __drill_recovery }}
   run_once: true
   when: __drill_missing | length > 0
+
+- name: Check that the control machine reaches an edge
+  ansible.builtin.include_tasks: route.yml
+  run_once: true
+  when: drill_edge_addresses | length > 0

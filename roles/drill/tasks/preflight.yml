@@ -8,3 +8,4 @@
 
 - name: Check the client credentials
   ansible.builtin.import_tasks: credentials.yml
+  vars: {__drill_measures: true}

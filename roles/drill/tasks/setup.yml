@@ -1,3 +1,6 @@
+- name: Run preflight checks before anything is silenced
+  ansible.builtin.import_tasks: preflight.yml
+
 - name: Silence alerts during the drill
   ansible.builtin.include_role: {name: monitoring, tasks_from: silence}
 

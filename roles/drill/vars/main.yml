@@ -18,3 +18,7 @@ __drill_times_file: "{{ drill_directory }}/times.jsonl"
 __drill_recovery: >-
   Copy the state directory from the machine that deployed this inventory, or give other files: -e drill_authorization_file=<file with a
   write token that has no rate limit>, -e drill_ca_file=<CA certificate; every zone host has it as /etc/holdfast/tls/app/ca.pem>.
+__drill_cut_off: "{{ 'localhost' | extract(hostvars, '__drill_no_route') | default(false) }}"
+__drill_route_problem: >-
+  the control machine reaches no edge ({{ drill_edge_addresses | join(', ') }}, port {{ drill_edge_port | int }}). A jump host carries only SSH.
+  Set each host's public_address and allow this machine in your security groups (holdfast-deploy ports), or run from a machine in the hosts' network.

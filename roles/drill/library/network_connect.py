@@ -1,0 +1,1 @@
+../../network/library/network_connect.py
