@@ -1,6 +1,6 @@
 # An example to copy: an active and a standby region of three zones each, and one operations host. Replace the names and addresses with your own.
-# A host's name goes into its certificate, so it must be the name (DNS or /etc/hosts) that clients and the other zones use. ansible_host must be an IP address
-# of the host itself, without NAT: services listen on it, and it is in the certificate too.
+# A host's name goes into its certificate, so it must be the name (DNS or /etc/hosts) that clients and the other zones use. Services listen on ansible_host.
+# If that is a name or a NAT address, also set address and public_address (docs/networks.md).
 all:
   children:
     # Hosts that run Redis nodes, app instances and an edge. The order does not decide which region is active: see group_vars/all/regions.yml. Without a
