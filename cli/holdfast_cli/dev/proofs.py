@@ -23,8 +23,8 @@ def on_new_lab(about: str, *commands: list[str]) -> Group:
     return Group(about, [[*LAB, "down"], LAB, *commands])
 
 
-def on_own_hosts(about: str, file: str) -> Group:
-    return Group(about, [pytest("-s", f"molecule/tests/{file}.py")])
+def on_own_hosts(about: str, file: str, *options: str) -> Group:
+    return Group(about, [pytest("-s", *options, f"molecule/tests/{file}.py")])
 
 
 def proof(*names: str) -> list[str]:
@@ -39,6 +39,7 @@ GROUPS = {
     "service": Group("10,000 simulation seeds; long integration tests", [pytest("app/tests/simulation"), long("app/tests/integration")]),
     "tooling": Group("the long tests of tests/", [long(*TOOLING), long("tests/repositories"), long("tests/restores")]),
     "install": on_own_hosts("from a Git URL: three servers, then a standby, then a new address", "one_file/test_one_file"),
+    "cloud": on_own_hosts("private networks behind NAT, a load balancer and a jump host", "one_file/test_cloud", "-x"),
     "newest": on_own_hosts("from a wheel, on the newest Python and ansible-core: deploy, failover, failback", "one_file/test_newest"),
     "more_zones": on_own_hosts("from three zones to five, with an interrupted run", "one_file/test_more_zones"),
     "fewer_zones": on_own_hosts("from five zones to three", "one_file/test_fewer_zones"),
