@@ -8,9 +8,9 @@
   tasks:
     - name: Record the monitors to query if no host reports
       ansible.builtin.set_fact:
-        health_monitors: "{{ monitoring_readers | combine({'ca_file': monitoring_ca_file}, public if urls else {}) if monitoring_readers else none }}"
+        health_monitors: "{{ monitoring_readers | combine({'ca_file': monitoring_ca_file}, public) if monitoring_readers else none }}"
       vars:
-        public: {addresses: "{{ urls }}"}
+        public: "{{ {'addresses': urls} if urls and monitoring_asked != exporters_monitors else {} }}"
         urls: "{{ monitoring_asked | map(attribute='address') | map('regex_replace', '.+', 'https://\\g<0>:9090') | list }}"
       run_once: true
       no_log: true

@@ -133,7 +133,7 @@ def test_a_public_address_is_refused_as_the_hosts_own(servers):
     code, said = servers.site("--accept-host-keys")
     assert code == 2 and re.search(r"^ *b1 .*192\.0\.2\.12.* 10\.0\.0\.12 ", said, re.M) and "1 of 3 hosts" in said, said
     add_vault(servers.inventory)
-    code, said = servers.site("--limit", "b1")
+    code, said = servers.site("--limit", "b1", "-e", "firewall_ssh_port=2222")
     assert code == 2 and re.search(r"fatal: \[b1\].*192\.0\.2\.12.* 10\.0\.0\.12", said), said
 
 

@@ -25,8 +25,7 @@
   ansible.builtin.debug:
     msg: >-
       WARNING: no name server answers queries from the control machine, so it cannot verify that {{ __dns_failover_unreached | join(', ') }} is down. If
-      only its SSH fails, it will keep sending clients to the old region. Query it from a client's network:
-      dig @<its address> epoch.{{ dns_failover_domain }} TXT
+      only its SSH fails, it will keep sending clients to the old region. Query it with dig from a client's network.
   vars:
     __dns_failover_unreached: "{{ ansible_play_hosts_all | difference(__region_answers.answering) }}"
   run_once: true

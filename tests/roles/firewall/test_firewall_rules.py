@@ -71,7 +71,7 @@ def test_a_host_keeps_its_address_and_its_neighbours(neighbours, isolated):
     assert seen["Icmp6InGroupMembQueries"] == "1"
 
 
-@pytest.mark.parametrize("private", ["10.0.0.1", "10.0.0.2"], ids=["itself", "neighbour"])
+@pytest.mark.parametrize("private", [pytest.param("10.0.0.1", marks=pytest.mark.long), "10.0.0.2"], ids=["itself", "neighbour"])
 def test_a_redirect_replaces_hairpinning(neighbours, private):
     for number, host in enumerate(neighbours, 1):
         succeeded(host.run("sh", "-ec", f"ip address add 10.0.0.{number}/24 dev up0; ip route add default dev up0"))

@@ -30,7 +30,7 @@ def pair(tmp_path):
 def play(pair, place: Path, *tasks: dict, planned: bool = True, namesake_port: int = 0) -> str:
     served, serves = pair
     namesake = {"address": "127.0.0.1", "port": namesake_port or port_of(served)}
-    given = {"__redis_node_namesakes": {"db": namesake}, "redis_node_planned": planned}
+    given = {"__redis_node_namesakes": {"db": namesake}, "redis_node_planned": planned, "redis_node_advertise_address": ""}
     done = run(place, list(tasks), {"one": {"db": port_of(serves)}}, **given)
     assert done.returncode == 0, done.stdout + done.stderr
     return done.stdout
