@@ -193,7 +193,7 @@ drill_urls:
 # Without public names: an edge of the region that a runbook moves to, else of the one that is named as active.
 asked_edge: "{{ (public_edges[to if to | default('') in regions else region_active_at_first] | first).address }}"
 public_edges: "{{ lookup('topology', 'public_edges', regions=regions) }}"
-drill_edge_addresses: "{{ public_edges.values() | flatten | map(attribute='address') | list }}"
+drill_edge_addresses: "{{ (public_edges | default({})).values() | flatten | map(attribute='address') | list }}"
 drill_ca_file: "{{ pki_ca_file }}"
 # A drill wakes nobody, and its record says who would have been woken.
 monitoring_asked: "{{ lookup('topology', 'public', records=exporters_monitors, key='name') if monitors_there else [] }}"

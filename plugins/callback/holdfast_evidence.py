@@ -67,7 +67,9 @@ def host_aliases(playbook: Any) -> dict[str, list[str]]:
         with contextlib.suppress(AnsibleError):  # the first task reports an unreadable vault or variable
             known = manager.get_vars(host=host)
             template = Templar(playbook._loader, variables=known).template
-            found[host.name] = [str(template(known[name])) for name in ("ansible_host", "address", "public_address", "zone") if name in known]
+            found[host.name] = [
+                str(template(known[name])) for name in ("ansible_host", "address", "public_address", "zone") if name in known
+            ]
     return found
 
 

@@ -186,7 +186,7 @@ class Topology:
         return [{**record, "address": public[record[key]]} if record.get(key) in public else dict(record) for record in records]
 
     def public_edges(self, regions: Mapping[str, Variables]) -> dict[str, list[Record]]:
-        return {name: self.public(region["edges"]) for name, region in regions.items()}
+        return {name: self.public(region.get("edges", [])) for name, region in regions.items()}
 
     def routes(self, source: str) -> dict[str, str]:
         """Public address -> private address, for the hosts in the network of `source`. Many NAT gateways do not hairpin."""

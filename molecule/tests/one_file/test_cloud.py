@@ -80,7 +80,7 @@ class Operator(Own):
 
     def runs(self, runbook: str, *variables: str) -> tuple[str, dict]:
         """Output and record of a runbook that passed. A drill is excused only if its client stalled on this busy machine."""
-        command = [self.deploy, "run", runbook, "-i", "mine", "-e", "reason='a test of the lab'", *(f"-e{one}" for one in variables)]
+        command = [self.deploy, "run", runbook, "-i", "mine", "-e", " ".join(["reason='a test of the lab'", *variables])]
         with hosts_first():
             done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, **self.where)
         print(done.stdout, done.stderr)
