@@ -19,3 +19,7 @@ __drill_recovery: >-
   Run holdfast-deploy move-state on the machine that deployed this inventory and pull the result, or give other files:
   -e drill_authorization_file=<file with a write token that has no rate limit>,
   -e drill_ca_file=<CA certificate; every zone host has it as /etc/holdfast/tls/app/ca.pem>.
+__drill_cut_off: "{{ 'localhost' | extract(hostvars, '__drill_no_route') | default(false) }}"
+__drill_route_problem: >-
+  the control machine reaches no edge ({{ drill_edge_addresses | join(', ') }}, port {{ drill_edge_port | int }}). A jump host carries only SSH.
+  Set each host's public_address and allow this machine in your security groups (holdfast-deploy ports), or run from a machine in the hosts' network.
