@@ -92,7 +92,8 @@ def _read(options: list[str], environment: dict[str, str]) -> State:
     found = evaluate("state_found", ["state"], options, environment)
     if found is None:
         raise Problem("the inventory cannot be read", f"{paths.DEPLOY} preflight {shlex.join(options)} shows why")
-    return State(**{key: Path(value) if State.__annotations__[key] is Path else value for key, value in found.items()})
+    found |= {key: Path(found[key]) for key, kind in State.__annotations__.items() if kind is Path}
+    return State(**found)
 
 
 def _checked_ca(state: State) -> dict[str, bytes]:
@@ -105,7 +106,7 @@ def _checked_ca(state: State) -> dict[str, bytes]:
     except OSError as error:
         cure = "run this on the machine that deployed the inventory, or set production_state_dir to a copy of its state directory"
         raise Problem(f"cannot read {error.filename}: {error.strerror}", cure) from None
-    decrypt = [paths.VENV / "bin/python", "-c", DECRYPT, state.ca_key_file]
+    decrypt = [f"{paths.VENV}/bin/python", "-c", DECRYPT, str(state.ca_key_file)]
     if subprocess.run(decrypt, input=state.ca_passphrase.encode(), capture_output=True).returncode != 0:
         cause = f"{state.ca_key_file} is not a key encrypted with this inventory's pki_ca_passphrase. Nothing was changed"
         raise Problem(cause, "set production_state_dir to the state directory of this inventory")

@@ -58,7 +58,7 @@ KINDS = {
 OVERLAPPING = KINDS["redis"] + KINDS["secret_key"]
 TOKENS = "app_api_tokens"
 #: The one token that a vault holds in the clear. Older vaults lack it.
-DRILL_TOKEN = "vault_drill_token"
+DRILL_TOKEN = "vault_drill_token"  # noqa: S105 - a variable's name
 OLD = ".old"
 ROTATION = "rotation"
 Store = dict[str, Any]
