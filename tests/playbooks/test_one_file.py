@@ -200,7 +200,7 @@ def test_a_standby_of_one_host_and_an_operations_host(tmp_path):
     [
         ("three", ["db_g1, app, edge, registry, backup server, monitor", "no standby", "4 minutes", "backup_repository"], []),
         ("standby", ["db_g1, app, edge, monitor, name server", "cp.kv.example.net", "backup_repository"], ["no standby"]),
-        ("example", ["registry, backup server, monitor, name server"], ["Risks"]),
+        ("example", ["registry, backup server, monitor, name server", "at the same site"], ["no standby", "with its region"]),
     ],
 )
 def test_preflight_shows_what_it_comes_to_before_it_asks_a_host(shapes, shape, said, unsaid, tmp_path):

@@ -3,11 +3,12 @@
 import os
 import pty
 import select
+import shutil
 import subprocess
 from pathlib import Path
 
 from init_arguments import arguments
-from own_host import OwnHost
+from own_host import PATH, OwnHost
 from programs import write_program
 from runs import ROOT
 
@@ -33,6 +34,7 @@ class Servers:
         self.home.mkdir()
         (self.host.etc / "own").mkdir()
         write_program(self.host.etc / "own/sudo", SUDO)
+        (self.host.etc / "own/sshd").symlink_to(shutil.which("sshd", path=PATH))
         self.known, self.inventory = self.home / "keys/known", self.host.place / "mine"
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], check=True)
         self.system("debian", 13)
