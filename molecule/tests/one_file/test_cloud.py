@@ -208,7 +208,9 @@ def test_the_failback_drill(user):
     has_nodes(user, 3)
 
 
-def test_behind_jump_hosts_every_command_works_or_says_first_what_it_cannot_verify(user):
+@pytest.fixture
+def jump_hosts(user):
+    """The control machine reaches nothing else."""
     cloud, config = user.cloud, user.place / "ssh_config"
     blocks = [
         f"Host {name}\n  HostName {cloud.private[name]}\n  HostKeyAlias {name}\n  ProxyJump admin@{cloud.public[router]}\n"
@@ -217,17 +219,24 @@ def test_behind_jump_hosts_every_command_works_or_says_first_what_it_cannot_veri
     ]
     config.write_text("".join(blocks) + f"Host *\n  IdentityFile {paths.SSH_KEY}\n  UserKnownHostsFile {paths.KNOWN_HOSTS}\n")
     user.opens_ports(f"ip saddr {user.address} drop")
-    try:
-        with user.overrides({name: {"ansible_host": name, "ansible_ssh_common_args": f"-F {config}"} for name in PLACES}):
-            said = user.types("site", "-i", "mine")
-            assert said.index("cannot verify") < said.index("Run playbooks/site.yml") and "skipped: no route" in said, said
-            user.types("health", "-i", "mine")
-            said = user.types("verify", "-i", "mine", fails=True)
-            assert " 1 failed" in said and f"cannot reach {cloud.public['lab-a1']}" in said, said
-            for refused in (["deploy"], ["dr_failover", "-e", "to=west confirm=west drill=true fault=partition"]):
-                assert "reaches no edge" in " ".join(user.types("run", *refused, "-i", "mine", "-e", "reason=test", fails=True).split())
-            said, record = user.runs("dr_failback", "to=west", "confirm=west", "replay=none")
-            assert said.index("cannot verify") < said.index("3 Confirm") and record["facts"]["outcome"] == "not verified as a client"
-    finally:
-        user.opens_ports()
+    with user.overrides({name: {"ansible_host": name, "ansible_ssh_common_args": f"-F {config}"} for name in PLACES}):
+        yield
+    user.opens_ports()
+
+
+def test_behind_jump_hosts_playbooks_work_or_say_what_they_cannot_verify(user, jump_hosts):
+    said = user.types("site", "-i", "mine")
+    assert said.index("cannot verify") < said.index("Run playbooks/site.yml") and "skipped: no route" in said, said
+    user.types("health", "-i", "mine")
+    said = user.types("verify", "-i", "mine", fails=True)
+    assert " 1 failed" in said and f"cannot reach {user.cloud.public['lab-a1']}" in said, said
+
+
+def test_behind_jump_hosts_runbooks_refuse_or_warn_before_they_start(user, jump_hosts):
+    for refused in (["deploy"], ["dr_failover", "-e", "to=west confirm=west drill=true fault=partition"]):
+        said = user.types("run", *refused, "-i", "mine", "-e", "reason='a test of the lab'", fails=True)
+        assert "reaches no edge" in " ".join(said.split()), said
+    said, record = user.runs("dr_failback", "to=west", "confirm=west", "replay=none")
+    assert said.index("cannot verify") < said.index("3 Confirm") and record["facts"]["outcome"] == "not verified as a client"
+    user.opens_ports()
     assert health(user, user.url("lab-dr1")) == "ready"

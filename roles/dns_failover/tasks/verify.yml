@@ -1,8 +1,21 @@
 # From the host it runs on, over the network. Records what they agree on as __dns_failover_agreed: {region, epoch}.
+- name: Check whether a drill has isolated this server
+  ansible.builtin.stat:
+    path: /etc/holdfast/firewall/isolation.nft
+  register: __dns_failover_isolation
+
+- name: Share the result with the other servers
+  ansible.builtin.set_fact:
+    __dns_failover_isolated: "{{ [dns_failover_public_address] if __dns_failover_isolation.stat.exists else [] }}"
+
+# The failback ends the partition only after this check. Until then, an isolated server can query only itself.
 - name: Query the name servers
   dns_failover_ask:
     domain: "{{ dns_failover_domain }}"
-    servers: "{{ __dns_failover_asked_servers }}"
+    servers: "{{ [__dns_failover_own_server] if __dns_failover_isolated else __dns_failover_asked_servers | reject('in', __dns_failover_cut_off) }}"
+  vars:
+    __dns_failover_cut_off: >-
+      {{ ansible_play_hosts | map('extract', hostvars, '__dns_failover_isolated') | flatten | dns_failover_routed(dns_failover_routes) }}
   register: __dns_failover_asked
 
 - name: Check that every name server answers

@@ -7,7 +7,9 @@ __dns_failover_asked_servers: "{{ dns_failover_asked_servers | dns_failover_rout
 __dns_failover_look: "{{ __dns_failover_looks[dns_failover_provider] }}"
 __dns_failover_looks:
   gdnsd:
-    missing: Check `systemctl status gdnsd` and the firewall rule for port 53 there
+    missing: >-
+      If it was down during a failover, run `holdfast-deploy names -i INVENTORY`. Otherwise check `systemctl status gdnsd` and the firewall rule for
+      port 53 there
     wrong: Run `systemctl status gdnsd` and `journalctl -u gdnsd` on it
     differs: Run playbooks/names.yml to bring every server to the highest epoch.
   rfc2136:

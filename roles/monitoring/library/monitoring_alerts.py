@@ -1,7 +1,9 @@
 """An Ansible module for the control machine: people are left alone for a while, and it is known what they would have been told."""
 
+import socket
 import time
 from collections.abc import Callable
+from contextlib import suppress
 from datetime import UTC, datetime
 from functools import partial
 from typing import Any
@@ -31,7 +33,7 @@ missed: {type: list, returned: with since, description: Those of C(awaited) that
 
 AUTHOR = "holdfast"
 NONE = "none"
-AWAITED_SECONDS = 120
+AWAITED_SECONDS, CONNECT_SECONDS = 120, 5
 #: Labels that say which of several alerts of one name it was, in this order.
 NAMED = ("region", "zone", "instance", "node", "mode", "job")
 
@@ -94,6 +96,17 @@ def each(monitors: list[Monitor], act: Callable[[Monitor], Any]) -> list[Any]:
     return said
 
 
+def reachable(addresses: list[str], port: int) -> list[str]:
+    """A monitor that went down with its region would cost a timeout for every request. If none answers, all are tried."""
+    found = []
+    for address in addresses:
+        with suppress(OSError):
+            with suppress(ConnectionRefusedError):  # the host is up, and its other service may be
+                socket.create_connection((address, port), CONNECT_SECONDS).close()
+            found.append(address)
+    return found or addresses
+
+
 def main() -> None:
     module = AnsibleModule(
         argument_spec={
@@ -112,13 +125,14 @@ def main() -> None:
     given = module.params
     login = (given["username"], given["password"], given["ca_file"])
     result: dict[str, Any] = {"changed": bool(given["silence"] or given["unsilence"])}
+    addresses = reachable(given["monitors"], 9093)
     try:
         if given["since"]:
             since = datetime.fromisoformat(given["since"]).timestamp()
-            prometheuses = [Monitor(f"https://{address}:9090", *login) for address in given["monitors"]]
+            prometheuses = [Monitor(f"https://{address}:9090", *login) for address in addresses]
             result["fired"], result["missed"] = seen_by_any(prometheuses, since, given["awaited"])
         # They tell each other; each is told all the same, as one of them may be cut off.
-        alertmanagers = [Monitor(f"https://{address}:9093", *login) for address in given["monitors"]]
+        alertmanagers = [Monitor(f"https://{address}:9093", *login) for address in addresses]
         for region in given["silence"]:
             each(alertmanagers, partial(silence, region=region, seconds=given["seconds"], reason=given["reason"]))
         for region in given["unsilence"]:
