@@ -26,7 +26,7 @@ class Console:
     """A closed pipe or a lost terminal raises nothing here: the gate and the rollback call these methods."""
 
     def __init__(self, display: Any) -> None:
-        self._display = display
+        self._display, self._previous = display, ""
         self.log = os.environ.get("HOLDFAST_LOG", "")
         self._live = bool(self.log) and sys.stdout.isatty()
         # Another stdout callback may print JSON or XML, which a summary on stdout would corrupt.
@@ -48,7 +48,10 @@ class Console:
 
     def message(self, host: str, message: Any) -> None:
         """`host` is empty if the task ran once for all hosts."""
-        self.progress("\n".join(f"    {host and f'{host}: '}{line}" for line in lines(message)))
+        text = "\n".join(f"    {host and f'{host}: '}{line}" for line in lines(message))
+        if text != self._previous:  # a role that runs in two plays gives its advice twice
+            self.progress(text)
+        self._previous = text
 
     def summary(self, rows: list[summary.Row], failure: list[summary.Row]) -> None:
         if rows := rows + ([("Log", self.log)] if self.log else []):

@@ -137,6 +137,7 @@ def test_a_public_address_is_refused_as_the_hosts_own(servers):
     assert code == 2 and re.search(r"fatal: \[b1\].*192\.0\.2\.12.* 10\.0\.0\.12", said), said
 
 
+@pytest.mark.long
 def test_a_closed_port_is_refused_once_the_public_address_is_verified(servers):
     behind_nat(servers)
     servers.edit("ansible_host: 192.0.2.12", "ansible_host: localhost, address: 10.0.0.12, public_address: 192.0.2.12")

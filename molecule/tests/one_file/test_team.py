@@ -16,7 +16,7 @@ from ansible.parsing.vault import VaultLib, VaultSecret
 from clients import ROOT, wait_until_ready
 from git_clones import clone, commit, git
 from holdfast_cli import paths
-from own_servers import SITE, UNCHANGED, Own, has_nodes, make_hosts
+from own_servers import REGION, SITE, UNCHANGED, Own, has_nodes, make_hosts
 from regions import health, west
 from stored import Stored
 
@@ -119,12 +119,14 @@ def test_a_node_is_restored(anna, ben):
     assert stored.missing() == []
 
 
-def test_failover_and_failback(anna, ben):
+def test_failover(anna, ben):
     anna.client().post(f"{anna.edges[0]['cp']}/write/before", data="the failover", timeout=10).raise_for_status()
-    if health(anna, west(anna, "cp")) != "ready":
-        assert "checkout is stale" not in run(ben, "dr_failover", "to=west confirm=west")
+    assert "checkout is stale" not in run(ben, "dr_failover", "to=west confirm=west")
     assert anna.client().get(f"{west(anna, 'cp')}/read/before", timeout=10).json()["value"] == "the failover"
-    run(ben, "dr_failback", "to=east confirm=east replay=safe")
+
+
+def test_failback(anna, ben):
+    run(ben, "dr_failback", f"to={REGION} confirm={REGION} replay=safe")
     wait_until_ready(anna)
     has_nodes(anna, 3)
     assert list(ben.kept.glob("evidence/*-restore_node/record.json")), "the record of his previous laptop came from the monitors"
