@@ -126,7 +126,7 @@
     - name: Start the nodes
       ansible.builtin.include_role: {name: redis_node}
       vars:
-        region_active: "{{ recovery_plan.region }}"
+        region_active: "{{ recovery_plan.region }}"  # noqa: var-naming[no-role-prefix] - the role's variables derive from it
         redis_node_replace_lost: "{{ own_nodes }}"  # an interrupted swap may have left no directory
       when: restores | bool
 
@@ -229,7 +229,8 @@
 
     - name: Test reads and writes through DNS
       ansible.builtin.include_role: {name: drill, tasks_from: client}
-      vars: {region_active_at_first: "{{ recovery_plan.region }}"}  # whose edge is asked if there is no domain
+      vars:
+        region_active_at_first: "{{ recovery_plan.region }}"  # noqa: var-naming[no-role-prefix] - its edge is asked if there is no domain
 
     - name: Wait until the standby has the restored data
       ansible.builtin.include_role: {name: restore_region, tasks_from: verify}
