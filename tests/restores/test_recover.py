@@ -181,8 +181,9 @@ def test_bad_repositories_are_refused_and_a_majority_is_enough(lost):
 def test_a_deployment_that_still_uploads_is_not_replaced(lost):
     lost.writes("first")
     lost.uploads(*lost.region.nodes)
+    old = shutil.copytree(f"{lost.east.store}/db_g1", lost.root / "old/db_g1")
     lost.is_replaced_by_empty_hosts()
-    upload = f"restic --no-cache -p {lost.root}/password -r {lost.repositories}/host-db_g1 backup --tag db_g1 {lost.root}/password"
+    upload = f"restic --no-cache -p {lost.root}/password -r {lost.repositories}/host-db_g1 backup --tag db_g1 {old}/sets {old}/files"
     task = {"ansible.builtin.command": upload, "run_once": True}
     (lost.root / "playbooks/images.yml").write_text(json.dumps([{"hosts": "zones", "gather_facts": False, "tasks": [task]}]))
     code, said = lost.recover()

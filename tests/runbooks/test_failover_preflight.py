@@ -25,7 +25,7 @@ def real(stage, role, *task_files):
     for directory in ("defaults", "vars"):
         shutil.copytree(source / directory, place / directory, dirs_exist_ok=True)
     for plugins in ("filter_plugins", "library"):
-        if (source / plugins).exists():
+        if (source / plugins).exists() and not (place / plugins).exists():
             (place / plugins).symlink_to(source / plugins)
     for name in task_files:
         shutil.copy(source / f"tasks/{name}.yml", place / "tasks")

@@ -34,7 +34,7 @@ class Servers:
         self.home.mkdir()
         (self.host.etc / "own").mkdir()
         write_program(self.host.etc / "own/sudo", SUDO)
-        (self.host.etc / "own/sshd").symlink_to(shutil.which("sshd", path=PATH))
+        shutil.copy(shutil.which("sshd", path=PATH), self.host.etc / "own")
         self.known, self.inventory = self.home / "keys/known", self.host.place / "mine"
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], check=True)
         self.system("debian", 13)
