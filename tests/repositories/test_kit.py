@@ -80,8 +80,8 @@ class Operator:
             [sys.executable, ROOT / "bin/holdfast-deploy", *words], env=env, cwd=self.place, capture_output=True, text=True
         )
 
-    def fetches(self, kit: str, folder: str = "fetched") -> subprocess.CompletedProcess[str]:
-        (self.place / "kit.ini").write_text(kit)
+    def fetches(self, kit: str, folder: str = "fetched", **saved: str) -> subprocess.CompletedProcess[str]:
+        (self.place / "kit.ini").write_text(kit, **saved)
         return self.types("new", "fetch-inventory", "kit.ini", folder)
 
 
@@ -97,7 +97,7 @@ def operator(request, tmp_path):
 def test_the_kit_alone_gets_the_inventory_back(operator):
     kit, stored = succeeded(operator.types("old", "kit", "-i", "prod")).stdout, files(operator.server.repositories)
     assert len(kit.splitlines()) <= 60, "one page"
-    succeeded(operator.fetches(re.sub(r"(?m)^#.*\n", "", kit)))
+    succeeded(operator.fetches(re.sub(r"(?m)^#.*\n", "", kit), encoding="utf-16", newline="\r\n"))
     expected = {name: data for name, data in files(operator.inventory).items() if name not in ("known_hosts", ".git/config")}
     expected |= {".outside/backup_ca_file": Path(operator.server.ca).read_bytes()} if operator.server.ca else {}
     assert files(operator.place / "fetched") == expected

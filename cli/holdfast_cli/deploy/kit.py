@@ -1,6 +1,7 @@
 """`holdfast-deploy kit` prints the recovery kit, and `fetch-inventory` gets the inventory back with it. Neither writes to a repository."""
 
 import argparse
+import codecs
 import configparser
 import os
 import re
@@ -76,7 +77,7 @@ def fetch_inventory(arguments: Sequence[str], name: str, environment: dict[str, 
     given = parser.parse_args(arguments)
     password = Path(os.environ.get("ANSIBLE_VAULT_PASSWORD_FILE") or default_password).expanduser()
     try:
-        kit = parse(given.kit.read_text(encoding="utf-8-sig", errors="replace"), str(given.kit))
+        kit = parse(_text(given.kit.read_bytes()), str(given.kit))
         if given.folder.exists() and any(given.folder.iterdir()):
             raise Problem(f"{given.folder} is not empty", "choose a new directory")
         archive, stored = _stored_inventory(kit, environment)
@@ -122,6 +123,12 @@ def parse(text: str, source: str) -> Kit:
     if missing := [key for key in needed if not kit.get(key)]:
         raise Problem(f"{source} lacks {', '.join(missing)}", "copy every line from [kit] to the end of the page")
     return kit
+
+
+def _text(data: bytes) -> str:
+    """PowerShell saves text as UTF-16."""
+    encoding = "utf-16" if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8-sig"
+    return "\n".join(data.decode(encoding, errors="replace").splitlines())
 
 
 def _from_inventory(arguments: Sequence[str], environment: dict[str, str]) -> Kit:
