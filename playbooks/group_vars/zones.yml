@@ -121,7 +121,7 @@ zone_certificates:
 backup_certificates:
   - {name: backup, owner: 10002}
 
-# A zone's edge is also reached by the public names, and through a load balancer.
+# A zone's edge is also reached by its DNS names, and through a load balancer.
 pki_subject_alternative_names: >-
   {{ host_names + (['DNS:cp.' ~ public_domain, 'DNS:ap.' ~ public_domain] if public_domain else [])
      + load_balancer_names | map('regex_replace', '^', 'DNS:') | map('regex_replace', '^DNS:(?=[0-9.]+$|.*:)', 'IP:') | list }}
