@@ -1,3 +1,4 @@
 firewall_openings: []
+firewall_builtin_openings: []
 firewall_revert_seconds: 120
 firewall_redirects: []

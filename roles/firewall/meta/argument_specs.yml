@@ -23,6 +23,11 @@ argument_specs:
           ports: {type: list, elements: int, required: true, description: "Ports, 1 to 65535."}
           protocol: {type: str, default: tcp, choices: [tcp, udp], description: Transport protocol.}
           from: {type: list, elements: str, required: true, description: "Networks (CIDR or address); `any`; `containers` for this host's own containers."}
+      firewall_builtin_openings:
+        type: list
+        elements: dict
+        default: []
+        description: More openings of the same form, which stay open when an inventory replaces firewall_openings.
       firewall_redirects:
         type: list
         elements: dict

@@ -15,3 +15,4 @@ verify_pending: []
 verify_has_standby: true
 verify_public_address: "{{ verify_address }}"
 verify_source_address: ""
+verify_builtin_openings: []

@@ -23,6 +23,11 @@ argument_specs:
         elements: dict
         required: true
         description: The openings the host's firewall should have, each with name, ports and from.
+      verify_builtin_openings:
+        type: list
+        elements: dict
+        default: []
+        description: More openings of the same form, as in firewall_builtin_openings.
       verify_admin_networks:
         type: list
         elements: str

@@ -6,7 +6,7 @@
   verify_network:
     address: "{{ verify_address }}"
     source: "{{ verify_source_address }}"
-    openings: "{{ verify_openings }}"
+    openings: "{{ verify_openings + verify_builtin_openings }}"
     admin_networks: "{{ verify_admin_networks }}"
     ssh_port: "{{ verify_ssh_port | int }}"
     edge_ports: "{{ verify_edge_ports }}"

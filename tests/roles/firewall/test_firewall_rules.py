@@ -9,7 +9,13 @@ from own_host import OwnHost
 from programs import succeeded
 from runs import ROOT
 
-GIVEN = {"firewall_ssh_port": 22, "firewall_admin_networks": ["192.0.2.0/24"], "firewall_openings": [], "ansible_managed": "a test"}
+GIVEN = {
+    "firewall_ssh_port": 22,
+    "firewall_admin_networks": ["192.0.2.0/24"],
+    "firewall_openings": [],
+    "firewall_builtin_openings": [],
+    "ansible_managed": "a test",
+}
 GIVEN["__firewall_reached_port"] = 22
 #: Asks for an address as DHCPv6 clients do, and prints what comes back.
 CLIENT = """
