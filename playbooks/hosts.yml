@@ -22,6 +22,10 @@
       ansible.builtin.import_role: {name: pki, tasks_from: ca}
       run_once: true
 
+    - name: Create the edges' key for ACME
+      ansible.builtin.include_role: {name: acme, tasks_from: key, apply: {run_once: true, tags: [pki]}}
+      when: acme_names | length > 0
+
 - name: Configure the hosts, certificates and Docker
   hosts: zones:operations
   gather_facts: false
@@ -39,6 +43,16 @@
     - name: Record the checkout with its CA and known hosts
       ansible.builtin.import_role: {name: evidence, tasks_from: deployed}
       tags: always
+
+- name: Prepare the edges for ACME
+  hosts: zones
+  gather_facts: false
+  become: true
+  tags: [pki]
+  tasks:
+    - name: Install the edges' key for ACME
+      ansible.builtin.include_role: {name: acme, tasks_from: edge, apply: {tags: [pki]}}
+      when: acme_names | length > 0
 
 - name: Set up audit log collection
   hosts: zones:operations

@@ -29,3 +29,4 @@
   become: true
   roles:
     - {role: dns_failover, tags: [dns_failover]}
+    - {role: acme, tags: [acme]}

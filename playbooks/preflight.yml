@@ -53,6 +53,7 @@
   vars:
     # An unrecognized string would count as false, and a string instead of a list would be split into characters.
     switches:
+      - acme_accepts_terms
       - app_audit_pseudonymise
       - audit_owns_kernel
       - backup_wanted
@@ -65,6 +66,7 @@
       - verify_strict
     lists:
       - baseline_ntp_servers
+      - certificate_distributors
       - dns_failover_asked_servers
       - dns_failover_left_out
       - edge_server_names
@@ -96,6 +98,11 @@
         that: load_balancer_names | reject('match', '[A-Za-z0-9.-]+$|[0-9A-Fa-f]*:[0-9A-Fa-f]*:[0-9A-Fa-f:]*$') | length == 0
         fail_msg: "load_balancer_names is {{ load_balancer_names }}. List host names or IP addresses without a scheme or port, such as kv.example.net."
         quiet: true
+    - name: Check the certificate distributors
+      ansible.builtin.assert:
+        that: certificate_distributors | difference(pki_hosts) | length == 0
+        fail_msg: "certificate_distributors has {{ certificate_distributors | difference(pki_hosts) | join(', ') }}. List hosts of zones or operations."
+        quiet: true
     - name: Check that every service gets a certificate
       ansible.builtin.assert:
         that: certificates_hidden | length == 0
@@ -108,6 +115,20 @@
         certificates_hidden: >-
           {{ ((['redis_node', 'app', 'edge'] if 'zones' in group_names else []) + (['registry'] if 'operations' in group_names else []))
              | difference(pki_certificates | map(attribute='name')) }}
+    - name: Check that the name servers can answer ACME challenges
+      ansible.builtin.assert:
+        that:
+          - public_domain != '' and acme_host in certificate_distributors
+          - hostvars[acme_host].dns_failover_provider | default('gdnsd') == 'gdnsd'
+          - hostvars[acme_host].dns_failover_name_servers[0].address == hostvars[acme_host].dns_failover_public_address
+        fail_msg: >-
+          acme_directory_url needs public_domain and Holdfast's own name servers (dns_failover_provider gdnsd). The first host of name_servers must be
+          first in dns_failover_name_servers, and be in certificate_distributors. Otherwise clear acme_directory_url, and use edge_certificate_file.
+        quiet: true
+      when: acme_names | length > 0
+    - name: Run preflight checks for acme
+      ansible.builtin.include_role: {name: acme, tasks_from: preflight}
+      when: acme_names | length > 0
     - name: Check that the checkout is current
       ansible.builtin.import_role: {name: evidence, tasks_from: checkout}
     - name: Run preflight checks for baseline

@@ -1,7 +1,7 @@
 # Rotate the leaf certificates, or the CA and all certificates, without failing a request.
 #
 # When to use: renew=ca if a host was stolen or any key may have leaked, and well before the CA expires. renew=leaves for routine key
-#   rotation; it revokes nothing, so the old certificates stay valid until they expire. site.yml renews certificates that expire soon.
+#   rotation; it revokes nothing, so the old certificates stay valid until they expire. Expiring certificates renew themselves.
 # When not to use: any host is down, or for a certificate that you supplied to the edge (roles/edge/README.md).
 # Impact: none, if clients trust the new CA before stage=use. Open connections keep their old certificates.
 # Duration: about half a minute per host and stage.
@@ -117,6 +117,16 @@
 
     - name: Reload the services
       ansible.builtin.include_role: {name: pki, tasks_from: reload}
+      when: step in ['leaves', 'use'] and not ansible_check_mode
+
+- name: "5 Switch: replace the future certificates"
+  hosts: zones:operations
+  become: true
+  any_errors_fatal: true
+  tags: always
+  tasks:
+    - name: Sign future certificates for the new keys
+      ansible.builtin.include_role: {name: pki, tasks_from: supply}
       when: step in ['leaves', 'use'] and not ansible_check_mode
 
 - name: "6 Verify: check the served certificates"

@@ -58,7 +58,7 @@ class System(ABC):
         """Check the stopped system against the number of requests of each operation."""
 
     def _edge_config(self) -> str:
-        given = {"edge_zone": "a", "__edge_certificate": {"stdout_lines": []}}
+        given = {"edge_zone": "a"}
         return render(self.source / "roles/edge", "haproxy.cfg.j2", **given)
 
     def _start_edge(self, config: str, addresses: Mapping[str, str]) -> dict[str, int]:

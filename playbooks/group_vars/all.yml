@@ -99,7 +99,7 @@ network_host:
   region: "{{ region if 'zones' in group_names else '' }}"
   edge_port: "{{ edge_cp_port | int if 'zones' in group_names else 0 }}"
   binds_address: "{{ binds_own_address }}"
-  openings: "{{ firewall_openings }}"
+  openings: "{{ firewall_openings + firewall_builtin_openings }}"
 
 # Image names contain registry_address, so all hosts use the same one. If it is public, the hosts in the registry's own network translate it themselves.
 firewall_redirects: >-
@@ -111,6 +111,28 @@ pki_subject_alternative_names: "{{ host_names }}"
 host_names: >-
   {{ ['DNS:' ~ inventory_hostname, 'IP:' ~ address, 'DNS:localhost', 'IP:127.0.0.1'] + (['IP:' ~ public_address] if public_address != address else []) }}
 pki_ca_passphrase: "{{ vault_pki_ca_passphrase }}"
+
+# Three hosts store the others' future certificates, so that each host has at least two to renew from. See docs/certificates.md.
+certificate_distributors: >-
+  {{ ((groups.name_servers | default([]) + monitors_there + groups.operations + groups.zones) | select('in', pki_hosts) | unique)[:3] }}
+pki_hosts: "{{ (groups.zones + groups.operations) | unique }}"
+pki_distributors: "{{ lookup('topology', 'addresses', names=certificate_distributors, source=inventory_hostname) }}"
+pki_port: 8200
+# Not in firewall_openings, which inventories from the first release define themselves.
+firewall_builtin_openings: >-
+  {{ [{'name': 'certificates', 'ports': [pki_port | int], 'from': host_addresses}] if inventory_hostname in certificate_distributors else [] }}
+
+# Optional: publicly trusted certificates for the edges, ordered by the first name server.
+acme_directory_url: ""
+acme_names: "{{ ['cp.' ~ public_domain, 'ap.' ~ public_domain] if acme_directory_url else [] }}"
+acme_host: "{{ groups.name_servers | default([]) | first | default('') }}"
+acme_key_file: "{{ pki_ca_key_file | dirname }}/acme.key"
+acme_key_passphrase: "{{ pki_ca_passphrase }}"
+# For runbooks, which use the public names. These present the private CA's certificate until the first order has succeeded.
+acme_trusted_cas: |
+  {{ lookup('ansible.builtin.file', pki_ca_file, errors='ignore') | default('', true) }}
+  {{ lookup('ansible.builtin.pipe', ansible_playbook_python | quote ~ ' -m certifi -c') | regex_replace('(?m)^#.*', '') }}
+  {{ lookup('given_pem', extra_ca_certificates) if extra_ca_certificates else '' }}
 
 # What a host opens, has certificates for and runs: the parts of every group that it is in, which stand in their files here.
 firewall_openings: >-
@@ -202,7 +224,7 @@ drill_urls:
 asked_edge: "{{ (public_edges[to if to | default('') in regions else region_active_at_first] | first).address }}"
 public_edges: "{{ lookup('topology', 'public_edges', regions=regions) }}"
 drill_edge_addresses: "{{ (public_edges | default({})).values() | flatten | map(attribute='address') | list }}"
-drill_ca_file: "{{ pki_ca_file }}"
+drill_ca_file: "{{ lookup('secret_file', kept_directory ~ '/trusted.pem', secret=acme_trusted_cas) if acme_names else pki_ca_file }}"
 # A drill wakes nobody, and its record says who would have been woken.
 monitoring_asked: "{{ lookup('topology', 'public', records=exporters_monitors, key='name') if monitors_there else [] }}"
 monitoring_password: "{{ vault_monitoring_password if exporters_monitors else '' }}"
@@ -255,6 +277,7 @@ verify_source_address: >-
   {{ lookup('topology', 'address', name=verify_from, sources=[inventory_hostname])
      if lookup('topology', 'apart', names=[inventory_hostname, verify_from]) else '' }}
 verify_openings: "{{ firewall_openings | default([]) }}"
+verify_builtin_openings: "{{ firewall_builtin_openings }}"
 verify_admin_networks: "{{ firewall_admin_networks }}"
 verify_ssh_port: "{{ firewall_ssh_port | int }}"
 verify_ca_file: "/etc/docker/certs.d/{{ registry_address }}/ca.crt"

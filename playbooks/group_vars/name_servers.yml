@@ -8,6 +8,8 @@ dns_failover_regions: "{{ public_edges }}"
 dns_failover_name_servers: "{{ lookup('topology', 'name_servers', domain=public_domain) }}"
 # Where the first name server begins. Later each keeps what it holds, or takes over what the other one holds under a higher epoch.
 dns_failover_initial_region: "{{ region_active_at_first }}"
+acme_orders_here: "{{ acme_names | length > 0 and inventory_hostname == acme_host }}"
+dns_failover_challenge_server: "{{ dns_failover_name_servers[0].name if acme_names and inventory_hostname != acme_host else '' }}"
 
 # Parts of firewall_openings and pki_roles of every host that is a name server. Its watch trusts the edges by the CA.
 name_server_openings:

@@ -50,6 +50,8 @@ edge_zone: "{{ zone }}"
 edge_bind_address: "{{ address }}"
 edge_replicas: "{{ app_replicas | int }}"
 edge_peers: "{{ regions[region].edges | rejectattr('zone', 'eq', zone) }}"
+edge_acme_names: "{{ acme_names }}"
+pki_public_names: "{{ acme_names }}"
 edge_proxy_networks: "{{ load_balancer_networks }}"
 edge_direct_addresses: "{{ host_addresses if edge_proxy_networks else [] }}"
 

@@ -256,6 +256,8 @@ class Topology:
             if host["name"] in self.groups["zones"] and get(edge := self.hostvars[host["name"]], "edge_certificate_file"):
                 names = get(edge, "edge_server_names") or [""]
                 targets.append({**host, "port": int(edge["edge_cp_port"]), "server_name": names[0]})
+            if host["name"] in self.groups["zones"] and (ordered := get(edge, "edge_acme_names")):
+                targets.append({**host, "port": int(edge["edge_cp_port"]), "server_name": ordered[0], "certificate": "acme"})
             if host["name"] in self.groups["operations"]:
                 targets += [{**host, "port": port} for port in operations_ports]
         return targets
@@ -316,7 +318,7 @@ class Topology:
         for name in self._members("zones", "operations"):
             host = self.hostvars[name]
             ssh = {"name": "ssh", "ports": [host["firewall_ssh_port"]], "from": host["firewall_admin_networks"]}
-            for opening in [ssh, *host["firewall_openings"]]:
+            for opening in [ssh, *host["firewall_openings"], *host["firewall_builtin_openings"]]:
                 sources = [source for source in dict.fromkeys(opening["from"]) if source not in ("containers", self._private(name))]
                 if sources:
                     allowed = "0.0.0.0/0" if "any" in sources else ",".join(sources)

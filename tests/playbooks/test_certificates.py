@@ -9,9 +9,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-import yaml
 from authority import Authority, Given, Key, pem
-from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import rsa
 from cryptography.x509.oid import ExtendedKeyUsageOID
 from loaded_ansible import ROOT
@@ -186,24 +184,3 @@ def said(tmp_path_factory) -> dict[str, str]:
 @pytest.mark.parametrize("case", CASES)
 def test_it_says(said, case):
     assert re.search(CASES[case][1], said[case]), said[case]
-
-
-HOSTS = ["a1", "kv-store-prod-1a.node.cloud.internal.eu-central-1.example.net", ".".join(["a-very-long-label-of-a-name"] * 9)]
-
-
-@pytest.mark.parametrize("tasks", ["certificates", "renew"])
-def test_a_host_of_any_name_gets_its_certificate(tmp_path, tasks):
-    """With the role's own task, but another place for the key."""
-    (tmp_path / "tls.key").write_text(pem(Authority("Holdfast CA").key))
-    found = yaml.safe_load((ROOT / f"roles/pki/tasks/{tasks}.yml").read_text())
-    task = next(task for task in found if "community.crypto.openssl_csr_pipe" in task)
-    task["community.crypto.openssl_csr_pipe"]["privatekey_path"] = str(tmp_path / "tls.key")
-    write = {"ansible.builtin.copy": {"content": "{{ made.results[0].csr }}", "dest": f"{tmp_path}/{{{{ inventory_hostname }}}}.csr"}}
-    given = {"pki_certificates": [{"name": "redis_node"}], "pki_subject_alternative_names": ["DNS:{{ inventory_hostname }}"]}
-    play = {"vars": given, "tasks": [{**task, "register": "made", "when": True}, write]}
-    succeeded(run_play(tmp_path, play, hosts=dict.fromkeys(HOSTS)))
-    for host in HOSTS:
-        request = x509.load_pem_x509_csr((tmp_path / f"{host}.csr").read_bytes())
-        [name] = request.subject.get_attributes_for_oid(x509.NameOID.COMMON_NAME)
-        assert f"redis_node.{host}".startswith(str(name.value))
-        assert request.extensions.get_extension_for_class(x509.SubjectAlternativeName).value.get_values_for_type(x509.DNSName) == [host]

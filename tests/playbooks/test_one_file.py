@@ -153,8 +153,8 @@ def without_hosts(inventory: Path, place: Path, *given: str):
 
 def test_the_manual_names_every_port(shapes, tmp_path):
     """Those who build security groups have only that table."""
-    hosts = resolve(shapes / "example", "firewall_openings", tmp_path / "playbooks").values()
-    opened = {int(port) for host in hosts for opening in host["firewall_openings"] for port in opening["ports"]}
+    hosts = resolve(shapes / "example", "network_host", tmp_path / "playbooks").values()
+    opened = {int(port) for host in hosts for opening in host["network_host"]["openings"] for port in opening["ports"]}
     rows = re.findall(r"(?m)^\| (\d[^|]*)\|", (ROOT / "docs/security.md").read_text())
     assert {int(port) for port in re.findall(r"\d+", " ".join(rows))} == opened | {22}
 

@@ -32,6 +32,7 @@ def prepare(report: Report) -> str:
     if links and not Path("/usr/bin/redis-check-rdb").exists():
         packages.append("redis-tools")
     packages += [package for library, package in LIBRARIES.items() if not list(Path("/usr/lib").glob(f"*/{library}"))]
+    packages += [package for name, package in (("curl", "curl"), ("hexdump", "bsdextrautils")) if not shutil.which(name)]  # for dehydrated
     if packages:
         machine.install(report, packages)
     for package in ("openssh-server", "chrony", "nftables"):  # installed, they would start what they are
@@ -52,6 +53,7 @@ def prepare(report: Report) -> str:
         server.symlink_to("/usr/bin/redis-check-rdb")
     _name_server(report)
     _edge(report)
+    _acme(report)
     return environment.result()
 
 
@@ -69,6 +71,17 @@ def _edge(report: Report) -> None:
     """The edges' HAProxy, which is Debian 13's."""
     libraries = ("libcrypt1", "liblua5.4-0", "libopentracing-c-wrapper0t64", "libopentracing1", "libpcre2-8-0")
     _with_libraries(report, "haproxy", "haproxy", "usr/sbin/haproxy", libraries)
+
+
+def _acme(report: Report) -> None:
+    """The hosts' name server and ACME client, and an ACME server for tests."""
+    libraries = ("libev4t64", "liblzma5", "libmaxminddb0", "libsodium23", "libunwind8", "liburcu8t64")
+    _with_libraries(report, "gdnsd", "gdnsd", "usr/sbin/gdnsd", libraries)
+    _with_libraries(report, "gdnsdctl", "gdnsd", "usr/bin/gdnsdctl", libraries)
+    _with_libraries(report, "pebble", "pebble", "usr/bin/pebble", ())
+    client = paths.VENV / "bin" / "dehydrated"
+    if not client.exists():
+        client.symlink_to(machine.unpacked(report, "dehydrated", "trixie") / "usr/bin/dehydrated")
 
 
 def _with_libraries(report: Report, name: str, package: str, path: str, libraries: tuple[str, ...]) -> None:

@@ -14,7 +14,8 @@ from programs import succeeded
 HOSTS = "playbooks/hosts.yml"
 #: What listens anywhere in the lab, and where.
 EDGE, NODE, REGISTRY, NAMES, INSIDE = (5001, 5002), (6379, 6380, 6381), 5000, 53, (8000, 8404)
-PORTS = (22, NAMES, REGISTRY, *EDGE, *NODE, *INSIDE)
+CERTIFICATES, DISTRIBUTORS = 8200, {"lab-ops1", "lab-dr1", "lab-a1"}
+PORTS = (22, NAMES, REGISTRY, CERTIFICATES, *EDGE, *NODE, *INSIDE)
 NAME_SERVERS = {"lab-ops1", "lab-dr1"}
 #: The standby region's one host has a node for each zone of the other.
 NODES = {"lab-a1": {6379}, "lab-b1": {6379}, "lab-c1": {6379}, "lab-dr1": {6379, 6380, 6381}}
@@ -40,6 +41,8 @@ def table(lab, name: str, table_name: str = "holdfast") -> str:
 
 def may_reach(source: str | None, target: str, port: int) -> bool:
     """What architecture and inventory promise; ``None`` is the control machine."""
+    if port == CERTIFICATES:
+        return source is not None and target in DISTRIBUTORS
     if port in NODE:
         return source in NODES and port in NODES.get(target, set())
     return {22: source is None, NAMES: target in NAME_SERVERS, REGISTRY: target not in NODES}.get(port, port in EDGE and target in NODES)

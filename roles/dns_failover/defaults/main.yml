@@ -16,3 +16,4 @@ dns_failover_update_key_name: ""
 dns_failover_update_key_algorithm: hmac-sha256
 dns_failover_update_key_secret: ""
 dns_failover_left_out: []
+dns_failover_challenge_server: ""

@@ -68,6 +68,10 @@ argument_specs:
         type: int
         default: 2
         description: Timeout of a health check.
+      dns_failover_challenge_server:
+        type: str
+        default: ""
+        description: For gdnsd. The name of another name server to which this one delegates the ACME challenges for cp and ap.
       dns_failover_contact:
         type: str
         default: hostmaster

@@ -9,6 +9,7 @@ edge_certificate_file: ""
 edge_key_file: ""
 edge_trust_file: ""
 edge_server_names: []
+edge_acme_names: []
 edge_maxconn: 4000
 edge_server_timeout_seconds: 15
 edge_cpus: "1.0"

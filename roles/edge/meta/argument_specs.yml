@@ -65,6 +65,11 @@ argument_specs:
         elements: str
         default: []
         description: Host names that clients use. Your certificate must cover all of them.
+      edge_acme_names:
+        type: list
+        elements: str
+        default: []
+        description: Names for which clients get the certificate from role acme, once it has arrived.
       edge_maxconn:
         type: int
         default: 4000

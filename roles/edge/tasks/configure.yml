@@ -1,10 +1,11 @@
 - name: Create the configuration directory
   ansible.builtin.file:
-    path: /etc/holdfast/edge/tls
+    path: "/etc/holdfast/edge/{{ item }}"
     state: directory
     owner: root
     group: root
     mode: "0755"
+  loop: "{{ ['tls'] + (['public'] if edge_acme_names else []) }}"
 
 - name: Write the edge's Compose file
   ansible.builtin.template:
@@ -14,13 +15,6 @@
     group: root
     mode: "0644"
   when: not ansible_check_mode or edge_image != ''
-
-- name: Checksum the certificate and CA bundle
-  ansible.builtin.command: sha256sum /etc/holdfast/tls/edge/tls.crt /etc/holdfast/tls/edge/ca.pem
-  register: __edge_certificate
-  changed_when: false
-  failed_when: __edge_certificate.rc not in [0, 1]
-  check_mode: false
 
 - name: Install the custom certificate and key
   ansible.builtin.import_tasks: given_certificate.yml

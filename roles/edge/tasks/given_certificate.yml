@@ -38,7 +38,7 @@
     owner: root
     group: root
     mode: "0644"
-  when: edge_certificate_file != ''
+  when: edge_certificate_file != '' or edge_acme_names | length > 0
   notify: Reload the edge
 
 - name: Remove a custom certificate that is no longer configured

@@ -36,6 +36,13 @@
     fail_msg: edge_key_file or edge_trust_file is set without edge_certificate_file. Set all three or none.
     quiet: true
 
+- name: Assert that clients' certificates come from one source
+  ansible.builtin.assert:
+    that: edge_acme_names | length == 0
+    fail_msg: Both edge_certificate_file and acme_directory_url are set. Clear one of them.
+    quiet: true
+  when: edge_certificate_file != ''
+
 - name: Validate the custom certificate
   ansible.builtin.include_tasks: preflight_certificate.yml
   when: edge_certificate_file != ''

@@ -25,3 +25,11 @@
 
 - name: Reload the edge now if its configuration changed
   ansible.builtin.meta: flush_handlers
+
+- name: Load a new certificate or CA
+  ansible.builtin.command:
+    cmd: /usr/local/lib/holdfast/holdfast-certificates-load edge
+    removes: /usr/local/lib/holdfast/holdfast-certificates-load
+  register: __edge_tls
+  changed_when: "'Reloaded' in __edge_tls.stdout"
+  when: not ansible_check_mode

@@ -38,7 +38,6 @@
     mode: "0400"
   loop: [tls.crt, tls.key, ca.pem]
   when: not (ansible_check_mode and __exporters_packages is changed)
-  notify: "{{ 'Reload the containers exporter' if exporters_containers else [] }}"
 
 - name: Configure the node exporter's collectors and allowed clients
   ansible.builtin.template:

@@ -11,3 +11,11 @@
 
 - name: Apply configuration changes
   ansible.builtin.meta: flush_handlers
+
+- name: Load a new certificate or CA in the metrics proxy
+  ansible.builtin.command:
+    cmd: /usr/local/lib/holdfast/holdfast-certificates-load monitoring
+    removes: /usr/local/lib/holdfast/holdfast-certificates-load
+  register: __exporters_tls
+  changed_when: "'Reloaded' in __exporters_tls.stdout"
+  when: not ansible_check_mode and exporters_containers | length > 0

@@ -38,15 +38,39 @@ argument_specs:
             required: true
             description: UID of the only user that may read the key.
       pki_certificate_days:
-        type: int
+        type: float
         default: 90
         description: Lifetime of a certificate, in days.
       pki_renew_before_days:
+        type: float
+        default: "{{ [60, pki_certificate_days | float * 2 / 3] | min }}"
+        description: A certificate is renewed when it has fewer days left than this. 60 by default, but at most two thirds of its lifetime.
+      pki_supply_days:
         type: int
-        default: "{{ [60, [pki_certificate_days | int * 2 // 3, 30 if pki_certificate_days | int > 30 else 0] | max] | min }}"
-        description: >-
-          A run of the playbook renews a certificate that has fewer days left than this. 60 by default; for certificates of less than 90 days,
-          two thirds of their lifetime, but at least 30 if they last longer than that.
+        default: 730
+        description: For how many days certificates are signed in advance.
+      pki_distributors:
+        type: list
+        elements: dict
+        default: []
+        description: The hosts that store the other hosts' future certificates. Without any, only a run of this role renews certificates.
+        options:
+          name: {type: str, required: true, description: Its inventory name.}
+          address: {type: str, required: true, description: Its address as seen from this host.}
+      pki_hosts:
+        type: list
+        elements: str
+        default: []
+        description: All hosts of the inventory. A distributor deletes the future certificates of any other host.
+      pki_port:
+        type: int
+        default: 8200
+        description: TCP port of the distributors.
+      pki_public_names:
+        type: list
+        elements: str
+        default: []
+        description: The names for which this host's edge fetches the certificate that role acme orders.
       pki_accepts_new_ca:
         type: bool
         default: false
@@ -95,6 +119,7 @@ argument_specs:
   ca_stage_preflight: *main
   ca_over: *main
   renew: *main
+  supply: *main
   trust: *main
   reload: *main
   served: *main

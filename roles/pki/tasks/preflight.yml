@@ -6,8 +6,15 @@
 
 - name: Assert that the certificate lifetime exceeds the renewal threshold
   ansible.builtin.assert:
-    that: pki_certificate_days | int > pki_renew_before_days | int
+    that: __pki_lifetime_seconds > __pki_renew_before_seconds
     fail_msg: "pki_certificate_days ({{ pki_certificate_days }}) must be more than pki_renew_before_days ({{ pki_renew_before_days }})."
+    quiet: true
+
+- name: Assert that every host has a distributor other than itself
+  ansible.builtin.assert:
+    that: pki_distributors | length != 1
+    fail_msg: >-
+      Only {{ __pki_distributor_names | join }} distributes certificates, and no host stores its own. List three hosts in certificate_distributors.
     quiet: true
 
 - name: Validate the certificates' IP addresses

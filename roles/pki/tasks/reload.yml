@@ -1,3 +1,6 @@
+- name: Install the renewal programs
+  ansible.builtin.import_tasks: install.yml
+
 - name: Reload the host's services
   ansible.builtin.include_role:
     name: "{{ __pki_role.role }}"

@@ -4,8 +4,21 @@ __pki_no_addresses: "{{ pki_subject_alternative_names | select('match', 'IP:') |
 
 __pki_certificate: "(?s)-----BEGIN CERTIFICATE-----(.+?)-----END CERTIFICATE-----"
 
-# Certificates are backdated, so that hosts and clients whose clocks are behind the control machine's accept them at once.
+# The CA is backdated, so that hosts and clients whose clocks are behind the control machine's accept it at once.
 __pki_not_before: -1h
+
+__pki_lifetime_seconds: "{{ (pki_certificate_days | float * 86400) | round | int }}"
+__pki_renew_before_seconds: "{{ (pki_renew_before_days | float * 86400) | round | int }}"
+__pki_distributor_names: "{{ pki_distributors | map(attribute='name') | list }}"
+__pki_distributes: "{{ inventory_hostname in __pki_distributor_names }}"
+__pki_settings:
+  host: "{{ inventory_hostname }}"
+  names: "{{ pki_subject_alternative_names }}"
+  services: "{{ pki_certificates | map(attribute='name') | list }}"
+  lifetime: "{{ __pki_lifetime_seconds }}"
+  distributors: "{{ pki_distributors | rejectattr('name', 'eq', inventory_hostname) | list }}"
+  port: "{{ pki_port | int }}"
+  public_names: "{{ pki_public_names }}"
 
 # The CA that `ca` makes.
 __pki_made_file: "{{ pki_ca_file }}"

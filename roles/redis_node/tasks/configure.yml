@@ -23,9 +23,13 @@
   ansible.builtin.import_tasks: users.yml
   when: not ansible_check_mode or __redis_node_directory.stat.exists
 
-- name: Load the certificate
-  ansible.builtin.import_tasks: certificate.yml
-  when: not ansible_check_mode or __redis_node_directory.stat.exists
+- name: Load a new certificate or CA on running nodes
+  ansible.builtin.command:
+    cmd: /usr/local/lib/holdfast/holdfast-certificates-load --restart redis_node
+    removes: /usr/local/lib/holdfast/holdfast-certificates-load
+  register: __redis_node_tls
+  changed_when: "'Reloaded' in __redis_node_tls.stdout"
+  when: not ansible_check_mode
 
 # Changing limits in the Compose file would recreate the container. Keep the original ones there; limits.yml applies the current ones.
 - name: Read the containers' original resource limits

@@ -28,7 +28,6 @@ GIVEN = {
     "edge_replicas": 1,
     "edge_peers": [],
     "__edge_ciphers": ["ECDHE-RSA-AES128-GCM-SHA256"],
-    "__edge_certificate": {"stdout_lines": []},
 }
 #: How long HAProxy keeps the address of a name that is not answered any more, unless it is told otherwise.
 FORGETS_SECONDS = 30

@@ -30,7 +30,6 @@ GIVEN = {
     "edge_proxy_networks": ["127.0.1.0/24"],
     "edge_direct_addresses": [PEER],
     "__edge_ciphers": ["ECDHE-ECDSA-AES128-GCM-SHA256"],
-    "__edge_certificate": {"stdout_lines": []},
 }
 FORGED = {"X-Forwarded-For": "127.9.9.9", "X-Holdfast-Forwarded-By": "b"}
 

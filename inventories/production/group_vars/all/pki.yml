@@ -1,4 +1,3 @@
-# Certificate lifetime, and how long before expiry `holdfast-deploy site` renews a certificate, in days. Nothing renews them between runs, so deploy at least
-# once every pki_renew_before_days. Nodes and edges reject each other once their certificates expire.
+# Certificate lifetime, and how long before expiry a host renews its certificates, in days. See docs/certificates.md, also for ACME.
 pki_certificate_days: 90
 pki_renew_before_days: 60

@@ -1,0 +1,128 @@
+"""Signs the services' certificates with the private CA, for the action plugins of role pki. Times are Unix seconds."""
+
+from __future__ import annotations
+
+import hashlib
+import ipaddress
+import json
+from collections.abc import Callable, Mapping
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import Any, cast
+
+from cryptography import x509
+from cryptography.exceptions import InvalidSignature
+from cryptography.hazmat.primitives import hashes, serialization
+from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
+
+DAY = 86400
+#: Peers and clients whose clocks are behind must accept a new certificate at once.
+BACKDATE = DAY
+#: Limits the supply of very short certificates.
+MAX_RENEWALS = 250
+#: What a host's certificates are signed for: host, names, public_keys by service, lifetime and renew_before.
+Request = Mapping[str, Any]
+CA_ARGUMENTS: dict[str, Any] = {
+    "ca_file": {"type": "path", "required": True},
+    "ca_key_file": {"type": "path", "required": True},
+    "ca_passphrase": {"type": "str", "required": True},
+}
+
+
+def end_of(certificate: x509.Certificate) -> int:
+    return int(certificate.not_valid_after_utc.timestamp())
+
+
+def pem(certificate: x509.Certificate) -> str:
+    return certificate.public_bytes(serialization.Encoding.PEM).decode()
+
+
+def subject(request: Request, service: str) -> x509.Name:
+    """A common name has room for 64 characters."""
+    return x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, f"{service}.{request['host']}"[:64])])
+
+
+def alternative_names(request: Request) -> list[x509.GeneralName]:
+    kinds: dict[str, Callable[[str], Any]] = {
+        "DNS": x509.DNSName,
+        "URI": x509.UniformResourceIdentifier,
+        "email": x509.RFC822Name,
+    }
+    names: list[x509.GeneralName] = []
+    for name in request["names"]:
+        kind, _, value = str(name).partition(":")
+        if kind != "IP" and kind not in kinds:
+            raise ValueError(f"{name} in pki_subject_alternative_names must begin with DNS:, IP:, URI: or email:")
+        names.append(x509.IPAddress(ipaddress.ip_address(value)) if kind == "IP" else kinds[kind](value))
+    return list(dict.fromkeys(names))
+
+
+def public_key(request: Request, service: str) -> ec.EllipticCurvePublicKey:
+    return cast(ec.EllipticCurvePublicKey, serialization.load_pem_public_key(request["public_keys"][service].encode()))
+
+
+class Authority:
+    """The first certificate of the CA file signs. Nothing that it signs outlives it."""
+
+    def __init__(self, arguments: Mapping[str, str]) -> None:
+        self.certificate = x509.load_pem_x509_certificate(Path(arguments["ca_file"]).read_bytes())
+        key = serialization.load_pem_private_key(Path(arguments["ca_key_file"]).read_bytes(), arguments["ca_passphrase"].encode())
+        self.key = cast(ec.EllipticCurvePrivateKey, key)
+        self.end = end_of(self.certificate)
+
+    def sign(self, request: Request, service: str, start: int) -> x509.Certificate:
+        key = public_key(request, service)
+        try:
+            own = self.certificate.extensions.get_extension_for_class(x509.SubjectKeyIdentifier).value
+        except x509.ExtensionNotFound:
+            own = x509.SubjectKeyIdentifier.from_public_key(self.key.public_key())
+        return (
+            x509.CertificateBuilder()
+            .subject_name(subject(request, service))
+            .issuer_name(self.certificate.subject)
+            .public_key(key)
+            .serial_number(x509.random_serial_number())
+            .not_valid_before(datetime.fromtimestamp(start - BACKDATE, UTC))
+            .not_valid_after(datetime.fromtimestamp(min(start + request["lifetime"], self.end), UTC))
+            .add_extension(x509.SubjectAlternativeName(alternative_names(request)), critical=False)
+            .add_extension(x509.BasicConstraints(ca=False, path_length=None), critical=True)
+            .add_extension(x509.KeyUsage(True, *[False] * 8), critical=True)  # digitalSignature only
+            .add_extension(x509.ExtendedKeyUsage([ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH]), critical=False)
+            .add_extension(x509.SubjectKeyIdentifier.from_public_key(key), critical=False)
+            .add_extension(x509.AuthorityKeyIdentifier.from_issuer_subject_key_identifier(own), critical=False)
+            .sign(self.key, hashes.SHA256())
+        )
+
+    def reusable(self, request: Request, service: str, text: str, now: int) -> x509.Certificate | None:
+        """The certificate in `text`, if it matches the request and this CA and is not due for renewal."""
+        try:
+            certificate = x509.load_pem_x509_certificate(text.encode())
+            certificate.verify_directly_issued_by(self.certificate)
+            names = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
+        except (ValueError, TypeError, InvalidSignature, x509.ExtensionNotFound):
+            return None
+        start, end = certificate.not_valid_before_utc.timestamp(), end_of(certificate)
+        wanted = (subject(request, service), set(alternative_names(request)), public_key(request, service))
+        matches = (certificate.subject, set(names), certificate.public_key()) == wanted and end - start <= request["lifetime"] + BACKDATE
+        return certificate if matches and start <= now and end >= min(now + request["renew_before"], self.end) else None
+
+    def identity(self, request: Request) -> str:
+        """Changes when a supply must be replaced, however long it would last."""
+        return hashlib.sha256(json.dumps([pem(self.certificate), request], sort_keys=True).encode()).hexdigest()
+
+    def horizon(self, request: Request, now: int, seconds: float) -> float:
+        """Until when a supply of `seconds` can last."""
+        return float(min(now + seconds, now + MAX_RENEWALS * (request["lifetime"] - request["renew_before"]), self.end))
+
+    def supply(self, request: Request, ends: Mapping[str, int], until: float) -> dict[str, Any]:
+        """For each service, [due time, certificate] from the installed one, which expires at ends[service], to at least `until`."""
+        lifetime, series, last = request["lifetime"], {}, []
+        period = lifetime - request["renew_before"]
+        for service, end in ends.items():
+            starts = [end - lifetime]
+            while starts[-1] + lifetime < until:
+                starts.append(starts[-1] + period)
+            series[service] = [[start, pem(self.sign(request, service, start))] for start in starts]
+            last.append(min(starts[-1] + lifetime, self.end))
+        return {"identity": self.identity(request), "end": min(last), "series": series}

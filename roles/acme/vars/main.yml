@@ -1,0 +1,1 @@
+__acme_request_file: "{{ acme_key_file | splitext | first }}.csr"

@@ -1,0 +1,48 @@
+"""Stores future certificates on a distributor: for each of `hosts`, and for no other host.
+
+`issued` has the results of pki_issue. A host without one is down or outside --limit, and keeps its supply.
+"""
+
+from __future__ import annotations
+
+import sys
+import time
+from pathlib import Path
+from typing import Any
+
+from ansible.plugins.action import ActionBase
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "plugins"))
+
+from certificate_signing import CA_ARGUMENTS, Authority
+
+#: A supply is replaced when less than this part of it is left, so that most runs change nothing.
+REFILL_BELOW = 7 / 8
+ARGUMENTS = CA_ARGUMENTS | {
+    "directory": {"type": "str", "required": True},
+    "hosts": {"type": "list", "elements": "str", "required": True},
+    "issued": {"type": "list", "elements": "dict", "required": True},
+    "seconds": {"type": "int", "required": True},
+}
+
+
+class ActionModule(ActionBase):
+    def run(self, tmp: None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        super().run(tmp, task_vars)
+        _, given = self.validate_argument_spec(ARGUMENTS)
+        store = {name: given[name] for name in ("directory", "hosts")}
+        result: dict[str, Any] = self._execute_module("pki_store", store, task_vars=task_vars)
+        if result.get("failed"):
+            return result
+
+        authority, now, signed = Authority(given), int(time.time()), {}
+        for issued in given["issued"]:
+            request = issued.get("request", {})
+            if request.get("host") not in given["hosts"] or not issued["ends"]:
+                continue
+            stored, until = result["stored"].get(request["host"], {}), authority.horizon(request, now, given["seconds"])
+            if stored.get("identity") != authority.identity(request) or stored["end"] < now + (until - now) * REFILL_BELOW:
+                signed[request["host"]] = authority.supply(request, issued["ends"], until)
+
+        written = self._execute_module("pki_store", store | {"write": signed}, task_vars=task_vars) if signed else {}
+        return written if written.get("failed") else {"changed": result["changed"] or bool(signed), "signed": sorted(signed)}

@@ -1,0 +1,14 @@
+# The hosts hold the only copies, so that every operator's control machine sees the same certificates.
+- name: Sign the certificates on the control machine
+  pki_issue:
+    directory: /etc/holdfast/tls
+    stem: "{{ __pki_stem | default('tls') }}"
+    services: "{{ __pki_settings.services }}"
+    host: "{{ inventory_hostname }}"
+    names: "{{ pki_subject_alternative_names }}"
+    lifetime: "{{ __pki_lifetime_seconds }}"
+    renew_before: "{{ __pki_renew_before_seconds }}"
+    ca_file: "{{ pki_ca_file }}"
+    ca_key_file: "{{ pki_ca_key_file }}"
+    ca_passphrase: "{{ pki_ca_passphrase }}"
+  register: __pki_issued

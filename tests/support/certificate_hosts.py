@@ -1,0 +1,183 @@
+"""Hosts for roles pki and acme on this machine: each has a root directory, a loopback address and a clock that tests can shift.
+
+The roles and their programs are the real ones with other paths. There is no systemd or Docker, so tests start the daemons themselves.
+"""
+
+import contextlib
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import jinja2
+import yaml
+from cryptography import x509
+from edge_config import on_loopback
+from local_servers import free_port, listens, until
+from plays import run_play
+from programs import succeeded, write_program
+from runs import ROOT
+
+DAY = 86400
+PASSPHRASE = "a passphrase for one test"
+HOST_PATH = r"/(?:etc/(?:holdfast|systemd|docker|restic-rest-server)|var/lib|usr/local/lib)\b"
+SHIFTED_CLOCK = "import time\ntime.time = lambda real=time.time: real() + float(open(__file__.split('/usr/')[0] + '/clock').read())\n"
+OWN_ADDRESS = '((__import__("os").environ["ADDRESS"], '
+#: A container is a process whose pid is in a file.
+DOCKER = """#!/bin/sh
+case $1 in
+  ps) name=$(echo "$4" | tr -d '^$' | cut -d = -f 2); test ! -e {root}/$name.pid || echo $name ;;
+  inspect) cat {root}/$4.pid ;;
+  exec) shift 3; exec {root}/bin/redis-cli $(echo "$@" | sed 's|/etc/redis/tls|{root}/etc/holdfast/tls/redis_node|g') ;;
+  *) echo "$@" >> {root}/commands ;;
+esac
+"""
+EDGE = yaml.safe_load((ROOT / "roles/edge/defaults/main.yml").read_text()) | {
+    "edge_zone": "a",
+    "edge_maxconn": 100,
+    "edge_replicas": 0,
+    "__edge_ciphers": ["ECDHE-ECDSA-AES128-GCM-SHA256"],
+}
+
+
+def only_shown(task: dict) -> dict:
+    """Tasks for systemd and apt print their arguments instead."""
+    for module in task.keys() & {"ansible.builtin.systemd_service", "ansible.builtin.apt"}:
+        task["ansible.builtin.debug"] = {"msg": task.pop(module)}
+    return task
+
+
+def relocated(source: Path) -> str:
+    text = source.read_text()
+    if text.startswith("#!/usr/bin/python3"):
+        text = text.replace("/usr/bin/python3", sys.executable).replace("import time\n", SHIFTED_CLOCK).replace('(("", ', OWN_ADDRESS)
+        return re.sub(f'Path\\("(?={HOST_PATH})/', 'Path(__file__).parents[4].joinpath("', text)
+    if text.startswith("#!/bin/sh"):
+        return re.sub(f"(?={HOST_PATH})", "${0%/usr/*}", text)
+    if source.name == "config.j2":
+        return re.sub(f"(?={HOST_PATH})", "{{ root }}", text)
+    if source.parent.name == "tasks":
+        return re.sub(f"(?={HOST_PATH})", "{{ root }}", json.dumps(json.loads(json.dumps(yaml.safe_load(text)), object_hook=only_shown)))
+    return text
+
+
+class Host:
+    def __init__(self, fleet: "Fleet", name: str, address: str) -> None:
+        self.fleet, self.name, self.address, self.root = fleet, name, address, fleet.place / name
+        self.tls, self.store = self.root / "etc/holdfast/tls", self.root / "var/lib/holdfast-certificates"
+        for directory in ("bin", "etc/systemd/system", "var/lib/prometheus/node-exporter"):
+            (self.root / directory).mkdir(parents=True, exist_ok=True)
+        write_program(self.root / "bin/docker", DOCKER.format(root=self.root))
+        write_program(self.root / "bin/systemctl", f'#!/bin/sh\necho "$@" >> {self.root}/commands\n')
+        self.env = os.environ | {"PATH": f"{self.root}/bin:{os.environ['PATH']}", "ADDRESS": address}
+        self.set_clock(0)
+
+    def set_clock(self, days: float) -> None:
+        (self.root / "clock").write_text(str(days * DAY))
+
+    def run(self, program: str, *arguments: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run([self.root / "usr/local/lib/holdfast" / program, *arguments], env=self.env, capture_output=True, text=True)
+
+    def renew(self) -> set[str]:
+        """One run of the timer. Returns the problems that the monitors see."""
+        done = self.run("holdfast-certificates-renew")
+        problems = set(re.findall(r'reason="(\w+)"', self.metrics())) if done.returncode in (0, 3) else None
+        assert problems is not None and bool(problems) == bool(done.returncode) == bool(done.stderr), done.stderr
+        return problems
+
+    def metrics(self) -> str:
+        return (self.root / "var/lib/prometheus/node-exporter/holdfast_certificates.prom").read_text()
+
+    def certificate(self, service: str = "edge") -> x509.Certificate:
+        return x509.load_pem_x509_certificate((self.tls / service / "tls.crt").read_bytes())
+
+    def start(self, name: str, *command: str | Path, port: int, address: str = "127.0.0.1") -> subprocess.Popen[bytes]:
+        log = self.root / f"{name}.log"
+        with log.open("w") as output:
+            process = subprocess.Popen(command, env=self.env, stdout=output, stderr=output)
+        self.fleet.running.callback(process.wait)
+        self.fleet.running.callback(process.terminate)
+        (self.root / f"{name}.pid").write_text(str(process.pid))
+        until(lambda: listens(port, address) or process.poll() is not None, log)
+        assert process.poll() is None, log.read_text()
+        return process
+
+    def distribute(self) -> subprocess.Popen[bytes]:
+        program = self.root / "usr/local/lib/holdfast/holdfast-certificates-serve"
+        return self.start("distributor", program, str(self.fleet.port), port=self.fleet.port, address=self.address)
+
+    def start_edge(self, **variables: object) -> int:
+        """HAProxy with the edge's configuration and no app instances. Returns its port."""
+        directory = self.root / "etc/holdfast/edge"
+        (directory / "public").mkdir(parents=True, exist_ok=True)
+        (directory / "tls").symlink_to(self.tls / "edge")
+        for name in ("certificates.list", "haproxy.cfg"):
+            template = jinja2.Environment(trim_blocks=True, keep_trailing_newline=True).from_string(
+                (ROOT / f"roles/edge/templates/{name}.j2").read_text()
+            )
+            text, ports = template.render(EDGE | variables, inventory_hostname=self.name), {}
+            if name == "haproxy.cfg":
+                text, ports = on_loopback(text.replace("127.0.0.11:53", "127.0.0.1:1"), directory, {}, free_port)
+            (directory / name).write_text(text.replace("/etc/haproxy", str(directory)))
+        # HAProxy reloads by executing its own name, which must therefore be the wrapper's.
+        wrapper = re.sub(r"(--library-path \S+)( --argv0 \S+)?", r'\1 --argv0 "$0"', (ROOT / ".venv/bin/haproxy").read_text())
+        write_program(self.root / "bin/haproxy", wrapper)
+        self.start("edge", self.root / "bin/haproxy", "-W", "-db", "-f", directory / "haproxy.cfg", port=ports[5001])
+        return ports[5001]
+
+    def start_node(self, *options: str) -> int:
+        port, tls = free_port(), self.tls / "redis_node"
+        (self.root / "etc/holdfast/redis/db_g1").mkdir(parents=True, exist_ok=True)
+        client = (ROOT / "roles/redis_node/files/image/redis-cli").read_text().replace("/etc/redis/tls", str(tls))
+        write_program(self.root / "bin/redis-cli", client.replace("/usr/bin/redis-cli", f"/usr/bin/redis-cli -p {port}"))
+        settings = f"--port 0 --bind 127.0.0.1 --tls-port {port} --tls-replication yes --repl-diskless-sync-delay 0 --dir {self.root}"
+        files = f"--tls-cert-file {tls}/tls.crt --tls-key-file {tls}/tls.key --tls-ca-cert-file {tls}/ca.pem"
+        self.start("db_g1", "redis-server", *settings.split(), *files.split(), *options, port=port)
+        return port
+
+    def redis(self, *command: str) -> str:
+        """Over a new connection, with mutual TLS."""
+        done = subprocess.run([self.root / "bin/redis-cli", *command], capture_output=True, text=True)
+        return (done.stdout + done.stderr).strip()
+
+
+class Fleet:
+    """Three hosts, all of them distributors, as in the smallest deployment."""
+
+    def __init__(self, place: Path, copy_of: "Fleet | None" = None) -> None:
+        self.place, self.port, self.running = place, copy_of.port if copy_of else free_port(), contextlib.ExitStack()
+        if copy_of:
+            shutil.copytree(copy_of.place, place, symlinks=True, dirs_exist_ok=True)
+        self.hosts = [Host(self, name, f"127.0.3.{number}") for number, name in enumerate(("a1", "b1", "c1"), 1)]
+
+    def play(self, *entries: str, limit: str = "all", check: bool = False, **variables: object) -> str:
+        """Entry points such as `pki/main`."""
+        for source in (path for role in ("pki", "acme") for path in (ROOT / "roles" / role).glob("*/*") if path.is_file()):
+            copy = self.place / source.relative_to(ROOT)
+            copy.parent.mkdir(parents=True, exist_ok=True)
+            if source.suffix != ".py":
+                copy.write_text(relocated(source))
+            elif not copy.exists():
+                copy.symlink_to(source)
+        given = {
+            "pki_ca_file": f"{self.place}/ca.pem",
+            "pki_ca_key_file": f"{self.place}/ca.key",
+            "pki_ca_passphrase": PASSPHRASE,
+            "pki_subject_alternative_names": ["DNS:{{ inventory_hostname }}", "IP:127.0.0.1"],
+            "pki_certificates": [{"name": "edge", "owner": 0}],
+            "pki_distributors": [{"name": host.name, "address": host.address} for host in self.hosts],
+            "pki_hosts": [host.name for host in self.hosts],
+            "pki_port": self.port,
+            "preflight_passed": True,
+        }
+        tasks = [
+            {"ansible.builtin.import_role": {"name": role, "tasks_from": entry}, "run_once": entry in ("ca", "ca_stage", "key")}
+            for role, entry in (name.split("/") for name in entries)
+        ]
+        hosts = {host.name: {"root": str(host.root)} for host in self.hosts}
+        options = ["--limit", limit, *["--check"] * check]
+        done = run_play(self.place, {"tasks": tasks}, *options, hosts=hosts, variables=given | variables, ANSIBLE_STRATEGY="mitogen_linear")
+        return succeeded(done).stdout
