@@ -100,9 +100,10 @@ def _checked_ca(state: State) -> dict[str, bytes]:
     """The CA's files by their path below pki/, including those of a rotation in progress. Issued certificates are on the hosts."""
     if not state.token_hashes:
         raise Problem(f"{state.inventory} has no vault with vault_app_api_tokens", "deploy it with site; it has no state to move yet")
-    rotation = {f"rotation/{path.name}": path for path in state.ca_key_file.parent.glob("rotation/*.*")}
+    others = {f"rotation/{path.name}": path for path in state.ca_key_file.parent.glob("rotation/*.*")}
+    others |= {path.name: path for path in state.ca_key_file.parent.glob("acme.*")}
     try:
-        files = {name: path.read_bytes() for name, path in ({"ca.pem": state.ca_file, "ca.key": state.ca_key_file} | rotation).items()}
+        files = {name: path.read_bytes() for name, path in ({"ca.pem": state.ca_file, "ca.key": state.ca_key_file} | others).items()}
     except OSError as error:
         cure = "run this on the machine that deployed the inventory, or set production_state_dir to a copy of its state directory"
         raise Problem(f"cannot read {error.filename}: {error.strerror}", cure) from None
