@@ -400,17 +400,19 @@ groups:
           notice: "Some clients are sent to a fenced region."
           first: "holdfast-deploy names -i INVENTORY --check --diff"
           runbook_url: docs/alerts/NameServersDisagree.md
-      # Every site.yml renews what has fewer than 60 days left. certificate="given" is edge_certificate_file, which Holdfast does not renew.
+      # Hosts renew what has fewer than 60 days left. certificate="given" is edge_certificate_file, which Holdfast does not renew.
       - alert: CertificateEnds
         expr: min by (region, zone, instance, port, certificate) (probe_ssl_earliest_cert_expiry{part_of="holdfast"}) - time() < 21 * 86400
         for: 1h
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: &expiry_summary "The certificate {{ if $labels.certificate }}for clients (edge_certificate_file) {{ end }}on port {{ $labels.port }}
+          summary: &expiry_summary "The certificate {{ if $labels.certificate }}for clients ({{ $labels.certificate }}) {{ end }}on port {{ $labels.port }}
             of {{ $labels.instance }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}."
           notice: &expiry_notice "None until the certificate expires. Then all TLS connections to that port fail."
           first: "{{ if not $labels.certificate -}}
             holdfast-deploy run rotate_certificates -i INVENTORY --check -e renew=leaves -e '{reason: a certificate expires}'
+            {{- else if eq $labels.certificate `acme` -}}
+            after logging in to the first name server: journalctl -u holdfast-acme -n 50
             {{- else -}}
             after replacing edge_certificate_file with a renewed certificate: holdfast-deploy zones -i INVENTORY --tags edge
             {{- end }}"
@@ -424,10 +426,62 @@ groups:
           notice: *expiry_notice
           first: "{{ if not $labels.certificate -}}
             holdfast-deploy run rotate_certificates -i INVENTORY -e renew=leaves -e '{reason: a certificate expires}'
+            {{- else if eq $labels.certificate `acme` -}}
+            after logging in to the first name server: journalctl -u holdfast-acme -n 50
             {{- else -}}
             after replacing edge_certificate_file with a renewed certificate: holdfast-deploy zones -i INVENTORY --tags edge
             {{- end }}"
           runbook_url: docs/alerts/CertificateEnds.md
+      # Hosts check every five minutes.
+      - alert: CertificateRenewalFails
+        expr: |
+          max by (region, zone, instance, reason) (
+            holdfast_certificate_problem{part_of="holdfast"}
+            or label_replace(abs(time() - holdfast_certificate_check_timestamp_seconds{part_of="holdfast"}) > 3600, "reason", "stalled", "", ""))
+        for: 30m
+        labels: {severity: warning, part_of: holdfast}
+        annotations:
+          summary: "{{ $labels.instance }} has trouble renewing its certificates:
+            {{ if eq $labels.reason `mismatch` }}a distributor has none for its key, names and CA
+            {{- else if eq $labels.reason `unreachable` }}no distributor answers
+            {{- else if eq $labels.reason `clock` }}its clock or a distributor's is wrong
+            {{- else if eq $labels.reason `reload` }}a service did not load the new one
+            {{- else if eq $labels.reason `public` }}it has been offered no usable certificate from the ACME server
+            {{- else }}its timer has stopped, or its clock is wrong{{ end }}."
+          notice: "None for weeks: the host keeps the certificates that it has."
+          first: "{{ if eq $labels.reason `mismatch` }}holdfast-deploy site -i INVENTORY
+            {{- else }}journalctl -u holdfast-certificates-renew -n 20{{ end }}"
+          runbook_url: docs/alerts/CertificateRenewalFails.md
+      - alert: AcmeOrderFails
+        expr: max by (region, zone, instance) (node_systemd_unit_state{part_of="holdfast", job="host", name="holdfast-acme.service", state="failed"}) == 1
+        for: 10m
+        labels: {severity: warning, part_of: holdfast}
+        annotations:
+          summary: "The ACME server refused the edges' certificate to {{ $labels.instance }}, or could not be reached."
+          notice: "None for weeks: the edges keep their certificate. Before the first order, clients need the private CA."
+          first: "journalctl -u holdfast-acme -n 50"
+          runbook_url: docs/alerts/AcmeOrderFails.md
+      # 13 months, so that a deployment without these two alerts can be left alone for a year. No supply outlasts the CA.
+      - alert: CertificateSupplyLow
+        expr: |
+          min(holdfast_certificate_supply_end_timestamp_seconds{part_of="holdfast"}
+            < holdfast_certificate_ca_end_timestamp_seconds{part_of="holdfast"}) - time() < 395 * 86400
+        for: 1h
+        labels: {severity: warning, part_of: holdfast}
+        annotations:
+          summary: "The certificates that were signed in advance run out in {{ $value | humanizeDuration }}."
+          notice: "None until they run out. Then all TLS connections fail."
+          first: "holdfast-deploy site -i INVENTORY"
+          runbook_url: docs/alerts/CertificateSupplyLow.md
+      - alert: CertificateAuthorityEnds
+        expr: min(holdfast_certificate_ca_end_timestamp_seconds{part_of="holdfast"}) - time() < 395 * 86400
+        for: 1h
+        labels: {severity: warning, part_of: holdfast}
+        annotations:
+          summary: "The private CA expires in {{ $value | humanizeDuration }}."
+          notice: "None until the CA expires. Then all TLS connections fail."
+          first: "holdfast-deploy run rotate_certificates -i INVENTORY --check -e renew=ca -e stage=accept -e '{reason: the CA expires}'"
+          runbook_url: docs/alerts/CertificateAuthorityEnds.md
 
   - name: hosts
     rules:
@@ -466,7 +520,8 @@ groups:
           first: "docker ps -a; systemctl --failed"
           runbook_url: docs/alerts/TargetDown.md
       - alert: UnitFailed
-        expr: max by (region, zone, instance, name) (node_systemd_unit_state{part_of="holdfast", job="host", state="failed"}) == 1
+        expr: |
+          max by (region, zone, instance, name) (node_systemd_unit_state{part_of="holdfast", job="host", state="failed", name!="holdfast-acme.service"}) == 1
         for: 2m
         labels: {severity: warning, part_of: holdfast}
         annotations:

@@ -13,6 +13,37 @@ tests:
         eval_time: 2m
         exp_samples: [{labels: 'ALERTS{alertname="CircuitBreakerOpen", alertstate="firing", region="east", node="db_g2", severity="warning"}', value: 1}]
 
+  - name: a host is offered a wrong certificate, another stops checking, the supply is low, and an ACME order fails
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_certificate_problem{instance="a1", reason="mismatch"}', values: "1x120"}
+      - {series: 'holdfast_certificate_problem{instance="c1", reason="reload"}', values: "_x100 1x20"}
+      - {series: 'holdfast_certificate_check_timestamp_seconds{instance="a1"}', values: "0+60x120"}
+      - {series: 'holdfast_certificate_check_timestamp_seconds{instance="b1"}', values: "0x120"}
+      - {series: 'holdfast_certificate_supply_end_timestamp_seconds{instance="a1"}', values: "63000000x120"}
+      - {series: 'holdfast_certificate_supply_end_timestamp_seconds{instance="b1"}', values: "34000000x120"}
+      - {series: 'holdfast_certificate_ca_end_timestamp_seconds{instance="a1"}', values: "150000000x120"}
+      - {series: 'holdfast_certificate_ca_end_timestamp_seconds{instance="b1"}', values: "150000000x120"}
+      - {series: 'node_systemd_unit_state{job="host", instance="ops1", name="holdfast-acme.service", state="failed"}', values: "1x120"}
+    promql_expr_test:
+      - expr: count by (alertname, instance, reason) (ALERTS{alertstate="firing", alertname=~"Certificate.*|Acme.*|UnitFailed"})
+        eval_time: 2h
+        exp_samples:
+          - {labels: '{alertname="CertificateRenewalFails", instance="a1", reason="mismatch"}', value: 1}
+          - {labels: '{alertname="CertificateRenewalFails", instance="b1", reason="stalled"}', value: 1}
+          - {labels: '{alertname="CertificateSupplyLow"}', value: 1}
+          - {labels: '{alertname="AcmeOrderFails", instance="ops1"}', value: 1}
+
+  - name: the CA ends within 13 months, and the supply with it
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_certificate_supply_end_timestamp_seconds{instance="a1"}', values: "34000000x70"}
+      - {series: 'holdfast_certificate_ca_end_timestamp_seconds{instance="a1"}', values: "34000000x70"}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname=~"Certificate.*"})
+        eval_time: 70m
+        exp_samples: [{labels: '{alertname="CertificateAuthorityEnds"}', value: 1}]
+
   - name: a node hangs, another one's exporter is gone, and a whole host
     interval: 15s
     input_series:
