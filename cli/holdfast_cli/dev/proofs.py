@@ -73,6 +73,8 @@ GROUPS = {
     "update_hosts": on_new_lab("patching under load; site.yml without Mitogen", proof("update_hosts", "plain_linear")),
     "rotate_secrets": on_new_lab("rotating every secret under load", proof("rotate_secrets")),
     "rotate_certificates": on_new_lab("rotating certificates and the CA under load", proof("rotate_certificates")),
+    "year": on_new_lab("four-minute certificates renew without a control machine; without renewal they fail", [*proof("year"), "-s", "-x"]),
+    "acme": on_new_lab("a certificate from pebble on every edge", [*proof("public_certificate"), "-s", "-x"]),
 }
 
 

@@ -1,0 +1,93 @@
+"""The lab's edges get a certificate from pebble, which runs on this machine and checks the challenge at the first name server."""
+
+import json
+import os
+import re
+import socket
+import ssl
+import subprocess
+import urllib.request
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+from authority import Authority, pem
+from clients import ROOT, play, wait_until_ready
+from local_servers import listens
+from programs import succeeded
+from regions import until
+from rotations import load, runbook
+from watched import query
+
+PORT, ADMIN_PORT, NAMES = 14000, 15000, ("cp.holdfast.test", "ap.holdfast.test")
+PLAYBOOKS = (["playbooks/hosts.yml"], ["playbooks/zones.yml", "--tags", "edge"], ["playbooks/names.yml"], ["playbooks/monitoring.yml"])
+
+
+def deploy(variables: dict) -> str:
+    return "".join(succeeded(play(*arguments, variables=variables)).stdout for arguments in PLAYBOOKS)
+
+
+@pytest.fixture(scope="module")
+def pebble(lab, tmp_path_factory) -> Iterator[tuple[str, dict]]:
+    """Its root certificate, and the variables that select it."""
+    place, authority = tmp_path_factory.mktemp("pebble"), Authority("ACME server")
+    name_server = lab.hosts["lab-ops1"]["address"]
+    address = name_server.rpartition(".")[0] + ".1"
+    (place / "server.pem").write_text("".join(map(pem, authority.issue([address]))))
+    settings = {"listenAddress": f"{address}:{PORT}", "managementListenAddress": f"{address}:{ADMIN_PORT}"}
+    (place / "pebble.json").write_text(json.dumps({"pebble": settings | dict.fromkeys(("certificate", "privateKey"), "server.pem")}))
+    command = [ROOT / ".venv/bin/pebble", "-config", "pebble.json", "-dnsserver", f"{name_server}:53"]
+    with subprocess.Popen(command, cwd=place, env=os.environ | {"PEBBLE_VA_NOSLEEP": "1", "PEBBLE_WFE_NONCEREJECT": "0"}) as process:
+        try:
+            until("pebble listens", 30, lambda: listens(ADMIN_PORT, address))
+            tls = urllib.request.HTTPSHandler(context=ssl.create_default_context(cadata=pem(authority.certificate)))
+            root = urllib.request.build_opener(tls, urllib.request.ProxyHandler({})).open(f"https://{address}:{ADMIN_PORT}/roots/0").read()
+            own = "".join(path.read_text() for path in ROOT.glob(".lab/extra_ca.pem"))
+            (place / "extra.pem").write_text(root.decode() + pem(authority.certificate) + own)
+            variables = {"acme_directory_url": f"https://{address}:{PORT}/dir", "acme_accepts_terms": True}
+            lab.host("lab-ops1").check_output("rm -rf /var/lib/holdfast-acme /etc/holdfast/acme")  # of an earlier pebble
+            yield root.decode(), variables | {"extra_ca_certificates": str(place / "extra.pem")}
+        finally:
+            process.terminate()
+
+
+def trusting(lab, root: str) -> list[str]:
+    """The zones whose edge a client accepts that has only this root."""
+    zones = []
+    for name in (name for name, host in lab.hosts.items() if host["zone"]):
+        try:
+            for server in NAMES:
+                with socket.create_connection((lab.hosts[name]["address"], 5001), 5) as plain:
+                    ssl.create_default_context(cadata=root).wrap_socket(plain, server_hostname=server).close()
+            zones.append(lab.hosts[name]["zone"])
+        except ssl.SSLCertVerificationError:
+            pass
+    return sorted(zones)
+
+
+def test_clients_need_no_private_ca(lab, pebble):
+    root, variables = pebble
+    assert trusting(lab, root) == []
+    orderer = lab.host("lab-ops1")
+    with load(lab):
+        deploy(variables)
+        try:
+            until("the order", 120, lambda: orderer.file("/var/lib/holdfast-acme/chain.pem").exists)
+        finally:
+            print(orderer.check_output("journalctl -u holdfast-acme -n 40 --no-pager"))
+        until("every edge has it", 400, lambda: trusting(lab, root) == list("abcd"))
+    assert set(re.findall(r"changed=(\d+)", deploy(variables))) == {"0"}
+    until("it is monitored", 120, lambda: len(query(lab, "lab-dr1", 'probe_ssl_earliest_cert_expiry{certificate="acme"}')) == 4)
+
+
+def test_runbooks_trust_it_and_a_rotation_keeps_it(lab, pebble):
+    root, variables = pebble
+    runbook("rotate_certificates", renew="leaves", confirm="leaves", **variables)
+    assert trusting(lab, root) == list("abcd")
+
+
+def test_it_can_be_turned_off(lab, pebble):
+    deploy({})
+    wait_until_ready(lab)
+    assert trusting(lab, pebble[0]) == [] and trusting(lab, Path(lab.ca_file).read_text()) == list("abcd")
+    assert not lab.host("lab-ops1").file("/etc/holdfast/acme").exists
