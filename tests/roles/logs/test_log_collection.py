@@ -86,7 +86,7 @@ class Chain:
             (place / f"holdfast-logs-{name}").write_text(text)
 
     def collect(self, shown: str = "monitoring.ops1", hosts: tuple[str, ...] = ("a1", "b1")) -> None:
-        self._start("collect", shown, {"address": "127.0.0.1", "port": self.port, "hosts": hosts, "days": 90})
+        self._start("collect", shown, {"address": "127.0.0.1", "port": self.port, "hosts": hosts, "days": 90, "max_bytes": 10 << 30})
 
     def send(self, shown: str = "monitoring.a1", hides_addresses: bool = False) -> None:
         collector = {"name": "ops1", "address": "127.0.0.1", "port": self.port}
