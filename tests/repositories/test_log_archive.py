@@ -76,9 +76,9 @@ class Archived:
         with self.log.open("a") as log:
             log.write(json.dumps(line) + "\n")
 
-    def archive(self) -> int:
+    def archive(self, max_bytes: int = 5 << 30) -> int:
         (self.place / "now").write_text(f"{datetime.fromtimestamp(self.now):%Y-%m-%d %H:%M:%S}")
-        return int(self.program.archive())
+        return int(self.program.archive(max_bytes))
 
     def today(self) -> str:
         return f"{datetime.fromtimestamp(self.now, UTC):%Y-%m-%d}"
@@ -151,3 +151,28 @@ def test_what_came_while_the_archive_refused_is_in_the_next_copy(archived, capfd
     code, lines = archived.found(archived.today())
     assert code == 0 and [line["number"] for line in lines] == [1, 2, 3, 4]
     assert len(archived.copies()) == 2 and archived.copies() > first, "a host cannot remove a copy"
+
+
+@pytest.mark.long
+def test_an_outage_fills_the_buffer_only_to_its_limit_and_loses_no_line(archived, capfd):
+    password, buffer, limit = archived.place / "access/password", archived.place / "state/archive", 2500
+    password.write_text("another one")
+    for _ in range(6):
+        archived.now += DAY
+        archived.write("x" * 1000)
+        assert archived.archive(limit) == 1
+    assert len(list(buffer.iterdir())) == 3 and "ARCHIVE_BEHIND" in capfd.readouterr().out
+    password.write_text(PASSWORD)
+    codes, numbers = [], set()
+    for _ in range(3):
+        archived.now += DAY
+        codes.append(archived.archive(limit))
+        numbers |= {json.loads(line)["number"] for line in dumped(archived)}
+    assert codes == [1, 1, 0], "the buffer is released once a whole day's snapshots have it"
+    assert numbers == {1, 2, 3, 4, 5, 6}
+
+
+def dumped(archived: Archived) -> list[str]:
+    into = archived.place / f"restored {archived.now}"
+    assert archived.restic("restore", "latest", "--no-lock", "--target", str(into)).returncode == 0
+    return [line for file in into.rglob("*.jsonl") for line in file.read_text().splitlines()]

@@ -44,7 +44,7 @@ def prepare(report: Report) -> str:
     libraries = ("libc6", "libcap2", "libestr0", "libfastjson4", "libsystemd0", "libuuid1", "zlib1g")
     machine.unpacked(report, "rsyslog", "trixie", libraries)
     # The hosts' restic: an older one knows neither --retry-lock nor says by its exit code that there is no repository.
-    for name in ("restic", "restic-rest-server"):
+    for name in ("restic", "restic-rest-server", "docker-registry"):
         program = paths.VENV / "bin" / name
         if not program.exists():
             program.symlink_to(machine.unpacked(report, name, "trixie") / "usr/bin" / name)
@@ -52,6 +52,7 @@ def prepare(report: Report) -> str:
         server.symlink_to("/usr/bin/redis-check-rdb")
     _name_server(report)
     _edge(report)
+    _with_libraries(report, "logrotate", "logrotate", "usr/sbin/logrotate", ("libacl1", "libpcre2-8-0", "libpopt0", "libselinux1"))
     return environment.result()
 
 

@@ -1,4 +1,5 @@
 logs_audit_days: 90
+logs_audit_max_bytes: 5368709120
 logs_audit_file_max_bytes: 104857600
 logs_service_events:
   - AUTHENTICATION_FAILURE
@@ -18,3 +19,4 @@ logs_collector: {}
 logs_hides_addresses: false
 logs_port: 6514
 logs_collected_days: 90
+logs_collected_max_bytes: 10737418240

@@ -6,6 +6,12 @@ argument_specs:
         type: int
         default: 90
         description: How long the host's audit log is kept, in days.
+      logs_audit_max_bytes: &max_bytes
+        type: int
+        default: 5368709120
+        description: >-
+          Total size of the host's rotated audit logs, above which the oldest are deleted regardless of age. The archive's upload buffer has
+          the same limit.
       logs_audit_file_max_bytes:
         type: int
         default: 104857600
@@ -48,7 +54,8 @@ argument_specs:
   preflight: *main
   archive:
     short_description: Upload the audit log hourly to a repository next to the host's backups (uses role backup's variables)
-    options: {}
+    options:
+      logs_audit_max_bytes: *max_bytes
   collect:
     short_description: Collect other hosts' audit logs on a monitor and make them searchable
     options:
@@ -66,3 +73,7 @@ argument_specs:
         type: int
         default: 90
         description: How long collected logs are kept, in days.
+      logs_collected_max_bytes:
+        type: int
+        default: 10737418240
+        description: Total size of the collected logs. Each host gets an equal share, above which its oldest files are deleted regardless of age.

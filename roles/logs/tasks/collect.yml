@@ -21,6 +21,7 @@
       port: "{{ logs_port | int }}"
       hosts: "{{ logs_senders }}"
       days: "{{ logs_collected_days | int }}"
+      max_bytes: "{{ logs_collected_max_bytes | int }}"
 
 - name: Install lnav
   ansible.builtin.apt:

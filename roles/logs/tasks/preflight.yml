@@ -1,9 +1,12 @@
 - name: Validate the retention settings
   ansible.builtin.assert:
-    that: logs_audit_days | int >= 1 and logs_collected_days | int >= 1 and logs_audit_file_max_bytes | int >= 1048576
+    that:
+      - logs_audit_days | int >= 1 and logs_collected_days | int >= 1 and logs_audit_file_max_bytes | int >= 1048576
+      - logs_audit_max_bytes | int >= logs_audit_file_max_bytes | int and logs_collected_max_bytes | int >= 1048576
     fail_msg: >-
-      logs_audit_days ({{ logs_audit_days }}) and logs_collected_days ({{ logs_collected_days }}) must be 1 or more, and
-      logs_audit_file_max_bytes ({{ logs_audit_file_max_bytes }}) at least 1048576.
+      logs_audit_days ({{ logs_audit_days }}) and logs_collected_days ({{ logs_collected_days }}) must be 1 or more,
+      logs_audit_file_max_bytes ({{ logs_audit_file_max_bytes }}) and logs_collected_max_bytes ({{ logs_collected_max_bytes }}) at least 1048576,
+      and logs_audit_max_bytes ({{ logs_audit_max_bytes }}) at least logs_audit_file_max_bytes. Give sizes in bytes, without a unit.
     quiet: true
 
 - name: Validate the service event names
