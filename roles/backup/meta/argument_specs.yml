@@ -129,7 +129,7 @@ argument_specs:
       backup_server_log_days:
         type: int
         default: 400
-        description: Retention of archived logs, in days.
+        description: Retention of archived logs, in days; 0 keeps them forever.
       backup_server_check_parts:
         type: int
         default: 7

@@ -24,7 +24,7 @@
   ansible.builtin.assert:
     that:
       - backup_server_keep_days | int == 0 or backup_server_keep_days | int >= 3
-      - backup_server_log_days | int >= 3 or backup_server_log_hosts | length == 0
+      - backup_server_log_days | int == 0 or backup_server_log_days | int >= 3 or backup_server_log_hosts | length == 0
       - backup_server_check_parts | int >= 1 and backup_server_check_parts | int <= 31
       - backup_server_drill_max_age_minutes | int >= 5
     fail_msg: >-

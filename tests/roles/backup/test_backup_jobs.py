@@ -86,10 +86,10 @@ def number(machine: Machine, name: str) -> float | None:
     return values(machine.place / "holdfast_backup_db_g1.prom").get(f'holdfast_backup_{name}{{node="db_g1"}}')
 
 
-def test_the_first_backup_takes_a_census_copies_and_only_then_prunes(host, machine):
+def test_the_first_backup_takes_a_census_prunes_and_uploads(host, machine):
     assert host.main("db_g1") == 0
-    assert machine.did() == ["collect", "backup", "prune"]
-    collect, copy, prune = machine.calls
+    assert machine.did() == ["collect", "prune", "backup"]
+    collect, prune, copy = machine.calls
     assert collect[-1] == "--census" and copy[-2:] == [f"{machine.place}/store/db_g1/{part}" for part in ("sets", "files")]
     assert "--ignore-ctime" in copy and prune[-2:] == ["--keep-hours", "72"]
     assert abs((number(machine, "last_success_timestamp_seconds") or 0) - time.time()) < 60
@@ -113,7 +113,7 @@ def test_a_node_that_was_restored_or_copied_anew_gets_its_census_at_once(host, m
     assert machine.did() == ["collect", "collect", "backup"]
     machine.answer(("collect", 0, anew))
     assert host.main("db_g1") == 0
-    assert machine.did() == ["collect", "collect", "backup", "prune"]
+    assert machine.did() == ["collect", "collect", "prune", "backup"]
     assert [call[-1] == "--census" for call in machine.calls[:2]] == [False, True]
     machine.answer(("collect", 0, anew))
     assert host.main("db_g1") == 0
@@ -136,11 +136,12 @@ def test_a_node_that_does_not_answer_is_no_success_and_what_was_collected_is_cop
     assert "db_g1 does not answer" in capsys.readouterr().out.splitlines()[-1]
 
 
-def test_a_copy_that_failed_is_no_success_and_nothing_is_pruned(host, machine):
+def test_a_failed_upload_is_no_success_and_repeats_no_census(host, machine):
     machine.answer(("collect", 0, COLLECTED), ("--ignore-ctime", 1, "Fatal: no such host"))
     assert host.main("db_g1") == 1
-    assert machine.did() == ["collect", "backup"]
-    assert number(machine, "last_success_timestamp_seconds") is None and number(machine, "last_census_timestamp_seconds") is None
+    assert host.main("db_g1") == 1
+    assert machine.did() == ["collect", "prune", "backup", "collect", "backup"]
+    assert number(machine, "last_success_timestamp_seconds") is None
 
 
 def test_a_copy_that_could_not_read_a_file_is_no_success(host, machine):

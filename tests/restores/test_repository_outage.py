@@ -1,0 +1,63 @@
+"""A node's local backups stay bounded while its repository is gone. Real Redis, `holdfast backup` and restic."""
+
+import json
+import os
+import shutil
+import subprocess
+import sys
+
+import pytest
+from loaded_ansible import ROOT
+from programs import succeeded, write_program
+from restores import Backups, Cluster, next_second
+from role_modules import load_file
+
+pytestmark = pytest.mark.long
+WRITTEN = 1 << 20
+
+
+def test_old_backups_are_pruned_and_the_first_upload_afterwards_restores(tmp_path, monkeypatch):
+    from backups import rewrite, write  # on the path once restores is imported
+
+    cluster = Cluster(tmp_path)
+    cluster.nodes["db_g1"].extra = ["aof-timestamp-enabled yes"]
+    access, store = tmp_path / "access", tmp_path / "store/db_g1"
+    for directory in (access, tmp_path / "bin", tmp_path / "data"):
+        directory.mkdir()
+    (access / "repository").write_text(str(tmp_path / "repository"))
+    (access / "password").write_text("password")
+    write_program(tmp_path / "bin/docker", f'#!/bin/sh\nwhile [ "$1" != holdfast ]; do shift; done\nexec {sys.executable} -m "$@"\n')
+    # The window is one second instead of three days, with a census at each run instead of each day.
+    settings = {"host": "a1", "data": f"{tmp_path}/data", "store": f"{tmp_path}/store", "census_hours": 0, "local_hours": 1 / 3600}
+    (tmp_path / "settings.json").write_text(json.dumps(settings | {"metrics_directory": str(tmp_path)}))
+    job = load_file("roles/backup/files/holdfast-backup")
+    for name, value in {"SETTINGS": tmp_path / "settings.json", "STATE": tmp_path / "state", "ACCESS": str(access)}.items():
+        monkeypatch.setattr(job, name, value)
+
+    def restic(*arguments):
+        succeeded(subprocess.run([job.RESTIC, access, *arguments], capture_output=True, text=True))
+
+    try:
+        cluster.start()
+        backups = Backups(cluster, store)
+        (tmp_path / "data/db_g1").symlink_to(backups.data)
+        ours = {"PATH": f"{tmp_path}/bin:{os.environ['PATH']}", "PYTHONPATH": f"{ROOT}/app/src", "CACHE_DIRECTORY": f"{tmp_path}/cache"}
+        for name, value in (cluster.env("cp") | ours).items():
+            monkeypatch.setenv(name, value)
+        client, rounds = backups.node.client(), 8
+        with backups.watched():
+            for _ in range(rounds):
+                write(client, 1, os.urandom(WRITTEN))
+                write(client, 1)
+                rewrite(client)
+                next_second()
+                assert job.main("db_g1") == 1
+            assert sum(path.stat().st_size for path in store.glob("files/*/*")) < rounds / 2 * WRITTEN
+            write(client, 2)
+            restic("init")
+            assert job.main("db_g1") == 0
+        shutil.rmtree(store)
+        restic("restore", f"latest:{store}", "--target", store)
+        assert backups.keys_at("newest", tmp_path / "restored") == {"cp:key1", "cp:key2"}
+    finally:
+        cluster.stop()
