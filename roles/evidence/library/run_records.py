@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import os
+import shutil
 import tempfile
 from pathlib import Path
 
@@ -12,7 +13,7 @@ from ansible.module_utils.basic import AnsibleModule
 DOCUMENTATION = """
 module: run_records
 short_description: Stores run records on a monitor, and compares them with the control machine's
-description: A stored record or report is never replaced. Only C(index.html) is.
+description: A stored record or report is never replaced. Only C(index.html) is. Storing files deletes all but the newest 1,000 runs.
 options:
   directory: {type: path, required: true, description: Holds a subdirectory for each run.}
   known: {type: list, elements: str, required: true, description: Relative paths of the files that the control machine has.}
@@ -24,6 +25,8 @@ RETURN = """
 missing: {type: list, returned: success, description: The known paths that the monitor lacks; also index.html if it has none.}
 files: {type: dict, returned: success, description: Text by relative path of the files that are not known.}
 """
+#: A run's directory name starts with its time.
+RUN, MAX_RUNS = "[0-9]*T*Z-*", 1000
 
 
 def main() -> None:
@@ -47,9 +50,14 @@ def main() -> None:
                 os.fchmod(new.fileno(), 0o644)
                 os.fsync(new.fileno())
             Path(new.name).replace(path)
+    runs = {path.name for path in root.glob(RUN)}
+    expired = set(sorted(runs | {name.partition("/")[0] for name in known})[:-MAX_RUNS])
+    for run in runs & expired if module.params["files"] else ():
+        shutil.rmtree(root / run)
     stored = {str(path.relative_to(root)) for path in root.glob("*/[!.]*")}
     files = {name: (root / name).read_text("utf-8", errors="replace") for name in stored - known}
-    missing = sorted(known - stored) + ([] if (root / "index.html").exists() else ["index.html"])
+    missing = sorted(name for name in known - stored if name.partition("/")[0] not in expired)
+    missing += [] if (root / "index.html").exists() else ["index.html"]
     module.exit_json(changed=bool(module.params["files"]), missing=missing, files=files)
 
 

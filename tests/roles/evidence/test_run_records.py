@@ -1,0 +1,24 @@
+"""A monitor keeps a bounded number of run records."""
+
+import json
+import subprocess
+import sys
+
+from programs import succeeded
+from runs import ROOT
+
+
+def exchange(directory, known, files):
+    arguments = json.dumps({"ANSIBLE_MODULE_ARGS": {"directory": str(directory), "known": known, "files": files}})
+    module = [sys.executable, ROOT / "roles/evidence/library/run_records.py"]
+    return json.loads(succeeded(subprocess.run(module, input=arguments, capture_output=True, text=True)).stdout)
+
+
+def test_the_oldest_runs_are_deleted_and_not_requested_again(tmp_path):
+    *old, new = names = [f"{2000 + number}0101T000000Z-deploy/record.json" for number in range(1001)]
+    for name in old:
+        (tmp_path / name).parent.mkdir()
+        (tmp_path / name).write_text("{}")
+    assert exchange(tmp_path, names, {})["missing"] == [new, "index.html"] and (tmp_path / old[0]).exists()
+    assert exchange(tmp_path, names, {new: "{}", "index.html": ""})["missing"] == []
+    assert sorted(str(path.relative_to(tmp_path)) for path in tmp_path.glob("*/*")) == names[1:]
