@@ -95,6 +95,7 @@
       ansible.builtin.include_role: {name: evidence, tasks_from: undo}
       vars:
         evidence_undo:
+          - {role: evidence, tasks_from: deployed}  # runs last, or other checkouts would wait for lock files that are never committed
           - {role: images, tasks_from: record, vars: {images_recorded: "{{ __versions_from }}"}}
           - {role: versions, tasks_from: leave, vars: {versions_running: "{{ __versions_to }}"}}
       when: __versions_any and not ansible_check_mode
@@ -175,6 +176,30 @@
       ansible.builtin.include_role: {name: images, tasks_from: record}
       vars: {images_recorded: "{{ __versions_to }}"}
       when: __versions_any and not ansible_check_mode
+
+# A failure here must not roll the new version back, so it is only a warning.
+- name: "8 Close: back up the inventory"
+  hosts: operations[0]
+  become: true
+  ignore_unreachable: true
+  tags: always
+  tasks:
+    - name: Store the inventory for the recovery kit
+      when: backup_wanted | bool
+      block:
+        - name: Connect to the operations host
+          ansible.builtin.ping:
+          register: operations_ping
+
+        - name: Check that it is reachable
+          ansible.builtin.assert: {that: operations_ping is reachable, quiet: true}
+
+        - name: Back up the changed inventory
+          ansible.builtin.include_role: {name: backup, tasks_from: inventory}
+      rescue:
+        - name: Warn that the stored inventory is outdated
+          ansible.builtin.debug:
+            msg: "WARNING: the inventory was not backed up. Once the repository is reachable, run holdfast-deploy backup -i INVENTORY."
 
 - name: "8 Close: release the lock"
   hosts: zones

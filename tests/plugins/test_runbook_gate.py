@@ -30,6 +30,11 @@ def stage(tmp_path_factory: pytest.TempPathFactory) -> Stage:
     return Stage(tmp_path_factory.mktemp("stage"))
 
 
+def required(run):
+    """The plays that it reached, without those that may fail."""
+    return [play for play in run.reached if not plays(run.runbook)[play].get("ignore_unreachable")]
+
+
 def test_every_runbook_is_on_the_stage():
     """A new one is tried here as soon as it is there; it only has to be known what it is given."""
     assert sorted(GIVEN) == RUNBOOKS, "say in GIVEN of runbook_stage.py what the new runbook is given"
@@ -39,7 +44,7 @@ def test_every_runbook_is_on_the_stage():
 def test_no_phase_begins_after_one_that_failed(stage, runbook):
     whole = stage.whole(runbook)
     assert whole.code == 0 and whole.records[0]["verdict"] == "passed" and len(whole.reached) > 1, whole.said
-    steps = [(play, *whole.first_of(play)) for play in whole.reached]
+    steps = [(play, *whole.first_of(play)) for play in required(whole)]
     for (play, _, host), ended in zip(steps, stage.runs(runbook, [{"broken": call} for _, call, _ in steps]), strict=True):
         assert ended.code == 2 and ended.reached == [other for other in whole.reached if other <= play], ended.said
         phase = f"phase {phase_of(plays(runbook)[play])}"
@@ -56,7 +61,7 @@ def test_no_phase_begins_after_one_that_did_not_reach_its_hosts(stage, runbook):
     whole = stage.whole(runbook)
     groups = [("b1",), ("d1",), ("o1",)]
     for [dead], ended in zip(groups, stage.runs(runbook, [{"dead": group} for group in groups]), strict=True):
-        needed = [play for play in whole.reached if dead in whole.hosts(play)]
+        needed = [play for play in required(whole) if dead in whole.hosts(play)]
         if not needed:
             assert (ended.code, ended.reached) == (0, whole.reached), ended.said
             continue
@@ -82,6 +87,14 @@ def test_a_wrong_command_is_refused_in_words_before_anything_is_touched(stage, r
 def test_a_runbook_without_a_reason_is_refused(stage, runbook):
     refused = stage.run(runbook, without=("reason",))
     assert refused.code == 2 and not refused.called and "8 characters" in refused.said, refused.said
+
+
+@pytest.mark.long
+def test_a_rollout_stores_the_inventory_and_is_not_rolled_back_if_it_cannot(stage):
+    whole = stage.whole("deploy")
+    [play] = [play for play, entry, host in whole.called if (entry, host) == ("backup/inventory", "o1")]
+    ended = stage.run("deploy", broken=whole.first_of(play)[0])
+    assert (ended.code, ended.records[0]["verdict"]) == (0, "passed") and "holdfast-deploy backup" in ended.said, ended.said
 
 
 def test_going_back_begins_with_one_zone_of_each_region(stage):
