@@ -5,3 +5,4 @@ images_holders: []
 images_extra_ca_certificates: ""
 images_build_directory: /var/lib/holdfast/build
 images_left: []
+images_refresh: false

@@ -74,7 +74,23 @@ argument_specs:
         elements: dict
         default: []
         description: Versions that were rolled back, as recorded by role versions. Their sources are not rebuilt while another image is recorded.
+      images_refresh:
+        type: bool
+        default: false
+        description: Whether to also rebuild recorded images that have pending Debian security updates.
   preflight: *main
+  prune:
+    short_description: Remove superseded images from the host and the registry
+    options:
+      images_kept:
+        type: list
+        elements: str
+        required: true
+        description: Images to keep, by digest, in addition to those that containers use.
+      images_registry_is_here:
+        type: bool
+        required: true
+        description: Whether the host runs the registry and the builds.
   record:
     short_description: Pin other images in the lock file, for a rollback
     options:

@@ -1,8 +1,7 @@
 # For one image that is on the host (images_checked: {name, reference}): what it holds, and that nothing of it is known to be unsafe.
 - name: List the image's packages and pending updates
   ansible.builtin.command:
-    argv: "{{ ['docker', 'run', '--rm', '--interactive', '--user', '0', '--network', 'host',
-      '--cpus=1', '--memory=1g', '--pids-limit=128', '--security-opt=no-new-privileges', '--entrypoint', 'sh', images_checked.reference, '-s', '--']
+    argv: "{{ __images_shell + [images_checked.reference, '-s', '--']
       + images_fixed_versions | map(attribute='name') | zip(images_fixed_versions | map(attribute='version')) | map('join', '=') | list }}"
     stdin: "{{ lookup('ansible.builtin.file', role_path ~ '/files/inspect.sh') }}"
   register: __images_held

@@ -18,6 +18,10 @@
     - name: Find images that are still missing
       ansible.builtin.include_tasks: compare.yml
 
+- name: Find images with security updates
+  ansible.builtin.include_tasks: refresh.yml
+  when: images_refresh | bool
+
 - name: Prepare the base image
   ansible.builtin.import_tasks: base.yml
   when: __images_wanted | length > 0

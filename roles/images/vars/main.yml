@@ -16,7 +16,8 @@ __images_header: "# Which image each service runs, by digest. Written by playboo
 __images_left: >-
   {%- set left = {} -%}
   {%- for one in images_left -%}
-  {%- for name, hash in one.sources.items() if name in images_locked and __images_hashes[name] | default('') == hash -%}
+  {%- for name, hash in one.sources.items() if name in images_locked and __images_hashes[name] | default('') == hash
+      and images_locked.sources[name] | default('') != hash -%}
   {%- set _ = left.update({name: one}) -%}
   {%- endfor -%}
   {%- endfor -%}
@@ -33,3 +34,11 @@ __images_lost: >-
      | selectattr('name', 'in', images_locked.sources | default({}) | dict2items | intersect(__images_hashes | dict2items) | map(attribute='key'))
      | selectattr('name', 'in', images_locked | dict2items | selectattr('value', 'string')
                                 | selectattr('value', 'match', images_registry_address | regex_escape) | map(attribute='key')) | list }}
+
+# Runs files/inspect.sh in the image that follows it.
+__images_shell: [docker, run, --rm, --interactive, --user, "0", --network, host, --cpus=1, --memory=1g, --pids-limit=128,
+                 --security-opt=no-new-privileges, --entrypoint, sh]
+
+# After refresh.yml: the output of files/inspect.sh by image, and what follows from it.
+__images_contents: "{{ __images_inspected.results | default([]) | selectattr('rc', 'eq', 0) | items2dict(key_name='item', value_name='stdout') }}"
+__images_updates: "{{ __images_there | image_updates(images_locked, images_left, __images_contents) }}"

@@ -1,0 +1,50 @@
+"""Filters that choose the images to rebuild for security updates, from the output of files/inspect.sh."""
+
+import re
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+Lock = Mapping[str, Any]  # images.lock.yml
+Versions = Sequence[Mapping[str, Any]]  # the rolled-back entries of versions.lock.yml
+
+
+def rolled_back(name: str, locked: Lock, left: Versions) -> dict[str, str]:
+    """Other builds of the recorded image's sources that were rolled back: image -> version."""
+    sources = locked.get("sources", {}).get(name)
+    builds = {one["images"][name]: one["version"] for one in left if sources and one["sources"].get(name) == sources}
+    return {image: version for image, version in builds.items() if image != locked[name]}
+
+
+def images_to_inspect(names: Sequence[str], locked: Lock, left: Versions) -> list[str]:
+    return [image for name in names for image in (locked[name], *rolled_back(name, locked, left))]
+
+
+def image_updates(names: Sequence[str], locked: Lock, left: Versions, contents: Mapping[str, str]) -> dict[str, list[str]]:
+    """`rebuild`: the names of the images to rebuild. `lines`: the reasons. `contents`: image -> output of inspect.sh.
+
+    If a rolled-back build has no pending update itself, a rebuild would only repeat it.
+    """
+    pending = {image: re.findall(r"(?m)^pending\t(\S+)", output) for image, output in contents.items()}
+    rebuild, lines = [], []
+    for name in sorted(names):
+        packages = ", ".join(pending[locked[name]])
+        tried = [version for image, version in rolled_back(name, locked, left).items() if pending.get(image) == []]
+        if not packages:
+            lines.append(f"{name} has no pending security update.")
+        elif tried:
+            retry = f"holdfast-deploy run deploy -i INVENTORY -e to={tried[0]} -e 'reason=\"retry after a rollback\"'"
+            lines.append(f"{name} is not rebuilt: its updates ({packages}) were rolled back with version {tried[0]}. To retry: {retry}")
+        else:
+            rebuild.append(name)
+            lines.append(f"{name} is rebuilt for updates of {packages}.")
+    return {"rebuild": rebuild, "lines": lines}
+
+
+def redis_series(output: str) -> str:
+    """Such as 8.0, within which Redis keeps its file formats. Empty for an image without Redis."""
+    return "".join(re.findall(r"(?m)^deb\tredis-server\t(?:\d+:)?(\d+\.\d+)", output))
+
+
+class FilterModule:
+    def filters(self) -> dict[str, object]:
+        return {"images_to_inspect": images_to_inspect, "image_updates": image_updates, "redis_series": redis_series}

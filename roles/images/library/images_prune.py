@@ -1,0 +1,88 @@
+#!/usr/bin/python
+"""Removes Holdfast's superseded images from a host and, on the registry's host, from the registry."""
+
+from __future__ import annotations
+
+import json
+import urllib.error
+from pathlib import Path
+from typing import Any
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible.module_utils.urls import open_url
+
+DOCUMENTATION = """
+module: images_prune
+short_description: Remove the images that no container and no recorded version uses
+description: Only images from Holdfast's registry and its restore drill images are considered.
+options:
+  registry: {type: str, required: true, description: Address and port of the registry.}
+  keep: {type: list, elements: str, required: true, description: Images to keep, by digest.}
+  username: {type: str, description: "The registry's user. If given, the removed images are deleted from the registry too."}
+  password: {type: str, description: That user's password.}
+  ca_file: {type: path, description: The registry's CA.}
+author: Holdfast
+"""
+EXAMPLES = "- images_prune: {registry: '192.0.2.15:5000', keep: ['192.0.2.15:5000/holdfast/app@sha256:3f2a']}"
+RETURN = "removed: {type: list, returned: success, description: The names of the removed images.}"
+
+#: Names the current restore drill image, which role backup builds on the host.
+BACKUP_SETTINGS = Path("/etc/holdfast/backup_server/settings.json")
+
+
+def superseded(images: list[dict[str, Any]], registry: str, keep: set[str]) -> dict[str, list[str]]:
+    """Image ID -> its names. `images`: from docker image inspect. `keep`: IDs, digests and tags."""
+    found = {}
+    for image in images:
+        digests = [name for name in image["RepoDigests"] or [] if name.startswith(f"{registry}/holdfast/")]
+        names = digests or [name for name in image["RepoTags"] or [] if name.startswith("holdfast/restore:")]
+        if names and not keep & {image["Id"], *(name.rpartition("@")[2] for name in names)}:
+            found[image["Id"]] = names
+    return found
+
+
+def delete_manifest(name: str, params: dict[str, Any]) -> None:
+    repository, _, digest = name.partition("/")[2].partition("@")
+    url = f"https://{params['registry']}/v2/{repository}/manifests/{digest}"
+    login = {"url_username": params["username"], "url_password": params["password"], "force_basic_auth": True}
+    try:
+        open_url(url, method="DELETE", ca_path=params["ca_file"], use_proxy=False, timeout=60, **login)
+    except urllib.error.HTTPError as error:
+        if error.code != 404:
+            raise
+
+
+def main() -> None:
+    options = {
+        "registry": {"type": "str", "required": True},
+        "keep": {"type": "list", "elements": "str", "required": True},
+        "username": {"type": "str"},
+        "password": {"type": "str", "no_log": True},
+        "ca_file": {"type": "path"},
+    }
+    module = AnsibleModule(argument_spec=options, supports_check_mode=True)
+
+    def docker(*arguments: str) -> str:
+        return str(module.run_command(["docker", *arguments], check_rc=True)[1])
+
+    def inspect(kind: str, *listing: str) -> list[dict[str, Any]]:
+        ids = sorted(set(docker(kind, "ls", "--quiet", "--no-trunc", *listing).split()))
+        return list(json.loads(docker(kind, "inspect", *ids))) if ids else []
+
+    keep = {name.rpartition("@")[2] for name in module.params["keep"]} | {one["Image"] for one in inspect("container", "--all")}
+    if BACKUP_SETTINGS.exists():
+        keep.add(json.loads(BACKUP_SETTINGS.read_text())["image"])
+    unused = superseded(inspect("image"), module.params["registry"], keep)
+    for image, names in () if module.check_mode else unused.items():
+        # The registry comes first: it cannot list untagged images, so only the local copy tells a later run about this one.
+        for name in (name for name in names if "@" in name and module.params["username"]):
+            try:
+                delete_manifest(name, module.params)
+            except OSError as error:
+                module.fail_json(msg=f"Cannot delete {name} from the registry: {error}. Check systemctl status docker-registry.")
+        docker("image", "rm", "--force", image)
+    module.exit_json(changed=bool(unused), removed=[name for names in unused.values() for name in names])
+
+
+if __name__ == "__main__":
+    main()
