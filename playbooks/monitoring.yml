@@ -36,6 +36,19 @@
       ansible.builtin.include_role: {name: evidence, tasks_from: share}
       when: inventory_hostname in monitors_there
 
+- name: Monitor pending updates
+  hosts: zones:operations
+  gather_facts: false
+  become: true
+  tags: [exporters, upkeep]
+  tasks:
+    - name: Schedule the update check
+      ansible.builtin.include_role:
+        name: upkeep
+        tasks_from: monitor
+        apply: {tags: [exporters, upkeep]}
+      when: exporters_monitors | length > 0
+
 - name: Export files for an external Prometheus and Grafana
   hosts: zones:operations
   connection: local

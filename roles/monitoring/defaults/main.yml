@@ -18,6 +18,7 @@ monitoring_storage_bytes: 10737418240
 monitoring_max_staleness_ms: 5000
 monitoring_rpo_seconds: 300
 monitoring_backup_seconds: 0
+monitoring_upkeep_days: 14
 monitoring_keeps_time: true
 monitoring_records_directory: /var/lib/holdfast-records
 monitoring_playbook_command: ansible-playbook <playbook> -i inventories/<env>

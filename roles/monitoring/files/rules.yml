@@ -203,6 +203,21 @@ groups:
           notice: "Minor. The other nodes are serving."
           first: "holdfast health"
           runbook_url: docs/alerts/NodeDown.md
+      # Also when its host is down. It has no label `instance`, by which HostDown would inhibit it.
+      - alert: NodeDownForADay
+        expr: |
+          group by (region, zone, host, node) (label_replace(
+            up{part_of="holdfast", job="redis"} and up{part_of="holdfast", job="redis"} offset 1d
+            unless on (region, node) max_over_time(redis_up{part_of="holdfast", job="redis"}[1d]) == 1,
+            "host", "$1", "instance", "(.+)"
+          ))
+        for: 5m
+        labels: {severity: critical, part_of: holdfast}
+        annotations:
+          summary: "Redis node {{ $labels.node }} on {{ $labels.host }} has been down for a day."
+          notice: "Redundancy is reduced. In the active region, tombstones are not collected, so memory use grows on the other nodes."
+          first: "holdfast-deploy health -i INVENTORY"
+          runbook_url: docs/alerts/NodeDownForADay.md
       - alert: NodeNotVoting
         expr: |
           max by (region, node) (node_voting{part_of="holdfast", job="service"}) == 0
@@ -226,6 +241,18 @@ groups:
           notice: "None below the memory limit. At the limit, the node rejects writes."
           first: "docker exec {{ $labels.node }} redis-cli info memory"
           runbook_url: docs/alerts/NodeMemoryNearlyFull.md
+      - alert: NodeMemoryCritical
+        expr: |
+          max by (region, zone, instance, node) (
+            redis_memory_used_bytes{part_of="holdfast", job="redis"} / (redis_memory_max_bytes{part_of="holdfast", job="redis"} > 0)
+          ) >= 0.95
+        for: 5m
+        labels: {severity: critical, part_of: holdfast}
+        annotations:
+          summary: "{{ $labels.node }} is using {{ $value | humanizePercentage }} of its memory limit."
+          notice: "Writes are about to fail. All nodes hold the same data, so they fill up together, and a full standby blocks a failover."
+          first: "docker exec {{ $labels.node }} redis-cli info memory"
+          runbook_url: docs/alerts/NodeMemoryCritical.md
       - alert: NodeDiskWriteFailed
         expr: |
           min by (region, zone, instance, node) (redis_aof_last_write_status{part_of="holdfast", job="redis"}) == 0
@@ -595,6 +622,42 @@ groups:
           first: "journalctl -u holdfast-backup-keep -n 50"
           runbook_url: docs/alerts/BackupsNotTended.md
 
+  - name: updates
+    rules:
+      # A day more than a weekly upkeep needs.
+      - alert: ImageUpdatesPending
+        expr: time() - min by (image) (holdfast_image_updates_pending_since_timestamp_seconds{part_of="holdfast"}) > 8 * 86400
+        for: 10m
+        labels: {severity: warning, part_of: holdfast}
+        annotations:
+          summary: "The image {{ $labels.image }} has had pending security updates, or could not be checked, for {{ $value | humanizeDuration }}."
+          notice: "None now. Containers run software with known vulnerabilities."
+          first: "holdfast-deploy upkeep -i INVENTORY"
+          runbook_url: docs/alerts/ImageUpdatesPending.md
+      # A day more than a monthly update_hosts needs.
+      - alert: RebootPending
+        expr: time() - min by (region, zone, instance) (holdfast_reboot_pending_since_timestamp_seconds{part_of="holdfast"}) > 32 * 86400
+        for: 10m
+        labels: {severity: warning, part_of: holdfast}
+        annotations:
+          summary: "{{ $labels.instance }} has needed a reboot for {{ $value | humanizeDuration }}."
+          notice: "None now. Updates to the kernel or to libraries are installed, but not in use."
+          first: "holdfast-deploy run update_hosts -i INVENTORY -e '{reason: RebootPending fires}'"
+          runbook_url: docs/alerts/RebootPending.md
+      - alert: UpkeepOverdue
+        expr: |
+          time() - (
+            max(holdfast_upkeep_last_success_timestamp_seconds{part_of="holdfast"})
+            or min(holdfast_upkeep_expected_since_timestamp_seconds{part_of="holdfast"})
+          ) > on () (setting:upkeep_seconds > 0)
+        for: 10m
+        labels: {severity: warning, part_of: holdfast}
+        annotations:
+          summary: "Upkeep has not succeeded for {{ $value | humanizeDuration }}."
+          notice: "None now. Images get no security updates, and configuration drift is not corrected."
+          first: "holdfast-deploy upkeep -i INVENTORY"
+          runbook_url: docs/alerts/UpkeepOverdue.md
+
   - name: monitoring
     rules:
       # Always fires. Something outside both regions misses it when it stops.
@@ -605,6 +668,8 @@ groups:
           summary: "Heartbeat: the alerting pipeline is working."
           notice: "None. This alert always fires, to prove that alerts are delivered."
           first: "amtool alert query alertname=Watchdog"
+          # For `holdfast health`.
+          receivers: "{{ with query `setting:receivers` }}{{ . | first | value }}{{ end }}"
           runbook_url: docs/alerts/Watchdog.md
       - alert: MonitoringBroken
         expr: |

@@ -72,6 +72,10 @@ argument_specs:
           type: int
           default: 0
           description: Backup interval in seconds; 0 if backups are disabled.
+        monitoring_upkeep_days:
+          type: int
+          default: 14
+          description: Days without a successful `holdfast-deploy upkeep` after which UpkeepOverdue fires; 0 turns the alert off.
         monitoring_keeps_time:
           type: bool
           default: true

@@ -11,6 +11,8 @@ __monitoring_settings:
   region_rpo_seconds: "{{ monitoring_rpo_seconds | int }}"
   backup_seconds: "{{ monitoring_backup_seconds | int }}"
   hosts_keep_time: "{{ monitoring_keeps_time | bool | int }}"
+  receivers: "{{ monitoring_receivers | length }}"
+  upkeep_seconds: "{{ monitoring_upkeep_days | int * 86400 }}"
   name_servers: "{{ monitoring_name_servers | length }}"
   regions: "{{ monitoring_hosts | map(attribute='region') | select | unique | length }}"
 __monitoring_names: "{{ monitoring_receivers | map(attribute='name') | list }}"

@@ -10,3 +10,4 @@ upkeep_work: update
 upkeep_reboot: "{{ reboot | default('') | string | lower }}"
 upkeep_restart_command: ""
 upkeep_boot_seconds: 900
+upkeep_succeeded: false

@@ -76,3 +76,10 @@ argument_specs:
   drain: *main
   back: *main
   done: *main
+  monitor:
+    short_description: Export metrics on pending image updates, a pending reboot and the last upkeep
+    options:
+      upkeep_succeeded:
+        type: bool
+        default: false
+        description: Set by `holdfast-deploy upkeep` in its last step, to record its success.

@@ -470,3 +470,62 @@ tests:
     promql_expr_test:
       - {expr: 'ALERTS{alertname!~"Watchdog|JobMissing|NoStandby|DrillOverdue"}', eval_time: 15m}
       - {expr: 'ALERTS{alertname="JobMissing", job="alertmanager"}', eval_time: 15m}
+
+  - name: a day without a node or its host pages; a node that came back once, or that is new, does not
+    interval: 4m
+    input_series:
+      - {series: 'up{job="redis", region="east", zone="a", instance="a1", node="db_g1"}', values: "1x370"}
+      - {series: 'redis_up{job="redis", region="east", zone="a", instance="a1", node="db_g1"}', values: "1 0x370"}
+      - {series: 'up{job="redis", region="east", zone="b", instance="b1", node="db_g2"}', values: "1 0x370"}
+      - {series: 'redis_up{job="redis", region="east", zone="b", instance="b1", node="db_g2"}', values: "1 stale"}
+      - {series: 'up{job="redis", region="west", zone="d", instance="d1", node="db_g1"}', values: "1x370"}
+      - {series: 'redis_up{job="redis", region="west", zone="d", instance="d1", node="db_g1"}', values: "0x200 1 0x170"}
+      - {series: 'up{job="redis", region="west", zone="d", instance="d1", node="db_g4"}', values: "_x300 0x70"}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="NodeDownForADay", alertstate="firing"}', eval_time: 24h}
+      - expr: count by (severity, host, instance, node) (ALERTS{alertname="NodeDownForADay", alertstate="firing"})
+        eval_time: 24h10m
+        exp_samples:
+          - {labels: '{severity="critical", host="a1", node="db_g1"}', value: 1}
+          - {labels: '{severity="critical", host="b1", node="db_g2"}', value: 1}
+
+  - name: memory at 95 % pages; 94 % and a short burst do not
+    interval: 1m
+    input_series:
+      - {series: 'redis_memory_used_bytes{job="redis", node="db_g1"}', values: "95x10"}
+      - {series: 'redis_memory_used_bytes{job="redis", node="db_g2"}', values: "94x10"}
+      - {series: 'redis_memory_used_bytes{job="redis", node="db_g3"}', values: "50x5 99x4"}
+      - {series: 'redis_memory_max_bytes{job="redis", node="db_g1"}', values: "100x10"}
+      - {series: 'redis_memory_max_bytes{job="redis", node="db_g2"}', values: "100x10"}
+      - {series: 'redis_memory_max_bytes{job="redis", node="db_g3"}', values: "100x10"}
+    promql_expr_test:
+      - expr: count by (severity, node) (ALERTS{alertname="NodeMemoryCritical", alertstate="firing"})
+        eval_time: 9m
+        exp_samples: [{labels: '{severity="critical", node="db_g1"}', value: 1}]
+
+  - name: updates wait for nine and seven days, reboots for 33 and 31; upkeep has never run in 15 days, then succeeds
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_image_updates_pending_since_timestamp_seconds{instance="a1", image="app"}', values: "-777600x20"}
+      - {series: 'holdfast_image_updates_pending_since_timestamp_seconds{instance="b1", image="app"}', values: "-100x20"}
+      - {series: 'holdfast_image_updates_pending_since_timestamp_seconds{instance="a1", image="edge"}', values: "-604800x20"}
+      - {series: 'holdfast_reboot_pending_since_timestamp_seconds{instance="a1"}', values: "-2851200x20"}
+      - {series: 'holdfast_reboot_pending_since_timestamp_seconds{instance="b1"}', values: "-2678400x20"}
+      - {series: 'holdfast_upkeep_expected_since_timestamp_seconds{instance="a1"}', values: "-1296000x20"}
+      - {series: 'holdfast_upkeep_expected_since_timestamp_seconds{instance="replaced"}', values: "-100x20"}
+      - {series: 'holdfast_upkeep_last_success_timestamp_seconds{instance="a1"}', values: "_x15 900x5"}
+    promql_expr_test:
+      - expr: count by (alertname, image, instance) (ALERTS{alertname=~"ImageUpdatesPending|RebootPending|UpkeepOverdue", alertstate="firing"})
+        eval_time: 12m
+        exp_samples:
+          - {labels: '{alertname="ImageUpdatesPending", image="app"}', value: 1}
+          - {labels: '{alertname="RebootPending", instance="a1"}', value: 1}
+          - {labels: '{alertname="UpkeepOverdue"}', value: 1}
+      - {expr: 'ALERTS{alertname="UpkeepOverdue"}', eval_time: 17m}
+
+  - name: upkeep last succeeded 15 days ago
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_upkeep_last_success_timestamp_seconds{instance="a1"}', values: "-1296000x20"}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="UpkeepOverdue", alertstate="firing"})', eval_time: 12m, exp_samples: [{labels: '{}', value: 1}]}

@@ -48,6 +48,17 @@ def test_names_and_drills_are_missed_only_where_there_are_name_servers_and_two_r
         succeeded(program("promtool", "promtool", "test", "rules", tmp_path / "test.yml"))
 
 
+@pytest.mark.long
+def test_the_heartbeat_tells_holdfast_health_that_there_is_no_receiver(tmp_path):
+    written(tmp_path, monitoring_receivers=[], monitoring_upkeep_days=0)
+    overdue = {"series": 'holdfast_upkeep_last_success_timestamp_seconds{part_of="holdfast"}', "values": "-9000000x2"}
+    case = {"input_series": [overdue], "alert_rule_test": [{"alertname": "Watchdog", "eval_time": "1m"}]}
+    case["promql_expr_test"] = [{"expr": 'ALERTS{alertname="UpkeepOverdue"}', "eval_time": "1m"}]
+    (tmp_path / "test.yml").write_text(yaml.safe_dump({"rule_files": ["settings.yml", "rules.yml"], "tests": [case]}))
+    unexpected = program("promtool", "promtool", "test", "rules", tmp_path / "test.yml").stderr
+    assert 'receivers="0"' in unexpected and "UpkeepOverdue" not in unexpected
+
+
 @pytest.mark.parametrize(("unit", "evaluated"), [("s", "15s"), ("m", "1m"), pytest.param("m", "15s", marks=pytest.mark.long)])
 def test_the_rules_fire_when_they_should_and_stay_quiet_else(files, tmp_path, unit, evaluated):
     """Cases whose samples are minutes apart last for hours."""

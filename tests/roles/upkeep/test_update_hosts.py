@@ -11,7 +11,7 @@ from plays import run_play
 from role_modules import load
 from runs import ROOT
 
-CHOSEN, LOOK = load("upkeep", "upkeep_chosen", "filter_plugins").upkeep_chosen, load("upkeep", "upkeep_look")
+CHOSEN, REBOOT = load("upkeep", "upkeep_chosen", "filter_plugins").upkeep_chosen, load("upkeep", "upkeep_reboot", "module_utils")
 
 
 def todo(*packages: str, restart: str = "", begun: bool = False) -> dict:
@@ -46,7 +46,7 @@ def test_what_runs_and_is_older_than_what_is_installed_is_a_reason(tmp_path, fil
     for name, text in files.items():
         (tmp_path / name).parent.mkdir(exist_ok=True)
         (tmp_path / name).write_text(text)
-    assert LOOK.restart(tmp_path, "6.12.9-amd64") == why
+    assert REBOOT.restart(tmp_path, "6.12.9-amd64") == why
 
 
 @pytest.mark.parametrize(
@@ -55,7 +55,7 @@ def test_what_runs_and_is_older_than_what_is_installed_is_a_reason(tmp_path, fil
 )
 def test_code_that_was_upgraded_while_it_runs_is_a_reason(tmp_path, where, file, reason):
     """With the kernel's /proc, in namespaces that hold only this test's processes. The file is replaced as dpkg does it."""
-    look = f"import upkeep_look, pathlib; print(upkeep_look.restart(pathlib.Path({str(tmp_path)!r}), '6.1'))"
+    look = f"import upkeep_reboot, pathlib; print(upkeep_reboot.restart(pathlib.Path({str(tmp_path)!r}), '6.1'))"
     script = f"""
         mount -t tmpfs tmpfs "$(dirname {file})"
         cp /bin/sh {file}
@@ -68,7 +68,7 @@ def test_code_that_was_upgraded_while_it_runs_is_a_reason(tmp_path, where, file,
     """
     (tmp_path / "proc").symlink_to("/proc")
     command = ["unshare", "--map-root-user", "--pid", "--fork", "--mount-proc", "sh", "-ec", script, sys.executable, look]
-    env = {"PATH": "/usr/bin:/bin", "PYTHONPATH": str(ROOT / "roles/upkeep/library")}
+    env = {"PATH": "/usr/bin:/bin", "PYTHONPATH": str(ROOT / "roles/upkeep/module_utils")}
     before, after = subprocess.run(command, cwd=tmp_path, env=env, capture_output=True, text=True, check=True).stdout.splitlines()
     assert before == "" and ("daemon" in after) == reason, after
 
@@ -81,7 +81,7 @@ def test_a_library_is_named_once_and_deleted_data_is_not():
 7f03-7f04 r--p 00000000 08:01 19       /usr/lib/locale/locale-archive (deleted)
 7f04-7f05 r-xs 00000000 00:01 20       /memfd:jit (deleted)
 """
-    assert LOOK.DELETED_CODE.findall(maps) == ["libssl.so.3"]
+    assert REBOOT.DELETED_CODE.findall(maps) == ["libssl.so.3"]
 
 
 def test_the_edge_is_checked_without_the_hosts_proxy(tmp_path):

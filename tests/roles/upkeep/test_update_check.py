@@ -1,0 +1,56 @@
+"""holdfast-updates: since when images and the host have been waiting. A script stands in for Docker."""
+
+import os
+from types import SimpleNamespace
+
+import pytest
+from programs import write_program
+from role_modules import ROOT, load_file
+
+DAY, START = 86400, 1_800_000_000
+APP, NEW_APP = (f"192.0.2.15:5000/holdfast/app@sha256:{digest}" for digest in ("aa", "bb"))
+IMAGE = 'holdfast_image_updates_pending_since_timestamp_seconds{image="app"}'
+PENDING, CLEAN, NO_MIRROR = "printf 'deb\\tbash\\t5\\tamd64\\npending\\tlibssl3t64\\t3.5.0\\t3.5.1\\n'", "true", "exit 100"
+
+
+@pytest.fixture
+def check(tmp_path, monkeypatch):
+    """Runs the program on a given day, and returns the exported times as days."""
+    monkeypatch.syspath_prepend(ROOT / "roles/upkeep/module_utils")
+    monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
+    program = load_file("roles/upkeep/files/holdfast-updates")
+    places = {"ROOT": tmp_path, "STATE": tmp_path / "state.json", "METRICS": tmp_path / "updates.prom"}
+    for name, value in (places | {"INSPECT": ROOT / "roles/images/files/inspect.sh"}).items():
+        monkeypatch.setattr(program, name, value)
+
+    def run(day, inspection=CLEAN, listing=f"echo {APP} {APP} postgres:17", upkeep_done=False):
+        write_program(tmp_path / "docker", f'#!/bin/sh\nif [ "$1" = ps ]; then {listing}; else {inspection}; fi\n')
+        monkeypatch.setattr(program, "time", SimpleNamespace(time=lambda: START + day * DAY))
+        program.main(upkeep_done)
+        series = [line.split() for line in program.METRICS.read_text().splitlines() if not line.startswith("#")]
+        return {name: (int(value) - START) / DAY for name, value in series}
+
+    return run
+
+
+def test_an_update_is_pending_from_its_first_sighting_until_the_image_is_replaced(check):
+    assert IMAGE not in check(0)
+    assert IMAGE not in check(0.5, PENDING), "an image is checked once a day"
+    assert check(1, PENDING)[IMAGE] == check(2, NO_MIRROR)[IMAGE] == check(3, listing="exit 1")[IMAGE] == 1
+    assert check(4, PENDING, f"echo {NEW_APP} {APP}")[IMAGE] == 1
+    assert IMAGE not in check(6, CLEAN, f"echo {NEW_APP}")
+
+
+def test_an_image_that_cannot_be_checked_counts_until_a_check_succeeds(check):
+    assert check(0, NO_MIRROR)[IMAGE] == check(9, NO_MIRROR)[IMAGE] == 0
+    assert IMAGE not in check(9.05)
+
+
+def test_reboots_and_upkeep_are_recorded(check, tmp_path):
+    started = {"holdfast_upkeep_expected_since_timestamp_seconds": 0}
+    assert check(0) == started
+    (tmp_path / "run").mkdir()
+    (tmp_path / "run/reboot-required").touch()
+    assert check(1) == check(2) == started | {"holdfast_reboot_pending_since_timestamp_seconds": 1}
+    (tmp_path / "run/reboot-required").unlink()
+    assert check(3, upkeep_done=True) == check(4) == started | {"holdfast_upkeep_last_success_timestamp_seconds": 3}
