@@ -53,6 +53,7 @@
       errors: "{{ health_errors }}"
       regions: "{{ dict((groups.zones + health_addresses) | zip(health_regions * 3)) }}"
       monitors: "{{ health_any.health_monitors }}"
+      ignored: "{{ health_ignored | default([]) }}"  # set by holdfast-deploy upkeep
   tasks:
     - name: Create the directory for the HTML report
       ansible.builtin.file:

@@ -121,7 +121,7 @@ ALERT = {
     "state": "firing",
     "activeAt": "2026-01-01T00:00:00.123456789Z",
 }
-HEARTBEAT = {**ALERT, "labels": {"alertname": "Watchdog"}}
+HEARTBEAT = {**ALERT, "labels": {"alertname": "Watchdog"}, "annotations": {"receivers": "0"}}
 
 
 class Monitor(http.server.BaseHTTPRequestHandler):
@@ -151,6 +151,7 @@ def test_what_monitors_say_is_there_too(cluster: Cluster, password: str, found: 
     assert code == 3
     assert [block.split()[1] for block in said.split("\n\n")[1:]] == found
     assert ("disks, clocks" in said) == (password == "old")
+    assert ("monitoring_receivers" in said) == (password == "pw")
 
 
 def test_while_a_region_is_put_back_to_a_moment(east: Restorable) -> None:

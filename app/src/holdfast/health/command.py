@@ -11,6 +11,7 @@ from argparse import Namespace
 from collections.abc import Mapping
 from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import replace
+from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
@@ -37,6 +38,8 @@ NO_ANSWER = "disks, clocks, certificates and backups, because no monitor is reac
 NO_MONITORS = (
     "disks, clocks, certificates and backups, because there are no monitors (playbooks/verify.yml checks them)"
 )
+NO_RECEIVERS = "Nobody is notified of alerts: set monitoring_receivers in the inventory (docs/monitoring.md)."
+NO_ALERTS = "Nobody is notified of problems, unless your own Prometheus monitors this deployment (docs/monitoring.md)."
 
 
 def execute(arguments: Namespace) -> int:
@@ -61,6 +64,7 @@ def _of_hosts() -> Report:
     """Standard input: {"hosts": {name: what its `holdfast health --json` said, or null}, "monitors": those to ask}.
 
     Optional: "regions": {name or address: region}, and "errors": {name: why that host said nothing}.
+    "ignored" lists patterns of finding codes to leave out, such as Certificate*.
     """
     try:
         told = json.load(sys.stdin)
@@ -68,14 +72,16 @@ def _of_hosts() -> Report:
         given = told.get("monitors")
         watching = monitors.Monitors(**given) if given else None
         regions, errors = dict(told.get("regions", {})), dict(told.get("errors", {}))
+        ignored = list(told.get("ignored", ()))
     except (ValueError, KeyError, TypeError, AttributeError) as problem:
         raise SettingsError(f"health --of-hosts: standard input is not a set of host reports ({problem!r})") from None
     more = Report("", ())
     if not any(hosts.values()):  # else they have asked the monitors, whom this machine may not reach
         with ThreadPoolExecutor(8) as pool:
-            alerts, unseen = _alerts(_asked(pool, watching), watching)
-        more = Report("", tuple(alerts), tuple(unseen))
-    return together(hosts, more, regions, errors)
+            more = _alerts(_asked(pool, watching), watching)
+    report = together(hosts, more, regions, errors)
+    kept = (one for one in report.findings if not any(fnmatchcase(one.code, pattern) for pattern in ignored))
+    return replace(report, findings=tuple(kept))
 
 
 def _look(environ: Mapping[str, str]) -> Report:
@@ -102,13 +108,14 @@ def _look(environ: Mapping[str, str]) -> Report:
             _side(given.peer_region or other_name(given.region, there), there, given.peers, broken[1], {}),
         )
         serves, findings = judge(*sides)
-        alerts, unseen = _alerts(asked, watching)
+        alerts = _alerts(asked, watching)
         findings += host.instance(breakers.result(), here, given)
     ours = environ.get(CONTAINERS, "")
     findings += [*host.lock(environ.get(LOCK, ""), time.time()), *host.containers(ours)]
     regions = {address: side.name for side in sides for address in side.hosts.values()}
-    findings = without_symptoms([*findings, *alerts], regions, [side.name for side in sides if not side.silent])
-    return Report(serves, tuple(merged(findings)), tuple(unseen), tuple(host.versions(ours)))
+    findings += alerts.findings
+    findings = without_symptoms(findings, regions, [side.name for side in sides if not side.silent])
+    return Report(serves, tuple(merged(findings)), alerts.unseen, tuple(host.versions(ours)), alerts.notes)
 
 
 def _side(
@@ -127,23 +134,23 @@ def _reached(pool: ThreadPoolExecutor, nodes: Mapping[str, Address], given: Node
     return {name: pool.submit(reach, address, given.redis) for name, address in nodes.items()}
 
 
-def _asked(pool: ThreadPoolExecutor, watching: monitors.Monitors | None) -> dict[str, Future[list[Finding]]]:
+def _asked(pool: ThreadPoolExecutor, watching: monitors.Monitors | None) -> dict[str, Future[monitors.Answer]]:
     if watching is None:
         return {}
     return {address: pool.submit(monitors.ask, address, watching) for address in watching.addresses}
 
 
-def _alerts(
-    asked: Mapping[str, Future[list[Finding]]], watching: monitors.Monitors | None
-) -> tuple[list[Finding], list[str]]:
-    """(what any monitor says, what was not seen). One of them is enough."""
+def _alerts(asked: Mapping[str, Future[monitors.Answer]], watching: monitors.Monitors | None) -> Report:
+    """What the monitors report. One of them is enough."""
     if watching is None:
-        return [], [NO_MONITORS]
+        return Report("", (), (NO_MONITORS,), notes=(NO_ALERTS,))
     said: list[Finding] = []
+    notes: tuple[str, ...] = ()
     silent: dict[str, str] = {}
     for address, answer in asked.items():
         try:
-            said += answer.result()
+            said += answer.result().findings
+            notes = notes if answer.result().notifies else (NO_RECEIVERS,)
         except (OSError, ValueError, KeyError, http.client.HTTPException) as problem:
             silent[address] = str(problem)
     for address, why in silent.items():
@@ -151,7 +158,7 @@ def _alerts(
         where = urlsplit(address).hostname or ""
         fix = f"on {where}: systemctl status prometheus"
         said.append(found("MonitoringBroken", what, fix, address=address, host=where))
-    return said, [NO_ANSWER] if len(silent) == len(asked) else []
+    return Report("", tuple(said), (NO_ANSWER,) if len(silent) == len(asked) else (), notes=notes)
 
 
 def _ask_instance(port: int, timeout_sec: float) -> Any:

@@ -33,6 +33,14 @@ class Monitors:
     ca_file: str = ""
 
 
+@dataclass(frozen=True, slots=True)
+class Answer:
+    """``findings``: firing and pending alerts. ``notifies``: False if the monitor reports that it has no receivers."""
+
+    findings: list[Finding]
+    notifies: bool
+
+
 def load(directory: str, ca_file: str) -> Monitors | None:
     """None where the inventory has no monitors. Raises SettingsError."""
     path = Path(directory) / FILE
@@ -45,8 +53,8 @@ def load(directory: str, ca_file: str) -> Monitors | None:
         raise SettingsError(f"{path} cannot be read ({problem!r}). Run playbooks/zones.yml to rewrite it") from None
 
 
-def ask(address: str, monitors: Monitors) -> list[Finding]:
-    """What fires there now, or may soon. Raises OSError or ValueError."""
+def ask(address: str, monitors: Monitors) -> Answer:
+    """Raises OSError or ValueError."""
     login = base64.b64encode(f"{monitors.username}:{monitors.password}".encode()).decode()
     request = urllib.request.Request(f"{address}/api/v1/alerts", headers={"Authorization": f"Basic {login}"})  # noqa: S310
     context = ssl.create_default_context(cafile=monitors.ca_file or None)
@@ -54,9 +62,11 @@ def ask(address: str, monitors: Monitors) -> list[Finding]:
     direct = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=context))
     with direct.open(request, timeout=ANSWER_SEC) as answer:
         told = json.load(answer)["data"]["alerts"]
-    if not any(alert["labels"]["alertname"] == HEARTBEAT for alert in told):
+    heartbeat = next((alert for alert in told if alert["labels"]["alertname"] == HEARTBEAT), None)
+    if heartbeat is None:
         raise ValueError("it has not evaluated its rules yet, or they are broken")
-    return [_finding(alert) for alert in told if alert["labels"]["alertname"] != HEARTBEAT]
+    findings = [_finding(alert) for alert in told if alert["labels"]["alertname"] != HEARTBEAT]
+    return Answer(findings, heartbeat.get("annotations", {}).get("receivers") != "0")
 
 
 def _finding(alert: Mapping[str, Any]) -> Finding:

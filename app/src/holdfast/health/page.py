@@ -12,12 +12,12 @@ from .report import CAN_WAIT, CANNOT_WAIT, FINE, Report, age, instruction
 
 def health_page(report: Report, now: float) -> str:
     worst = {FINE: "passed", CAN_WAIT: "unmeasured", CANNOT_WAIT: "failed"}[report.exit_code]
-    unseen = [tag("li", f"Not checked: {printable(what)}.") for what in report.unseen]
+    remarks = [tag("li", printable(remark)) for remark in report.remarks]
     verdict = tag(
         "div",
         tag("strong", report.verdict),
         tag("p", printable(report.who_serves)),
-        tag("ul", unseen) if unseen else None,
+        tag("ul", remarks) if remarks else None,
         class_=f"verdict {worst}",
     )
     body: list[Child] = [tag("h1", "Health report"), verdict, *(_finding(finding, now) for finding in report.findings)]

@@ -34,12 +34,14 @@ class Report:
     """``serves``: who serves, in words; '' if that was not seen. ``unseen``: what was not looked at, and why.
 
     ``versions``: those of the service that are on the host; of many hosts, each with where it is.
+    ``notes``: sentences about the deployment's setup, which do not affect the exit code.
     """
 
     serves: str
     findings: tuple[Finding, ...]
     unseen: tuple[str, ...] = ()
     versions: tuple[str, ...] = ()
+    notes: tuple[str, ...] = ()
 
     @property
     def exit_code(self) -> int:
@@ -57,21 +59,26 @@ class Report:
         runs = f" Version {', '.join(self.versions)}." if self.versions else ""
         return f"{self.serves or 'the active region is unknown'}.{runs}"
 
+    @property
+    def remarks(self) -> list[str]:
+        return [*(f"Not checked: {what}." for what in self.unseen), *self.notes]
+
     def as_json(self) -> dict[str, Any]:
         findings = [finding.as_json() for finding in self.findings]
-        more = {"unseen": list(self.unseen), "versions": list(self.versions)}
+        more = {"unseen": list(self.unseen), "versions": list(self.versions), "notes": list(self.notes)}
         return {"serves": self.serves, "findings": findings, **more}
 
     @staticmethod
     def from_json(told: Mapping[str, Any]) -> Report:
         findings = tuple(map(Finding.from_json, told["findings"]))
-        return Report(told["serves"], findings, tuple(told["unseen"]), tuple(told["versions"]))
+        notes = tuple(told.get("notes", ()))  # older releases have none
+        return Report(told["serves"], findings, tuple(told["unseen"]), tuple(told["versions"]), notes)
 
     def text(self, now: float) -> str:
         """A summary, then a block for each finding, the most severe first."""
         lines = _wrap(f"{self.verdict}: {self.who_serves}")
-        for what in self.unseen:
-            lines += _wrap(f"Not checked: {what}.")
+        for remark in self.remarks:
+            lines += _wrap(remark)
         for finding in self.findings:
             lines += ["", *block(finding, now)]
         return "\n".join(lines) + "\n"
@@ -170,4 +177,5 @@ def together(
         views.setdefault(report.serves, []).append(host)
     serves = "; ".join(f"{', '.join(hosts)}: {words}" if len(views) > 1 else words for words, hosts in views.items())
     unseen = dict.fromkeys(what for report in (*answered.values(), more) for what in report.unseen)
-    return Report(serves, tuple(findings), tuple(unseen), tuple(runs))
+    notes = dict.fromkeys(note for report in (*answered.values(), more) for note in report.notes)
+    return Report(serves, tuple(findings), tuple(unseen), tuple(runs), tuple(notes))
