@@ -4,12 +4,14 @@ import json
 import os
 from pathlib import Path
 
+import pytest
+from holdfast_cli.deploy import upkeep
 from loaded_ansible import ROOT, playbook
 from programs import write_program
 
 
-def health(place: Path) -> str:
-    write_program(place / "holdfast", "#!/bin/sh\necho 'the engine says {{ 7*7 }}' >&2\nexit 2\n")
+def health(place: Path, *arguments: str, script: str = "echo 'the engine says {{ 7*7 }}' >&2; exit 2", code: int = 2) -> str:
+    write_program(place / "holdfast", f"#!/bin/sh\n{script}\n")
     given = {
         "ansible_connection": "local",
         "ansible_become": False,
@@ -19,8 +21,8 @@ def health(place: Path) -> str:
         "evidence_directory": str(place),
     }
     path = f"{place}:{os.environ['PATH']}"
-    done = playbook(ROOT / "playbooks/health.yml", "-i", ROOT / "inventories/lab", "-e", json.dumps(given), PATH=path)
-    assert done.returncode == 2 and "not for the terminal" not in done.stdout + done.stderr
+    done = playbook(ROOT / "playbooks/health.yml", "-i", ROOT / "inventories/lab", "-e", json.dumps(given), *arguments, PATH=path)
+    assert done.returncode == code and "not for the terminal" not in done.stdout + done.stderr
     return done.stdout
 
 
@@ -33,3 +35,11 @@ def test_it_shows_why_hosts_do_not_report(tmp_path):
 def test_it_shows_why_the_report_fails(tmp_path):
     (tmp_path / "health.html").mkdir()
     assert "Is a directory" in health(tmp_path)
+
+
+@pytest.mark.parametrize(("finding", "code"), [("ImageUpdatesPending", 0), pytest.param("DiskFills", 2, marks=pytest.mark.long)])
+def test_upkeep_is_not_stopped_by_what_it_resolves(tmp_path, finding, code):
+    findings = [{"code": finding, "severity": "warning", "what": "", "notice": "", "next": ""}]
+    report = {"serves": "east is active", "findings": findings, "unseen": [], "versions": [], "notes": ["Set monitoring_receivers."]}
+    output = health(tmp_path, *upkeep.STEPS[0].command[1:], script=f"echo '{json.dumps(report)}'; exit 3", code=code)
+    assert output.count("Set monitoring_receivers.") == 1

@@ -15,13 +15,14 @@ from .. import paths
 from ..playbook import COLLECTIONS, ansible, with_progress
 from ..progress import Problem, answered
 from ..version import version
-from . import extra_vars, init, kit, move_state, site
+from . import extra_vars, init, kit, move_state, site, upkeep
 
 NAME = "holdfast-deploy" if paths.INSTALLED else "bin/holdfast-deploy"
 COMMANDS = {
     "init": "create an inventory, prompting for hosts, networks and the backup target: init FOLDER",
     "site": "deploy everything, then test a write and a read through every zone: site -i INVENTORY",
     "run": "run a runbook: run RUNBOOK -i INVENTORY ...; without options, describe it",
+    "upkeep": "for a scheduler: if healthy, update the images, deploy and verify: upkeep -i INVENTORY",
     "move-state": "move an older deployment's CA and token into its inventory, to share them: move-state -i INVENTORY",
     "kit": "print the recovery kit, which contains secrets: kit -i INVENTORY",
     "fetch-inventory": "download a lost inventory from the backup repository: fetch-inventory KIT FOLDER",
@@ -96,6 +97,8 @@ def _run(words: list[str]) -> int:
         return move_state.main(rest, NAME, os.environ | _environment(rest))
     elif given.command == "site":
         return _playbook("site", rest)
+    elif given.command == "upkeep":
+        return upkeep.main(rest, NAME)
     elif given.command == "kit":
         return kit.print_kit(rest, NAME, os.environ | _environment(rest))
     elif given.command == "fetch-inventory":

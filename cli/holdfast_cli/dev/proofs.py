@@ -71,6 +71,7 @@ GROUPS = {
     "versions": on_new_lab("rollouts and rollbacks under load", proof("deploy", "versions")),
     "replace_host": on_new_lab("replacing each kind of host under load", proof("replace_host")),
     "update_hosts": on_new_lab("patching under load; site.yml without Mitogen", proof("update_hosts", "plain_linear")),
+    "upkeep": on_new_lab("outdated images are noticed, rebuilt and deployed under load", [*proof("upkeep"), "-s", "-x"]),
     "rotate_secrets": on_new_lab("rotating every secret under load", proof("rotate_secrets")),
     "rotate_certificates": on_new_lab("rotating certificates and the CA under load", proof("rotate_certificates")),
 }

@@ -1,0 +1,48 @@
+"""`holdfast-deploy upkeep`: the order of its steps and its exit codes. The proof group `upkeep` runs the steps on hosts."""
+
+import signal
+import subprocess
+import sys
+
+import pytest
+from holdfast_cli.deploy import upkeep
+from runs import ROOT
+from typed_commands import problem
+
+ORDER = ["health", "images", "run", "site", "prune_images", "verify", "monitoring"]
+#: In place of holdfast-deploy.
+STEP = """
+import signal, sys
+assert sys.argv[-2:] == ["-i", "prod"] and sys.stdin.read() == ""
+print("ran", sys.argv[1], flush=True)
+if sys.argv[1] == {failing!r}:
+    {failure}
+"""
+
+
+def start(place, failing, failure="sys.exit(2)"):
+    (place / "step").write_text(STEP.format(failing=failing, failure=failure))
+    program = f"from holdfast_cli.deploy import main; main.paths.DEPLOY = '{place}/step'; raise SystemExit(main.main())"
+    command = [sys.executable, "-c", program, "upkeep", "-i", "prod"]
+    return subprocess.Popen(command, cwd=ROOT / "cli", stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+
+
+@pytest.mark.parametrize(("failing", "code"), [("health", 3), ("images", 4), ("run", 5), ("site", 6), ("verify", 7), (None, 0)])
+def test_it_stops_at_the_first_failure(tmp_path, failing, code):
+    process = start(tmp_path, failing)
+    output, _ = process.communicate("yes\n")
+    assert process.returncode == code
+    assert [line[4:] for line in output.splitlines() if line.startswith("ran ")] == ORDER[: ORDER.index(failing) + 1 if failing else None]
+
+
+def test_sigterm_ends_the_running_step_and_starts_no_other(tmp_path):
+    process = start(tmp_path, "images", "signal.pause()")
+    assert "ran images\n" in process.stdout
+    process.terminate()
+    assert "ran " not in process.communicate(timeout=60)[0] and process.returncode == 128 + signal.SIGTERM
+
+
+def test_every_step_exists():
+    for step in upkeep.STEPS:
+        name = step.command[: 2 if step.command[0] == "run" else 1]
+        assert problem(" ".join(["holdfast-deploy", *name, "-i prod", *step.command[len(name) :]])) == ""
