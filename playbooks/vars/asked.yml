@@ -17,6 +17,7 @@ asked:
   token_file: "{{ drill_authorization_file }}"
   tokens_directory: "{{ rotation_handout_directory }}"
   backup_keys_missing: "{{ backup_keys_missing }}"
+  alert_keys: "{{ hostvars[monitors_there | first | default(inventory_hostname)].keys() | select('match', 'vault_alerts_') | list }}"
   backup_host_keys_missing: "{{ backup_kind == 'sftp' and backup_accesses | map(attribute='host_keys', default=[]) | reject | list | length > 0 }}"
   shape: "{{ shape_summary }}"
   advice: "{{ shape_advice }}"

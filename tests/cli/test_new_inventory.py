@@ -7,10 +7,12 @@ import sys
 
 import pytest
 import yaml
-from holdfast_cli.deploy import decisions, init
+from holdfast_cli.deploy import decisions, given_secrets, init
 from holdfast_cli.progress import Problem
 from init_arguments import OPTIONS, STANDBY, ZONES, arguments
 from loaded_ansible import ROOT
+from monitoring_files import program
+from programs import succeeded
 
 A, B, C = ZONES
 NAT = [f"{zone}1,10.0.0.{n},east,{zone},public=192.0.2.{n}" for n, zone in enumerate("abc", 1)]
@@ -130,13 +132,14 @@ def test_what_is_there_is_kept(tmp_path):
 
 
 def test_a_terminal_is_asked_for_what_is_missing_until_it_can_be_used(tmp_path, capsys, monkeypatch):
-    answers = iter([A, "b1", B, C, "", "10.0.0.0/99", "203.0.113.0/24"])
+    answers = iter([A, "b1", B, C, "", "10.0.0.0/99", "203.0.113.0/24", "https://hooks.example.net/SECRET", "none"])
     asked: list[str] = []
     monkeypatch.setattr(sys.stdin, "isatty", lambda: True, raising=False)
     monkeypatch.setattr("builtins.input", lambda question: asked.append(question) or next(answers))
-    assert init.main(arguments(tmp_path / "mine", [], admins=""), "init") == 0
-    assert [question.split()[0] for question in asked] == ["Host"] * 5 + ["Networks"] * 2
-    assert "'10.0.0.0/99'" in capsys.readouterr().out
+    assert init.main(arguments(tmp_path / "mine", [], admins="", alerts=""), "init") == 0
+    assert [question.split()[0] for question in asked] == ["Host"] * 5 + ["Networks"] * 2 + ["Where"] * 2
+    output = capsys.readouterr().out
+    assert "'10.0.0.0/99'" in output and "SECRET" not in output
     assert init.main(arguments(tmp_path / "same/mine", ZONES), "init") == 0
     assert (tmp_path / "mine/hosts.yml").read_text() == (tmp_path / "same/mine/hosts.yml").read_text()
 
@@ -168,3 +171,13 @@ def test_a_place_elsewhere_needs_keys(tmp_path, backups, keys):
     assert init.main(arguments(tmp_path / "mine", ZONES, **(OPTIONS | {"backups": backups})), "init") == 0
     held = yaml.safe_load((tmp_path / "mine/hosts.yml").read_text())["all"]["vars"]
     assert held["backup_repository"] == backups and held["backup_access"].keys() == keys
+
+
+@pytest.mark.parametrize("kind", [*decisions.RECEIVERS, ""])
+def test_alertmanager_accepts_each_receiver_and_scripts_need_none(tmp_path, kind):
+    assert init.main(arguments(tmp_path / "mine", ZONES, alerts=kind), "init") == 0
+    text = re.sub(r"\{\{ vault_alerts_\w+ \}\}", "https://127.0.0.1:1/", (tmp_path / "mine/hosts.yml").read_text())
+    receivers = yaml.safe_load(text)["all"]["vars"].get("monitoring_receivers", [])
+    assert len(receivers) == len(given_secrets.missing_for_alerts(tmp_path / "mine", [])) == bool(kind)
+    (tmp_path / "config.yml").write_text(yaml.safe_dump({"route": {"receiver": "other"}, "receivers": [{"name": "other"}, *receivers]}))
+    succeeded(program("prometheus-alertmanager", "amtool", "check-config", tmp_path / "config.yml"))

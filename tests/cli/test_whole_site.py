@@ -34,7 +34,7 @@ def servers_with_sudo(tmp_path):
 
 @pytest.fixture
 def servers_with_bucket(tmp_path):
-    found = Servers(tmp_path, backups="s3:s3.example.net/bucket")
+    found = Servers(tmp_path, backups="s3:s3.example.net/bucket", alerts="pagerduty")
     yield found
     found.close()
 
@@ -44,6 +44,7 @@ def test_unknown_keys_need_a_yes(servers_with_bucket):
     servers = servers_with_bucket
     code, said = servers.site()
     assert re.search("vault_backup_s3_secret_key.*mine/group_vars/all/vault.yml", said), said
+    assert re.search("vault_alerts_pagerduty_key.*mine/group_vars/all/vault.yml", said), said
     assert code == 4 and said.count("unknown SSH host key") == 3 and "--accept-host-keys" in said, said
     assert not servers.known.exists()
     code, said = servers.site(typed={"(yes/no)": "no"})
@@ -55,7 +56,8 @@ def test_unknown_keys_need_a_yes(servers_with_bucket):
 def test_from_a_yes_to_what_preflight_refuses(servers_with_bucket):
     """The questions; then secrets, and the playbook as far as it goes here. The second time nothing is asked or made."""
     servers = servers_with_bucket
-    code, said = servers.site("-e", NOBODY, typed={"(yes/no)": "yes", "key ID": "AKEYOFOURS", "secret access key": "its+secret/part"})
+    typed = {"(yes/no)": "yes", "key ID": "AKEYOFOURS", "secret access key": "its+secret/part", "PagerDuty": "routing0123"}
+    code, said = servers.site("-e", NOBODY, typed=typed)
     assert code == 2 and "firewall_admin_networks is empty" in said, said
     assert "no standby" in said and "Generate the secrets" in said, said
     password = servers.home / ".holdfast-vault-password"
@@ -68,6 +70,7 @@ def test_from_a_yes_to_what_preflight_refuses(servers_with_bucket):
     opener = VaultLib([("default", VaultSecret(password.read_bytes().strip()))])
     vault = yaml.safe_load(opener.decrypt((servers.inventory / "group_vars/all/vault.yml").read_bytes()))
     assert (vault["vault_backup_s3_key_id"], vault["vault_backup_s3_secret_key"]) == ("AKEYOFOURS", "its+secret/part")
+    assert vault["vault_alerts_pagerduty_key"] == "routing0123" and "monitoring_receivers" not in said
     held = servers.known.read_text(), password.read_text(), (servers.inventory / "group_vars/all/vault.yml").read_text()
     code, said = servers.site("-e", NOBODY)
     assert code == 2 and "firewall_admin_networks is empty" in said and "Generate the secrets" not in said, said
@@ -205,3 +208,9 @@ def test_who_steers_ansible_by_variables_gets_ansible(monkeypatch):
     assert site.understood(["-i", "mine"]) is None
     with pytest.raises(Problem, match=r"--accept-host-keys .* ANSIBLE_STDOUT_CALLBACK"):
         site.understood(["-i", "mine", "--accept-host-keys"])
+
+
+@pytest.mark.long
+def test_it_warns_if_alerts_reach_nobody(servers):
+    _, said = servers.site("--accept-host-keys", "-e", NOBODY)
+    assert re.search("WARNING.*monitoring_receivers", said), said

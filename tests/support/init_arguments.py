@@ -11,6 +11,7 @@ OPTIONS = {
     "admins": "203.0.113.0/24",
     "clients": "any",
     "backups": "operations",
+    "alerts": "none",
 }
 
 

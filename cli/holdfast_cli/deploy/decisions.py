@@ -24,6 +24,25 @@ PRIVATE = [ipaddress.ip_network(network) for network in ("10.0.0.0/8", "172.16.0
 
 
 @dataclass(frozen=True)
+class Receiver:
+    """An Alertmanager integration that needs only one secret, which `site` asks for and keeps in the vault as `variable`."""
+
+    integration: str
+    field: str
+    variable: str
+    question: str
+
+
+RECEIVERS = {
+    "pagerduty": Receiver("pagerduty_configs", "routing_key", "vault_alerts_pagerduty_key", "PagerDuty integration key (Events API v2)"),
+    "opsgenie": Receiver("opsgenie_configs", "api_key", "vault_alerts_opsgenie_key", "Opsgenie API key"),
+    "slack": Receiver("slack_configs", "api_url", "vault_alerts_slack_url", "Slack incoming webhook URL"),
+    "teams": Receiver("msteamsv2_configs", "webhook_url", "vault_alerts_teams_url", "Microsoft Teams workflow URL"),
+    "webhook": Receiver("webhook_configs", "url", "vault_alerts_webhook_url", "Webhook URL for alerts"),
+}
+
+
+@dataclass(frozen=True)
 class Host:
     """One without region and zone is for operations alone."""
 
@@ -50,6 +69,7 @@ class Decisions:
     admins: list[str]
     clients: list[str]
     backups: str
+    alerts: Receiver | None = None
     jump_host: str = ""
     regions_apart: bool = False  # they reach each other only at public addresses
 
@@ -217,3 +237,10 @@ def backups(text: str) -> str:
     else:
         fix = "use s3:https://host/bucket or sftp:user@host:/path, without a password, or operations for the operations host"
     raise Problem(f"{re.sub(r':(?!//)[^:@]+@', ':***@', text)!r} is not a valid backup location", fix)
+
+
+def alerts(text: str) -> Receiver | None:
+    if text.lower() not in (*RECEIVERS, "none"):  # the text is not repeated, because it may be a key or a secret URL
+        fix = f"use {', '.join(RECEIVERS)} or none; site asks for the key or URL. For email and others, see docs/monitoring.md"
+        raise Problem("this is not a kind of alert receiver", fix)
+    return RECEIVERS.get(text.lower())

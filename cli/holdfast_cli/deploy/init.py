@@ -25,6 +25,7 @@ ASKED: list[tuple[str, Callable[[str], Any], str]] = [
     ("admins", decisions.networks, "Networks allowed to use SSH, including this machine's (e.g. 203.0.113.0/24)"),
     ("clients", decisions.clients, "Networks allowed to use the API (e.g. 192.0.2.0/24), or 'any'"),
     ("backups", decisions.backups, "Backup location (sftp:user@host:/path, s3:https://host/bucket, or 'operations' for that host)"),
+    ("alerts", decisions.alerts, f"Where alerts go ({', '.join(decisions.RECEIVERS)}, or 'none'); site asks for the key or URL"),
 ]
 HOSTS = "Host as NAME,ADDRESS,REGION,ZONE (empty line to finish)"
 PUBLIC = "Public address of {name}, if {address} is behind 1:1 NAT (empty for none)"
@@ -121,6 +122,8 @@ def _state_directory(text: str) -> str:
 
 
 def _decide(given: argparse.Namespace) -> Decisions:
+    if given.alerts is None and not sys.stdin.isatty():  # optional in scripts
+        given.alerts = "none"
     missing = [f"--{name}" for name in ("host", *(name for name, *_ in ASKED)) if getattr(given, name) is None]
     if missing and not sys.stdin.isatty():
         raise Problem(f"missing options: {', '.join(missing)}", "pass them, or run init in a terminal to be prompted")
@@ -206,6 +209,9 @@ def text(decided: Decisions, state: str) -> str:
     ]
     if decided.backups:
         lines.append(f"    backup_access: {ACCESS[decided.backups.partition(':')[0]]}")
+    if to := decided.alerts:
+        config = f'{to.field}: "{{{{ {to.variable} }}}}", send_resolved: true'
+        lines.append(f"    monitoring_receivers: [{{name: critical, {to.integration}: [{{{config}}}]}}]  # gets warnings too")
     return "\n".join(lines) + "\n"
 
 

@@ -13,7 +13,7 @@ from .. import paths
 from ..playbook import ansible
 from ..progress import Problem
 from ..smoke_test import Client, Edge
-from . import host_checks
+from . import given_secrets, host_checks
 from .ssh import Way
 
 
@@ -31,6 +31,7 @@ class Inventory:
     token_file: Path  # of runbooks and drills; it may write
     tokens_directory: Path  # to be handed out to clients
     backup_keys_missing: list[str]  # vault variables
+    alert_keys_missing: list[str]
     backup_host_keys_missing: bool
     shape: list[str]
     advice: list[str]
@@ -39,7 +40,7 @@ class Inventory:
 
     @property
     def lacks_secrets(self) -> bool:
-        return not self.has_secrets or bool(self.backup_keys_missing)
+        return not self.has_secrets or bool(self.backup_keys_missing or self.alert_keys_missing)
 
     @property
     def client(self) -> Client:
@@ -75,4 +76,5 @@ def read_inventory(arguments: Sequence[str], environment: dict[str, str]) -> Inv
     ]
     for name in ("vault_file", "logs_directory", "ca_file", "token_file", "tokens_directory"):
         told[name] = Path(told[name])
+    told["alert_keys_missing"] = given_secrets.missing_for_alerts(told["vault_file"].parents[2], told.pop("alert_keys"))
     return Inventory([Way(**host) for host in told.pop("hosts")], edges, **told)

@@ -16,7 +16,7 @@ from dataclasses import replace
 
 from .. import checkout, paths, playbook, smoke_test
 from ..progress import Problem, Report
-from . import backup_keys, host_checks, host_keys, ssh, ssh_failures
+from . import given_secrets, host_checks, host_keys, ssh, ssh_failures
 from .inventory import Inventory, read_inventory
 from .ssh import Seen
 
@@ -113,7 +113,7 @@ def _have_secrets(report: Report, inventory: Inventory, words: Sequence[str], ag
     if password and "ANSIBLE_VAULT_PASSWORD_FILE" not in os.environ and (inventory.vault_file.exists() or inventory.lacks_secrets):
         print(f"The vault password is in {password['ANSIBLE_VAULT_PASSWORD_FILE']}. Back it up off this machine.")
     if inventory.lacks_secrets:
-        given = {"HOLDFAST_GIVEN_SECRETS": json.dumps(backup_keys.ask(inventory.backup_keys_missing))}
+        given = {"HOLDFAST_GIVEN_SECRETS": json.dumps(given_secrets.ask(inventory.backup_keys_missing + inventory.alert_keys_missing))}
         with report.step("Generate the secrets") as step:
             playbook.play(report, step, [f"{paths.ROOT}/playbooks/secrets.yml", *words], again, env=environment | password | given)
         print(f"Secrets are in {inventory.vault_file}, client tokens in {inventory.tokens_directory}.")
@@ -133,7 +133,7 @@ def _settle(inventory: Inventory, seen: list[Seen], again: str) -> str:
         seen = [host for host in seen if not host.wants_password] + tried
     wrong = [host for host in seen if host.wrong]
     running = any(host.used for host in seen)
-    unfit = ([] if running else inventory.wrong) + host_checks.of_hosts(seen, inventory.needs) + list(_backup_access(inventory))
+    unfit = ([] if running else inventory.wrong) + host_checks.of_hosts(seen, inventory.needs) + list(_missing_access(inventory))
     rows = sorted([*unfit, *((host.way.name, host.wrong, host.cure) for host in wrong)])
     if not rows:
         return password
@@ -148,10 +148,11 @@ def _settle(inventory: Inventory, seen: list[Seen], again: str) -> str:
     raise Problem(f"{cause}; no host was changed", f"apply the fixes above, then run {again}", table, code)
 
 
-def _backup_access(inventory: Inventory) -> Iterator[host_checks.Row]:
-    if inventory.backup_keys_missing and not sys.stdin.isatty():
-        add = "add them with ansible-vault edit" if inventory.vault_file.exists() else "write them as `name: value` into"
-        yield "backups", f"{', '.join(inventory.backup_keys_missing)} not set", f"run this in a terminal, or {add} {inventory.vault_file}"
+def _missing_access(inventory: Inventory) -> Iterator[host_checks.Row]:
+    add = "add them with ansible-vault edit" if inventory.vault_file.exists() else "write them as `name: value` into"
+    for where, missing in (("backups", inventory.backup_keys_missing), ("alerts", inventory.alert_keys_missing)):
+        if missing and not sys.stdin.isatty():
+            yield where, f"{', '.join(missing)} not set", f"run this in a terminal, or {add} {inventory.vault_file}"
     if inventory.backup_host_keys_missing:
         fix = "add the contents of its /etc/ssh/ssh_host_ed25519_key.pub to backup_access.host_keys in the inventory"
         yield "backups", "the SFTP server's host key is not known", fix
