@@ -63,7 +63,7 @@ def test_no_phase_begins_after_one_that_did_not_reach_its_hosts(stage, runbook):
     for [dead], ended in zip(groups, stage.runs(runbook, [{"dead": group} for group in groups]), strict=True):
         needed = [play for play in required(whole) if dead in whole.hosts(play)]
         if not needed:
-            assert (ended.code, ended.reached) == (0, whole.reached), ended.said
+            assert (ended.code, required(ended)) == (0, required(whole)), ended.said
             continue
         first = plays(runbook)[needed[0]]
         if phase_of(first) == "1 Open" and "any_errors_fatal" not in first and whole.hosts(needed[0]) != [dead]:

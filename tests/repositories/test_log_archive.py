@@ -44,7 +44,7 @@ class Archived:
         (place / "users").write_text("a1:{SHA}" + base64.b64encode(hashlib.sha1(b"own").digest()).decode() + "\n")
         write_program(place / "restic", RESTIC.format(place=place, programs=ROOT / "roles/backup/files"))
         settings = {"repository": "", "directory": str(place / "repositories"), "hosts": [], "keep_days": 35, "check_parts": 1}
-        self.keep = self.host.program("holdfast-backup-keep", monkeypatch, **settings, log_hosts=["a1"], log_days=20)
+        self.keep = self.host.program("holdfast-backup-keep", monkeypatch, **settings, log_hosts=["a1"], log_days=6)
         monkeypatch.setattr(self.keep, "OWNER", None)
         monkeypatch.setattr(self.keep, "time", SimpleNamespace(time=lambda: self.now, monotonic=time.monotonic))
         self.program = self._program(monkeypatch)
@@ -122,7 +122,7 @@ def test_each_line_is_found_until_it_is_too_old(archived):
         assert code == 0 and len(lines) == 4, (day, lines)
         told = json.dumps(lines)
         assert told.count("from p:") == 3 and "203.0.113.7" not in told
-    for _ in range(2):  # the first copy after a long rest has the days of before it
+    for _ in range(5):  # each gap counts as two days, and the first snapshot after one still has the days before it
         archived.now += 25 * DAY
         archived.write()
         assert archived.archive() == 0 and archived.keep.main(["retain"]) == 0

@@ -6,3 +6,4 @@ images_extra_ca_certificates: ""
 images_build_directory: /var/lib/holdfast/build
 images_left: []
 images_refresh: false
+images_registry_is_here: false

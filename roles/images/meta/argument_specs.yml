@@ -89,7 +89,7 @@ argument_specs:
         description: Images to keep, by digest, in addition to those that containers use.
       images_registry_is_here:
         type: bool
-        required: true
+        default: false
         description: Whether the host runs the registry and the builds.
   record:
     short_description: Pin other images in the lock file, for a rollback

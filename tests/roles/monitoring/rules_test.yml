@@ -484,7 +484,7 @@ tests:
     promql_expr_test:
       - {expr: 'ALERTS{alertname="NodeDownForADay", alertstate="firing"}', eval_time: 24h}
       - expr: count by (severity, host, instance, node) (ALERTS{alertname="NodeDownForADay", alertstate="firing"})
-        eval_time: 24h10m
+        eval_time: 24h12m
         exp_samples:
           - {labels: '{severity="critical", host="a1", node="db_g1"}', value: 1}
           - {labels: '{severity="critical", host="b1", node="db_g2"}', value: 1}

@@ -63,7 +63,7 @@ def monitor(tmp_path_factory, files) -> Iterator[str]:
     template = {"src": f"{ROLE}/templates/{written['ansible.builtin.template']['src']}", "dest": f"{place}/{{{{ item.name }}}}.html"}
     tasks = [{"ansible.builtin.include_vars": f"{ROLE}/vars/main.yml"}, {"ansible.builtin.template": template, "loop": written["loop"]}]
     what = {"hosts": "lab-ops1", "gather_facts": False, "connection": "local", "tasks": tasks}
-    play(place, what, ROOT / "inventories/lab", role_path=str(ROLE))
+    play(place, what, ROOT / "inventories/lab", role_path=str(ROLE), monitoring_receivers=[], monitoring_upkeep_days=14)
     (place / "broken.html").write_text('{{ query "sum(" }}')
     (place / "prometheus.yml").write_text(f"rule_files: [{files}/prometheus/rules.yml, {files}/prometheus/settings.yml]\n")
     address = f"127.0.0.1:{free_port()}"

@@ -59,16 +59,18 @@ def test_the_heartbeat_tells_holdfast_health_that_there_is_no_receiver(tmp_path)
     assert 'receivers="0"' in unexpected and "UpkeepOverdue" not in unexpected
 
 
-@pytest.mark.parametrize(("unit", "evaluated"), [("s", "15s"), ("m", "1m"), pytest.param("m", "15s", marks=pytest.mark.long)])
+@pytest.mark.parametrize(
+    ("unit", "evaluated"), [("s", "15s"), ("m", "1m"), ("day", "4m"), pytest.param("m", "15s", marks=pytest.mark.long)]
+)
 def test_the_rules_fire_when_they_should_and_stay_quiet_else(files, tmp_path, unit, evaluated):
-    """Cases whose samples are minutes apart last for hours."""
+    """Cases whose samples are minutes apart last for hours; those with four minutes, for a day."""
     cases = (ROOT / "tests/roles/monitoring/rules_test.yml").read_text()
     whole = yaml.safe_load(re.sub(r"((?:series|labels): '?\w+\{)(?!part_of)", r'\1part_of="holdfast", ', cases))
     assert {case["interval"][-1] for case in whole["tests"]} == {"s", "m"}
     part = {
         "rule_files": [str(files / "settings.yml"), str(files / "rules.yml")],
         "evaluation_interval": evaluated,
-        "tests": [case for case in whole["tests"] if case["interval"].endswith(unit)],
+        "tests": [case for case in whole["tests"] if unit == ("day" if case["interval"] == "4m" else case["interval"][-1])],
     }
     (tmp_path / "test.yml").write_text(yaml.safe_dump(part))
     succeeded(program("promtool", "promtool", "test", "rules", tmp_path / "test.yml"))
