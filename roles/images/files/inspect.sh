@@ -1,5 +1,5 @@
 #!/bin/sh
-# Runs inside an image, as root. Prints, separated by tabs, what the image holds and what should not stay so:
+# Runs inside an image, as any user, and writes only to /tmp. Prints, separated by tabs, what the image holds and what should not stay so:
 #   deb      name version architecture       a Debian package
 #   python   name version                    a Python package under /opt
 #   pending  name version candidate          Debian has a security update for it
@@ -7,6 +7,7 @@
 # Exit 3: the image has no source of security updates, so nothing can be said about them.
 # Everything reads /dev/null, for the script itself comes in by standard input.
 set -eu
+cd /  # the image's working directory may be closed to this user
 
 dpkg-query --show --showformat='deb\t${Package}\t${Version}\t${Architecture}\n' < /dev/null
 
@@ -27,6 +28,9 @@ for file in /etc/apt/sources.list.d/*.sources; do
 done
 export APT_CONFIG="$only.conf"
 echo "Dir::Etc::SourceList /dev/null; Dir::Etc::SourceParts $only; Acquire::Languages none;" > "$APT_CONFIG"
+state=$(mktemp --directory)
+mkdir "$state/partial"
+echo "Dir::State::Lists $state; Dir::Cache $state;" >> "$APT_CONFIG"
 apt-get --quiet=2 --option APT::Update::Error-Mode=any update < /dev/null >&2
 if ! apt-cache policy < /dev/null | grep --quiet '[a-z]-security/'; then
     echo "the image has no source of Debian's security updates in /etc/apt" >&2

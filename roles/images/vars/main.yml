@@ -36,8 +36,8 @@ __images_lost: >-
                                 | selectattr('value', 'match', images_registry_address | regex_escape) | map(attribute='key')) | list }}
 
 # Runs files/inspect.sh in the image that follows it.
-__images_shell: [docker, run, --rm, --interactive, --user, "0", --network, host, --cpus=1, --memory=1g, --pids-limit=128,
-                 --security-opt=no-new-privileges, --entrypoint, sh]
+__images_shell: [docker, run, --rm, --interactive, --user=65534, --read-only, --tmpfs=/tmp, --cap-drop=ALL, --network, host,
+                 --cpus=1, --memory=1g, --pids-limit=128, --security-opt=no-new-privileges, --entrypoint, sh]
 
 # After refresh.yml: the output of files/inspect.sh by image, and what follows from it.
 __images_contents: "{{ __images_inspected.results | default([]) | selectattr('rc', 'eq', 0) | items2dict(key_name='item', value_name='stdout') }}"

@@ -51,8 +51,8 @@
 
 - name: Check the images for pending security updates
   ansible.builtin.command:
-    argv: [docker, run, --rm, --interactive, --user, "0", --network, host, --cpus=1, --memory=1g, --pids-limit=128,
-           --security-opt=no-new-privileges, --entrypoint, sh, "{{ item.value }}", -s]
+    argv: [docker, run, --rm, --interactive, --user=65534, --read-only, --tmpfs=/tmp, --cap-drop=ALL, --network, host,
+           --cpus=1, --memory=1g, --pids-limit=128, --security-opt=no-new-privileges, --entrypoint, sh, "{{ item.value }}", -s]
     stdin: "{{ lookup('ansible.builtin.file', role_path ~ '/../images/files/inspect.sh') }}"
   loop: "{{ verify_images | dict2items }}"
   loop_control:

@@ -25,13 +25,10 @@ DOCKERFILES = {
 COMPOSE = sorted(ROOT.glob("roles/*/templates/*.yaml.j2"))
 #: Containers that run for seconds, and the rules that they cannot meet.
 ROOT_READS = {"runs as root"}  # files that only root may read
-APT = {"runs as root", "has a writable root file system", "keeps capabilities"}  # apt-get update
 EXEMPT = {
     "edge/tasks/configure.yml": ROOT_READS,
     "exporters/tasks/containers.yml": ROOT_READS,
     "monitoring/templates/holdfast.j2": ROOT_READS,
-    "images/tasks/check.yml": APT,
-    "verify/tasks/main.yml": APT,
 }
 
 
