@@ -17,6 +17,7 @@
     - name: Remove the images
       ansible.builtin.import_role: {name: images, tasks_from: prune}
       vars:
-        recorded: "{{ images_locked.values() | select('string') | list }}"
-        images_kept: "{{ recorded and recorded + versions_known | map(attribute='images') | map('dict2items') | flatten | map(attribute='value') | list }}"
+        images_in_lock: "{{ images_locked.values() | select('string') | list }}"
+        images_kept: "{{ images_in_lock and images_in_lock
+          + versions_known | map(attribute='images') | map('dict2items') | flatten | map(attribute='value') | list }}"
         images_registry_is_here: "{{ inventory_hostname == groups.operations | first }}"
