@@ -203,6 +203,21 @@ groups:
           notice: "Minor. The other nodes are serving."
           first: "holdfast health"
           runbook_url: docs/alerts/NodeDown.md
+      # Also when its host is down. It has no label `instance`, by which HostDown would inhibit it.
+      - alert: NodeDownForADay
+        expr: |
+          group by (region, zone, host, node) (label_replace(
+            up{part_of="holdfast", job="redis"} and up{part_of="holdfast", job="redis"} offset 1d
+            unless on (region, node) max_over_time(redis_up{part_of="holdfast", job="redis"}[1d]) == 1,
+            "host", "$1", "instance", "(.+)"
+          ))
+        for: 5m
+        labels: {severity: critical, part_of: holdfast}
+        annotations:
+          summary: "Redis node {{ $labels.node }} on {{ $labels.host }} has been down for a day."
+          notice: "Redundancy is reduced. In the active region, tombstones are not collected, so memory use grows on the other nodes."
+          first: "holdfast-deploy health -i INVENTORY"
+          runbook_url: docs/alerts/NodeDownForADay.md
       - alert: NodeNotVoting
         expr: |
           max by (region, node) (node_voting{part_of="holdfast", job="service"}) == 0
@@ -226,6 +241,18 @@ groups:
           notice: "None below the memory limit. At the limit, the node rejects writes."
           first: "docker exec {{ $labels.node }} redis-cli info memory"
           runbook_url: docs/alerts/NodeMemoryNearlyFull.md
+      - alert: NodeMemoryCritical
+        expr: |
+          max by (region, zone, instance, node) (
+            redis_memory_used_bytes{part_of="holdfast", job="redis"} / (redis_memory_max_bytes{part_of="holdfast", job="redis"} > 0)
+          ) >= 0.95
+        for: 5m
+        labels: {severity: critical, part_of: holdfast}
+        annotations:
+          summary: "{{ $labels.node }} is using {{ $value | humanizePercentage }} of its memory limit."
+          notice: "Writes are about to fail. All nodes hold the same data, so they fill up together, and a full standby blocks a failover."
+          first: "docker exec {{ $labels.node }} redis-cli info memory"
+          runbook_url: docs/alerts/NodeMemoryCritical.md
       - alert: NodeDiskWriteFailed
         expr: |
           min by (region, zone, instance, node) (redis_aof_last_write_status{part_of="holdfast", job="redis"}) == 0
@@ -400,17 +427,19 @@ groups:
           notice: "Some clients are sent to a fenced region."
           first: "holdfast-deploy names -i INVENTORY --check --diff"
           runbook_url: docs/alerts/NameServersDisagree.md
-      # Every site.yml renews what has fewer than 60 days left. certificate="given" is edge_certificate_file, which Holdfast does not renew.
+      # Hosts renew what has fewer than 60 days left. certificate="given" is edge_certificate_file, which Holdfast does not renew.
       - alert: CertificateEnds
         expr: min by (region, zone, instance, port, certificate) (probe_ssl_earliest_cert_expiry{part_of="holdfast"}) - time() < 21 * 86400
         for: 1h
         labels: {severity: warning, part_of: holdfast}
         annotations:
-          summary: &expiry_summary "The certificate {{ if $labels.certificate }}for clients (edge_certificate_file) {{ end }}on port {{ $labels.port }}
+          summary: &expiry_summary "The certificate {{ if $labels.certificate }}for clients ({{ $labels.certificate }}) {{ end }}on port {{ $labels.port }}
             of {{ $labels.instance }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}."
           notice: &expiry_notice "None until the certificate expires. Then all TLS connections to that port fail."
           first: "{{ if not $labels.certificate -}}
             holdfast-deploy run rotate_certificates -i INVENTORY --check -e renew=leaves -e '{reason: a certificate expires}'
+            {{- else if eq $labels.certificate `acme` -}}
+            after logging in to the first name server: journalctl -u holdfast-acme -n 50
             {{- else -}}
             after replacing edge_certificate_file with a renewed certificate: holdfast-deploy zones -i INVENTORY --tags edge
             {{- end }}"
@@ -424,10 +453,62 @@ groups:
           notice: *expiry_notice
           first: "{{ if not $labels.certificate -}}
             holdfast-deploy run rotate_certificates -i INVENTORY -e renew=leaves -e '{reason: a certificate expires}'
+            {{- else if eq $labels.certificate `acme` -}}
+            after logging in to the first name server: journalctl -u holdfast-acme -n 50
             {{- else -}}
             after replacing edge_certificate_file with a renewed certificate: holdfast-deploy zones -i INVENTORY --tags edge
             {{- end }}"
           runbook_url: docs/alerts/CertificateEnds.md
+      # Hosts check every five minutes.
+      - alert: CertificateRenewalFails
+        expr: |
+          max by (region, zone, instance, reason) (
+            holdfast_certificate_problem{part_of="holdfast"}
+            or label_replace(abs(time() - holdfast_certificate_check_timestamp_seconds{part_of="holdfast"}) > 3600, "reason", "stalled", "", ""))
+        for: 30m
+        labels: {severity: warning, part_of: holdfast}
+        annotations:
+          summary: "{{ $labels.instance }} has trouble renewing its certificates:
+            {{ if eq $labels.reason `mismatch` }}a distributor has none for its key, names and CA
+            {{- else if eq $labels.reason `unreachable` }}no distributor answers
+            {{- else if eq $labels.reason `clock` }}its clock or a distributor's is wrong
+            {{- else if eq $labels.reason `reload` }}a service did not load the new one
+            {{- else if eq $labels.reason `public` }}it has been offered no usable certificate from the ACME server
+            {{- else }}its timer has stopped, or its clock is wrong{{ end }}."
+          notice: "None for weeks: the host keeps the certificates that it has."
+          first: "{{ if eq $labels.reason `mismatch` }}holdfast-deploy site -i INVENTORY
+            {{- else }}journalctl -u holdfast-certificates-renew -n 20{{ end }}"
+          runbook_url: docs/alerts/CertificateRenewalFails.md
+      - alert: AcmeOrderFails
+        expr: max by (region, zone, instance) (node_systemd_unit_state{part_of="holdfast", job="host", name="holdfast-acme.service", state="failed"}) == 1
+        for: 10m
+        labels: {severity: warning, part_of: holdfast}
+        annotations:
+          summary: "The ACME server refused the edges' certificate to {{ $labels.instance }}, or could not be reached."
+          notice: "None for weeks: the edges keep their certificate. Before the first order, clients need the private CA."
+          first: "journalctl -u holdfast-acme -n 50"
+          runbook_url: docs/alerts/AcmeOrderFails.md
+      # 13 months, so that a deployment without these two alerts can be left alone for a year. No supply outlasts the CA.
+      - alert: CertificateSupplyLow
+        expr: |
+          min(holdfast_certificate_supply_end_timestamp_seconds{part_of="holdfast"}
+            < holdfast_certificate_ca_end_timestamp_seconds{part_of="holdfast"}) - time() < 395 * 86400
+        for: 1h
+        labels: {severity: warning, part_of: holdfast}
+        annotations:
+          summary: "The certificates that were signed in advance run out in {{ $value | humanizeDuration }}."
+          notice: "None until they run out. Then all TLS connections fail."
+          first: "holdfast-deploy site -i INVENTORY"
+          runbook_url: docs/alerts/CertificateSupplyLow.md
+      - alert: CertificateAuthorityEnds
+        expr: min(holdfast_certificate_ca_end_timestamp_seconds{part_of="holdfast"}) - time() < 395 * 86400
+        for: 1h
+        labels: {severity: warning, part_of: holdfast}
+        annotations:
+          summary: "The private CA expires in {{ $value | humanizeDuration }}."
+          notice: "None until the CA expires. Then all TLS connections fail."
+          first: "holdfast-deploy run rotate_certificates -i INVENTORY --check -e renew=ca -e stage=accept -e '{reason: the CA expires}'"
+          runbook_url: docs/alerts/CertificateAuthorityEnds.md
 
   - name: hosts
     rules:
@@ -466,7 +547,8 @@ groups:
           first: "docker ps -a; systemctl --failed"
           runbook_url: docs/alerts/TargetDown.md
       - alert: UnitFailed
-        expr: max by (region, zone, instance, name) (node_systemd_unit_state{part_of="holdfast", job="host", state="failed"}) == 1
+        expr: |
+          max by (region, zone, instance, name) (node_systemd_unit_state{part_of="holdfast", job="host", state="failed", name!="holdfast-acme.service"}) == 1
         for: 2m
         labels: {severity: warning, part_of: holdfast}
         annotations:
@@ -595,6 +677,42 @@ groups:
           first: "journalctl -u holdfast-backup-keep -n 50"
           runbook_url: docs/alerts/BackupsNotTended.md
 
+  - name: updates
+    rules:
+      # A day more than a weekly upkeep needs.
+      - alert: ImageUpdatesPending
+        expr: time() - min by (image) (holdfast_image_updates_pending_since_timestamp_seconds{part_of="holdfast"}) > 8 * 86400
+        for: 10m
+        labels: {severity: warning, part_of: holdfast}
+        annotations:
+          summary: "The image {{ $labels.image }} has had pending security updates, or could not be checked, for {{ $value | humanizeDuration }}."
+          notice: "None now. Containers run software with known vulnerabilities."
+          first: "holdfast-deploy upkeep -i INVENTORY"
+          runbook_url: docs/alerts/ImageUpdatesPending.md
+      # A day more than a monthly update_hosts needs.
+      - alert: RebootPending
+        expr: time() - min by (region, zone, instance) (holdfast_reboot_pending_since_timestamp_seconds{part_of="holdfast"}) > 32 * 86400
+        for: 10m
+        labels: {severity: warning, part_of: holdfast}
+        annotations:
+          summary: "{{ $labels.instance }} has needed a reboot for {{ $value | humanizeDuration }}."
+          notice: "None now. Updates to the kernel or to libraries are installed, but not in use."
+          first: "holdfast-deploy run update_hosts -i INVENTORY -e '{reason: RebootPending fires}'"
+          runbook_url: docs/alerts/RebootPending.md
+      - alert: UpkeepOverdue
+        expr: |
+          time() - (
+            max(holdfast_upkeep_last_success_timestamp_seconds{part_of="holdfast"})
+            or min(holdfast_upkeep_expected_since_timestamp_seconds{part_of="holdfast"})
+          ) > on () (setting:upkeep_seconds > 0)
+        for: 10m
+        labels: {severity: warning, part_of: holdfast}
+        annotations:
+          summary: "Upkeep has not succeeded for {{ $value | humanizeDuration }}."
+          notice: "None now. Images get no security updates, and configuration drift is not corrected."
+          first: "holdfast-deploy upkeep -i INVENTORY"
+          runbook_url: docs/alerts/UpkeepOverdue.md
+
   - name: monitoring
     rules:
       # Always fires. Something outside both regions misses it when it stops.
@@ -605,6 +723,8 @@ groups:
           summary: "Heartbeat: the alerting pipeline is working."
           notice: "None. This alert always fires, to prove that alerts are delivered."
           first: "amtool alert query alertname=Watchdog"
+          # For `holdfast health`.
+          receivers: "{{ with query `setting:receivers` }}{{ . | first | value }}{{ end }}"
           runbook_url: docs/alerts/Watchdog.md
       - alert: MonitoringBroken
         expr: |

@@ -6,7 +6,7 @@
   verify_network:
     address: "{{ verify_address }}"
     source: "{{ verify_source_address }}"
-    openings: "{{ verify_openings }}"
+    openings: "{{ verify_openings + verify_builtin_openings }}"
     admin_networks: "{{ verify_admin_networks }}"
     ssh_port: "{{ verify_ssh_port | int }}"
     edge_ports: "{{ verify_edge_ports }}"
@@ -51,8 +51,8 @@
 
 - name: Check the images for pending security updates
   ansible.builtin.command:
-    argv: [docker, run, --rm, --interactive, --user, "0", --network, host, --cpus=1, --memory=1g, --pids-limit=128,
-           --security-opt=no-new-privileges, --entrypoint, sh, "{{ item.value }}", -s]
+    argv: [docker, run, --rm, --interactive, --user=65534, --read-only, --tmpfs=/tmp, --cap-drop=ALL, --network, host,
+           --cpus=1, --memory=1g, --pids-limit=128, --security-opt=no-new-privileges, --entrypoint, sh, "{{ item.value }}", -s]
     stdin: "{{ lookup('ansible.builtin.file', role_path ~ '/../images/files/inspect.sh') }}"
   loop: "{{ verify_images | dict2items }}"
   loop_control:
