@@ -205,7 +205,7 @@ monitoring_data_directories: >-
 monitoring_hosts: "{{ lookup('topology', 'scrape_targets', source=inventory_hostname) }}"
 # Certificates that the edges' health probes do not see: those of the nodes, the registry and the backups' server, and edge_certificate_file.
 monitoring_tls: >-
-  {{ lookup('topology', 'tls_targets', hosts=monitoring_hosts,
+  {{ lookup('topology', 'tls_targets', hosts=monitoring_hosts, source=inventory_hostname,
             operations_ports=[registry_port | int] + ([backup_server_port | int] if backup_server_wanted | bool else [])) }}
 monitoring_name_servers: "{{ lookup('topology', 'addresses', names=groups.name_servers | default([]), source=inventory_hostname) }}"
 

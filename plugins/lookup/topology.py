@@ -248,11 +248,12 @@ class Topology:
             for host, placement in [(self.hostvars[name], self._placement(name))]
         ]
 
-    def tls_targets(self, hosts: Sequence[Variables], operations_ports: Sequence[int]) -> list[Record]:
-        """TLS ports whose certificates the health probes of the edges do not see."""
+    def tls_targets(self, hosts: Sequence[Variables], operations_ports: Sequence[int], source: str) -> list[Record]:
+        """TLS ports whose certificates the health probes of the edges do not see. Firewalls let only zones connect to nodes."""
         targets = []
         for host in hosts:
-            targets += [{**host, "port": node["port"]} for node in host["nodes"]]
+            if source in self.groups["zones"]:
+                targets += [{**host, "port": node["port"]} for node in host["nodes"]]
             if host["name"] in self.groups["zones"] and get(edge := self.hostvars[host["name"]], "edge_certificate_file"):
                 names = get(edge, "edge_server_names") or [""]
                 targets.append({**host, "port": int(edge["edge_cp_port"]), "server_name": names[0]})
