@@ -27,7 +27,7 @@ class Step(NamedTuple):
 STEPS = [
     Step("Check health", ["health", "-e", json.dumps({"health_ignored": ROUTINE})], 3, "The system is not healthy. Nothing was changed."),
     Step("Rebuild outdated images", ["images", "-e", "images_refresh=true"], 4, "The running containers are unchanged."),
-    Step("Roll out", ["run", "deploy", "-e", "reason=upkeep"], 5, "The runbook's summary says whether it rolled back."),
+    Step("Roll out", ["run", "deploy", "-e", 'reason="scheduled upkeep"'], 5, "The runbook's summary says whether it rolled back."),
     Step("Apply the inventory", ["site"], 6, "Hosts may be partly updated."),
     Step("Remove superseded images", ["prune_images"], 6, "The updates are deployed."),
     Step("Run the checklist", ["verify"], 7, "The updates are deployed, but the checklist has failed."),
