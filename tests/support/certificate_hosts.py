@@ -121,6 +121,7 @@ class Host:
             text, ports = template.render(EDGE | variables, inventory_hostname=self.name), {}
             if name == "haproxy.cfg":
                 text, ports = on_loopback(text.replace("127.0.0.11:53", "127.0.0.1:1"), directory, {}, free_port)
+                text = text.replace(f"{directory}/admin.sock", f"{self.root}/sock")  # HAProxy allows 97 characters
             (directory / name).write_text(text.replace("/etc/haproxy", str(directory)))
         # HAProxy reloads by executing its own name, which must therefore be the wrapper's.
         wrapper = re.sub(r"(--library-path \S+)( --argv0 \S+)?", r'\1 --argv0 "$0"', (ROOT / ".venv/bin/haproxy").read_text())
