@@ -1,4 +1,4 @@
-"""Roles repeat the service's definition of the guard states that count towards a quorum."""
+"""Modules run on hosts, where they cannot import the service's definition of the guard states that count towards a quorum."""
 
 import ast
 import re

@@ -8,10 +8,17 @@ from __future__ import annotations
 
 import math
 import re
+import sys
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
+from pathlib import Path
 from typing import Any
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "app/src"))
+
+from holdfast.nodes.guard import FENCED, VOTING
+from holdfast.nodes.status import majority
 
 #: A node whose data is this much older than the newest had stopped backing up or replicating. It is refilled from the others.
 STALE_SECONDS = 900
@@ -42,7 +49,7 @@ class Backup:
         """None if the node had no identity or was being repaired, so that it may lack any write."""
         facts = made["facts"]
         guard = facts["guard"] or {}
-        if guard.get("state") not in ("member", "promoted", "fenced"):
+        if guard.get("state") not in (*VOTING, FENCED):
             return None
         voting, primary = guard["state"] != "fenced", facts["role"] == "master"
         # A replica or a fenced node is still backed up when its data has long stopped changing. The heartbeat stops with the data.
@@ -125,7 +132,7 @@ def _majority(backups: list[Backup], regions: Mapping[str, Record]) -> list[Back
     for backup in backups:
         if backup.ends >= newest - STALE_SECONDS:
             groups.setdefault((backup.era, backup.primary, backup.region), []).append(backup)
-    enough = [key for key, group in groups.items() if len(group) > len(regions[key[2]]["nodes"]) // 2]
+    enough = [key for key, group in groups.items() if len(group) >= majority(len(regions[key[2]]["nodes"]))]
     return groups[max(enough)] if enough else []
 
 

@@ -2,10 +2,16 @@
 
 from __future__ import annotations
 
+import sys
 from collections import Counter
+from pathlib import Path
 from typing import Any
 
-VOTING = ("member", "promoted")
+sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "app/src"))
+
+from holdfast.nodes.guard import VOTING
+from holdfast.nodes.status import majority
+
 Hosts = dict[str, dict[str, Any]]
 
 
@@ -65,7 +71,7 @@ def _left_alone(region: str, hosts: Hosts) -> list[str]:
         n for n, guard in guards.items() if not (guard and guard["state"] in VOTING and guard["region"] == region and guard["confirmed"])
     ]
     names = {node["name"] for host in hosts.values() for node in host["nodes"]}
-    if guards and (not idle or len(guards) - len(idle) > len(names) // 2):
+    if guards and (not idle or len(guards) - len(idle) >= majority(len(names))):
         return []
     return [
         f"The inventory now has only the region {region}, but {', '.join(idle) or 'no node'} in {region} does not vote, so the removed "

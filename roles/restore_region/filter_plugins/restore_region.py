@@ -3,9 +3,16 @@
 from __future__ import annotations
 
 import re
+import sys
+from pathlib import Path
 from typing import Any
 
-VOTING = ("member", "promoted")
+sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "app/src"))
+
+from holdfast.nodes.guard import VOTING
+from holdfast.nodes.status import majority
+from holdfast.region.plan import has_quorum
+
 MOMENT = re.compile(r"\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}Z")
 
 
@@ -41,7 +48,7 @@ def _own(status: dict[str, Any]) -> list[dict[str, Any]]:
 
 def restore_region_serves(status: dict[str, Any]) -> bool:
     """Whether a majority of the nodes of the region that gave ``status`` vote, and are its own."""
-    return sum(node.get("state") in VOTING for node in _own(status)) > len(status["nodes"]) // 2
+    return has_quorum(status["nodes"], status["region"])
 
 
 def _is_adopted(node: dict[str, Any], adopt: int) -> bool:
@@ -140,7 +147,7 @@ def _refused_unseen(status: dict[str, Any], accept_unseen: str) -> list[str]:
         if peer.get("reachable")
         and (peer["role"] == "replica" or peer["state"] is None or (peer["state"] == "fenced" and peer["region"] != region))
     ]
-    if accept_unseen or not peers or len(seen) > len(peers) // 2:
+    if accept_unseen or not peers or len(seen) >= majority(len(peers)):
         return []
     return [
         f"Only {len(seen)} of {len(peers)} nodes of the other region are confirmed as standby, so it might be promoted while {region} is "

@@ -1,0 +1,297 @@
+"""The failover planner: which region serves, how far behind the standby is, and under which epoch to continue.
+
+Shared by the runbooks (roles/region) and the failover agent. Its input is the output of `holdfast region status`,
+possibly from an older release.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from datetime import UTC, datetime
+from typing import Any
+
+from ..nodes.guard import VOTING, differing
+from ..nodes.status import majority
+from ..settings import TOMBSTONE_GRACE_SEC
+from . import status_json
+from .promotion import UnfitNodes, promote_plan
+from .serving import RegionRefused
+
+# Above what the copies show, for a region that cannot be asked: it may have been fenced and served again since.
+UNSEEN = 10
+# A dead primary's replica keeps ageing while the operator reads the plan, so Preflight allows only this share of the
+# tombstone grace.
+GRACE_SHARE = 0.95
+# Added to a suggested accept_data_loss, since the lag keeps growing until the runbook is run again.
+RETRY_SECONDS = 300
+Nodes = dict[str, dict[str, Any]]
+
+
+def _of(nodes: Nodes, region: str) -> list[dict[str, Any]]:
+    """The primaries whose guard is the region's own, and no copy."""
+    return [node for node in nodes.values() if node.get("role") == "primary" and node.get("region") == region]
+
+
+def _copies(nodes: Nodes, other: str) -> list[dict[str, Any]]:
+    """Those that hold the other region's data: followers, and followers that were cut loose."""
+    return [node for node in nodes.values() if node.get("region") == other]
+
+
+def _lag(node: dict[str, Any], source: dict[str, Any]) -> float | None:
+    """How old the newest write is that came through, in seconds. ``source``: the node of that name in the other region.
+
+    0 for a copy that shows the fence, after which nothing was written, while its source shows that it stands.
+    """
+    if node.get("state") == "fenced" and _fenced_at(source, node.get("region"), node.get("region_epoch")):
+        return 0.0
+    if node.get("lag_seconds") is not None or not node.get("heartbeat"):
+        return node.get("lag_seconds")
+    return max(0.0, (datetime.now(UTC) - datetime.fromisoformat(node["heartbeat"])).total_seconds())
+
+
+def _fenced_at(node: dict[str, Any], region: Any, epoch: Any) -> bool:
+    """A primary that shows its own fence. A copy may show one that was taken back since."""
+    return bool(_of({"": node}, region)) and node.get("state") == "fenced" and node.get("region_epoch") == epoch
+
+
+def has_quorum(nodes: Nodes, region: str) -> bool:
+    return sum(node.get("state") in VOTING for node in _of(nodes, region)) >= majority(len(nodes))
+
+
+def _epoch(nodes: Nodes, region: str) -> int:
+    return max((int(node.get("region_epoch") or 0) for node in _of(nodes, region)), default=0)
+
+
+def _begun(
+    epoch: int, fenced: bool, old: list[dict[str, Any]], new: list[dict[str, Any]], copies: list[dict[str, Any]]
+) -> int:
+    """The epoch of a change of region that was begun and not ended; 0 if none was.
+
+    ``fenced``: the old region, which serves until then, shows its fence at ``epoch``. ``old``: its primaries;
+    ``copies``: those of them; ``new``: the other region's primaries. A node of the old one that is *recovering* is
+    being healed, and so are copies that show that.
+    """
+    marked = any(
+        node.get("region_epoch") == epoch and node.get("state") == "recovering" for node in new
+    ) or _is_unsettled(new, epoch)
+    # Voters mean that it ended, or was taken back; but a promotion may have been cut off among its nodes.
+    ended = [node for node in old + copies if node.get("state") in VOTING] + [
+        node for node in new if node.get("state") == "member"
+    ]
+    return epoch if (fenced or marked) and not any(node.get("region_epoch") == epoch for node in ended) else 0
+
+
+def _next(status: dict[str, Any], other: str) -> int:
+    """The epoch for a new change: well above the known one, unless a quorum of the other region reports its own."""
+    seen = len(_of(status["peers"], other)) >= majority(len(status["peers"]))
+    return int(status["epoch"]) + (1 if seen else UNSEEN)
+
+
+def _is_unsettled(ours: list[dict[str, Any]], epoch: int) -> bool:
+    """Promoted, and none is a member: the promotion may have left a node out, or not have settled without it.
+
+    The command can be repeated until then. Not after a restore, which runbooks/restore_region.yml resumes.
+    """
+    latest = [node for node in ours if node.get("region_epoch") == epoch and node.get("history") != epoch]
+    states = {node.get("state") for node in latest}
+    return "promoted" in states and "member" not in states
+
+
+def _active(region: str, nodes: Nodes, other: str, peers: Nodes) -> list[str]:
+    ours, theirs = _epoch(nodes, region), _epoch(peers, other)
+    if not has_quorum(nodes, region):
+        return []
+    if has_quorum(peers, other) and theirs >= ours:
+        return [
+            f"Split brain: both regions claim to be active, {region} at epoch {ours} and {other} at {theirs}. "
+            "Find out which one clients use, fence the other with `holdfast region fence`, then run again"
+        ]
+    if _is_unsettled(_of(nodes, region), ours):
+        return []
+    return [f"{region} is already active at epoch {ours}, so there is nothing to fail over"]
+
+
+def _follow(region: str) -> str:
+    return f"""`holdfast-deploy run dr_follow -i INVENTORY -e to={region} -e 'reason="resync the standby"'`"""
+
+
+def _not_following(region: str, nodes: Nodes, begun: int) -> list[str]:
+    own = [name for name, node in nodes.items() if _of({name: node}, region) and node.get("region_epoch") != begun]
+    if not own:
+        return []
+    return [
+        f"{', '.join(own)} in {region} still holds data from when {region} was active and is not a replica of the "
+        f"active region. Resync it first: {_follow(region)}"
+    ]
+
+
+def _check_promotion(status: dict[str, Any], epoch: int, without: frozenset[str]) -> None:
+    """Raises what `holdfast region promote` would raise once the replicas are detached."""
+    own, peers = (
+        {name: status_json.load(name, node) for name, node in status[side].items()} for side in ("nodes", "peers")
+    )
+    if why := differing((node.guard for node in own.values()), own):
+        raise RegionRefused(why)
+    detached = {name: replace(node, role="primary") for name, node in own.items()}
+    grace = status.get("tombstone_grace_seconds", TOMBSTONE_GRACE_SEC) * GRACE_SHARE
+    promote_plan(detached, peers, without, status["region"], epoch, grace)
+    replicas = {
+        name: node for name, node in status["nodes"].items() if node.get("role") == "replica" and name not in without
+    }
+    if empty := [name for name, node in replicas.items() if _lag(node, status["peers"].get(name, {})) is None]:
+        raise UnfitNodes(
+            empty,
+            f"{', '.join(empty)}: has never received a heartbeat from its primary, so it has no replicated data",
+            "",
+        )
+
+
+def _rehearse(status: dict[str, Any], epoch: int, without: frozenset[str]) -> tuple[list[str], frozenset[str] | None]:
+    """Why the promotion would be refused, and the nodes to give up so that it is not; None if that does not help."""
+    try:
+        _check_promotion(status, epoch, without)
+    except UnfitNodes as unfit:
+        causes, given_up = _rehearse(status, epoch, without | unfit.nodes)
+        return [unfit.cause, *causes], given_up
+    except RegionRefused as why:
+        return [str(why)], None
+    return [], without
+
+
+def _cp_lag(nodes: Nodes, lags: dict[str, float]) -> float | None:
+    """Seconds of acknowledged CP writes that may be lost; None if there is no bound. ``nodes``: all of the region's.
+
+    Each such write is on a majority of the primaries, so any replicas that intersect every majority hold all writes
+    older than the stalest of them: with an odd number of nodes, the median. A replica that is missing from ``lags``
+    counts as infinitely stale. So does that of a primary under repair, which may have lost acknowledged writes.
+    """
+    voters = sorted(
+        lag
+        for name, lag in lags.items()
+        if "recovering" not in (nodes[name].get("state"), nodes[name].get("fenced_from"))
+    )
+    needed = len(nodes) - majority(len(nodes)) + 1
+    return voters[needed - 1] if len(voters) >= needed else None
+
+
+def _over_rpo(region: str, other: str, nodes: Nodes, lag: float | None, stalest: float, rpo_seconds: float) -> str:
+    seconds = int(stalest if lag is None else lag) + RETRY_SECONDS
+    accept = f"To fail over anyway, add -e accept_data_loss={seconds} and explain it in the reason"
+    if lag is None:
+        return (
+            f"{region} may lack acknowledged CP writes of any age: too few of its nodes replicate a primary that "
+            f"could vote. {accept}"
+        )
+    cut = min(lag, max((node.get("link_down_seconds") or 0 for node in nodes.values()), default=0))
+    fenced = any(node.get("state") == "fenced" for node in _copies(nodes, other))
+    return (
+        f"{region} may lack up to {lag:.0f} s of acknowledged CP writes, and the RPO is {rpo_seconds:.0f} s. "
+        f"Replication has been down for {cut:.0f} s of these, which count only if {other} went on serving. "
+        + (f"The replicas show a fence: unless {other} was unfenced since, no write is missing. " if fenced else "")
+        + accept
+    )
+
+
+def _loss(lag: float | None, lags: dict[str, float], without: frozenset[str]) -> list[str]:
+    """For the operator. An AP write is acknowledged by a single node, so its bound is the stalest replica."""
+    stalest = max(lags, key=lags.__getitem__, default="")
+    cp = "unknown" if lag is None else f"{lag:.1f} s (median replica)"
+    ap = f"{lags[stalest]:.1f} s (stalest replica, {stalest})" if lags else "unknown"
+    given_up = f", plus any that reached only {', '.join(sorted(without))}" if without else ""
+    return [f"CP writes lost at most: {cp}", f"AP writes lost at most: {ap}{given_up}"]
+
+
+def _behind(name: str, node: dict[str, Any], peer: dict[str, Any]) -> str:
+    if not node.get("reachable"):
+        return f"{name}: unreachable"
+    lag, theirs, ours = _lag(node, peer), peer.get("offset"), node.get("primary_offset")
+    seconds = "" if lag is None else f", {lag:.1f} s behind"
+    size = "bytes behind unknown" if theirs is None or ours is None else f"{max(0, theirs - ours)} bytes behind"
+    return f"{name}: {node.get('role')}, link {node.get('link')}, {node.get('keys')} keys{seconds}, {size}"
+
+
+def region_plan(
+    status: dict[str, Any],
+    other: str,
+    rpo_seconds: float,
+    accept_data_loss: float = 0,
+    without: list[str] | None = None,
+    planned: bool = False,
+) -> dict[str, Any]:
+    """``status`` as a node of the region to be promoted gives it; ``other``: the region that serves now.
+
+    Returns {"epoch", "lag_seconds" (the bound on lost CP writes; None: unknown), "loss" (lines for the operator),
+    "behind" (a line for each node), "refusals" (cause and fix, a line each)}. Together, the arguments that the
+    refusals suggest get a run through.
+    ``without``: nodes that are gone for good. ``planned``: both regions are well, and nothing may be lost.
+    """
+    region, peers, left_out = status["region"], status["peers"], frozenset(without or [])
+    nodes = {name: node for name, node in status["nodes"].items() if name not in left_out}
+    seen = int(status["epoch"])
+    # One that is not seen may have been let go on.
+    fenced = bool(peers) and all(_fenced_at(peer, other, seen) for peer in peers.values())
+    begun = _begun(seen, fenced, _of(peers, other), _of(status["nodes"], region), _copies(status["nodes"], other))
+    epoch = begun or _next(status, other)
+    refusals = _active(region, nodes, other, peers) or _not_following(region, nodes, begun)
+    if seen == 0 and not refusals:
+        refusals.append(
+            "The region epoch is unknown, because no node's guard could be read. Check `holdfast region status`"
+        )
+    causes, given_up = (refusals, None) if refusals else _rehearse(status, epoch, left_out)
+    if causes and not refusals:
+        advice = (
+            ""
+            if planned or given_up is None
+            else f", or add -e without={','.join(sorted(given_up))} to promote the other nodes only"
+        )
+        refusals.append(f"{region} cannot be promoted: {'; '.join(causes)}. Fix that and run this again{advice}")
+
+    left_out = given_up or left_out
+    replicas = {name: node for name, node in nodes.items() if node.get("region") == other and name not in left_out}
+    lags = {name: lag for name, node in replicas.items() if (lag := _lag(node, peers.get(name, {}))) is not None}
+    lag = _cp_lag(status["nodes"], lags)
+    accepted = accept_data_loss > 0 if lag is None else lag <= max(rpo_seconds, accept_data_loss)
+    # Once a node is marked as this region's own, the loss was accepted and the only way is forward.
+    if given_up is not None and not accepted and not _of(nodes, region):
+        refusals.append(_over_rpo(region, other, replicas, lag, max(lags.values(), default=0), rpo_seconds))
+    cut_off = [
+        name for name, node in nodes.items() if planned and node.get("role") == "replica" and node.get("link") != "up"
+    ]
+    refusals += [
+        f"{name} in {region} is not replicating from {other}. Wait until it has caught up, or writes would be lost"
+        for name in cut_off
+    ]
+    return {
+        "epoch": epoch,
+        "lag_seconds": lag,
+        "loss": _loss(lag, lags, left_out),
+        "behind": [_behind(name, node, peers.get(name, {})) for name, node in nodes.items()],
+        "refusals": refusals,
+    }
+
+
+def region_serves(status: dict[str, Any], other: str) -> list[str]:
+    """Why the region that gave ``status`` is not the only active one; empty if it is, or was fenced for this move."""
+    region, nodes, peers = status["region"], status["nodes"], status["peers"]
+    if has_quorum(peers, other) and _epoch(peers, other) > _epoch(nodes, region):
+        return [f"{other} is already active. To make {region} its standby, run: {_follow(region)}"]
+    epoch = int(status["epoch"])
+    fenced = any(_fenced_at(node, region, epoch) for node in nodes.values())
+    if (
+        _begun(epoch, fenced, _of(nodes, region), _of(peers, other), _copies(peers, region))
+        and _epoch(nodes, region) == epoch
+    ):
+        return []  # this very move was begun, and is gone on with
+    if not has_quorum(nodes, region):
+        return [
+            f"{region} is not active: it has no quorum of voting primaries. If {other} is active, use -e to={region}"
+        ]
+    if has_quorum(peers, other) and _epoch(peers, other) >= _epoch(nodes, region):
+        return _active(region, nodes, other, peers)
+    return [
+        f"{name} in {region} is not a running primary, so {other} cannot replicate it. Start it. If a failover "
+        "left it out, refill it first: `holdfast-deploy run restore_node -i INVENTORY -e host=HOST "
+        f"""-e node={name} -e to=nothing -e 'reason="refill {name}"'`"""
+        for name, node in nodes.items()
+        if node.get("role") != "primary"
+    ]
