@@ -18,7 +18,7 @@ from .progress import Problem
 PORTS = {"cp": 5001, "ap": 5002}
 SETTLE_SECONDS = 20.0
 #: What an edge of a region that is not the active one says of itself.
-CLOSED = {"standby", "fenced", "unconfirmed", "two_regions", "no answer"}
+CLOSED = {"standby", "fenced", "unconfirmed", "two_regions", "no_lease", "no answer"}
 
 
 @dataclass(frozen=True)

@@ -16,7 +16,7 @@ evidence cp ap
 repair
 region
 backup replicate server health compare
-slow
+slow agent
 cli
 __main__
 """

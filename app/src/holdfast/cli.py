@@ -39,6 +39,7 @@ def arguments_parser() -> argparse.ArgumentParser:
     commands = parser.add_subparsers(dest="command", required=True)
     commands.add_parser("serve", help="run the HTTP service (APP_MODE=cp or ap)")
     commands.add_parser("replicate", help="replicate AP writes from the other zones to this zone's node")
+    commands.add_parser("agent", help="run this host's agent for automatic failover")
     bootstrap = commands.add_parser("bootstrap", help="initialize the guards of empty nodes")
     bootstrap.add_argument("--check", action="store_true", help="dry run: show the plan, change nothing")
     repair = commands.add_parser("repair", help="resync nodes that lost data and let them vote again")
@@ -88,6 +89,13 @@ def _replicate(_arguments: argparse.Namespace) -> int:
     if refused:
         return refused
     from .replicate import run
+
+    return run(loaded)
+
+
+def _agent(_arguments: argparse.Namespace) -> int:
+    loaded = settings.load_agent(os.environ)
+    from .agent.command import run
 
     return run(loaded)
 
@@ -264,6 +272,7 @@ def _breaker(arguments: argparse.Namespace) -> int:
 _COMMANDS = {
     "serve": _serve,
     "replicate": _replicate,
+    "agent": _agent,
     "bootstrap": _bootstrap,
     "repair": _repair,
     "members": _members,

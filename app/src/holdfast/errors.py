@@ -55,13 +55,14 @@ class Fenced(ServiceError):
     code, status, retry_after = "fenced", 503, 5
 
 
-#: What ``GuardBook.withheld`` says, for people.
+#: What ``GuardBook.withheld`` says, for people; and why a region is closed whose guards say nothing against it.
 WITHHELD = {
     "fenced": "this region is fenced: a higher region epoch exists",
     "two_regions": "split brain: both regions served at the same epoch; an operator must choose the active one",
     "standby": "this is the standby region: its nodes are replicas of the active region",
     "other_nodes": "NODES differs from the membership recorded on the nodes, so quorums might not overlap",
     "unconfirmed": "the nodes have restarted and this region is not yet confirmed as active",
+    "no_lease": "this instance has no lease: it reaches neither the witness nor the standby, which may be taking over",
 }
 
 

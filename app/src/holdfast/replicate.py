@@ -31,7 +31,7 @@ from .nodes.guard import Guard
 from .nodes.pool import Nodes, Result
 from .region.settler import BackgroundSettle
 from .region.watch import RegionWatch
-from .settings import Settings
+from .settings import Address, Settings
 from .telemetry import logs
 from .telemetry.audit import Audit
 from .telemetry.logs import LOG, event
@@ -220,6 +220,14 @@ class _Server(ThreadingHTTPServer):
         event(LOG, 10, "CLIENT_GONE")
 
 
+def serve_metrics(listen: Address, metrics: Metrics) -> None:
+    """Serve /metrics and /health/live until the process ends."""
+    _Server.address_family = socket.AF_INET6 if ":" in listen.host else socket.AF_INET
+    server = _Server((listen.host, listen.port), handler(metrics))
+    # No poll interval: the thread ends with the process.
+    threading.Thread(target=server.serve_forever, args=(None,), name="http", daemon=True).start()
+
+
 def run(settings: Settings) -> int:
     """Blocks until SIGTERM or SIGINT. Returns the exit code."""
     logs.configure(settings.log_level, {"mode": "replicate", "zone": settings.zone})
@@ -236,13 +244,10 @@ def run(settings: Settings) -> int:
     # Blocked before any thread starts and waited for below: no handler runs, so none can meet a lock that is held.
     endings = {signal.SIGTERM, signal.SIGINT}
     signal.pthread_sigmask(signal.SIG_BLOCK, endings)
-    _Server.address_family = socket.AF_INET6 if ":" in settings.listen.host else socket.AF_INET
-    server = _Server((settings.listen.host, settings.listen.port), handler(metrics))
     nodes.start()
     region.start()
     replicator.start()
-    # No poll interval: the thread ends with the process.
-    threading.Thread(target=server.serve_forever, args=(None,), name="http", daemon=True).start()
+    serve_metrics(settings.listen, metrics)
     event(LOG, 20, "REPLICATE_STARTED", local_node=settings.local_node)
     signal.sigwait(endings)
     event(LOG, 20, "REPLICATE_STOPPING")

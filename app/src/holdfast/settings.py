@@ -25,6 +25,10 @@ MIN_SECRET_KEY = 32
 MIN_PASSWORD = 16
 TOMBSTONE_GRACE_SEC = 86_400
 DEFAULT_LISTEN = "0.0.0.0:8000"
+#: The Redis client name of every process that has a witness, and therefore serves only under a lease.
+LEASED = "holdfast-leased"
+#: With a witness, a lease must outlast one poll of the standby that times out and one of the witness.
+MAX_LEASED_TIMEOUT_SEC = 2
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,6 +51,7 @@ class RedisAccess:
     ca_file: str
     cert_file: str
     key_file: str
+    client_name: str = ""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -57,6 +62,7 @@ class NodeSettings:
     nodes: Mapping[str, Address]
     peers: Mapping[str, Address] = field(default_factory=dict)
     peer_region: str = ""
+    witness: Address | None = None
     #: Nodes that are joining or leaving: the nodes' own records say whether they count.
     changing: frozenset[str] = frozenset()
     network_timeout_sec: float
@@ -119,6 +125,20 @@ class Settings(NodeSettings):
     @property
     def node_names(self) -> tuple[str, ...]:
         return tuple(self.nodes)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class AgentSettings(NodeSettings):
+    """What the failover agent needs besides. ``host_directory`` is where the host's /etc/holdfast is mounted."""
+
+    listen: Address
+    zone: str
+    local_nodes: tuple[str, ...]
+    detection_sec: float
+    rpo_sec: float
+    host_directory: Path
+    records_directory: Path
+    password_file: Path
 
 
 class _Env:
@@ -258,12 +278,13 @@ def load_redis(environ: Mapping[str, str]) -> RedisAccess:
     tls = env.switch("REDIS_TLS", "on")
     password = read_secret(
         env.text("SECRETS_DIR", "/run/secrets"),
-        "redis_password",
+        env.text("REDIS_PASSWORD_SECRET", "redis_password"),
         MIN_PASSWORD,
         "generate one with: openssl rand -hex 32",
     )
     files = [_readable_file(env, f"REDIS_TLS_{part}_FILE") if tls else "" for part in ("CA", "CERT", "KEY")]
-    return RedisAccess(env.text("REDIS_USERNAME", "service"), password, tls, *files)
+    access = RedisAccess(env.text("REDIS_USERNAME", "service"), password, tls, *files)
+    return replace(access, client_name=LEASED) if env.text("WITNESS", "") else access
 
 
 def load_nodes(environ: Mapping[str, str]) -> NodeSettings:
@@ -275,6 +296,7 @@ def load_nodes(environ: Mapping[str, str]) -> NodeSettings:
         nodes=nodes,
         peers=parse_peers(env.text("PEER_NODES", ""), nodes),
         peer_region=env.text("PEER_REGION", ""),
+        witness=env.address("WITNESS", "") if env.text("WITNESS", "") else None,
         changing=parse_changing(env.text("CHANGING_NODES", ""), nodes),
         network_timeout_sec=env.number("NETWORK_TIMEOUT_SEC", 1.0, 0.05, 60),
         max_clock_drift_ms=env.whole("MAX_CLOCK_DRIFT_MS", 500, 1, 3_600_000),
@@ -293,6 +315,10 @@ def load(environ: Mapping[str, str]) -> Settings:
         raise SettingsError(
             f"LOCAL_NODE is {local!r}, which NODES does not list: use one of {', '.join(of_nodes.nodes)}"
         )
+    if of_nodes.witness and not of_nodes.peers:
+        raise SettingsError("WITNESS is set, but PEER_NODES is empty: automatic failover needs a standby region")
+    if of_nodes.witness and of_nodes.network_timeout_sec > MAX_LEASED_TIMEOUT_SEC:
+        raise SettingsError(f"NETWORK_TIMEOUT_SEC is too long to renew a lease: use {MAX_LEASED_TIMEOUT_SEC} or less")
     secrets_dir = env.text("SECRETS_DIR", "/run/secrets")
     return Settings(
         **{each.name: getattr(of_nodes, each.name) for each in fields(of_nodes)},
@@ -321,6 +347,28 @@ def load(environ: Mapping[str, str]) -> Settings:
         session_ttl_sec=env.whole("SESSION_TTL_SEC", 3600, 60, 86_400),
         memory_limit_bytes=env.whole("MEMORY_LIMIT_BYTES", 0, 0, 1 << 50),
         release=env.name("RELEASE") if environ.get("RELEASE", "").strip() else "",
+    )
+
+
+def load_agent(environ: Mapping[str, str]) -> AgentSettings:
+    """Raises SettingsError."""
+    env, of_nodes = _Env(environ), load_nodes(environ)
+    for name in ("WITNESS", "PEER_NODES", "PEER_REGION"):
+        env.text(name, None, "the failover agent needs a witness and a standby region")
+    local = tuple(env.text("LOCAL_NODES", None, "list the nodes on this host").split(","))
+    of_nodes.refuse_unknown("LOCAL_NODES", local)
+    return AgentSettings(
+        **{each.name: getattr(of_nodes, each.name) for each in fields(of_nodes)},
+        listen=env.address("LISTEN", DEFAULT_LISTEN),
+        zone=env.name("ZONE"),
+        local_nodes=local,
+        detection_sec=env.number("FAILOVER_DETECTION_SEC", 6, 4, 3600),
+        rpo_sec=env.number("FAILOVER_RPO_SEC", 300, 0, 31_536_000),
+        host_directory=Path(env.text("HOST_DIR", "/host")),
+        records_directory=Path(env.text("RECORDS_DIR", "/records")),
+        password_file=Path(
+            env.text("SECRETS_DIR", "/run/secrets"), env.text("REDIS_PASSWORD_SECRET", "redis_password")
+        ),
     )
 
 

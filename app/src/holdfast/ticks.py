@@ -22,6 +22,11 @@ def after(moment: float, period: float = PERIOD_SEC) -> float:
     return moment + period - (moment - _PHASE_SEC) % period
 
 
+def boottime() -> float:
+    """The clock of leases. Unlike ``time.monotonic`` on Linux, it also runs while the machine is suspended."""
+    return time.clock_gettime(time.CLOCK_BOOTTIME)
+
+
 def until_next(period: float = PERIOD_SEC) -> float:
     """Seconds to sleep until the next tick."""
     now = time.monotonic()

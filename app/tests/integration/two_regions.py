@@ -25,12 +25,13 @@ class Region(Cluster):
         super().__init__(root, tls)
         self.name = name
         self.peers: dict[str, int] = {}
+        self.settings: dict[str, str] = {}
         for node in self.nodes.values():
             node.extra = list(FAST)
 
     def env(self, mode: str, local: str = "db_g1", **extra: str) -> dict[str, str]:
         peers = ",".join(f"{n}=127.0.0.1:{port}" for n, port in self.peers.items())
-        return super().env(mode, local, **{"REGION": self.name, "PEER_NODES": peers, **extra})
+        return super().env(mode, local, **{"REGION": self.name, "PEER_NODES": peers, **self.settings, **extra})
 
     def region(
         self, *arguments: str, launch: tuple[str, ...] | None = None, **extra: str

@@ -87,15 +87,19 @@ def _of_hosts() -> Report:
 def _look(environ: Mapping[str, str]) -> Report:
     # Late: these need the Redis client, which a control machine that runs --of-hosts does not have.
     from ..nodes.look import RegionNodes, as_counted
+    from ..region.auto import assess
     from ..region.command import LOOK_SEC, remembered
+    from ..region.witness import Witness
 
     given = as_counted(settings.load_nodes(environ))
     port = settings.load_listen(environ).port
     timeout = max(LOOK_SEC, given.network_timeout_sec)
     watching = monitors.load(environ.get("SECRETS_DIR", "/run/secrets"), given.redis.ca_file)
     own, peers = (RegionNodes(nodes, given.redis, timeout) for nodes in (given.nodes, given.peers))
-    with own, peers, ThreadPoolExecutor(32) as pool:
+    witness = Witness(given, timeout)
+    with own, peers, witness.links, ThreadPoolExecutor(32) as pool:
         looks = own.ask(), peers.ask()
+        view = pool.submit(witness.poll)
         asked = _asked(pool, watching)
         breakers, beats = pool.submit(_ask_instance, port, LOOK_SEC), pool.submit(remembered, port)
         broken = [_reached(pool, nodes, given) for nodes in (given.nodes, given.peers)]
@@ -110,12 +114,13 @@ def _look(environ: Mapping[str, str]) -> Report:
         serves, findings = judge(*sides)
         alerts = _alerts(asked, watching)
         findings += host.instance(breakers.result(), here, given)
+        notes = (*([host.failover(*assess(view.result(), here))] if given.witness else []), *alerts.notes)
     ours = environ.get(CONTAINERS, "")
     findings += [*host.lock(environ.get(LOCK, ""), time.time()), *host.containers(ours)]
     regions = {address: side.name for side in sides for address in side.hosts.values()}
     findings += alerts.findings
     findings = without_symptoms(findings, regions, [side.name for side in sides if not side.silent])
-    return Report(serves, tuple(merged(findings)), alerts.unseen, tuple(host.versions(ours)), alerts.notes)
+    return Report(serves, tuple(merged(findings)), alerts.unseen, tuple(host.versions(ours)), notes)
 
 
 def _side(

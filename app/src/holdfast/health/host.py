@@ -50,6 +50,11 @@ def _reasons(breaker: Mapping[str, Any]) -> str:
     return ", ".join(f"{why} {share} %" for share, why in shares)
 
 
+def failover(state: str, reason: str) -> str:
+    """A note, not a finding: maintenance checks the exit code, and pauses automatic failover itself."""
+    return f"Automatic failover is not armed ({state}): {reason}." if reason else "Automatic failover is armed."
+
+
 def lock(text: str, now: float) -> Iterator[Finding]:
     """``text``: the lock of runbooks; '' if nobody holds it."""
     if not text:

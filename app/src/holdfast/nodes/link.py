@@ -270,6 +270,9 @@ class NodeLink:
         try:
             connection = self._new_connection()
             connection.connect()
+            if self._access.client_name:  # unlike CLIENT SETNAME, HELLO needs no permission
+                connection.send_command("HELLO", 2, "SETNAME", self._access.client_name)
+                connection.read_response()
         except Exception as problem:  # whatever it is, the node is not reached and this thread goes on
             if connection is not None:
                 connection.disconnect()

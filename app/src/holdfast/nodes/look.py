@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ..settings import Address, NodeSettings, RedisAccess
+from ..settings import LEASED, Address, NodeSettings, RedisAccess
 from . import scripts
 from .command import Answer, Failed, Outcome
 from .guard import Guard, counted
@@ -38,6 +38,7 @@ _FIELDS = (
     "promoted_epoch",
     "adopted_ms",
     "nodes",
+    "failover",
 )
 _LOOK: tuple[tuple[Any, ...], ...] = (
     ("INFO", "server", "replication", "persistence", "memory"),
@@ -58,7 +59,7 @@ class RegionNodes:
         self, nodes: Mapping[str, Address], access: RedisAccess, timeout_sec: float, patience_sec: float = 0
     ) -> None:
         self.names = tuple(nodes)
-        self._timeout = timeout_sec
+        self._timeout, self._username = timeout_sec, access.username
         self._links = Links(nodes, access, max(timeout_sec, patience_sec))
 
     def start(self) -> None:
@@ -105,6 +106,27 @@ class RegionNodes:
         if head == b"GUARD":
             return "" if Guard.from_fields(rest) == new else CHANGED
         return "" if head == b"OK" else LATE if head == b"LATE" else RESTARTED
+
+    def set_switch(self, guard: Guard, off: bool, term: int) -> bool:
+        """Set the automatic failover switch of the node that has this guard. Returns whether it was done."""
+        args = [*guard.expectation(guard.state), "off" if off else "on", term]
+        [outcome] = self._links.run([(guard.node, scripts.REGION_SWITCH, [scripts.GUARD], args)], self._timeout)
+        return isinstance(outcome, Answer) and outcome.value[0] == b"OK"
+
+    def leaseless_clients(self) -> dict[str, list[str] | None]:
+        """For each node, the addresses of the service's processes that know no witness; None if it did not say."""
+        outcomes = self._links.plain([(name, ("CLIENT", "LIST")) for name in self.names], self._timeout).wait()
+        return {
+            n: self._leaseless(o.value) if isinstance(o, Answer) else None
+            for n, o in zip(self.names, outcomes, strict=True)
+        }
+
+    def _leaseless(self, listing: bytes) -> list[str]:
+        lines = listing.decode("utf-8", "replace").splitlines()
+        clients = [dict(word.partition("=")[::2] for word in line.split()) for line in lines]
+        # A connection whose last command is AUTH has had no time to give its name.
+        found = [c for c in clients if c["user"] == self._username and c["name"] != LEASED and c["cmd"] != "auth"]
+        return sorted({client["addr"].rpartition(":")[0] for client in found})
 
 
 def as_counted(settings: NodeSettings) -> NodeSettings:
@@ -173,6 +195,8 @@ def _status(
         history_before=_number(fields[13]),
         promoted_epoch=_number(fields[14]),
         adopted_ms=_number(fields[15]),
+        failover=fields[17],
+        replication_id=about.get("master_replid", ""),
     )
 
 

@@ -97,6 +97,8 @@ class Nodes:
         self.on_wake: Callable[[float], None] = lambda _now: None
         #: Whether ``on_wake`` must be called every ``BUSY_SEC`` even while all breakers are closed.
         self.keep_awake = False
+        #: Called when a voting node shows automatic failover switched off, with the ``ticks.boottime`` of the question.
+        self.on_switch_off: Callable[[float], None] = lambda _sent: None
 
     def expose(self, metrics: Metrics) -> None:
         """Register the series of connections, breakers and guards. Before ``start``, so that each connection counts."""
@@ -312,7 +314,7 @@ class Nodes:
                 LOG.exception(error_event)
 
     def _check(self, name: str, trial: bool, then: Callable[[str], None] = lambda _name: None) -> None:
-        now = time.monotonic()
+        now, sent = time.monotonic(), ticks.boottime()
         self._due[name] = ticks.after(now)
         breaker = self.breakers[name]
         record = breaker.record_trial if trial else breaker.record
@@ -329,7 +331,10 @@ class Nodes:
                     self.learn(name, replica_of_another(name))
                 else:
                     self._note_confirmed(name, outcome.value[8], outcome.value[9])
-                    self.learn(name, Guard.from_fields(outcome.value[1:8]))
+                    guard = Guard.from_fields(outcome.value[1:8])
+                    self.learn(name, guard)
+                    if outcome.value[11] and self.guards.is_ours(name, guard):
+                        self.on_switch_off(sent)
                     self._record(name)
                     (self.full.add if outcome.value[10] else self.full.discard)(name)
                 record(True, done, None)

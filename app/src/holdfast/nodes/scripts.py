@@ -72,6 +72,9 @@ SESSION_READ = load("session_read")
 BOOTSTRAP_STAMP = load("bootstrap_stamp")
 REGION_MOVE = load("region_move")
 REGION_HEARTBEAT = load("region_heartbeat")
+REGION_SWITCH = load("region_switch")
+WITNESS_POLL = load("witness_poll")
+WITNESS_SWAP = load("witness_swap")
 REGION_COMPARE_PAGE = load("region_compare_page")
 REGION_COMPARE_SOME = load("region_compare_some")
 REPAIR_FLOOR = load("repair_floor")
@@ -95,6 +98,8 @@ LEASE_KEY = "holdfast:lease"
 COLLECTOR_KEY = "holdfast:collector"
 CP_STATE = "holdfast:cp"
 HEARTBEAT = "holdfast:heartbeat"
+#: The only key on the witness, and on no node.
+WITNESS = "holdfast:witness"
 
 
 def cp_key(key: str) -> str:

@@ -16,7 +16,7 @@ from collections.abc import Mapping
 from ..errors import SettingsError
 from ..settings import Settings
 from ..telemetry.logs import LOG, event
-from . import scripts
+from . import scripts, switch
 from .command import Answer, Failed, Outcome
 from .guard import Guard, differing
 from .links import Links
@@ -45,6 +45,8 @@ def check_nodes(settings: Settings, wait_sec: float = WAIT_SEC) -> None:
             if servers or time.monotonic() >= until:
                 break
             time.sleep(PAUSE_SEC)
+        if settings.witness is None:
+            _refuse_if_armed(links, {n: g for n, g in guards.items() if n in servers}, settings.network_timeout_sec)
     _refuse_one_server_twice(settings, servers)
     _refuse_other_nodes(settings, guards)
     away = {name: problems.get(name) or _reason(told[name]) for name in links if name not in servers}
@@ -56,6 +58,18 @@ def check_nodes(settings: Settings, wait_sec: float = WAIT_SEC) -> None:
         )
     for name, why in away.items():
         event(LOG, logging.WARNING, "NODE_AWAY_AT_START", node=name, problem=why[:300])
+
+
+def _refuse_if_armed(links: Links, guards: Mapping[str, Guard], seconds: float) -> None:
+    """Without WITNESS a process takes no lease, so it would go on serving after the standby has taken over."""
+    outcomes = links.plain([(node, ("HGET", scripts.GUARD, "failover")) for node in guards], seconds).wait()
+    texts = {n: o.value.decode() for n, o in zip(guards, outcomes, strict=True) if isinstance(o, Answer) and o.value}
+    newest = switch.latest(texts.values())
+    if not newest.off and any(switch.parse(text).incarnation == guards[n].incarnation for n, text in texts.items()):
+        raise SettingsError(
+            "WITNESS is not set, but automatic failover is armed: set it again, and run `holdfast region auto off` "
+            "before you remove the witness"
+        )
 
 
 def _refuse_one_server_twice(settings: Settings, servers: Mapping[str, str]) -> None:

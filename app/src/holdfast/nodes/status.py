@@ -50,6 +50,10 @@ class Status:
     promoted_epoch: int | None = None
     #: Of a node that was adopted with its region's own data (region/adoption.py): the last heartbeat in these.
     adopted_ms: int | None = None
+    #: The automatic failover switch, as stored (nodes/switch.py).
+    failover: str = ""
+    #: Changes each time that the node stops being a replica.
+    replication_id: str = ""
 
     @property
     def primary(self) -> bool:

@@ -35,6 +35,12 @@ def add_arguments(parser: ArgumentParser) -> None:
     )
     promote = actions.add_parser("promote", help="activate this region after its replicas became primaries")
     promote.add_argument("--reason", default="promoted by hand", help="recorded in the audit log and the guards")
+    promote.add_argument(
+        "--claim", action="store_true", help="first claim the armed witness and wait until the old region's leases end"
+    )
+    auto = actions.add_parser("auto", help="show, arm or disarm automatic failover")
+    auto.add_argument("switch", nargs="?", choices=("status", "on", "off"), default="status")
+    auto.add_argument("--if-new", action="store_true", help="with off: only if it was never switched on or off")
     adopt = actions.add_parser("adopt", help="activate this region after a point-in-time restore of all nodes")
     adopt.add_argument("--reason", default="adopted by hand", help="recorded in the audit log and the guards")
     put_back = adopt.add_mutually_exclusive_group(required=True)
@@ -52,7 +58,7 @@ def add_arguments(parser: ArgumentParser) -> None:
     )
     for action in (fence, unfence, promote, adopt, confirm):
         action.add_argument("--epoch", type=_epoch, required=True, metavar="N", help="the region epoch")
-    for action in (unfence, opened, adopt, confirm):
+    for action in (unfence, opened, adopt, confirm, auto):
         action.add_argument(
             "--confirm", metavar="REGION", help="this region's name, to confirm that no other region is active"
         )

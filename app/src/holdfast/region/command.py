@@ -21,18 +21,21 @@ from typing import Any
 from ..errors import SettingsError
 from ..nodes.guard import MEMBER, PROMOTED, VOTING, Guard, differing
 from ..nodes.look import RegionNodes
-from ..nodes.status import Status, Statuses, other_name, serving_epoch, superseded_by, with_last_heartbeat
+from ..nodes.status import Status, Statuses, other_name, superseded_by, with_last_heartbeat
 from ..repair.plan import Stopped
 from ..settings import NodeSettings
 from ..telemetry.audit import Audit
+from . import lease
 from .adoption import PutBack, adopt_plan, without_earlier_sets
+from .auto_command import Auto
 from .fence import Fenced, await_copies, fence_region
 from .opening import opening
 from .promotion import Promotion, giving_up, marked_guard, promote_plan
-from .serving import RegionRefused, check_above, left_below, to_unfence
+from .serving import RegionRefused, check_above, fenced_at, left_below, to_unfence
 from .settler import TELL_SEC, settle_region
-from .status_json import dump
+from .status_json import document
 from .watch import FOREIGN_METRIC, HEARTBEAT_METRIC, UNCHANGED_METRIC
+from .witness import Witness
 
 #: The whole time of one look at both regions, at least.
 LOOK_SEC = 2.0
@@ -54,21 +57,24 @@ class Exit(IntEnum):
 
 
 class RegionCommand:
-    """``port``: of the instance in the same container, which may run."""
+    """``port``: of the instance in the same container, which may run. ``waited``: what ``lease.outwait`` returned."""
 
-    def __init__(self, settings: NodeSettings, audit: Audit, port: int) -> None:
-        self._port = port
+    def __init__(self, settings: NodeSettings, audit: Audit, port: int, waited: Statuses | None = None) -> None:
+        self._port, self._waited = port, waited or {}
         self._settings, self._audit, self._region = settings, audit, settings.region
         self._given_up: Sequence[str] = ()
         timeout = max(LOOK_SEC, settings.network_timeout_sec)
         self._own = RegionNodes(settings.nodes, settings.redis, timeout, PATIENCE_SEC)
         self._peers = RegionNodes(settings.peers, settings.redis, timeout)
+        self._witness = Witness(settings, timeout)
+        self._failover = Auto(settings, self._own, self._peers, self._witness)
 
     def run(self, arguments: Namespace) -> int:
         self._given_up = getattr(arguments, "without", ())
         self._settings.refuse_unknown("--without", self._given_up)
         self._own.start()
         self._peers.start()
+        self._witness.links.start()
         try:
             return getattr(self, f"_{arguments.action}")(arguments)  # type: ignore[no-any-return]
         except RegionRefused as why:
@@ -78,6 +84,7 @@ class RegionCommand:
         finally:
             self._own.stop()
             self._peers.stop()
+            self._witness.links.stop()
 
     def _look(self) -> tuple[dict[str, Status], dict[str, Status]]:
         asked, others = self._own.ask(), self._peers.ask()
@@ -87,14 +94,8 @@ class RegionCommand:
         return own, peers
 
     def _status(self, _arguments: Namespace) -> int:
-        """``epoch``: the highest that any node shows, be it a fence's; ``serving_epoch``: that of our voters."""
-        own, peers, epoch, _foreign = self._look_and_remember()
-        shown: dict[str, Any] = {"region": self._region, "epoch": epoch}
-        shown |= {"serving_epoch": serving_epoch(own, self._region)}
-        shown |= {"tombstone_grace_seconds": self._settings.tombstone_grace_sec}
-        if self._settings.changing:
-            shown["changing"] = sorted(self._settings.changing)
-        shown |= {"nodes": {n: dump(s) for n, s in own.items()}, "peers": {n: dump(s) for n, s in peers.items()}}
+        own, peers, _epoch, foreign = self._look_and_remember()
+        shown = document(self._settings, own, peers, foreign)
         return self._end(Exit.OK, shown, differing((s.guard for s in own.values()), self._settings.nodes))
 
     def _look_and_remember(self) -> tuple[dict[str, Status], dict[str, Status], int, int]:
@@ -184,6 +185,7 @@ class RegionCommand:
             code, told, words = self._take_back(epoch, confirmed, told)
         except RegionRefused as why:
             return self._end(Exit.INCOMPLETE, told, f"{why}; {self._region} is fenced at {epoch} and is not serving")
+        self._disarm_after_opening(confirmed)
         if without and code == Exit.OK and not self._settled(epoch):  # nobody else knows who was given up
             settle_region(self._settings, without, say=_complain)
         return self._end(code, told, words)
@@ -209,11 +211,52 @@ class RegionCommand:
 
     def _promote(self, arguments: Namespace) -> int:
         epoch, without, grace = arguments.epoch, frozenset(arguments.without), self._settings.tombstone_grace_sec
-        return self._let_serve(
-            arguments,
-            lambda own, peers: promote_plan(own, peers, without, self._region, epoch, grace),
-            "REGION_PROMOTED",
-        )
+        by_hand = not self._waited
+
+        def plan(own: Statuses, peers: Statuses) -> Promotion:
+            lease.check_detached(own, self._waited)
+            return promote_plan(own, peers, without, self._region, epoch, grace)
+
+        if arguments.claim:
+            self._outwait(plan, epoch, without)
+        code = self._let_serve(arguments, plan, "REGION_PROMOTED")
+        if code == Exit.OK and by_hand and self._settings.witness:
+            self._failover.run(lease.hand_over(self._region, epoch))
+        return code
+
+    def _outwait(self, plan: Callable[[Statuses, Statuses], Promotion], epoch: int, without: frozenset[str]) -> None:
+        """Unless the old region is fenced, or the promotion is done."""
+        own, peers = self._look()
+        if plan(own, peers).done or len(fenced_at(peers, other_name(self._region, peers), epoch)) == len(own):
+            return
+        claim = self._failover.run(lease.claim(self._region, epoch, lease.OPERATOR, without=without))
+        self._waited = self._failover.run(lease.outwait(claim, without))
+        if not self._waited:
+            raise RegionRefused("a node became a replica again or is unreachable; run this again")
+
+    def _disarm_after_opening(self, confirmed: bool) -> None:
+        """A region that an operator has just activated must not depend on a witness that may name the other one."""
+        try:
+            if self._settings.witness:
+                self._failover.disarm(confirmed)
+        except RegionRefused as why:
+            _complain(f"cannot switch automatic failover off, so {self._region} needs a lease to serve: {why}")
+
+    def _auto(self, arguments: Namespace) -> int:
+        told: dict[str, Any] = {}
+        try:
+            if arguments.switch == "on":
+                self._failover.arm()
+                self._audit.record("FAILOVER_ARMED", region=self._region)
+            elif arguments.switch == "off":
+                confirmed = self._typed(arguments.confirm)
+                told["changed"] = bool(self._failover.disarm(confirmed, arguments.if_new))
+                if not told["changed"]:
+                    return self._end(Exit.OK, told)
+                self._audit.record("FAILOVER_DISARMED", region=self._region, confirmed=confirmed)
+        except RegionRefused as why:
+            return self._end(Exit.REFUSED, {}, f"cannot switch automatic failover {arguments.switch}: {why}")
+        return self._end(Exit.OK, told | self._failover.status())
 
     def _adopt(self, arguments: Namespace) -> int:
         epoch, without, grace = arguments.epoch, frozenset(arguments.without), self._settings.tombstone_grace_sec
@@ -257,10 +300,16 @@ class RegionCommand:
                 return self._end(Exit.INCOMPLETE, told, f"{why}; the nodes are already marked recovering")
             if plan.mark:
                 return self._end(Exit.INCOMPLETE, told, f"{', '.join(plan.mark)}: state changed; run this again")
+            if self._settings.witness and not history:  # a promoted region needs no lease until it is armed
+                term = lease.switch(own).term
+                if failed := [n for n, g in plan.marked.items() if not self._own.set_switch(g, True, term)]:
+                    return self._end(Exit.INCOMPLETE, told, f"{', '.join(failed)}: state changed; run this again")
             moves = {n: (g, replace(g, state=PROMOTED)) for n, g in plan.marked.items()}
             code = self._move_all(own, moves, arguments.reason, name, told, quiet=True)
             if code:
                 return self._end(Exit.INCOMPLETE, told, f"not all nodes are promoted; {CURE}")
+            if history:
+                self._disarm_after_opening(arguments.confirm is not None)
         if without and not self._settled(epoch):  # nobody else knows who was given up
             settle_region(self._settings, without, say=_complain)
         own, _peers = self._look()

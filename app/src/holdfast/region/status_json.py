@@ -7,10 +7,22 @@ from datetime import UTC, datetime
 from typing import Any
 
 from ..nodes.guard import FENCED, Guard, recorded
-from ..nodes.status import Status
+from ..nodes.status import Status, Statuses, serving_epoch
+from ..settings import NodeSettings
 
 #: Attributes of Status that are printed under their own name, and only if they are set.
 _OPTIONAL = ("restored_to", "history", "history_before", "fenced_epoch", "copied_ms", "note")
+
+
+def document(settings: NodeSettings, own: Statuses, peers: Statuses, foreign_epoch: int = 0) -> dict[str, Any]:
+    """``epoch``: the highest that any node shows, be it a fence's; ``serving_epoch``: that of our voters."""
+    epochs = [s.guard.region_epoch for s in (*own.values(), *peers.values()) if s.guard is not None]
+    shown: dict[str, Any] = {"region": settings.region, "epoch": max([*epochs, foreign_epoch])}
+    shown |= {"serving_epoch": serving_epoch(own, settings.region)}
+    shown |= {"tombstone_grace_seconds": settings.tombstone_grace_sec}
+    if settings.changing:
+        shown["changing"] = sorted(settings.changing)
+    return shown | {"nodes": {n: dump(s) for n, s in own.items()}, "peers": {n: dump(s) for n, s in peers.items()}}
 
 
 def dump(status: Status) -> dict[str, Any]:

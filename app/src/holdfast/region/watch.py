@@ -30,7 +30,9 @@ from ..nodes.status import Status, served_by, superseded_by, with_last_heartbeat
 from ..settings import Settings
 from ..telemetry.logs import LOG, event
 from ..telemetry.metrics import Metrics
+from .lease import Lease, replicas_grant
 from .serving import may_confirm, to_close
+from .witness import Witness
 
 #: Beyond the network timeout, which the first look takes where nobody answers.
 FIRST_LOOK_MARGIN_SEC = 0.5
@@ -137,6 +139,47 @@ class PeerWatch:
             event(LOG, logging.ERROR, "TWO_REGIONS_AT_ONE_EPOCH", node=who, region_epoch=epoch, cure=cure)
         self._looked.set()
         return epoch, who
+
+
+class LeaseWatch(PeerWatch):
+    """That of `serve` with a witness: it also renews the worker's lease (region/lease.py).
+
+    The polls of both regions' nodes normally renew it, so the witness is read only while the standby does not.
+    """
+
+    def __init__(self, settings: Settings, nodes: Nodes, lease: Lease) -> None:
+        super().__init__(settings, nodes)
+        self._lease, self._standby_grants = lease, False
+        self._witness = Witness(settings, settings.network_timeout_sec)
+        nodes.on_switch_off = lease.renew
+
+    def start(self) -> None:
+        self._witness.links.start()
+        super().start()
+
+    def stop(self) -> None:
+        super().stop()
+        self._witness.links.stop()
+
+    def expose(self, metrics: Metrics) -> None:
+        super().expose(metrics)
+        metrics.computed(
+            "failover_lease_seconds",
+            "Time left on this worker's lease. At 0 it refuses requests.",
+            lambda: max(0.0, self._lease.until - ticks.boottime()),
+        )
+
+    def _look(self) -> None:
+        sent, asked = ticks.boottime(), self._peers.ask(brief=True)
+        if not self._standby_grants and self._nodes.guards.served_epoch():
+            [named] = self._witness.ask_region().wait()
+            if isinstance(named, Answer) and named.value == self._settings.region.encode():
+                self._lease.renew(sent)
+        peers = asked.wait()
+        self._standby_grants = replicas_grant({n: peers[n] for n in self._nodes.guards.members()})
+        if self._standby_grants:
+            self._lease.renew(sent)
+        self._learn(peers)
 
 
 class RegionWatch(PeerWatch):

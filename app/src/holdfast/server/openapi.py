@@ -220,6 +220,7 @@ def _schemas(mode: str) -> dict[str, Any]:
                         "two_regions",
                         "standby",
                         "unconfirmed",
+                        "no_lease",
                         "other_nodes",
                         "no_quorum" if mode == "cp" else "unavailable",
                     ]

@@ -18,13 +18,16 @@ from typing import Any
 from ..ap.service import require_found
 from ..errors import (
     OVERLOADED,
+    WITHHELD,
     BadKey,
     BadRequest,
     BadValue,
+    Fenced,
     Internal,
     NoQuorum,
     NoRoom,
     NotFound,
+    OutcomeUnknown,
     ServiceError,
     TooLarge,
     Unauthorized,
@@ -89,6 +92,7 @@ class _Noted:
     version: str | None = None
     needs: int = 0
     ended: bool = False
+    leased: bool = False
 
 
 class _Busy(Exception):
@@ -162,6 +166,10 @@ class Operations:
             LOG.error("UNEXPECTED_ERROR", exc_info=problem, extra={"fields": {"endpoint": request.operation}})
             unexpected = Internal("unexpected error; see UNEXPECTED_ERROR in the service log")
             code, response = unexpected.code, failed(self._mode, unexpected)
+        # Every answer that reflects stored data passes here, a 404 included, and only after the nodes have answered.
+        if noted.leased and response.status < 500 and self._runtime.lease_expired():
+            lapsed = (Fenced if request.operation == "read" else OutcomeUnknown)(WITHHELD["no_lease"])
+            code, response = lapsed.code, failed(self._mode, lapsed)
         noted.ended = True
         if noted.needs:
             self._work.release(noted)
@@ -180,6 +188,9 @@ class Operations:
         self.check(noted.token, request.address)
         auth.require(noted.token, "read" if request.operation == "read" else "write")
         key = self._key(request, noted)
+        if self._runtime.lease_expired():
+            raise Fenced(WITHHELD[self._runtime.nodes.guards.withheld() or "no_lease"])
+        noted.leased = True
         if request.operation == "read":
             return self._read_within_budget(request, noted, key)
         value = self._value(request, noted)

@@ -6,13 +6,15 @@ import shutil
 import time
 from pathlib import Path
 
+from .. import ticks
 from ..ap.clock_watch import ClockWatch
 from ..ap.http_sessions import HttpSessions
 from ..ap.service import ApService
 from ..ap.staleness_watch import StalenessWatch
 from ..cp.service import CpService
 from ..nodes.pool import Nodes
-from ..region.watch import PeerWatch
+from ..region.lease import Lease
+from ..region.watch import LeaseWatch, PeerWatch
 from ..settings import Settings
 from ..telemetry import logs
 from ..telemetry.audit import Audit, derive_key
@@ -77,7 +79,8 @@ class Runtime:
         alone = settings.workers == 1
         self.breakers = BreakerAdmin(self.nodes, self._shared, self.audit.record, self.metrics.publish, alone)
         self.nodes.on_wake, self.nodes.keep_awake = self.breakers.tick, not alone
-        self._peers = PeerWatch(settings, self.nodes)
+        self._lease = Lease() if settings.witness else None
+        self._peers = LeaseWatch(settings, self.nodes, self._lease) if self._lease else PeerWatch(settings, self.nodes)
         self._peers.expose(self.metrics)
         limit_key = derive_key(settings.secret_key, "holdfast limit counters 1")
         self.counts = LimitCounts(self.nodes, settings.mode, limit_key, settings.network_timeout_sec)
@@ -119,7 +122,12 @@ class Runtime:
             return "draining"
         if self._output is not None and self._output.blocked:
             return "log_blocked"
-        return self.cp.not_ready() if self.cp is not None else self.need_ap().not_ready()
+        reason = self.cp.not_ready() if self.cp is not None else self.need_ap().not_ready()
+        return reason or ("no_lease" if self.lease_expired() else None)
+
+    def lease_expired(self) -> bool:
+        """Whether the other region may have taken over, so that nothing may be acknowledged. Does no I/O."""
+        return self._lease is not None and ticks.boottime() >= self._lease.until
 
     def lacks_room(self, full: list[str]) -> bool:
         """Whether writes are refused because these nodes are full. Does no I/O."""

@@ -1,0 +1,216 @@
+"""The agent's loop.
+
+In the active region it sends heartbeats to the witness while the region has a quorum. In the standby it reports whether
+it could take over, and does so when the heartbeats stop. It keeps no state: after a restart it resumes a takeover from
+the witness's claim, and waits out the leases again.
+"""
+
+from __future__ import annotations
+
+import json
+import logging
+import secrets
+import signal
+import threading
+import time
+from argparse import Namespace
+from dataclasses import replace
+from typing import Any
+
+from .. import ticks
+from ..nodes.guard import MEMBER
+from ..nodes.look import Asked, RegionNodes
+from ..nodes.status import Status, Statuses, majority, with_last_heartbeat
+from ..nodes.switch import Switch, parse
+from ..region import auto, lease, status_json
+from ..region.auto import BLOCKED, PAUSED, REFUSED, Report, View
+from ..region.command import Exit, RegionCommand
+from ..region.plan import UNSEEN, has_quorum
+from ..region.serving import RegionRefused
+from ..region.witness import Witness, perform
+from ..replicate import serve_metrics
+from ..settings import AgentSettings
+from ..telemetry import logs
+from ..telemetry.audit import Audit
+from ..telemetry.logs import LOG, event
+from ..telemetry.metrics import Metrics
+from . import record
+from .host import Host
+
+TIMEOUT_SEC = 2.0
+#: Between rounds: in the active region, and while other hosts detach their nodes.
+ACTIVE_SEC, HURRY_SEC = 2.0, 0.2
+#: After this much silence the other region's nodes are polled too.
+SUSPECT_SEC = 2.0
+#: The agent that made the claim promotes. The others follow this much later, in case it has died.
+DEPUTY_SEC = 3.0
+
+
+class Agent:
+    def __init__(self, settings: AgentSettings) -> None:
+        self._settings, self._region = settings, settings.region
+        self._name = f"{settings.region}/{settings.zone}"
+        self._own = RegionNodes(settings.nodes, settings.redis, TIMEOUT_SEC)
+        self._peers = RegionNodes(settings.peers, settings.redis, TIMEOUT_SEC)
+        self._witness = Witness(settings, TIMEOUT_SEC)
+        self._host = Host(settings, TIMEOUT_SEC)
+        self._silence, self._observed = auto.Silence(), time.monotonic()
+        self._asked_peers: Asked | None = None
+        self._report = Report(self._region, list(settings.local_nodes), BLOCKED, "the agent is starting")
+        self.state = lease.OFF
+
+    def run(self) -> None:
+        for links in (self._own, self._peers, self._witness.links, self._host.links):
+            links.start()
+        while True:
+            began, period = time.monotonic(), ticks.PERIOD_SEC
+            try:
+                period = self._round()
+            except Exception as problem:
+                LOG.exception("FAILOVER_AGENT_ERROR")
+                self._tell(BLOCKED, f"the agent in {self._name} fails: {problem!r}")
+            time.sleep(max(0.0, ticks.after(began, period) - time.monotonic()))
+
+    def _round(self) -> float:
+        """Returns the period until the next one."""
+        own = self._own.ask().wait()
+        voters = lease.voters(own, self._region)
+        active = len(voters) == len(own) or any(guard.state == MEMBER for guard in voters)
+        if not active:
+            view = self._witness.poll("report", self._name, json.dumps(self._report))
+        elif sum(own[guard.node].is_confirmed for guard in voters) >= majority(len(own)):
+            view = self._witness.poll("beat", self._region, max(guard.region_epoch for guard in voters))
+        else:
+            view = self._witness.poll()
+        state, reason = auto.assess(view, own)
+        if state != self.state:
+            event(LOG, logging.INFO if state == lease.ARMED else logging.WARNING, "FAILOVER", state=state, why=reason)
+        self.state = state
+        if not active:
+            return self._stand_by(own, view)
+        self._silence = auto.Silence()
+        if view is not None:
+            self._keep_house(own, view.record)
+        return ACTIVE_SEC
+
+    def _keep_house(self, own: Statuses, held: lease.Record) -> None:
+        if held.region != self._region:
+            return
+        if held.state == lease.CLAIMED and held.by != lease.OPERATOR:
+            if self._report.state == REFUSED:
+                self._tell("", "")
+            record.write(self._settings.records_directory, held, time.time())
+        # A node that was repaired has no switch, and the standby takes over only if its replicas show one.
+        if held.state == lease.ARMED and lease.switch(own) == Switch(held.term, False):
+            for guard in lease.voters(own, self._region):
+                if parse(own[guard.node].failover) != Switch(held.term, False, guard.incarnation):
+                    self._own.set_switch(guard, False, held.term)
+
+    def _stand_by(self, own: Statuses, view: View | None) -> float:
+        now = time.monotonic()
+        elapsed, self._observed = now - self._observed, now
+        still = {n: self._silence.observe(n, s.heartbeat_ms, elapsed) for n, s in own.items()}
+        own = {n: with_last_heartbeat(s, s.heartbeat_ms, still[n]) for n, s in own.items()}
+        silence = auto.region_silence(self._silence.observe("", view.beat if view else None, elapsed), still)
+        paused, is_drill = self._host.lock()
+        if view and (view.record.by == lease.OPERATOR or lease.unclaimable(view.record, own, self._region)):
+            view = None  # from here on: None if there is nothing to claim or to resume
+        if paused:
+            self._tell(PAUSED, paused)
+            self._asked_peers = None
+            return ticks.PERIOD_SEC
+        if view and view.record.state == lease.CLAIMED:
+            return self._take_over(view.record, own)
+
+        # Asked in one round and collected in the next, so that a silent region delays nothing.
+        asked, self._asked_peers = self._asked_peers, self._peers.ask(1.0) if view and silence >= SUSPECT_SEC else None
+        status, other = self._status(own, asked), self._settings.peer_region
+        plan = auto.plan(status, other, self._settings.rpo_sec)
+        why = self._host.unwritable() or ". ".join(plan["refusals"])
+        if not view or not asked or silence < self._settings.detection_sec or has_quorum(status["peers"], other):
+            self._tell(BLOCKED if why else "", why)
+            return ticks.PERIOD_SEC
+        why = why or auto.missing_agents(view, list(own))
+        self._tell(REFUSED if why else "", why)
+        if why or auto.standby_readiness(view, list(own))[0] != lease.ARMED:
+            return ticks.PERIOD_SEC
+        return self._claim(view, plan, silence, lease.DRILL if is_drill else lease.AGENT)
+
+    def _status(self, own: Statuses, asked: Asked | None) -> dict[str, Any]:
+        """Without a poll of the other region, the plan is the one for its sudden loss."""
+        peers = asked.wait() if asked else dict.fromkeys(own, Status(False, "not polled"))
+        return status_json.document(self._settings, own, peers)
+
+    def _claim(self, view: View, plan: dict[str, Any], silence: float, by: str) -> float:
+        note = {"at": time.time(), "agent": self._name, "from": self._settings.peer_region}
+        note |= {"silence_seconds": round(silence, 1), "plan": plan["loss"] + plan["behind"]}
+        epoch = max(plan["epoch"], view.record.epoch + UNSEEN)
+        try:
+            self._perform(lease.claim(self._region, epoch, by, json.dumps(note)))
+        except RegionRefused as why:
+            event(LOG, logging.WARNING, "FAILOVER_NOT_CLAIMED", why=str(why))
+            return ticks.PERIOD_SEC
+        event(LOG, logging.WARNING, "FAILOVER_CLAIMED", region_epoch=epoch, **note)
+        return ticks.SLACK_SEC
+
+    def _take_over(self, claim: lease.Record, own: Statuses) -> float:
+        note = json.loads(claim.note)
+        try:
+            self._check_plan(own, None)
+            self._perform(lease.detach())
+            asked = self._peers.ask()
+            if not (waited := self._perform(lease.outwait(claim))):
+                if time.time() - note["at"] > auto.REPORT_STALE_MS / 1000:
+                    raise RegionRefused("not every node was detached. Run `docker logs failover` on each host")
+                return HURRY_SEC
+            if note["agent"] != self._name:
+                time.sleep(DEPUTY_SEC)
+            own = self._own.ask().wait()
+            if len(lease.voters(own, self._region)) < len(own):
+                self._check_plan(own, asked)
+                self._promote(claim, waited)
+        except RegionRefused as why:
+            self._tell(REFUSED, f"the takeover stopped: {why}")
+            return ticks.PERIOD_SEC
+        return ticks.SLACK_SEC
+
+    def _check_plan(self, own: Statuses, asked: Asked | None) -> None:
+        """Again, because any time may have passed since the claim."""
+        plan = auto.plan(self._status(own, asked), self._settings.peer_region, self._settings.rpo_sec)
+        if plan["refusals"]:
+            raise RegionRefused(". ".join(plan["refusals"]))
+
+    def _promote(self, claim: lease.Record, waited: Statuses) -> None:
+        """The plan has checked the other region. Polling it again would cost a timeout for each step."""
+        command = RegionCommand(replace(self._settings, peers={}), Audit(secrets.token_hex(), False), 0, waited)
+        arguments = Namespace(action="promote", epoch=claim.epoch, without=[], reason="automatic failover", claim=False)
+        if command.run(arguments) != Exit.OK:
+            raise RegionRefused(f"the promotion failed. Run `docker logs failover` in {self._name}")
+
+    def _perform(self, steps: lease.Steps[lease.R]) -> lease.R:
+        return perform(steps, self._own, self._peers, self._witness, self._host.perform)
+
+    def _tell(self, state: str, reason: str) -> None:
+        """A new reason for the same state waits for the next round: it may hold a number that keeps changing."""
+        before, self._report = self._report, self._report._replace(state=state, reason=reason)
+        if state != before.state:
+            self._witness.poll("report", self._name, json.dumps(self._report))
+
+
+def run(settings: AgentSettings) -> int:
+    """Blocks until SIGTERM or SIGINT, or until the Redis password changes. Docker then starts it with the new one."""
+    logs.configure("INFO", {"mode": "agent", "zone": settings.zone})
+    agent, metrics = Agent(settings), Metrics("agent", ())
+    metrics.per_label(
+        "state",
+        "failover_state",
+        "1 for the state of automatic failover as this host's agent sees it.",
+        lambda: {state: float(state == agent.state) for state in auto.STATES},
+    )
+    endings = {signal.SIGTERM, signal.SIGINT}
+    signal.pthread_sigmask(signal.SIG_BLOCK, endings)
+    serve_metrics(settings.listen, metrics)
+    threading.Thread(target=agent.run, name="agent", daemon=True).start()
+    while not signal.sigtimedwait(endings, 5) and settings.password_file.read_text().strip() == settings.redis.password:
+        pass
+    return 0

@@ -1,0 +1,76 @@
+"""What the agent reads and changes on its own host: the runbook lock, and the replication role of the host's nodes."""
+
+from __future__ import annotations
+
+import os
+import re
+import time
+from pathlib import Path
+
+from ..nodes.command import Failed
+from ..nodes.links import Links
+from ..region.auto import read_lock
+from ..region.lease import Step
+from ..region.serving import RegionRefused
+from ..settings import AgentSettings
+
+
+class Host:
+    """The files are those of the roles evidence and redis_node."""
+
+    def __init__(self, settings: AgentSettings, timeout_sec: float) -> None:
+        self._directory, self._timeout = settings.host_directory, timeout_sec
+        self.links = Links({n: settings.nodes[n] for n in settings.local_nodes}, settings.redis, timeout_sec)
+
+    def lock(self) -> tuple[str, bool]:
+        """See ``read_lock``."""
+        try:
+            return read_lock((self._directory / "runbook.lock").read_text(), time.time())
+        except FileNotFoundError:
+            return "", False
+        except (OSError, ValueError) as problem:
+            return f"cannot read the runbook lock: {problem}", False
+
+    def unwritable(self) -> str:
+        """Why a node's role could not be saved; '' if it could."""
+        for directory in self._directories():
+            if not (os.access(directory, os.W_OK) and os.access(directory / "replication.conf", os.R_OK)):
+                return f"the agent cannot write the role of {directory.name}. Run playbooks/site.yml"
+        return ""
+
+    def perform(self, step: Step) -> None:
+        """Raises RegionRefused."""
+        if step is Step.SAVE_ROLE:
+            try:
+                for directory in self._directories():
+                    configuration = directory / "replication.conf"
+                    text = re.sub(r"(?m)^replicaof .*\n", "", configuration.read_text())
+                    _replace(directory / "role", "primary\n", 0o644)
+                    _replace(configuration, text.replace("(replica)", "(primary)", 1), 0o400)
+            except OSError as problem:
+                raise RegionRefused(f"cannot save the nodes' role: {problem}") from None
+            return
+        outcomes = self.links.plain([(n, ("REPLICAOF", "NO", "ONE")) for n in self.links], self._timeout).wait()
+        for node, outcome in zip(self.links, outcomes, strict=True):
+            if isinstance(outcome, Failed):
+                raise RegionRefused(f"cannot detach {node}: {outcome.reason}")
+
+    def _directories(self) -> list[Path]:
+        return [self._directory / "redis" / node for node in self.links]
+
+
+def _replace(path: Path, text: str, mode: int) -> None:
+    """Atomic, and on disk when it returns."""
+    if not path.exists() or path.read_text() != text:
+        new = path.with_name(f".{path.name}.new")
+        new.unlink(missing_ok=True)
+        with os.fdopen(os.open(new, os.O_WRONLY | os.O_CREAT, mode), "w") as file:
+            file.write(text)
+            file.flush()
+            os.fsync(file.fileno())
+        new.replace(path)
+    directory = os.open(path.parent, os.O_RDONLY)
+    try:
+        os.fsync(directory)
+    finally:
+        os.close(directory)

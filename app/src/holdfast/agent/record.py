@@ -1,0 +1,49 @@
+"""The record and report of an automatic failover, in the format of runbooks/dr_failover.yml."""
+
+from __future__ import annotations
+
+import json
+import time
+from pathlib import Path
+from typing import Any
+
+from ..evidence import drill, files
+from ..evidence.drill_page import drill_page
+from ..evidence.judge import judge, updated
+from ..probe.records import stamp
+from ..region.lease import DRILL, Record
+
+
+def write(root: Path, claim: Record, now: float) -> None:
+    """Once for each claim. Every agent of the region writes it under the same name, so one surviving host is enough."""
+    note = json.loads(claim.note)
+    claimed = note["at"]
+    silent = claimed - note["silence_seconds"]
+    directory = root / time.strftime("%Y%m%dT%H%M%SZ-dr_failover", time.gmtime(claimed))
+    if (directory / drill.RECORD).exists():
+        return
+    reason = f"no heartbeat from {note['from']} for {note['silence_seconds']:.0f} s"
+    record = {
+        "format": drill.FORMAT,
+        "runbook": "dr_failover",
+        "drill": False,
+        "reason": reason + (" during a drill" if claim.by == DRILL else ""),
+        "operator": f"automatic@{note['agent']}",
+        "started": stamp(silent),
+        "ended": stamp(now),
+        "arguments": {"to": claim.region, "by": "itself"},
+        "phases": [_phase(2, "Preflight", silent, claimed), _phase(5, "Switch", claimed, now)],
+        "fault": None,
+        "verdict": "passed",
+        "facts": {"epoch": claim.epoch, "plan": note["plan"]},
+    }
+    run = drill.parse(record, directory.name)
+    judgement = judge(run, None)
+    directory.mkdir(parents=True, exist_ok=True)
+    files.replace(directory / drill.PAGE, drill_page(run, None, judgement))
+    files.replace(directory / drill.RECORD, json.dumps(updated(run, None, judgement), indent=1) + "\n")
+
+
+def _phase(number: int, title: str, started: float, ended: float) -> dict[str, Any]:
+    times = {"started": stamp(started), "ended": stamp(ended), "seconds": round(ended - started, 3)}
+    return {"number": number, "title": title, "result": "ok", **times}

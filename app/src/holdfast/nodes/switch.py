@@ -1,0 +1,32 @@
+"""The automatic failover switch: a field of each node's guard (region/lease.py says how it is used). Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import NamedTuple
+
+
+class Switch(NamedTuple):
+    """Ordered by ``term``, and within one term off comes last.
+
+    It binds only the ``incarnation`` of the node that it was written to, so a restore cannot bring an old one back.
+    """
+
+    term: int
+    off: bool
+    incarnation: str = ""
+
+
+#: Of a node that has none.
+UNSET = Switch(0, True)
+
+
+def parse(text: str) -> Switch:
+    """From the guard's field, as region_switch.lua writes it."""
+    words = text.split()
+    return Switch(int(words[1]), words[0] == "off", words[2]) if len(words) == 3 and words[1].isdigit() else UNSET
+
+
+def latest(texts: Iterable[str]) -> Switch:
+    """The newest of several nodes' switches, without an incarnation."""
+    return max(map(parse, texts), default=UNSET)._replace(incarnation="")

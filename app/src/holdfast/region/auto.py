@@ -1,0 +1,125 @@
+"""Whether automatic failover is armed, when a region counts as lost, and what forbids a takeover. Pure: no I/O.
+
+None of this affects which region may acknowledge requests: that is region/lease.py.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Any, NamedTuple
+
+from ..nodes.guard import FENCED
+from ..nodes.status import Statuses, majority
+from ..nodes.switch import Switch
+from .lease import AGENT, ARMED, CLAIMED, LEASE_SEC, NO_WITNESS, OFF, RESET, Record, is_reset, switch
+from .plan import region_plan
+
+PAUSED, BLOCKED, REFUSED, FAILED_OVER, UNREACHABLE = "paused", "blocked", "refused", "failed_over", "no_witness"
+STATES = (ARMED, OFF, PAUSED, BLOCKED, REFUSED, FAILED_OVER, UNREACHABLE)
+#: An agent renews its report every five seconds, except while it waits out the leases.
+REPORT_STALE_MS = 20_000
+#: The most that one round adds to a silence. A longer gap means that the observer itself was stalled.
+MAX_STEP_SEC = 2.0
+#: The default of evidence_lock_stale_seconds.
+LOCK_STALE_SEC = 1800
+ARM = "Arm it on a host of the active region: holdfast region auto on"
+
+
+class Report(NamedTuple):
+    """A standby agent's readiness to take over. ``state``: PAUSED, BLOCKED or REFUSED, or '' if it is ready."""
+
+    region: str
+    nodes: list[str]
+    state: str = ""
+    reason: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class View:
+    """Everything on the witness. ``beat`` counts the active region's heartbeats."""
+
+    record: Record
+    beat: int
+    reports: list[Report]
+
+
+def assess(view: View | None, own: Statuses) -> tuple[str, str]:
+    """One of STATES, and the reason if it is not ARMED. ``own``: the nodes of either region."""
+    if view is None:
+        return UNREACHABLE, NO_WITNESS
+    record = view.record
+    if record.state == CLAIMED and record.by == AGENT:
+        if stuck := [one for one in view.reports if (one.region, one.state) == (record.region, REFUSED)]:
+            return REFUSED, stuck[0].reason
+        return FAILED_OVER, f"{record.region} took over at region epoch {record.epoch}"
+    if is_reset(record, own):
+        return OFF, RESET
+    if record.state != ARMED:
+        return OFF, ARM
+    if any(s.reachable for s in own.values()) and switch(own) != Switch(record.term, False):
+        return OFF, f"the witness is armed, but this region's nodes are not. {ARM}"
+    return standby_readiness(view, list(own))
+
+
+def standby_readiness(view: View, nodes: list[str]) -> tuple[str, str]:
+    """(ARMED, '') if every standby node has an agent, and all of them are ready."""
+    reports = [one for one in view.reports if one.region != view.record.region]
+    for state in (PAUSED, REFUSED, BLOCKED):
+        if found := [one for one in reports if one.state == state]:
+            return state, found[0].reason
+    return (BLOCKED, why) if (why := missing_agents(view, nodes)) else (ARMED, "")
+
+
+def missing_agents(view: View, nodes: list[str]) -> str:
+    reported = [one.nodes for one in view.reports if one.region != view.record.region]
+    missing = ", ".join(sorted(set(nodes).difference(*reported)))
+    return missing and f"no agent reports for the standby's {missing}. Run `docker logs failover` there"
+
+
+class Silence:
+    """For how long each heartbeat has been seen not to change. Time in which it could not be read does not count."""
+
+    def __init__(self) -> None:
+        self._seen: dict[str, tuple[int, float]] = {}
+
+    def observe(self, name: str, value: int | None, elapsed_sec: float) -> float:
+        if value is None:
+            return 0.0
+        before, seconds = self._seen.get(name, (None, 0.0))
+        seconds = seconds + min(elapsed_sec, MAX_STEP_SEC) if value == before else 0.0
+        self._seen[name] = value, seconds
+        return seconds
+
+
+def region_silence(witness_sec: float, replicas_sec: Mapping[str, float]) -> float:
+    """For how long neither the witness nor a majority of the replicas has had a heartbeat."""
+    return min(witness_sec, sorted(replicas_sec.values())[-majority(len(replicas_sec))])
+
+
+def plan(status: dict[str, Any], other: str, rpo_sec: float) -> dict[str, Any]:
+    """The runbook's plan with no node given up and no loss accepted, and the refusals that only a person may overrule.
+
+    The old region can acknowledge writes for one more lease after the replicas are detached.
+    """
+    found = region_plan(status, other, rpo_sec - LEASE_SEC)
+    copies = {n: node for n, node in status["nodes"].items() if node.get("region") == other}
+    if held := [n for n, node in copies.items() if node.get("state") == FENCED or node.get("restored_to")]:
+        found["refusals"].append(f"{', '.join(held)}: its primary in {other} is fenced or being restored")
+    if status.get("changing"):
+        found["refusals"].append("a zone change is in progress")
+    return found
+
+
+def read_lock(text: str, now: float) -> tuple[str, bool]:
+    """(why the runbook lock pauses takeovers or '', whether a drill of automatic failover holds it)."""
+    try:
+        lock = json.loads(text)
+        if now - lock["heartbeat"] > LOCK_STALE_SEC:
+            return "", False
+        if lock.get("allows_failover"):
+            return "", True
+        return f"{lock['holder']} is running {lock['runbook']}", False
+    except (ValueError, KeyError, TypeError):
+        return "the runbook lock is unreadable", False

@@ -1,0 +1,83 @@
+"""`holdfast region auto`: shows, arms and disarms automatic failover."""
+
+from __future__ import annotations
+
+import time
+from typing import Any
+
+from ..nodes.look import RegionNodes
+from ..nodes.switch import UNSET
+from ..settings import NodeSettings
+from . import auto, lease
+from .serving import RegionRefused
+from .witness import Witness, perform
+
+NOT_CONFIGURED = "there is no witness. Set witness_wanted in the inventory (docs/automatic-failover.md)"
+#: Agents take a moment to report that a runbook has ended or that the nodes have changed roles.
+REPORT_SEC = 6.0
+
+
+class Auto:
+    """Each method raises RegionRefused. The connections must have been started."""
+
+    def __init__(self, settings: NodeSettings, own: RegionNodes, peers: RegionNodes, witness: Witness) -> None:
+        self._settings, self._own, self._peers, self._witness = settings, own, peers, witness
+
+    def run(self, steps: lease.Steps[lease.R]) -> lease.R:
+        return perform(steps, self._own, self._peers, self._witness)
+
+    def status(self) -> dict[str, Any]:
+        """``claimable``: a manual failover to this region can wait out the leases instead of fencing."""
+        if self._settings.witness is None:
+            return {"state": lease.OFF, "reason": NOT_CONFIGURED, "claimable": False}
+        asked, view = self._own.ask(), self._witness.poll()
+        own = asked.wait()
+        state, reason = auto.assess(view, own)
+        claimable = not lease.unclaimable(view.record if view else None, own, self._settings.region)
+        return {"state": state, "reason": reason, "claimable": claimable}
+
+    def arm(self) -> None:
+        given = self._settings
+        if given.witness is None:
+            raise RegionRefused(NOT_CONFIGURED)
+        if given.witness.host in {node.host for node in (*given.nodes.values(), *given.peers.values())}:
+            raise RegionRefused(f"the witness shares {given.witness.host} with a node. Move it outside both regions")
+        own = self._own.ask().wait()
+        if not lease.voters(own, given.region):
+            raise RegionRefused(f"{given.region} is not active. Run this in the active region")
+        if away := [n for n, s in self._peers.ask().wait().items() if s.role != "replica" or s.link != "up"]:
+            raise RegionRefused(f"the standby's {', '.join(away)} is not replicating. Run `holdfast health`")
+        self._check_instances()
+        self._check_agents(list(own))
+        self.run(lease.arm(given.region))
+
+    def _check_instances(self) -> None:
+        for node, clients in self._own.leaseless_clients().items():
+            if clients is None:
+                raise RegionRefused(f"cannot list the clients of {node}: it is down, or playbooks/site.yml has not run")
+            if clients:
+                raise RegionRefused(
+                    f"an instance on {', '.join(clients)} would serve without a lease: it is of an older release, or "
+                    "has no WITNESS. Run playbooks/site.yml"
+                )
+
+    def _check_agents(self, nodes: list[str]) -> None:
+        deadline = time.monotonic() + REPORT_SEC
+        # ``lease.arm`` refuses a witness that does not answer or names no region.
+        while (view := self._witness.poll()) and view.record.region == self._settings.region:
+            state, reason = auto.standby_readiness(view, nodes)
+            if state == lease.ARMED:
+                return
+            if time.monotonic() > deadline:
+                raise RegionRefused(f"the standby could not take over: {reason}")
+            time.sleep(0.25)
+
+    def disarm(self, confirmed: bool, if_new: bool = False) -> list[str]:
+        """Returns the nodes that were switched off. ``if_new``: only if the switch was never set."""
+        if self._settings.witness is None:
+            raise RegionRefused(NOT_CONFIGURED)
+        if if_new:
+            own = self._own.ask().wait()
+            if lease.switch(own) != UNSET or not lease.voters(own, self._settings.region):
+                return []
+        return self.run(lease.disarm(self._settings.region, confirmed))

@@ -1,0 +1,277 @@
+"""The protocol of automatic failover: a witness, leases and a claim. Pure: no I/O, no clock.
+
+Invariant: once a promotion has waited out the leases, no worker of the old region holds a lease or ever gets one. A
+worker checks its lease after executing a request, so it acknowledges nothing that ran after the new region opened.
+
+A lease is a read (Gray and Cheriton, "Leases", SOSP 1989). It lasts LEASE_SEC from the moment at which the worker
+*sent* a read that found any of these:
+
+1. the witness names the worker's region;
+2. a majority of the other region's nodes are replicas;
+3. one voting node of its own region has its switch (nodes/switch.py) off.
+
+A takeover ends all three. It claims the witness (1) and detaches the replicas (2). A claim needs an armed witness, and
+the witness is armed only while no switch is off (3): ``arm`` writes every node before the witness, and ``disarm``
+writes the witness before any node. The takeover then waits WAIT_SEC from having seen both the claim and the detached
+nodes. Every read that granted a lease was sent before that, so the lease is over.
+
+Assumptions: a worker's clock measures LEASE_SEC within WAIT_SEC of the waiting host's clock, and the witness is never
+put back to an earlier state. A blank witness is safe, as it names no region.
+
+Procedures are generators that yield steps and are sent each result: region/witness.py runs them on real nodes, and the
+simulator with arbitrary delays, crashes and clocks.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Generator
+from dataclasses import dataclass, replace
+from enum import Enum, auto
+from typing import Any, TypeVar
+
+from ..nodes.guard import FENCED, MEMBER, VOTING, Guard
+from ..nodes.status import Status, Statuses, majority, served_by
+from ..nodes.switch import Switch, latest
+from .serving import RegionRefused
+
+LEASE_SEC = 6.0
+WAIT_SEC = 7.0
+OFF, ARMED, CLAIMED = "off", "armed", "claimed"
+#: Who made a claim. Only one by AGENT pages, and agents do not act on one by OPERATOR.
+AGENT, DRILL, OPERATOR = "agent", "drill", "operator"
+NO_WITNESS = "the witness is unreachable"
+RESET = "the witness is blank, or older than the nodes' record of it. Reset it with `holdfast region auto off`"
+RACE = "another process changed the witness or a node at the same time; run this again"
+
+
+class Lease:
+    """One worker's. Times are seconds on a clock that also runs while the machine is suspended."""
+
+    def __init__(self) -> None:
+        self.until = float("-inf")
+
+    def renew(self, sent: float) -> None:
+        """``sent``: when the read that grants it was sent. Of two racing threads either may win: both are right."""
+        self.until = max(self.until, sent + LEASE_SEC)
+
+
+def replicas_grant(peers: Statuses) -> bool:
+    """A promotion detaches at least a majority, so it includes one of these."""
+    return sum(s.reachable and s.role == "replica" for s in peers.values()) >= majority(len(peers))
+
+
+@dataclass(frozen=True, slots=True)
+class Record:
+    """What the witness holds; the defaults are a blank one. ``region`` gets leases from it.
+
+    ``term`` grows whenever the switches are set. ``epoch``: the highest that ``region`` reported, or that of the claim.
+    """
+
+    state: str = ""
+    region: str = ""
+    term: int = 0
+    epoch: int = 0
+    by: str = ""
+    note: str = ""
+
+
+class Step(Enum):
+    #: The result is the Statuses of this region's nodes, or of the other region's.
+    POLL_OWN = auto()
+    POLL_PEERS = auto()
+    #: The result is a Record, or None if the witness did not answer.
+    READ_WITNESS = auto()
+    #: For the nodes on this host: record on disk that they start as primaries; stop their replication.
+    SAVE_ROLE = auto()
+    DETACH = auto()
+
+
+@dataclass(frozen=True, slots=True)
+class Swap:
+    """Replace the witness's record if its state, region and term are those of ``old``. The result is whether it was."""
+
+    old: Record
+    new: Record
+
+
+@dataclass(frozen=True, slots=True)
+class SetSwitch:
+    """Only while the node has this guard and no later term. The result is whether it was set."""
+
+    guard: Guard
+    off: bool
+    term: int
+
+
+@dataclass(frozen=True, slots=True)
+class Sleep:
+    seconds: float
+
+
+R = TypeVar("R")
+Action = Step | Swap | SetSwitch | Sleep
+Steps = Generator[Action, Any, R]
+
+
+def switch(nodes: Statuses) -> Switch:
+    return latest(s.failover for s in nodes.values())
+
+
+def voters(own: Statuses, region: str) -> list[Guard]:
+    return [g for n, s in own.items() if (g := s.original(region, n)) is not None and g.state in VOTING]
+
+
+def is_reset(record: Record, own: Statuses) -> bool:
+    """The witness is written first with each new term, so a node is ahead of it only if it was wiped or bypassed."""
+    return not record.state or record.term < switch(own).term
+
+
+def arm(region: str) -> Steps[None]:
+    """Run in the active region. Raises RegionRefused."""
+    own = yield Step.POLL_OWN
+    members = [g for g in voters(own, region) if g.state == MEMBER]
+    if missing := sorted(set(own) - {g.node for g in members}):
+        raise RegionRefused(f"{', '.join(missing)}: down, not voting, or still syncing after a promotion")
+    record = yield Step.READ_WITNESS
+    if record is None:
+        raise RegionRefused(NO_WITNESS)
+    if is_reset(record, own) or record.region != region:
+        raise RegionRefused(RESET)
+    opened = Record(OFF, region, record.term + 1, members[0].region_epoch)
+    yield from _must(Swap(record, opened))
+    for guard in members:
+        yield from _must(SetSwitch(guard, False, opened.term))
+    yield from _must(Swap(opened, replace(opened, state=ARMED)))
+
+
+def disarm(region: str, confirmed: bool) -> Steps[list[str]]:
+    """Run in the active region. Returns the nodes whose switch is off now. Raises RegionRefused.
+
+    ``confirmed``: an operator vouches that the unreachable nodes of the other region are not being promoted.
+    """
+    own = yield Step.POLL_OWN
+    guards = voters(own, region)
+    if not guards:
+        raise RegionRefused(f"no node of {region} votes. Run this in the active region")
+    epoch = max(g.region_epoch for g in guards)
+    record = yield Step.READ_WITNESS
+    term = max(switch(own).term, record.term if record else 0) + 1
+    if record is None:
+        if not confirmed:
+            raise RegionRefused(f"{NO_WITNESS} and may be armed. {_override(region)}")
+        yield from _check_standby(region, epoch, confirmed)
+    else:
+        if is_reset(record, own) or record.region != region:
+            # A takeover may be under way. It must see its claim after detaching, so erase the claim, then check that
+            # the nodes are not detached. The first check only spares a legitimate claim.
+            yield from _check_standby(region, epoch, confirmed)
+            erased = Record(OFF, "", term, record.epoch)
+            yield from _must(Swap(record, erased))
+            yield from _check_standby(region, epoch, confirmed)
+            record = erased
+        yield from _must(Swap(record, Record(OFF, region, term, epoch)))
+    done = []
+    for guard in guards:
+        if (yield SetSwitch(guard, True, term)):
+            done.append(guard.node)
+    if not done:
+        raise RegionRefused(RACE)
+    return done
+
+
+def _check_standby(region: str, epoch: int, confirmed: bool) -> Steps[None]:
+    def unpromotable(name: str, peer: Status) -> bool:
+        if not peer.reachable:
+            return confirmed
+        if peer.role == "replica" or peer.guard is None:
+            return peer.role == "replica" or not peer.reason
+        return peer.guard.region != region and peer.guard.node == name and peer.guard.state == FENCED
+
+    peers = yield Step.POLL_PEERS
+    if served_by(peers, region)[0] >= epoch:
+        raise RegionRefused("the other region is or was active more recently. Run `holdfast health`")
+    if sum(unpromotable(n, s) for n, s in peers.items()) < majority(len(peers)):
+        seen = confirmed or all(s.reachable for s in peers.values())
+        fix = "Complete that with dr_failover, or undo it with dr_follow" if seen else _override(region)
+        raise RegionRefused(f"too few of the other region's nodes are replicas, so it may be taking over. {fix}")
+
+
+def _override(region: str) -> str:
+    return f"Fix that or, if you know that the other region is down, run: holdfast region auto off --confirm {region}"
+
+
+def _must(step: Swap | SetSwitch) -> Steps[None]:
+    if not (yield step):
+        raise RegionRefused(RACE)
+
+
+def unclaimable(record: Record | None, own: Statuses, region: str) -> str:
+    """Why ``region`` can neither claim the witness nor resume its claim; '' if it can.
+
+    The replicas must show the switch on, at the witness's term. A witness that missed a manual failover is still armed,
+    but the region that it names needs no lease.
+    """
+    if record is None:
+        return NO_WITNESS
+    if (record.state, record.region == region) not in ((ARMED, False), (CLAIMED, True)):
+        return "the witness is not armed for a failover to this region"
+    guards = {n: s.guard for n, s in own.items() if s.guard is not None}
+    copies = {n: own[n] for n, g in guards.items() if g.region != region}
+    if any(n not in copies and (record.state, g.region_epoch) != (CLAIMED, record.epoch) for n, g in guards.items()):
+        return "this region's nodes are not replicas of the active region"
+    if (copies or not guards) and switch(copies) != Switch(record.term, False):
+        return "the replicas do not show that the active region is armed"
+    return ""
+
+
+def claim(region: str, epoch: int, by: str, note: str = "", without: Collection[str] = ()) -> Steps[Record]:
+    """Claim the witness, or find it claimed by this region. Raises RegionRefused."""
+    own = yield Step.POLL_OWN
+    record: Record = yield Step.READ_WITNESS
+    if why := unclaimable(record, {n: s for n, s in own.items() if n not in without}, region):
+        raise RegionRefused(why)
+    if record.state == CLAIMED:
+        return record
+    claimed = Record(CLAIMED, region, record.term, epoch, by, note)
+    yield from _must(Swap(record, claimed))
+    return claimed
+
+
+def detach() -> Steps[None]:
+    """A node that restarted as a replica would grant leases again, so its role is saved first."""
+    yield Step.SAVE_ROLE
+    yield Step.DETACH
+
+
+def outwait(claimed: Record, without: Collection[str] = ()) -> Steps[Statuses]:
+    """Returns the detached nodes once every lease is over, or none at once if one is not. Raises RegionRefused."""
+    own = yield Step.POLL_OWN
+    detached = {n: s for n, s in own.items() if n not in without}
+    if len(detached) < majority(len(own)) or not all(s.primary for s in detached.values()):
+        return {}
+    # After the nodes, not before: see ``disarm``.
+    if not _is_claim((yield Step.READ_WITNESS), claimed):
+        raise RegionRefused("the witness is unreachable or no longer holds this region's claim")
+    yield Sleep(WAIT_SEC)
+    record = yield Step.READ_WITNESS
+    if record is not None and not _is_claim(record, claimed):
+        raise RegionRefused("an operator withdrew the claim")
+    return detached
+
+
+def check_detached(own: Statuses, waited: Statuses) -> None:
+    """Before each step of the promotion. A node that was a replica again since ``outwait`` may have granted leases."""
+    if changed := [n for n, s in waited.items() if not own[n].primary or own[n].replication_id != s.replication_id]:
+        raise RegionRefused(f"{', '.join(changed)}: restarted or replicated during the wait; run this again")
+
+
+def _is_claim(record: Record | None, claimed: Record) -> bool:
+    return record is not None and (record.state, record.region, record.term) == (CLAIMED, claimed.region, claimed.term)
+
+
+def hand_over(region: str, epoch: int) -> Steps[None]:
+    """After a manual promotion: stop the witness from naming the old region. The new one does not depend on this."""
+    own = yield Step.POLL_OWN
+    record = yield Step.READ_WITNESS
+    if record is not None and (record.epoch < epoch or (record.state, record.region) == (CLAIMED, region)):
+        yield Swap(record, Record(OFF, region, max(record.term, switch(own).term) + 1, epoch))

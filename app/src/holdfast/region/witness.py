@@ -1,0 +1,87 @@
+"""The connection to the witness, and the steps of region/lease.py on real nodes."""
+
+from __future__ import annotations
+
+import json
+import time
+from collections.abc import Callable
+from typing import Any
+
+from ..nodes import scripts
+from ..nodes.command import Answer, Outcome
+from ..nodes.links import Gathering, Links, drive
+from ..nodes.look import RegionNodes
+from ..settings import NodeSettings
+from .auto import REPORT_STALE_MS, Report, View
+from .lease import Action, R, Record, SetSwitch, Sleep, Step, Steps, Swap
+
+NAME = "witness"
+
+
+class Witness:
+    """``start`` after any fork. If none is configured, it never answers."""
+
+    def __init__(self, settings: NodeSettings, timeout_sec: float) -> None:
+        self.links = Links({NAME: settings.witness} if settings.witness else {}, settings.redis, timeout_sec)
+        self._timeout = timeout_sec
+
+    def ask_region(self) -> Gathering[Outcome]:
+        """Start reading which region the witness names."""
+        return self.links.plain([(NAME, ("HGET", scripts.WITNESS, "region"))], self._timeout)
+
+    def poll(self, *arguments: Any) -> View | None:
+        """``arguments``: see witness_poll.lua. None if it does not answer."""
+        reply = self._run(scripts.WITNESS_POLL, list(arguments))
+        if reply is None:
+            return None
+        now_ms, words = reply[0], [word.decode() for word in reply[1]]
+        held = dict(zip(words[::2], words[1::2], strict=True))
+        reports = [text.split(" ", 1) for name, text in held.items() if name.startswith("agent:")]
+        record = Record(
+            held.get("state", ""),
+            held.get("region", ""),
+            int(held.get("term", 0)),
+            int(held.get("epoch", 0)),
+            held.get("by", ""),
+            held.get("note", ""),
+        )
+        fresh = [Report(*json.loads(text)[:4]) for at, text in reports if abs(now_ms - int(at)) < REPORT_STALE_MS]
+        return View(record, int(held.get("beat", 0)), fresh)
+
+    def swap(self, old: Record, new: Record) -> bool:
+        arguments = [old.state, old.region, old.term, new.state, new.region, new.term, new.epoch, new.by, new.note]
+        return bool(self._run(scripts.WITNESS_SWAP, arguments))
+
+    def _run(self, script: scripts.Script, arguments: list[Any]) -> Any:
+        outcomes = self.links.run([(name, script, [scripts.WITNESS], arguments) for name in self.links], self._timeout)
+        return next((outcome.value for outcome in outcomes if isinstance(outcome, Answer)), None)
+
+
+def perform(
+    steps: Steps[R],
+    own: RegionNodes,
+    peers: RegionNodes,
+    witness: Witness,
+    on_host: Callable[[Step], None] | None = None,
+) -> R:
+    """Run a procedure to its end. ``on_host`` does the steps that only the agent can do."""
+
+    def one(step: Action) -> Any:
+        match step:
+            case Step.POLL_OWN:
+                return own.ask().wait()
+            case Step.POLL_PEERS:
+                return peers.ask().wait()
+            case Step.READ_WITNESS:
+                return (view := witness.poll()) and view.record
+            case Swap(old, new):
+                return witness.swap(old, new)
+            case SetSwitch(guard, off, term):
+                return own.set_switch(guard, off, term)
+            case Sleep(seconds):
+                return time.sleep(seconds)
+            case Step() if on_host is not None:
+                return on_host(step)
+        raise ValueError(step)
+
+    return drive(steps, one)

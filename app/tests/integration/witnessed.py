@@ -1,0 +1,70 @@
+"""Two regions with a witness and a failover agent for each node. West is active."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+from typing import Any
+
+from cluster import PASSWORD, App, Node, wait_for
+from two_regions import NAMES, Region, Regions
+
+ACL = Path(__file__).resolve().parents[3] / "roles/witness/templates/users.acl.j2"
+
+
+class Witnessed(Regions):
+    def __init__(self, root: Path) -> None:
+        super().__init__(root)
+        self.witness = Node("witness", root / "witness")
+        self.to_witness = {region.name: self.proxies.path(self.witness.port) for region in (self.west, self.east)}
+        for region, other in ((self.west, "east"), (self.east, "west")):
+            # By name, because a witness at the address of a node is refused.
+            region.settings = {"WITNESS": f"localhost:{self.to_witness[region.name].port}", "PEER_REGION": other}
+
+    def start(self) -> None:
+        self.start_witness()
+        super().start()
+        for node in self.east.nodes.values():
+            node.client().config_set("replica-serve-stale-data", "yes")  # as the role redis_node has it
+        assert self.auto("off", "--if-new")[1]["changed"]
+        self.west.run("replicate", "ap")
+        self.agent(self.west, *NAMES)
+        self.agents = [self.agent(self.east, name) for name in NAMES]
+
+    def stop(self) -> None:
+        super().stop()
+        self.witness.kill()
+
+    def start_witness(self) -> None:
+        self.witness.start()
+        rules = re.search(r"resetkeys .*", ACL.read_text())[0].split()
+        self.witness.client().execute_command("ACL", "SETUSER", "service", *rules)
+
+    def agent(self, region: Region, *nodes: str) -> App:
+        for node in nodes:
+            (region.root / "redis" / node).mkdir(parents=True, exist_ok=True)
+            if not (path := region.root / "redis" / node / "replication.conf").exists():
+                path.write_text(f"replicaof 127.0.0.1 1\nmasterauth {PASSWORD}\n")
+        host = {"HOST_DIR": str(region.root), "RECORDS_DIR": str(region.root / "records")}
+        return region.run("agent", local=nodes[0], LOCAL_NODES=",".join(nodes), REDIS_USERNAME="tester", **host)
+
+    def auto(self, *arguments: str, **extra: str) -> tuple[int, dict[str, Any], str]:
+        return self.west.region("auto", *arguments, **extra)
+
+    def arm(self) -> None:
+        code, told, words = self.auto("on")
+        assert (code, told.get("state")) == (0, "armed"), words
+        self.in_step()
+
+    def held(self, field: str) -> str:
+        return (self.witness.client().hget("holdfast:witness", field) or b"").decode()
+
+    def await_state(self, state: str) -> None:
+        wait_for(state, lambda: self.agents[0].metric(f'failover_state{{state="{state}"}}'), pause=0.2)
+
+    def partition(self, standby: bool = True, witness: bool = True) -> None:
+        """What west is cut off from."""
+        self.cut_regions(standby)
+        for cable in self.cables.values():
+            cable.cut = standby
+        self.to_witness["west"].cut = witness

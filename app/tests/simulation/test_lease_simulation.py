@@ -1,0 +1,29 @@
+"""Automatic failover never lets two regions acknowledge; without any one of its rules it does."""
+
+from __future__ import annotations
+
+from collections import Counter
+
+import pytest
+from lease_world import CONTROLS, World
+from seeds import WANTED
+
+SEEDS = max(100, WANTED // 20)
+
+
+def test_the_old_region_stops_before_the_new_one_starts() -> None:
+    seen: Counter[str] = Counter()
+    for seed in range(SEEDS):
+        world = World(seed).run()
+        assert not world.problem, f"seed {seed}: {world.problem}"
+        seen.update(set(world.seen))
+    for event in ("acknowledged", "opened", "off", "armed", "witness wiped", "node restore", "dr_follow"):
+        assert seen[event] > SEEDS / 10, f"too quiet: {seen}"
+
+
+@pytest.mark.parametrize("control", CONTROLS)
+def test_negative_control(control: str) -> None:
+    seed = next((seed for seed in range(1000) if World(seed, control).run().problem), None)
+    assert seed is not None
+    assert not World(seed).run().problem
+    print(f"{control}: found by seed {seed}")
