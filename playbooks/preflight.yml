@@ -64,6 +64,7 @@
       - network_checks_connections
       - pki_accepts_new_ca
       - verify_strict
+      - witness_wanted
     lists:
       - baseline_ntp_servers
       - certificate_distributors
@@ -163,6 +164,9 @@
   tasks:
     - name: Run preflight checks for registry
       ansible.builtin.import_role: {name: registry, tasks_from: preflight}
+    - name: Run preflight checks for witness
+      ansible.builtin.include_role: {name: witness, tasks_from: preflight}
+      when: witness_here
     - name: Run preflight checks for the backup server
       ansible.builtin.include_role: {name: backup, tasks_from: server_preflight}
       when: backup_wanted | bool

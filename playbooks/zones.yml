@@ -96,6 +96,21 @@
   roles:
     - {role: redis_node, tags: [redis_node]}
 
+- name: Deploy the witness
+  hosts: operations
+  gather_facts: false
+  become: true
+  any_errors_fatal: true
+  tags: [witness]
+  tasks:
+    - name: Run preflight checks for witness
+      ansible.builtin.include_role: {name: witness, tasks_from: preflight, apply: {tags: [witness]}}
+      when: witness_here and not preflight_passed | default(false) | bool
+
+    - name: Start the witness
+      ansible.builtin.include_role: {name: witness, apply: {tags: [witness]}}
+      when: witness_here
+
 - name: Bootstrap the active region
   hosts: zones
   gather_facts: false

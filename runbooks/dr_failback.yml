@@ -55,6 +55,10 @@
       ansible.builtin.import_role: {name: drill, tasks_from: credentials}
       vars: {drill_route_required: "{{ 'edges' if replay | default('') == 'safe' else 'none' }}"}
 
+    - name: Download the records of automatic failovers
+      ansible.builtin.include_role: {name: evidence, tasks_from: collect}
+      when: witness_wanted | bool and not ansible_check_mode
+
     - name: Check that only this region is active
       ansible.builtin.import_role: {name: region, tasks_from: serves}
 

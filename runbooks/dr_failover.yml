@@ -8,11 +8,12 @@
 # Command: holdfast-deploy run dr_failover -i INVENTORY -e to=west -e 'reason="east lost power at 03:10"'
 # Options:
 #   accept_data_loss=<600 or 10m>  proceed although the median replica lags by more than the RPO
-#   accept_unfenced=<region>       proceed although hosts of the old region are unreachable and may still serve clients
+#   accept_unfenced=<region>       proceed although hosts of the old region are unreachable and may still serve clients; not needed while armed
 #   without=<node or host>,...     leave these nodes of the new region out of the promotion
 #   dns_failover_epoch=<number>    only when a name server asks for it, because DNS already holds a higher epoch
 #   confirm=<region>               skip the prompt
 #   drill=true                     measure RTO and RPO, if the inventory allows drills; inject fault=power|partition|none
+#   by=itself                      in a drill with a fault: leave the failover to the agents (docs/automatic-failover.md)
 
 # A failed phase ends the run on all hosts, and changes made before phase 5 are rolled back: see plugins/ansible_patches/runbook_gate.py.
 - name: "1 Open: check arguments"
@@ -30,6 +31,8 @@
             say: "to is '{{ to | default('') }}'. Name the region to promote: -e to={{ regions_there | join(' or -e to=') }}."
           - right: "{{ fault | default('none') in ['power', 'partition', 'none'] }}"
             say: "fault is '{{ fault | default('') }}'. Drills accept -e fault=power, partition or none."
+          - right: "{{ by is undefined or (by == 'itself' and drill | default(false) | bool and fault | default('none') != 'none') }}"
+            say: "by is '{{ by | default('') }}'. To drill automatic failover, give -e by=itself, -e drill=true and -e fault=power or partition."
           - right: "{{ accept_data_loss | default(0) | duration_seconds is number }}"
             say: "accept_data_loss is '{{ accept_data_loss | default('') }}'. Give seconds or a duration, such as -e accept_data_loss=10m."
 
@@ -40,6 +43,17 @@
   tasks:
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
+
+    - name: Read the state of automatic failover
+      ansible.builtin.include_role: {name: region, tasks_from: auto}
+      when: witness_wanted | bool or failover_by_itself
+
+    - name: Check that automatic failover is armed for this region
+      ansible.builtin.assert:
+        that: __region_auto.state == 'armed' and __region_auto.claimable
+        fail_msg: "{{ to }} would not take over by itself: {{ __region_auto.reason or 'it is the active region' }}. Nothing was changed."
+        quiet: true
+      when: failover_by_itself
 
 - name: "1 Open: start the drill, if any"
   hosts: &lost zones:!region_{{ to | default('*', true) }}
@@ -63,9 +77,13 @@
 
     - name: Check the replicas and choose the new epoch
       ansible.builtin.import_role: {name: region, tasks_from: plan}
+      when: not failover_by_itself
 
     - name: Share the plan with the other hosts
-      ansible.builtin.set_fact: {plan: "{{ __region_plan }}"}
+      ansible.builtin.set_fact:
+        plan: "{{ {'epoch': 0, 'loss': [], 'behind': []} if failover_by_itself else __region_plan }}"
+        # With an armed witness, the old region's leases take the place of a fence.
+        claims: "{{ __region_auto.claimable | default(false) and accept_unfenced | default('') == '' }}"
       delegate_to: localhost
       delegate_facts: true
       run_once: true
@@ -82,6 +100,7 @@
 
     - name: Dry-run the DNS change
       ansible.builtin.import_role: {name: dns_failover, tasks_from: check_point}
+      when: not failover_by_itself
 
     - name: Group the reachable name servers
       ansible.builtin.group_by: {key: name_servers_reached}
@@ -97,6 +116,7 @@
       vars:
         evidence_name: "{{ to }}"
         evidence_plan: "{{ ['Fence ' ~ region_other ~ ', then promote ' ~ to ~ ' at region epoch ' ~ plan.epoch] + plan.loss + plan.behind }}"
+      when: not failover_by_itself
 
 # No any_errors_fatal: if one host cannot be fenced, the others must still be.
 - name: "4 Prepare: fence the old region"
@@ -106,12 +126,15 @@
   vars:
     region_epoch: "{{ hostvars.localhost.plan.epoch }}"
     region_reason: "{{ reason }}"
-    region_accept_unreached: "{{ accept_unfenced | default('') == region or (drill | default(false) | bool and fault | default('') == 'power') }}"
+    region_accept_unreached: >-
+      {{ hostvars.localhost.claims or accept_unfenced | default('') == region or (drill | default(false) | bool and fault | default('') == 'power') }}
   tasks:
     - name: Skip unreachable hosts of the old region
       ansible.builtin.import_role: {name: region, tasks_from: reach}
+      when: not failover_by_itself
 
     - name: Fence the zone
+      when: not failover_by_itself
       block:
         - name: Register the rollback
           ansible.builtin.import_role: {name: region, tasks_from: remember}
@@ -140,6 +163,7 @@
   tasks:
     - name: Point the DNS records at the new region
       ansible.builtin.import_role: {name: dns_failover, tasks_from: point}
+      when: not failover_by_itself
 
 - name: "5 Switch: promote replicas"
   hosts: region_{{ to | default('') }}
@@ -153,9 +177,16 @@
 
     - name: Promote the replicas to primaries
       ansible.builtin.import_role: {name: redis_node, tasks_from: promote}
+      when: not failover_by_itself
 
     - name: Activate the region
       ansible.builtin.import_role: {name: region, tasks_from: promote}
+      vars: {region_claims: "{{ hostvars.localhost.claims }}"}
+      when: not failover_by_itself
+
+    - name: Wait for the automatic failover
+      ansible.builtin.include_role: {name: region, tasks_from: taken_over}
+      when: failover_by_itself and not ansible_check_mode
 
 - name: "6 Verify: test as a client"
   hosts: region_{{ to | default('') }}

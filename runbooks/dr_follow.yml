@@ -46,11 +46,15 @@
       vars: {drill_route_required: edges}
       when: replay | default('') == 'safe'
 
+    - name: Download the records of automatic failovers
+      ansible.builtin.include_role: {name: evidence, tasks_from: collect}
+      when: witness_wanted | bool and not ansible_check_mode
+
     - name: Check that only this region is active
       ansible.builtin.import_role: {name: region, tasks_from: serves}
 
     - name: Share the epoch with the other hosts
-      ansible.builtin.set_fact: {serving_epoch: "{{ __region_seen.epoch }}"}
+      ansible.builtin.set_fact: {serving_epoch: "{{ __region_seen.epoch }}", serving_region: "{{ region }}"}
       delegate_to: localhost
       delegate_facts: true
       run_once: true
@@ -99,6 +103,31 @@
       ansible.builtin.import_role: {name: region, tasks_from: plan}
       vars: {region_planned: true}
       when: not ansible_check_mode
+
+- name: "7 Release: reset the witness"
+  hosts: zones:!region_{{ to | default('*', true) }}
+  become: true
+  tags: always
+  tasks:
+    - name: End the claim of an automatic failover
+      ansible.builtin.include_role: {name: region, tasks_from: auto_reset}
+      when: witness_wanted | bool and not ansible_check_mode
+
+# After an automatic failover, DNS answers with the active region but still records the old one.
+- name: "7 Release: record the active region in DNS"
+  hosts: name_servers
+  become: true
+  any_errors_fatal: true
+  tags: always
+  vars: {dns_failover_region: "{{ hostvars.localhost.serving_region }}", dns_failover_epoch: "{{ hostvars.localhost.serving_epoch }}"}
+  tasks:
+    - name: Read the DNS records
+      ansible.builtin.include_role: {name: dns_failover, tasks_from: verify}
+      when: witness_wanted | bool
+
+    - name: Point the DNS records at the active region
+      ansible.builtin.include_role: {name: dns_failover, tasks_from: point}
+      when: witness_wanted | bool and __dns_failover_agreed.region | default(dns_failover_region) != dns_failover_region
 
 - name: "8 Close: release the lock"
   hosts: zones

@@ -84,6 +84,10 @@
       ansible.builtin.include_role: {name: versions, tasks_from: fetch}
       when: __versions_any and not ansible_check_mode
 
+    - name: Check the image against automatic failover
+      ansible.builtin.include_role: {name: app, tasks_from: leases}
+      when: witness_wanted | bool and __versions_any and not ansible_check_mode
+
 - name: "5 Switch: record the rollback"
   hosts: zones
   become: true

@@ -23,6 +23,7 @@ print(
                 "vars": {
                     "lab_state_dir": str(STATE),
                     "lab_address_prefix": PREFIX.read_text().strip() if PREFIX.exists() else "172.30.77",
+                    **({"witness_wanted": True} if (STATE / "witness").exists() else {}),
                 }
             },
             "lab": {

@@ -120,7 +120,8 @@ pki_distributors: "{{ lookup('topology', 'addresses', names=certificate_distribu
 pki_port: 8200
 # Not in firewall_openings, which inventories from the first release define themselves.
 firewall_builtin_openings: >-
-  {{ [{'name': 'certificates', 'ports': [pki_port | int], 'from': host_addresses}] if inventory_hostname in certificate_distributors else [] }}
+  {{ ([{'name': 'witness', 'ports': [witness_port | int], 'from': node_addresses}] if witness_here else [])
+     + ([{'name': 'certificates', 'ports': [pki_port | int], 'from': host_addresses}] if inventory_hostname in certificate_distributors else []) }}
 
 # Optional: publicly trusted certificates for the edges, ordered by the first name server.
 acme_directory_url: ""
@@ -134,6 +135,15 @@ acme_trusted_cas: |
   {{ lookup('ansible.builtin.pipe', ansible_playbook_python | quote ~ ' -m certifi -c') | regex_replace('(?m)^#.*', '') }}
   {{ lookup('given_pem', extra_ca_certificates) if extra_ca_certificates else '' }}
 
+# Optional: automatic failover, with a witness on the operations host. See docs/automatic-failover.md.
+witness_wanted: false
+witness_host: "{{ groups.operations | first }}"
+witness_here: "{{ witness_wanted | bool and inventory_hostname == witness_host }}"
+witness_port: 6379
+docker_engine_compose_files: "{{ ['witness.yaml'] if witness_here else [] }}"
+failover_by_itself: "{{ by | default('') == 'itself' }}"
+evidence_allows_failover: "{{ failover_by_itself }}"
+
 # What a host opens, has certificates for and runs: the parts of every group that it is in, which stand in their files here.
 firewall_openings: >-
   {{ (zone_openings if 'zones' in group_names else []) + (registry_openings if 'operations' in group_names else [])
@@ -142,13 +152,14 @@ firewall_openings: >-
      + (backup_openings if 'operations' in group_names and backup_server_wanted | bool else []) }}
 pki_certificates: >-
   {{ (zone_certificates if 'zones' in group_names else []) + (operations_certificates if 'operations' in group_names else []) + monitor_certificates
+     + ([{'name': 'redis_node', 'owner': 10002}] if witness_here else [])
      + (backup_certificates | default([]) if (backup_wanted if 'zones' in group_names else backup_server_wanted) | bool else []) }}
 # The roles whose services use them, and where they show them: for runbooks/rotate_certificates.yml.
 pki_roles: >-
   {{ ([{'role': 'redis_node'}, {'role': 'edge'}] if 'zones' in group_names else []) + ([{'role': 'registry'}] if 'operations' in group_names else [])
      + [{'role': 'docker_engine'}] + ([{'role': 'backup'}] if 'zones' in group_names and backup_wanted | bool else [])
      + ([{'role': 'backup', 'tasks_from': 'server'}] if 'operations' in group_names and backup_server_wanted | bool else [])
-     + monitor_pki_roles + name_server_pki_roles | default([]) }}
+     + ([{'role': 'witness'}] if witness_here else []) + monitor_pki_roles + name_server_pki_roles | default([]) }}
 pki_endpoints: >-
   {{ (pki_edge_endpoints + pki_node_endpoints if 'zones' in group_names else []) + (operations_endpoints if 'operations' in group_names else [])
      + (backup_endpoints if 'operations' in group_names and backup_server_wanted | bool else []) }}
@@ -267,7 +278,9 @@ rotation_nodes: "{{ redis_node_nodes | default([]) | map(attribute='name') | lis
 rotation_urls: "{{ ['https://' ~ public_address ~ ':5001', 'https://' ~ public_address ~ ':5002'] if inventory_hostname in groups.zones else [] }}"
 rotation_registry_address: "{{ registry_address if inventory_hostname in groups.operations else '' }}"
 rotation_registry_username: "{{ registry_username }}"
-rotation_roles: "{{ (['redis_node', 'app'] if 'zones' in group_names else []) + (['registry'] if 'operations' in group_names else []) + ['docker_engine'] }}"
+rotation_roles: >-
+  {{ (['redis_node', 'app'] if 'zones' in group_names else []) + (['registry'] if 'operations' in group_names else []) + ['docker_engine']
+     + (['witness'] if witness_here else []) }}
 
 # What the checklist (playbooks/verify.yml) holds the hosts against: the same variables that made them. Drills are looked for beside the report.
 verify_from: "{{ lookup('topology', 'neighbour', name=inventory_hostname) }}"

@@ -4,6 +4,7 @@ dns_failover_bind_address: "{{ address }}"
 dns_failover_public_address: "{{ public_address if public_address != address else dns_failover_bind_address }}"
 dns_failover_routes: "{{ lookup('topology', 'routes', source=inventory_hostname) }}"
 dns_failover_ca_file: "{{ pki_ca_file }}"
+dns_failover_follows_health: "{{ witness_wanted | bool }}"
 dns_failover_regions: "{{ public_edges }}"
 dns_failover_name_servers: "{{ lookup('topology', 'name_servers', domain=public_domain) }}"
 # Where the first name server begins. Later each keeps what it holds, or takes over what the other one holds under a higher epoch.

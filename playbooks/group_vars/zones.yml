@@ -39,6 +39,10 @@ app_redis_password: "{{ redis_node_service_password }}"
 app_secret_key: "{{ vault_app_secret_key }}"
 app_secret_key_previous: "{{ vault_app_secret_key_previous }}"
 app_api_tokens: "{{ vault_app_api_tokens }}"
+app_witness: >-
+  {{ lookup('topology', 'address', name=witness_host, sources=[inventory_hostname]) ~ ':' ~ witness_port | int if witness_wanted | bool else '' }}
+app_failover_rpo_seconds: "{{ region_rpo_seconds | int }}"
+redis_node_has_agent: "{{ witness_wanted | bool }}"
 app_monitors: "{{ monitoring_readers }}"
 app_playbook_command: "{{ playbook_command }}"
 
@@ -76,7 +80,7 @@ leftovers_store_directory: "{{ backup_store_directory }}"
 
 exporters_containers: >-
   {{ ['cp', 'ap'] | product(range(1, app_replicas | int + 1)) | map('join', '_') | map('regex_replace', '^', 'app_') | list
-     + ['app_replicate'] + app_local_nodes[1:] | map('regex_replace', '^', 'app_replicate_') | list }}
+     + ['app_replicate'] + app_local_nodes[1:] | map('regex_replace', '^', 'app_replicate_') | list + (['failover'] if witness_wanted | bool else []) }}
 exporters_nodes: "{{ redis_node_nodes }}"
 exporters_image: "{{ images_locked.edge | default('') }}"
 exporters_nodes_image: "{{ images_locked.redis_node | default('') }}"

@@ -20,13 +20,13 @@ from holdfast_cli.deploy import extra_vars
 
 SWITCHES = ("drill", "write", "reboot")
 BOOLEANS = dict.fromkeys(("true", "yes", "y", "on", "1"), True) | dict.fromkeys(("false", "no", "n", "off", "0"), False)
-KEYWORDS = ("face", "fault", "mode", "renew", "replay", "restore_from", "stage")
+KEYWORDS = ("by", "face", "fault", "mode", "renew", "replay", "restore_from", "stage")
 LISTS = ("only", "gone")
 #: Each is a host, or `<host>/<container>`.
 HOSTS = ("host", "out", "back")
 COMMON = {"reason", "confirm", "take_over_lock"}
 #: A runbook that ignored one of these would do more than the operator asked for.
-RESTRICTING = {"abandon", "drill", "face", "host", "key", "mode", "node", "only", "prefix", "stage", "to", "undo", "write"}
+RESTRICTING = {"abandon", "by", "drill", "face", "host", "key", "mode", "node", "only", "prefix", "stage", "to", "undo", "write"}
 DRY_RUN = {"check", "check_mode", "dry_run", "dryrun"}
 SYNONYMS = {"limit": "host", "version": "to"}
 

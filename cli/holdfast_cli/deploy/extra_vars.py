@@ -11,7 +11,7 @@ from collections.abc import Sequence
 #: Runbook arguments that hold free text. Clients choose the keys, so these are never templates.
 TEXT = ("reason", "key", "prefix", "confirm", "take_over_lock")
 #: The other runbook arguments whose names have no underscore, as those of role and connection variables do.
-PLAIN = "abandon back drill face fault gone host mode node only out reboot renew replay stage to undo without write".split()
+PLAIN = "abandon back by drill face fault gone host mode node only out reboot renew replay stage to undo without write".split()
 
 OPTION = re.compile(r"-[bCDJkKv]*e=?|--ex[a-z-]*=?")
 QUOTED = re.compile(r""""(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'""", re.DOTALL)

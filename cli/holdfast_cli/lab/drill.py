@@ -19,6 +19,8 @@ from ..progress import Problem, Report, last_lines
 from . import edges, hosts
 
 EVIDENCE = paths.STATE / "evidence"
+#: While this file exists, the lab's inventory has a witness.
+WITNESS = paths.STATE / "witness"
 #: Timeouts: for a busy edge to report ready, for a region to boot, and for a full resync of two million keys.
 READY_SECONDS, BOOT_SECONDS, SYNC_SECONDS = 10.0, 180, 1800
 #: A replica with less lag counts as in sync.
@@ -34,15 +36,18 @@ class Run:
     record: dict[str, Any]
 
 
-def main() -> int:
+def main(automatic: bool = False) -> int:
     """`bin/lab drill`. Exit code 0 if both drills passed."""
     lab, home, standby = regions()
     _check_health(lab, home, standby)
+    if automatic:
+        arm(lab, home)
     report = Report("drill", 4)
     runs: dict[str, Run] = {}
     try:
         with report.step(f"Cut power to {home} and fail over to {standby}") as step:
-            run = runs["Failover"] = runbook(report, "dr_failover", standby, step.echo, fault="power")
+            by = {"by": "itself"} if automatic else {}
+            run = runs["Failover"] = runbook(report, "dr_failover", standby, step.echo, fault="power", **by)
             expect(lab, standby, run)
             step.note = run.record["verdict"]
         with report.step(f"Restore power to {home}"):
@@ -65,6 +70,16 @@ def main() -> int:
         rows = [row for row in summary.rows(run.record, run.directory) if row[0] not in ("Record", "Other files")]
         print(f"\n{title}\n{summary.text(rows)}")
     return 0 if all(run.record["verdict"] == "passed" for run in runs.values()) else 1
+
+
+def arm(lab: hosts.Lab, region: str) -> None:
+    """Arm automatic failover in the active region."""
+    if not WITNESS.exists():
+        raise Problem("the lab has no witness", f"{LAB} up --witness adds one")
+    command = [*hosts.ssh_command(lab, host_in(lab, region)), "sudo", "holdfast", "region", "auto", "on"]
+    done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60)
+    if done.returncode != 0:
+        raise Problem("automatic failover cannot be armed", f"{LAB} repairs the lab", last_lines(done.stderr, 3))
 
 
 def regions() -> tuple[hosts.Lab, str, str]:

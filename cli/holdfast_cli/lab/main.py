@@ -41,6 +41,8 @@ def _run(words: list[str], description: str) -> int:
         down: "remove the hosts, network, volumes and secrets, and stop Docker if the lab started it",
     }.items():
         commands.add_parser(command.__name__, help=text, description=text, allow_abbrev=False).set_defaults(command=command)
+    commands.choices["up"].add_argument("--witness", action="store_true", help="add a witness for automatic failover, until down")
+    commands.choices["drill"].add_argument("--automatic", action="store_true", help="let the standby take over by itself")
     commands.choices["status"].add_argument("--json", action="store_true", help="print addresses and credential paths as JSON")
     commands.choices["down"].add_argument("--any", action="store_true", help="also remove a lab that another checkout created")
     commands.choices["ssh"].add_argument("host", nargs="?", metavar="HOST", help="for example lab-a1")
@@ -57,14 +59,16 @@ def _run(words: list[str], description: str) -> int:
     given, unknown = parser.parse_known_args(words[:2] if words[0] == "ssh" else words)
     given.remote = words[2:]  # argparse would take the remote command's options for ours
     if unknown and given.command is drill:
-        parser.error(f"drill takes no arguments: {' '.join(unknown)}")
+        parser.error(f"drill takes no arguments but --automatic: {' '.join(unknown)}")
     if unknown:
         print(f"Warning: ignoring {' '.join(unknown)}; see {LAB} {words[0]} --help", file=sys.stderr)
     return int(given.command(given))
 
 
-def up(_: argparse.Namespace) -> int:
+def up(given: argparse.Namespace) -> int:
     report = _checked_report("up", 10)
+    if given.witness:
+        drills.WITNESS.touch()
     try:
         lab = _create(report)
         serving = any(edges.health(edge, "cp") == "ready" for edge in edges.active(lab)) if paths.CA_FILE.exists() else False
@@ -198,8 +202,8 @@ def ssh(given: argparse.Namespace) -> int:
     return subprocess.call([*hosts.ssh_command(lab, host), *given.remote])
 
 
-def drill(_: argparse.Namespace) -> int:
-    return drills.main()
+def drill(given: argparse.Namespace) -> int:
+    return drills.main(given.automatic)
 
 
 def down(given: argparse.Namespace) -> int:

@@ -21,3 +21,6 @@ app_cpus: "1.0"
 app_memory_limit: 256M
 app_only: []
 app_node_access: {}
+app_witness: ""
+app_failover_detection_seconds: 6
+app_failover_rpo_seconds: 300

@@ -144,6 +144,18 @@ argument_specs:
         type: str
         default: 256M
         description: Memory limit of each container. A third of it is the budget for large values in transit.
+      app_witness:
+        type: str
+        default: ""
+        description: The witness as address:port, which also adds the failover agent; empty for none.
+      app_failover_detection_seconds:
+        type: int
+        default: 6
+        description: How long the active region must be silent before the standby takes over; at least 4.
+      app_failover_rpo_seconds:
+        type: int
+        default: 300
+        description: The agent refuses a takeover that could lose more.
       app_only:
         type: list
         elements: str
@@ -158,3 +170,4 @@ argument_specs:
   version: *main
   ready: *main
   verify: *main
+  leases: *main

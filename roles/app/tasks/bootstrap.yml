@@ -20,3 +20,13 @@
       register: __app_bootstrap
       changed_when: (__app_bootstrap.stdout | from_json).changed
       when: not ansible_check_mode
+
+    # Before any instance learns of the witness: until then it would need a lease. Exit code 2 is from an older release.
+    - name: Record that automatic failover is off, if the witness is new
+      ansible.builtin.command:
+        cmd: docker compose run --rm --no-deps --no-TTY --entrypoint holdfast app_cp_1 region auto off --if-new
+        chdir: /opt/holdfast
+      register: __app_switch
+      changed_when: __app_switch.rc == 0 and (__app_switch.stdout | from_json).changed
+      failed_when: __app_switch.rc not in [0, 2]
+      when: app_witness != '' and not ansible_check_mode

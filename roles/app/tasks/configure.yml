@@ -46,6 +46,15 @@
     __app_host_names: "{{ (app_nodes + app_peer_nodes) | items2dict(key_name='address', value_name='host') }}"
     __app_access: "{{ {'access': app_node_access} if app_node_access else {} }}"
 
+- name: Create the directory for records of automatic failovers
+  ansible.builtin.file:
+    path: /var/lib/holdfast-failover
+    state: directory
+    owner: "10002"
+    group: root
+    mode: "0755"
+  when: app_witness != ''
+
 - name: Write the service's Compose file
   ansible.builtin.template:
     src: app.yaml.j2

@@ -1,14 +1,14 @@
 - name: Check whether the containers are up to date
   compose_status:
     project_src: /opt/holdfast
-    services: "{{ app_only or __app_services }}"
+    services: "{{ app_only or __app_services + __app_agent }}"
   register: __app_containers_status
 
 - name: Check which containers need to be started or recreated
   community.docker.docker_compose_v2:
     project_src: /opt/holdfast
     check_files_existing: false
-    services: "{{ app_only or __app_services }}"
+    services: "{{ app_only or __app_services + __app_agent }}"
     pull: never
     remove_orphans: false
   check_mode: true
@@ -20,6 +20,10 @@
 
 - name: Clean up after an interrupted run
   ansible.builtin.include_role: {name: docker_engine, tasks_from: settled}
+  when: __app_plan.actions | default([]) | length > 0 and not ansible_check_mode
+
+- name: Check the image against automatic failover
+  ansible.builtin.include_tasks: leases.yml
   when: __app_plan.actions | default([]) | length > 0 and not ansible_check_mode
 
 - name: Roll out the changed containers
@@ -59,7 +63,7 @@
 - name: List the app containers
   ansible.builtin.command: >-
     docker ps --all --format {% raw %}{{.Names}}{% endraw %} --filter label=com.docker.compose.project=holdfast
-    --filter label=com.docker.compose.oneoff=False --filter name=^app_
+    --filter label=com.docker.compose.oneoff=False --filter name=^app_ --filter name=^failover$
   register: __app_there
   changed_when: false
   when: not ansible_check_mode

@@ -2,11 +2,14 @@ __app_services: >-
   {{ (range(1, app_replicas | int + 1) | map('regex_replace', '^', 'app_cp_')) | list
      + (range(1, app_replicas | int + 1) | map('regex_replace', '^', 'app_ap_')) | list + __app_replicators }}
 
+# Runbooks that stop or drain the service leave the failover agent running.
+__app_agent: "{{ ['failover'] if app_witness else [] }}"
+
 # What may be replaced at the same time: the faces do not depend on each other, and each has its other replicas meanwhile.
 __app_steps: >-
   {%- set steps = [] -%}
   {%- for number in range(1, app_replicas | int + 1) -%}
-  {%- set _ = steps.append(['app_cp_' ~ number, 'app_ap_' ~ number] + (__app_replicators if loop.last else [])) -%}
+  {%- set _ = steps.append(['app_cp_' ~ number, 'app_ap_' ~ number] + (__app_replicators + __app_agent if loop.last else [])) -%}
   {%- endfor -%}
   {{ steps }}
 
@@ -29,4 +32,4 @@ __app_hash: "{{ __app_secrets | map(attribute='content') | join('|') | hash('sha
 __app_well: '"status": ?"READY"|"reason": ?"standby"'
 
 # Replicas of an earlier app_replicas. `docker stop` waits for each as long as its Compose file said.
-__app_surplus: "{{ __app_there.stdout_lines | difference(__app_services) }}"
+__app_surplus: "{{ __app_there.stdout_lines | difference(__app_services + __app_agent) }}"

@@ -17,3 +17,4 @@ dns_failover_update_key_algorithm: hmac-sha256
 dns_failover_update_key_secret: ""
 dns_failover_left_out: []
 dns_failover_challenge_server: ""
+dns_failover_follows_health: false

@@ -6,6 +6,10 @@ argument_specs:
         type: str
         default: gdnsd
         description: gdnsd runs name servers on these hosts; rfc2136 sends dynamic updates to an external primary.
+      dns_failover_follows_health:
+        type: bool
+        default: false
+        description: With gdnsd, answer with the other region while only that one has healthy edges.
       dns_failover_domain:
         type: str
         required: true

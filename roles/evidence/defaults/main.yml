@@ -17,3 +17,4 @@ evidence_measured: {}
 evidence_targets: {rto_seconds: 900, rpo_seconds: 300}
 evidence_arguments: []
 evidence_undo: []
+evidence_allows_failover: false

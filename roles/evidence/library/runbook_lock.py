@@ -31,6 +31,7 @@ options:
   stale_seconds: {type: int, default: 0, description: A lock whose heartbeat is older may be taken over; 0 for never.}
   take_over: {type: str, default: "", description: Holder whose lock is to be taken over.}
   over: {type: str, default: "", description: Name of a run known to have ended without freeing its lock.}
+  allows_failover: {type: bool, default: false, description: Whether automatic failover stays active meanwhile.}
 author: Holdfast
 """
 EXAMPLES = "- runbook_lock: {path: /etc/holdfast/runbook.lock, state: free, run: 20261128T120000Z-dr_failover}"
@@ -55,6 +56,7 @@ def read(path: Path) -> dict[str, Any]:
 def write(path: Path, lock: dict[str, Any]) -> None:
     new = path.with_suffix(".new")
     new.write_text(json.dumps({name: value for name, value in lock.items() if name != "age_seconds"}, indent=1) + "\n")
+    new.chmod(0o644)  # the failover agent reads it
     os.replace(new, path)
 
 
@@ -74,6 +76,7 @@ def act(wanted: dict[str, Any], check: bool) -> dict[str, Any]:
         taken_over = held if held and not mine else {}
         lock = {name: wanted[name] for name in ("holder", "runbook", "run", "pid")}
         lock |= {"since": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()), "heartbeat": time.time()}
+        lock |= {"allows_failover": True} if wanted.get("allows_failover") else {}
     elif wanted["state"] == "renewed" and mine:
         lock = held | {"heartbeat": time.time()}
     elif wanted["state"] == "free" and mine:
@@ -97,6 +100,7 @@ def main() -> None:
             "path": {"type": "path", "required": True},
             "state": {"type": "str", "choices": ["read", "taken", "renewed", "free"], "required": True},
             "run": {"type": "str", "required": True},
+            "allows_failover": {"type": "bool", "default": False},
             **{name: {"type": "str", "default": ""} for name in ("runbook", "holder", "take_over", "over")},
             **{name: {"type": "int", "default": 0} for name in ("pid", "stale_seconds")},
         },

@@ -30,6 +30,10 @@ argument_specs:
         type: path
         default: "{{ evidence_directory }}/{{ __evidence_run.name | default('none') }}"
         description: This run's directory, for files that a runbook saves beside record.json. Read-only.
+      evidence_allows_failover:
+        type: bool
+        default: false
+        description: Whether automatic failover stays active while this run holds the lock.
       evidence_lock_file:
         type: path
         default: /etc/holdfast/runbook.lock
@@ -118,3 +122,6 @@ argument_specs:
         description: >-
           Entry points that undo the next step, each with `role`, `tasks_from` and `vars`. They run in reverse order. With `always: true`
           a step also runs after Switch has begun; with `serial: 1` it runs on one host at a time.
+  collect:
+    short_description: Download the records of automatic failovers from a zone host
+    options: {}

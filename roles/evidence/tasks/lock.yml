@@ -16,6 +16,7 @@
     holder: "{{ __evidence_run.operator }}"
     pid: "{{ __evidence_run.pid }}"
     stale_seconds: "{{ evidence_lock_stale_seconds | int }}"
+    allows_failover: "{{ evidence_allows_failover | bool }}"
     take_over: "{{ evidence_take_over_lock }}"
     over: "{{ __evidence_found.lock.run if __evidence_is_my_dead_run else '' }}"
   vars:

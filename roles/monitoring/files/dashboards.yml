@@ -77,6 +77,9 @@
     - title: "Active region (1 = active)"
       queries:
         "[[region]]": region:serving:bool
+    - title: "Automatic failover (agents in each state)"
+      queries:
+        "[[state]]": sum by (state) (failover_state{part_of="holdfast"}) > 0 or on () label_replace(vector(0), "state", "no agents", "", "")
     - title: "Standby replication lag (threshold at the RPO)"
       unit: s
       limit: region_rpo_seconds

@@ -309,7 +309,7 @@ groups:
           first: "holdfast health"
           runbook_url: docs/alerts/NoRegionServes.md
       - alert: TwoRegionsServe
-        expr: count(region:serving:bool == 1) > 1
+        expr: count(region:serving:bool == 1 unless on (region) max by (region) (failover_lease_seconds{part_of="holdfast"}) == 0) > 1
         for: 30s
         labels: {severity: critical, part_of: holdfast}
         annotations:
@@ -360,6 +360,41 @@ groups:
             holdfast-deploy run dr_follow -i INVENTORY --check -e to={{ . | first | label `region` }} -e '{reason: NoStandby fires}'
             {{- else }}holdfast health{{ end }}"
           runbook_url: docs/alerts/NoStandby.md
+      - alert: FailedOver
+        expr: max(failover_state{part_of="holdfast", state="failed_over"}) == 1
+        labels: {severity: critical, part_of: holdfast}
+        annotations:
+          summary: "The standby region has taken over automatically."
+          notice: "Requests failed for about half a minute, and the old region's last writes may be missing. There is no standby."
+          first: "holdfast region auto"
+          runbook_url: docs/alerts/FailedOver.md
+      - alert: FailoverRefused
+        expr: max(failover_state{part_of="holdfast", state="refused"}) == 1
+        for: 10s
+        labels: {severity: critical, part_of: holdfast}
+        annotations:
+          summary: "The active region is lost, and the standby refuses to take over automatically."
+          notice: "Total outage until an operator decides."
+          first: "holdfast region auto"
+          runbook_url: docs/alerts/FailoverRefused.md
+      - alert: LeaseExpired
+        expr: max by (region) (failover_lease_seconds{part_of="holdfast"}) == 0 and on (region) region:serving:bool == 1
+        for: 30s
+        labels: {severity: critical, part_of: holdfast}
+        annotations:
+          summary: "No instance in {{ $labels.region }} has a lease: it reaches neither the witness nor the standby."
+          notice: "That region refuses all requests."
+          first: "holdfast region auto"
+          runbook_url: docs/alerts/LeaseExpired.md
+      - alert: FailoverNotArmed
+        expr: min(failover_state{part_of="holdfast", state="armed"}) == 0
+        for: 1h
+        labels: {severity: warning, part_of: holdfast}
+        annotations:
+          summary: "Automatic failover has not been armed for an hour."
+          notice: "None now. Losing the active region would need an operator."
+          first: "holdfast region auto"
+          runbook_url: docs/alerts/FailoverNotArmed.md
       - alert: DrillOverdue
         expr: |
           (

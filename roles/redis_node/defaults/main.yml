@@ -20,3 +20,4 @@ redis_node_service_password_previous: ""
 redis_node_operator_password_previous: ""
 redis_node_replica_password_previous: ""
 redis_node_without: "{{ [without | default([])] | flatten | map('split', ',') | flatten }}"
+redis_node_has_agent: false

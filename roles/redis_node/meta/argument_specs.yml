@@ -113,6 +113,10 @@ argument_specs:
         elements: str
         default: []
         description: Nodes whose data is permanently lost and that may start empty. They do not vote until repaired.
+      redis_node_has_agent:
+        type: bool
+        default: false
+        description: Whether the failover agent, which runs as the nodes' user, may rewrite their role files.
       redis_node_planned:
         type: bool
         default: false

@@ -38,7 +38,7 @@
     mode: "{{ item.mode }}"
   loop:
     - {path: "{{ redis_node_data_directory }}/{{ node.name }}", owner: "10002", mode: "0700"}
-    - {path: "/etc/holdfast/redis/{{ node.name }}", owner: root, mode: "0755"}
+    - {path: "/etc/holdfast/redis/{{ node.name }}", owner: "{{ '10002' if redis_node_has_agent | bool else 'root' }}", mode: "0755"}
     - {path: "/etc/holdfast/redis/{{ node.name }}/tls", owner: root, mode: "0755"}
     - {path: "/etc/holdfast/redis/{{ node.name }}/secrets", owner: "10002", mode: "0500"}
   loop_control:

@@ -11,3 +11,5 @@ region_face: "{{ face | default('') }}"
 region_key: "{{ key | default('') }}"
 region_login_host: "{{ host | default('') }}"
 region_changes_nodes: false
+region_claims: false
+region_takeover_seconds: 90

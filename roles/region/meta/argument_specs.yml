@@ -36,6 +36,10 @@ argument_specs:
         type: float
         default: "{{ accept_data_loss | default(0) | duration_seconds }}"
         description: A larger loss that the operator accepts (-e accept_data_loss=).
+      region_claims:
+        type: bool
+        default: false
+        description: For promote. Claim the witness and wait out the old region's leases first.
       region_planned:
         type: bool
         default: false
@@ -109,3 +113,16 @@ argument_specs:
         description: The only key to compare (-e key=); empty for all keys.
   heal: *differences
   healed: *differences
+  auto:
+    short_description: Read the state of automatic failover
+    options: {}
+  auto_reset:
+    short_description: End a claim at the witness, from the active region
+    options: {}
+  taken_over:
+    short_description: Wait until the agents have promoted this region
+    options:
+      region_takeover_seconds:
+        type: int
+        default: 90
+        description: How long to wait.

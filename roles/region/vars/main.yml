@@ -10,7 +10,7 @@ __region_run: [timeout, "30", docker, compose, run, --rm, --no-deps, --no-TTY, -
 __region_compare: >-
   {{ ['docker', 'exec', 'app_cp_1', 'holdfast', 'compare', '--json'] + (['--face', region_face, '--key=' ~ region_key] if region_key != '' else []) }}
 __region_promote: >-
-  {{ ['holdfast', 'region', 'promote', '--epoch', region_epoch | int | string, '--reason=' ~ region_reason]
+  {{ ['holdfast', 'region', 'promote', '--epoch', region_epoch | int | string, '--reason=' ~ region_reason] + (['--claim'] if region_claims | bool else [])
      + region_without | map('regex_replace', '^', '--without=') }}
 # Who is asked whether SSH answers; and for each the address, the port (0: as ssh has it) and what Ansible gives ssh beside them.
 __region_asked: "{{ ansible_play_hosts_all }}"

@@ -294,6 +294,28 @@ tests:
         eval_time: 75m
         exp_samples: [{labels: 'ALERTS{alertname="NoStandby", alertstate="firing", severity="warning"}', value: 1}]
 
+  - name: automatic failover is refused, then happens, and the isolated region has no lease
+    interval: 1m
+    input_series:
+      - {series: 'failover_state{job="service", region="west", state="armed"}', values: "1x4 0x70"}
+      - {series: 'failover_state{job="service", region="west", state="refused"}', values: "0x4 1x4 0x65"}
+      - {series: 'failover_state{job="service", region="west", state="failed_over"}', values: "0x9 1x65"}
+      - {series: 'failover_lease_seconds{job="service", region="east"}', values: "5x4 0x70"}
+      - {series: 'failover_lease_seconds{job="service", region="west"}', values: "0x9 5x65"}
+      - {series: 'node_voting{job="service", region="east", node="db_g1"}', values: "1x75"}
+      - {series: 'node_voting{job="service", region="west", node="db_g1"}', values: "0x9 1x65"}
+    promql_expr_test:
+      - {expr: &automatic 'sum by (alertname) (ALERTS{alertstate="firing", alertname=~"Fail.*|LeaseExpired|TwoRegionsServe"})', eval_time: 4m}
+      - expr: *automatic
+        eval_time: 8m
+        exp_samples: [{labels: '{alertname="FailoverRefused"}', value: 1}, {labels: '{alertname="LeaseExpired"}', value: 1}]
+      - expr: *automatic
+        eval_time: 70m
+        exp_samples:
+          - {labels: '{alertname="FailedOver"}', value: 1}
+          - {labels: '{alertname="FailoverNotArmed"}', value: 1}
+          - {labels: '{alertname="LeaseExpired"}', value: 1}
+
   - name: single looks at a node, a zone and a host
     interval: 15s
     input_series:

@@ -1,0 +1,115 @@
+"""Automatic failover on a lab with a witness (`bin/lab up --witness`). Each test starts by arming, so any can be rerun alone."""
+
+import json
+import os
+import subprocess
+import sys
+import time
+from contextlib import contextmanager
+
+import pytest
+import rotations
+from clients import ROOT, play, wait_until_ready
+from regions import EVIDENCE, judge, region_status, runbook, start_hosts, until
+
+HOST = {"east": "lab-a1", "west": "lab-dr1"}
+TARGET_SECONDS = 30
+
+
+def auto(lab, region: str, switch: str = "status") -> dict:
+    done = lab.host(HOST[region]).run(f"holdfast region auto {switch}")
+    return json.loads(done.stdout or "{}") | {"stderr": done.stderr}
+
+
+def arm(lab) -> tuple[str, str]:
+    """Returns the active region and the standby."""
+    regions = ("east", "west") if region_status(lab, "lab-a1")["serving_epoch"] else ("west", "east")
+    end = time.monotonic() + 90
+    while (said := auto(lab, regions[0], "on")).get("state") != "armed":
+        assert time.monotonic() < end, said
+    return regions
+
+
+def follow(lab, region: str) -> None:
+    start_hosts(lab)
+    until(f"{region} has booted", 180, lambda: lab.host(HOST[region]).run("docker exec app_cp_1 holdfast region status").rc == 0)
+    done, _ = runbook("dr_follow", to=region, confirm=region, replay="none")
+    assert done.returncode == 0, done.stdout[-4000:]
+
+
+# The direction alternates, so a round needs dr_follow instead of a failback. Each direction gets both faults.
+@pytest.mark.parametrize(("number", "fault"), list(enumerate((["power", "partition", "partition", "power"] * 3)[:10], 1)))
+def test_timed_drill(lab, number, fault):
+    active, standby = arm(lab)
+    done, record = runbook("dr_failover", to=standby, drill=True, fault=fault, by="itself")
+    assert record, done.stdout[-4000:]
+    print(f"drill {number}: {fault} in {active}: RTO {record['rto_seconds']} s, RPO {record['rpo_seconds']} s")
+    measured = judge(done, record)
+    follow(lab, active)
+    assert measured and record["rto_seconds"] < TARGET_SECONDS
+    records = [json.loads(path.read_text()) for path in EVIDENCE.glob("*-dr_failover/record.json")]
+    assert any(one["operator"].startswith("automatic@") and one["ended"] > record["started"] for one in records)
+    assert auto(lab, standby)["state"] == "off"
+
+
+@contextmanager
+def no_failover(lab):
+    active, _ = arm(lab)
+    epoch = region_status(lab, HOST[active])["serving_epoch"]
+    yield
+    until("it is armed again", 90, lambda: auto(lab, active).get("state") == "armed")
+    assert region_status(lab, HOST[active])["serving_epoch"] == epoch
+
+
+def test_a_restarted_witness_and_a_flapping_link(lab):
+    # Both of the standby's links at once, so that only the witness's view prevents a failover; then the witness's own.
+    cut = "nft 'add table inet cut; add chain inet cut in { type filter hook prerouting priority -400; }; add rule inet cut in %s drop'"
+    east = ", ".join(lab.hosts[name]["address"] for name in ("lab-a1", "lab-b1", "lab-c1"))
+    flap = f"for n in 3 12 3; do {cut % f'ip saddr {{ {east} }}'}; sleep $n; nft delete table inet cut; sleep 5; done"
+    with no_failover(lab), rotations.load(lab):
+        lab.host("lab-ops1").check_output("docker stop witness; sleep 12; docker start witness; sleep 5")
+        lab.host("lab-dr1").check_output(flap)
+
+
+def test_a_lost_zone(lab):
+    with no_failover(lab):
+        subprocess.run(["docker", "kill", "lab-b1"], check=True, capture_output=True)
+        time.sleep(20)  # the fault's duration: three times the detection time
+        start_hosts(lab)
+        wait_until_ready(lab)
+
+
+def test_a_saturated_machine(lab):
+    spin = [sys.executable, "-c", "import time\nend = time.monotonic() + 45\nwhile time.monotonic() < end: pass"]
+    with no_failover(lab):
+        for process in [subprocess.Popen(spin, cwd=ROOT) for _ in range(4 * os.cpu_count())]:
+            process.wait()
+
+
+def test_a_rollout_without_a_lock(lab):
+    with no_failover(lab), rotations.load(lab):
+        done = play("playbooks/zones.yml", "--tags", "app", variables={"app_log_level": "WARNING"})
+        assert done.returncode == 0, done.stdout[-4000:]
+
+
+@pytest.mark.parametrize(
+    ("name", "arguments"),
+    [
+        ("rotate_secrets", {"stage": "use", "confirm": "use", "only": "redis"}),
+        ("rotate_secrets", {"stage": "drop", "confirm": "drop", "only": "redis"}),
+        ("rotate_certificates", {"renew": "leaves", "confirm": "leaves"}),
+        ("update_hosts", {"confirm": "update", "reboot": True}),
+    ],
+)
+def test_maintenance(lab, name, arguments):
+    with no_failover(lab):
+        rotations.runbook(name, **arguments)
+
+
+def test_a_manual_failover_claims_instead_of_asking_for_accept_unfenced(lab):
+    assert arm(lab) == ("east", "west")
+    lab.host("lab-dr1").check_output("docker stop failover")
+    subprocess.run(["docker", "kill", "lab-a1", "lab-b1", "lab-c1"], check=True, capture_output=True)
+    done, record = runbook("dr_failover", to="west", confirm="west")
+    lab.host("lab-dr1").check_output("docker start failover")
+    assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-4000:]

@@ -1,0 +1,9 @@
+# In the active region, once the other one is its standby: ends a claim at the witness, whether its takeover was completed or abandoned.
+- name: Read the state of automatic failover
+  ansible.builtin.import_tasks: auto.yml
+
+- name: Switch automatic failover off until an operator arms it
+  ansible.builtin.command: docker exec app_cp_1 holdfast region auto off
+  changed_when: true
+  run_once: true
+  when: __region_auto.state in ['failed_over', 'refused', 'off']

@@ -1,0 +1,19 @@
+# For a drill of automatic failover. Reads the guard directly: starting the service's command each second would slow the takeover.
+- name: Wait for the agents to promote this region
+  ansible.builtin.command: docker exec {{ (region_nodes | selectattr('host', 'eq', inventory_hostname) | first).name }} redis-cli --raw hget holdfast:guard region
+  register: __region_owner
+  changed_when: false
+  until: __region_owner.stdout == region
+  retries: "{{ region_takeover_seconds | int }}"
+  delay: 1
+  failed_when: false  # the next tasks show why not
+
+- name: Explain why nothing took over
+  when: __region_owner.stdout != region
+  block:
+    - name: Read the state of automatic failover
+      ansible.builtin.import_tasks: auto.yml
+
+    - name: Fail with the agents' reason
+      ansible.builtin.fail:
+        msg: "{{ region }} did not take over ({{ __region_auto.state }}): {{ __region_auto.reason }}. Run dr_failover without drill and by."

@@ -1,0 +1,2 @@
+witness_port: 6379
+witness_data_directory: /srv/holdfast/witness

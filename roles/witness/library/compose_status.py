@@ -1,0 +1,1 @@
+../../docker_engine/library/compose_status.py
