@@ -1,13 +1,14 @@
-# Sets __region_auto from `holdfast region auto`. An older release lacks the command, and counts as off.
+# Sets __region_auto from `holdfast region auto`. The state is unknown if that fails, as in an older release.
 - name: Read the state of automatic failover
   ansible.builtin.command: docker exec app_cp_1 holdfast region auto
   register: __region_auto_status
   changed_when: false
-  failed_when: __region_auto_status.rc not in [0, 2]
+  failed_when: false  # must not block a manual failover
   check_mode: false
   run_once: true
 
 - name: Parse the state of automatic failover
   ansible.builtin.set_fact:
     __region_auto: >-
-      {{ __region_auto_status.stdout | from_json if __region_auto_status.rc == 0 else {'state': 'unknown', 'reason': 'older release', 'claimable': false} }}
+      {{ __region_auto_status.stdout | from_json if __region_auto_status.rc == 0
+         else {'state': 'unknown', 'reason': __region_auto_status.stderr, 'claimable': false} }}

@@ -63,11 +63,9 @@ class Setup(Fleet):
             "dns_failover_challenge_server": challenge_server,
         }
         for template, name in (("config.j2", "config"), ("zone.j2", f"zones/{DOMAIN}")):
-            text = (
-                jinja2.Environment(trim_blocks=True, keep_trailing_newline=True)
-                .from_string((role / "templates" / template).read_text())
-                .render(given)
-            )
+            templates = jinja2.Environment(trim_blocks=True, keep_trailing_newline=True)
+            templates.filters["bool"] = bool
+            text = templates.from_string((role / "templates" / template).read_text()).render(given)
             (directory / name).write_text(
                 text.replace("@epoch@", "1").replace("@region@", "east").replace("/run/holdfast-dns", str(directory))
             )

@@ -1,0 +1,50 @@
+"""With a witness, the real gdnsd leaves the recorded region only while the other one alone has a healthy edge."""
+
+import subprocess
+
+import dns.message
+import dns.query
+import jinja2
+import yaml
+from local_servers import free_port, until
+from runs import ROOT
+
+ROLE, EAST, WEST = ROOT / "roles/dns_failover", "127.0.0.11", "127.0.0.14"
+
+
+def test_the_answers_follow_the_healthy_region(tmp_path):
+    port, templates = free_port(), jinja2.Environment(trim_blocks=True, keep_trailing_newline=True)
+    templates.filters["bool"] = bool
+    given = yaml.safe_load((ROLE / "defaults/main.yml").read_text()) | {
+        "dns_failover_domain": "kv.test",
+        "dns_failover_bind_address": f'"127.0.0.1:{port}"\n run_dir => {tmp_path}\n state_dir => {tmp_path}',
+        "dns_failover_name_servers": [{"name": "ns1.kv.test", "address": "127.0.0.1"}],
+        "dns_failover_regions": {"east": [{"zone": "a", "address": EAST}], "west": [{"zone": "d", "address": WEST}]},
+        "dns_failover_follows_health": True,
+    }
+    (tmp_path / "zones").mkdir()
+    for template, name in (("config.j2", "config"), ("zone.j2", "zones/kv.test")):
+        text = templates.from_string((ROLE / "templates" / template).read_text()).render(given)
+        (tmp_path / name).write_text(text.replace("@epoch@", "1").replace("@region@", "east").replace("/run/holdfast-dns", str(tmp_path)))
+
+    def report(east, west):
+        for mode in ("cp", "ap"):
+            (tmp_path / "new").write_text(f"{EAST} => {east}\n{WEST} => {west}\n")
+            (tmp_path / "new").replace(tmp_path / mode)
+
+    def answers():
+        try:
+            reply = dns.query.tcp(dns.message.make_query("cp.kv.test", "A"), "127.0.0.1", 2, port)
+        except OSError:
+            return []
+        return [record.address for records in reply.answer for record in records]
+
+    report("UP", "UP")
+    server = subprocess.Popen(["gdnsd", "-c", tmp_path, "start"])
+    try:
+        for east, west, expected in (("UP", "UP", EAST), ("DOWN", "UP", WEST), ("DOWN", "DOWN", EAST)):
+            report(east, west)
+            until(f"east {east}, west {west}", lambda expected=expected: answers() == [expected])
+    finally:
+        server.terminate()
+        server.wait()
