@@ -92,7 +92,8 @@ def test_a_partitioned_region_stops_before_the_standby_starts(world, tmp_path, l
     wait_for("west is fenced", lambda: world.west.states() == ["fenced"] * 3)
     listed = {line["key"] for line in compare(world.west, tmp_path / "lost.jsonl")[2]}
     missing = {key for _, key in acknowledged(stayed) if new.read(key).status != 200}
-    assert missing and missing <= listed
+    assert missing
+    assert missing <= listed
     assert world.auto("off", "--confirm", "west")[0] == 6, "west cannot take the witness back"
 
     world.witness.kill()

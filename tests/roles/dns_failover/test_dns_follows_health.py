@@ -44,7 +44,7 @@ def test_the_answers_follow_the_healthy_region(tmp_path):
     try:
         for east, west, expected in (("UP", "UP", EAST), ("DOWN", "UP", WEST), ("DOWN", "DOWN", EAST)):
             report(east, west)
-            until(f"east {east}, west {west}", lambda expected=expected: answers() == [expected])
+            until(lambda expected=expected: answers() == [expected], f"east {east}, west {west}", seconds=20)
     finally:
         server.terminate()
         server.wait()
