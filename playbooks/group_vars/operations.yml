@@ -24,15 +24,17 @@ operations_endpoints:
 backup_endpoints:
   - {name: backup, address: "{{ address }}", port: "{{ backup_server_port | int }}"}
 
-# The witness accepts the nodes' passwords. Inventories may set these for zones only, and a rotation sets them as facts on every host.
+# The witness accepts the nodes' passwords. A rotation sets them as facts on every host.
 witness_image: "{{ images_locked.redis_node | default('') }}"
 witness_bind_address: "{{ address }}"
-witness_service_passwords:
-  - "{{ redis_node_service_password | default(hostvars[groups.zones | first].redis_node_service_password) }}"
-  - "{{ redis_node_service_password_previous | default(hostvars[groups.zones | first].redis_node_service_password_previous) }}"
-witness_operator_passwords:
-  - "{{ redis_node_operator_password | default(hostvars[groups.zones | first].redis_node_operator_password) }}"
-  - "{{ redis_node_operator_password_previous | default(hostvars[groups.zones | first].redis_node_operator_password_previous) }}"
+redis_node_service_password: "{{ vault_redis_node_service_password }}"
+redis_node_service_password_previous: "{{ vault_redis_node_service_password_previous }}"
+redis_node_operator_password: "{{ vault_redis_node_operator_password }}"
+redis_node_operator_password_previous: "{{ vault_redis_node_operator_password_previous }}"
+witness_service_password: "{{ redis_node_service_password }}"
+witness_service_password_previous: "{{ redis_node_service_password_previous }}"
+witness_operator_password: "{{ redis_node_operator_password }}"
+witness_operator_password_previous: "{{ redis_node_operator_password_previous }}"
 witness_region: "{{ region | default('') }}"
 witness_regions: "{{ regions | list }}"
 witness_clients_follow: >-

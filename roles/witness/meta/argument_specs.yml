@@ -6,8 +6,10 @@ argument_specs:
       witness_bind_address: {type: str, required: true, description: Address to listen on.}
       witness_port: {type: int, default: 6379, description: Port to listen on.}
       witness_data_directory: {type: str, default: /srv/holdfast/witness, description: Holds the witness's record. Never restore it.}
-      witness_service_passwords: {type: list, elements: str, required: true, description: "The nodes' service password, and the previous one or ''."}
-      witness_operator_passwords: {type: list, elements: str, required: true, description: "The nodes' operator password, and the previous one or ''."}
+      witness_service_password: {type: str, required: true, description: The password of the nodes' user service.}
+      witness_service_password_previous: {type: str, default: "", description: Also accepted during a rotation.}
+      witness_operator_password: {type: str, required: true, description: The password of the nodes' user operator.}
+      witness_operator_password_previous: {type: str, default: "", description: Also accepted during a rotation.}
   preflight:
     short_description: Check that the deployment can fail over automatically
     options:

@@ -29,7 +29,7 @@
       loop:
         - {name: redis.conf, content: "{{ lookup('ansible.builtin.template', 'redis.conf.j2') }}"}
         - {name: users.acl, content: "{{ lookup('ansible.builtin.template', 'users.acl.j2') }}"}
-        - {name: secrets/operator_password, content: "{{ witness_operator_passwords | first }}"}
+        - {name: secrets/operator_password, content: "{{ witness_operator_password }}"}
       diff: false
       no_log: true
 

@@ -12,3 +12,11 @@ rotation_names:
   redis_node_replica_password_previous: redis_replica_password_previous
   registry_password: registry_password
 rotation_handout_directory: "{{ lab_state_dir | realpath }}/tokens"
+
+# Not only for zones: the witness accepts these too.
+redis_node_service_password: "{{ lookup('ansible.builtin.file', lab_state_dir ~ '/secrets/redis_service_password') }}"
+redis_node_operator_password: "{{ lookup('ansible.builtin.file', lab_state_dir ~ '/secrets/redis_operator_password') }}"
+redis_node_service_password_previous: >-
+  {{ lookup('ansible.builtin.file', lab_state_dir ~ '/secrets/redis_service_password_previous', errors='ignore') | default('', true) }}
+redis_node_operator_password_previous: >-
+  {{ lookup('ansible.builtin.file', lab_state_dir ~ '/secrets/redis_operator_password_previous', errors='ignore') | default('', true) }}
