@@ -14,7 +14,7 @@ ROLE, EAST, WEST = ROOT / "roles/dns_failover", "127.0.0.11", "127.0.0.14"
 
 def test_the_answers_follow_the_healthy_region(tmp_path):
     port, templates = free_port(), jinja2.Environment(trim_blocks=True, keep_trailing_newline=True)
-    templates.filters["bool"] = bool
+    templates.filters |= {"bool": bool, "selectattr": lambda edges, name, _test: [edge for edge in edges if name in edge]}  # as in Ansible
     given = yaml.safe_load((ROLE / "defaults/main.yml").read_text()) | {
         "dns_failover_domain": "kv.test",
         "dns_failover_bind_address": f'"127.0.0.1:{port}"\n run_dir => {tmp_path}\n state_dir => {tmp_path}',
