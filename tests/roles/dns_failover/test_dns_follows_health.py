@@ -18,7 +18,7 @@ def test_the_answers_follow_the_healthy_region(tmp_path):
     given = yaml.safe_load((ROLE / "defaults/main.yml").read_text()) | {
         "dns_failover_domain": "kv.test",
         "dns_failover_bind_address": f'"127.0.0.1:{port}"\n run_dir => {tmp_path}\n state_dir => {tmp_path}',
-        "dns_failover_name_servers": [{"name": "ns1.kv.test", "address": "127.0.0.1"}],
+        "dns_failover_name_servers": [{"name": f"ns{n}.kv.test", "address": f"127.0.0.{n}"} for n in (1, 2)],
         "dns_failover_regions": {"east": [{"zone": "a", "address": EAST}], "west": [{"zone": "d", "address": WEST}]},
         "dns_failover_follows_health": True,
     }
