@@ -18,7 +18,19 @@ class Register:
 
     tag: str
     kind: str
-    value: str | None
+    value: bytes | None
+
+
+@dataclass(frozen=True, slots=True)
+class Condition:
+    """What a conditional write requires: that the key is absent, or that it exists, at ``version`` if one is given."""
+
+    exists: bool
+    version: str | None = None
+
+    def holds(self, current: str | None) -> bool:
+        """``current``: the key's version; None if it was never written, is deleted or has expired."""
+        return self.exists == (current is not None) and self.version in (None, current)
 
 
 @dataclass(frozen=True, slots=True)

@@ -166,7 +166,7 @@ class Write(_Operation):
     """One write (a delete is a write of a tombstone). ``writer`` must never be used for another write."""
 
     def __init__(
-        self, nodes: tuple[str, ...], epoch: int, writer: str, kind: str, value: str | None, clock_ms: int = 0
+        self, nodes: tuple[str, ...], epoch: int, writer: str, kind: str, value: bytes | None, clock_ms: int = 0
     ) -> None:
         super().__init__(nodes)
         self._epoch, self._writer, self._kind, self._value = epoch, writer, kind, value

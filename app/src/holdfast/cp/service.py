@@ -40,7 +40,8 @@ CONFIRMS = 3
 class CpAnswer:
     version: str
     acks: tuple[str, ...]
-    value: str | None = None
+    value: bytes | None = None
+    expires_ms: int | None = None
 
 
 class CpService:
@@ -49,7 +50,7 @@ class CpService:
         self._timeout = timeout_sec
         self._writers = WriterIds(secrets.token_hex(8))
 
-    def write(self, key: str, value: str) -> CpAnswer:
+    def write(self, key: str, value: bytes) -> CpAnswer:
         """Returns when a majority has the value on disk. Raises NoQuorum, OutcomeUnknown, Fenced."""
         # Before any store: a value on a minority of the nodes would be a write whose outcome is unknown.
         if self._nodes.full and self.lacks_room(self._nodes.full):
@@ -103,7 +104,7 @@ class CpService:
             return error(_explain(f"{effect}; {STORE_FULL_MESSAGE}", decision)).because(STORE_FULL)
         return error(_explain(f"{cause}; {effect}", decision))
 
-    def _write(self, key: str, kind: str, value: str | None) -> CpAnswer:
+    def _write(self, key: str, kind: str, value: bytes | None) -> CpAnswer:
         decision = self._decide(key, lambda names, epoch, _copies: self._new_write(names, epoch, kind, value))
         if decision.verdict is Verdict.NO_QUORUM:
             raise self._failure(NoQuorum, "no quorum", "nothing was written", decision)
@@ -113,7 +114,7 @@ class CpService:
             )
         return CpAnswer(decision.register.tag, decision.acks)
 
-    def _new_write(self, names: tuple[str, ...], epoch: int, kind: str, value: str | None) -> Write:
+    def _new_write(self, names: tuple[str, ...], epoch: int, kind: str, value: bytes | None) -> Write:
         # The clock makes tags comparable with time; nothing but the speed of collection rests on it.
         return Write(names, epoch, self._writers.next(), kind, value, time.time_ns() // 1_000_000)
 
@@ -218,7 +219,7 @@ class _Run:
             operation = self._operation
             if operation is None or operation.decision is not None:
                 return
-            if self._admit and isinstance(reply, Reply) and not self._admit(len(reply.register.value or "")):
+            if self._admit and isinstance(reply, Reply) and not self._admit(len(reply.register.value or b"")):
                 self._operation = None
                 self._ended.put(None)
                 return

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from functools import partial
 
+from ..kinds import is_tombstone, is_value
 from ..nodes import scripts
 from ..nodes.command import FULL, Answer, Command, Done, Outcome, register_command
 from ..nodes.guard import RECOVERING, Guard
 from ..nodes.pool import Nodes
-from ..versions import TOMBSTONE, VALUE
+from ..versions import VALUE
 from .contract import Floored, NotDone, Query, Register, Reply, Request
 
 
@@ -33,10 +34,10 @@ class RedisRegisters:
             args = (*guard.expectation(), query_word(request))
             command = register_command(scripts.CP_QUERY, key, args, 0, deadline, partial(_queried, done))
         else:
-            register, value = request.register, request.register.value or ""
+            register, value = request.register, request.register.value or b""
             args = (*guard.expectation(), register.tag, register.kind, value, request.vouched)
             stored: Done = partial(_stored, done, register)
-            if self._reading or register.kind == TOMBSTONE:
+            if self._reading or is_tombstone(register.kind):
                 again = register_command(scripts.CP_STORE_RESERVE, key, args, len(value), deadline, stored)
                 stored = partial(self._again_if_full, node, again)
             command = register_command(scripts.CP_STORE, key, args, len(value), deadline, stored)
@@ -59,7 +60,7 @@ class RedisRegisters:
             done(NotDone(reason, True))
             return
         register = request.register
-        args = [*guard.expectation(RECOVERING), register.tag, register.kind, register.value or "", ""]
+        args = [*guard.expectation(RECOVERING), register.tag, register.kind, register.value or b"", ""]
         keys = scripts.cp_keys(key)
         self._nodes.send(node, scripts.CP_STORE, keys, args, deadline, lambda _result: None)
         done(NotDone(reason, False))
@@ -74,7 +75,7 @@ def _queried(done: Callable[[Reply | NotDone], None], outcome: Outcome) -> None:
     if isinstance(outcome, Answer) and outcome.value[0] == b"OK":
         _ok, tag, held, value = outcome.value
         kind = held.decode()
-        done(Reply(Register(tag.decode(), kind or VALUE, value.decode() if kind == VALUE else None)))
+        done(Reply(Register(tag.decode(), kind or VALUE, value if is_value(kind) else None)))
     else:
         done(_not_done(outcome))
 

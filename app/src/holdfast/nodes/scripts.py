@@ -22,15 +22,18 @@ class Script:
     each: int = 0
 
 
-def _read(name: str) -> str:
-    """An included script loses its shebang line, so the flags are those of the script that includes it."""
+def _read(name: str, included: set[str]) -> str:
+    """A part is included once. It loses its shebang line, so the flags are those of the script that includes it."""
+    if name in included:
+        return ""
+    included.add(name)
     text = (_DIRECTORY / f"{name}.lua").read_text(encoding="utf-8")
-    return _INCLUDE.sub(lambda m: _SHEBANG.sub("", _read(m[1])), text)
+    return _INCLUDE.sub(lambda m: _SHEBANG.sub("", _read(m[1], included)), text)
 
 
 def load(name: str, each: int = 0) -> Script:
     """The script ``lua/<name>.lua`` with each line ``-- include x`` replaced by ``lua/x.lua``."""
-    source = _read(name).encode()
+    source = _read(name, set()).encode()
     return Script(name, source, hashlib.sha1(source, usedforsecurity=False).hexdigest().encode(), each)
 
 

@@ -7,6 +7,7 @@ from typing import Any, TypeVar
 
 from ..cp.contract import Ask, Differs, NotDone, Query, Register, Reply
 from ..cp.storage import floored, query_word
+from ..kinds import is_value
 from ..nodes import scripts
 from ..nodes.command import Answer, Failed, Outcome
 from ..nodes.guard import Guard
@@ -108,7 +109,7 @@ def _command(step: Step) -> tuple[Script, list[Any], list[Any]]:
     if isinstance(step.request, Query):
         return scripts.CP_QUERY, keys, [*believed, query_word(step.request)]
     register = step.request.register
-    return scripts.CP_STORE, keys, [*believed, register.tag, register.kind, register.value or "", step.request.vouched]
+    return scripts.CP_STORE, keys, [*believed, register.tag, register.kind, register.value or b"", step.request.vouched]
 
 
 def _told(step: Step, outcome: Answer | Failed) -> Told:
@@ -140,6 +141,6 @@ def _told(step: Step, outcome: Answer | Failed) -> Told:
     if isinstance(step, Merge):
         return Moved() if head == b"OK" else NotDone("floor", True)
     if isinstance(step, Ask) and isinstance(step.request, Query):
-        tag, kind, value = (field.decode() for field in rest)
-        return Reply(Register(tag, kind or VALUE, value if kind == VALUE else None))
+        tag, kind, value = rest
+        return Reply(Register(tag.decode(), kind.decode() or VALUE, value if is_value(kind) else None))
     return floored(rest) or Reply(step.request.register)

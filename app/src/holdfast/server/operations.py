@@ -221,7 +221,7 @@ class Operations:
         body = self._about(key)
         if cp is not None:
             got = cp.read(key, admit)
-            body |= {"value": got.value, "version": got.version, "staleness_ms": 0, "stale": False}
+            body |= {"value": (got.value or b"").decode(), "version": got.version, "staleness_ms": 0, "stale": False}
             return body | {"source": "majority"}, usual_headers()
         sessions = self._runtime.http_sessions()
         answer, more = sessions.read(key, request.header("x-session-token"), request.header("cookie"), admit)
@@ -238,7 +238,7 @@ class Operations:
         """Write or (None) delete, in the instance's mode."""
         cp = self._runtime.cp
         if cp is not None:
-            done = cp.delete(key) if value is None else cp.write(key, value)
+            done = cp.delete(key) if value is None else cp.write(key, value.encode())
             noted.version = done.version
             return self._about(key) | {"version": done.version, "acks": list(done.acks)}, usual_headers()
         sessions = self._runtime.http_sessions()

@@ -1,10 +1,5 @@
 -- Prepended to the scripts that write AP values. A version is '<epoch 8>.<ms 12><counter 4>.<origin>', see versions.py.
-
--- Milliseconds of this node's clock.
-local function now_ms()
-  local t = redis.call('TIME')
-  return tonumber(t[1]) * 1000 + math.floor(tonumber(t[2]) / 1000)
-end
+-- include _clock
 
 -- Is version a older than version b? The head has a fixed width; origins are compared by bytes (Lua's < uses the locale).
 local function older(a, b)

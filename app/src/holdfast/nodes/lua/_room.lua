@@ -1,6 +1,7 @@
 -- Prepended to the scripts that run on a full node (flag allow-oom) and limit their own growth instead.
 -- Shares of maxmemory that may be used above it. Values that another node already has get the smaller one, so that they
 -- cannot use up the room for deletes. A tombstone that replaces a value needs no room.
+-- include _kind
 local VALUE_RESERVE, TOMBSTONE_RESERVE = 0.05, 0.10
 
 local used_memory, max_memory
@@ -22,8 +23,8 @@ local function has_room(reserve)
 end
 
 local function room_for(kind, key)
-  if kind ~= 'd' then return has_room(VALUE_RESERVE) end
-  return redis.call('HGET', key, 'k') == 'v' or has_room(TOMBSTONE_RESERVE)
+  if not is_tombstone(kind) then return has_room(VALUE_RESERVE) end
+  return is_value(redis.call('HGET', key, 'k')) or has_room(TOMBSTONE_RESERVE)
 end
 
 -- Callers take it for Redis's own refusal.

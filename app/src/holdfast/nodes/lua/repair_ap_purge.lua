@@ -1,6 +1,7 @@
 #!lua
 -- include _guard
 -- include _ap
+-- include _index
 -- Repair, on a node that is healed and whose AP data is from before a collection: remove one page of the entries at or
 -- below the floor, parked ones too; the sources have them, or collected them. KEYS: guard, parked, peers. ARGV[7..10]:
 -- SCAN cursor, COUNT, floor (a version), a record for peers; then the origins. With the cursor '0' parked entries are looked
@@ -27,6 +28,7 @@ for _, key in ipairs(page[2]) do
   local version = redis.call('HGET', key, 'ver')
   if version and old(version) then
     redis.call('HDEL', key, 'ver', 'k', 'v')
+    index_remove(key)
     removed = removed + 1
   end
 end

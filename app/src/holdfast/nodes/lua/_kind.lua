@@ -1,0 +1,19 @@
+-- The stored field k: a letter and optional attributes, see kinds.py. A missing field (false) is neither kind.
+
+local function is_value(kind)
+  return kind and string.byte(kind) == 118
+end
+
+local function is_tombstone(kind)
+  return kind and string.byte(kind) == 100
+end
+
+-- The expiry deadline in milliseconds, or nil.
+local function expires_ms(kind)
+  return kind and #kind > 1 and tonumber(string.match(kind, '^v e=(%d+)') or '') or nil
+end
+
+local function expired(kind, now)
+  local deadline = expires_ms(kind)
+  return deadline ~= nil and deadline <= now
+end
