@@ -33,7 +33,9 @@ class ServiceError(Exception):
 
 
 #: The values of an error's ``reason``.
-STORE_FULL, OVERLOADED = "store_full", "overloaded"
+STORE_FULL, OVERLOADED, INDEXING = "store_full", "overloaded", "indexing"
+NO_KEY, PREFIX, DATA_FORMAT, MODE = "no_key", "prefix", "data_format", "mode"
+REASONS = (STORE_FULL, OVERLOADED, INDEXING, NO_KEY, PREFIX, DATA_FORMAT, MODE)
 STORE_FULL_MESSAGE = "the store is full: delete keys or give the nodes more memory"
 
 
@@ -88,6 +90,24 @@ class BadRequest(ServiceError):
     code, status = "bad_request", 400
 
 
+class NotSupported(ServiceError):
+    """A valid request that this mode or data format cannot execute. Nothing was stored."""
+
+    code, status = "not_supported", 400
+
+
+class NotText(ServiceError):
+    """/read cannot put a binary value into JSON."""
+
+    code, status = "not_text", 406
+
+
+class PreconditionFailed(ServiceError):
+    """The condition was false at some instant during the request. The write never appears."""
+
+    code, status = "precondition_failed", 412
+
+
 class TooLarge(ServiceError):
     code, status = "too_large", 413
 
@@ -121,6 +141,9 @@ ALL_ERRORS: tuple[type[ServiceError], ...] = (
     BadKey,
     BadValue,
     BadRequest,
+    NotSupported,
+    NotText,
+    PreconditionFailed,
     TooLarge,
     Unauthorized,
     Forbidden,

@@ -44,13 +44,17 @@ def _decode(segment: str, error: type[ServiceError], what: str) -> str:
 
 
 def decode_key(segment: str) -> str:
-    """A valid key: 1 to 512 bytes of UTF-8 without control characters (Unicode's C0, DEL and C1). Raises BadKey."""
-    key = _decode(segment, BadKey, "key")
+    """Raises BadKey."""
+    return check_key(_decode(segment, BadKey, "key"))
+
+
+def check_key(key: str, error: type[ServiceError] = BadKey, what: str = "a key") -> str:
+    """A valid key: 1 to 512 bytes of UTF-8 without control characters (Unicode's C0, DEL and C1). Raises ``error``."""
     size = len(key.encode("utf-8"))
     if not 1 <= size <= MAX_KEY_BYTES:
-        raise BadKey(f"a key must be 1 to {MAX_KEY_BYTES} bytes long, got {size}")
+        raise error(f"{what} must be 1 to {MAX_KEY_BYTES} bytes long, got {size}")
     if _CONTROL.search(key):
-        raise BadKey("a key must not contain control characters")
+        raise error(f"{what} must not contain control characters")
     return key
 
 

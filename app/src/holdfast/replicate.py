@@ -182,7 +182,9 @@ class Replicator:
             self._send(scripts.AP_TRIM, [scripts.OUTBOX], [point, *caps], lambda _reply: None)
 
 
-def handler(metrics: Metrics) -> type[BaseHTTPRequestHandler]:
+def handler(metrics: Metrics, settings: Settings) -> type[BaseHTTPRequestHandler]:
+    live = json.dumps({"status": "LIVE", **settings.formats}, separators=(",", ":")).encode()
+
     class Handler(BaseHTTPRequestHandler):
         timeout = 10
         server_version = "holdfast"
@@ -192,7 +194,7 @@ def handler(metrics: Metrics) -> type[BaseHTTPRequestHandler]:
             if self.path == "/metrics":
                 self._answer(200, CONTENT_TYPE, metrics.exposition())
             elif self.path == "/health/live":
-                self._answer(200, "application/json", b'{"status":"LIVE"}')
+                self._answer(200, "application/json", live)
             else:
                 error = {"code": "not_found", "message": "no such path"}
                 body = json.dumps({"status": "FAILURE", "mode": "ap", "error": error}).encode()
@@ -225,6 +227,7 @@ def run(settings: Settings) -> int:
     logs.configure(settings.log_level, {"mode": "replicate", "zone": settings.zone})
     metrics = Metrics("ap", settings.node_names)
     metrics.version(settings.version)
+    metrics.formats(**settings.formats)
     audit = Audit(settings.secret_key, settings.audit_pseudonymise)
     nodes = Nodes(settings, lambda name, fields: audit.record(name, **fields))
     nodes.expose(metrics)
@@ -237,7 +240,7 @@ def run(settings: Settings) -> int:
     endings = {signal.SIGTERM, signal.SIGINT}
     signal.pthread_sigmask(signal.SIG_BLOCK, endings)
     _Server.address_family = socket.AF_INET6 if ":" in settings.listen.host else socket.AF_INET
-    server = _Server((settings.listen.host, settings.listen.port), handler(metrics))
+    server = _Server((settings.listen.host, settings.listen.port), handler(metrics, settings))
     nodes.start()
     region.start()
     replicator.start()

@@ -15,8 +15,9 @@ from typing import Any
 from . import __version__
 from .addresses import Address as Address
 from .addresses import parse_address, parse_changing, parse_nodes, parse_peers
-from .errors import SettingsError
+from .errors import BadKey, SettingsError
 from .given_text import read as read_given
+from .keys import check_key
 
 _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]{0,62}")
 _PLACEHOLDER = re.compile(r"<.*>|(change[-_ ]?me|secret|password|example|default|test|todo|x+)[0-9!]*", re.I)
@@ -25,16 +26,20 @@ MIN_SECRET_KEY = 32
 MIN_PASSWORD = 16
 TOMBSTONE_GRACE_SEC = 86_400
 DEFAULT_LISTEN = "0.0.0.0:8000"
+#: The newest data format that this release understands. It preserves that data whatever DATA_FORMAT says.
+MAX_DATA_FORMAT = 2
 
 
 @dataclass(frozen=True, slots=True)
 class Token:
-    """An API token as configured: only its SHA-256 is known. ``rate_limit`` None means the default."""
+    """An API token as configured: only its SHA-256 is known. ``rate_limit`` None means the default, and
+    ``prefixes`` None means every key."""
 
     name: str
     role: str
     sha256: str
     rate_limit: str | None
+    prefixes: tuple[str, ...] | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,7 +67,14 @@ class NodeSettings:
     network_timeout_sec: float
     max_clock_drift_ms: int
     tombstone_grace_sec: float = TOMBSTONE_GRACE_SEC
+    #: The newest format that this process may create. 1 keeps a rollback to older releases safe.
+    data_format: int = 1
     redis: RedisAccess
+
+    @property
+    def formats(self) -> dict[str, int]:
+        """The active and the newest supported data format, as health checks and metrics report them."""
+        return {"data_format": self.data_format, "max_data_format": MAX_DATA_FORMAT}
 
     def only(self, names: Collection[str]) -> NodeSettings:
         """With these nodes and their copies alone."""
@@ -212,7 +224,7 @@ def parse_tokens(text: str) -> tuple[Token, ...]:
         where = f"secret api_tokens, entry {number}"
         if not isinstance(item, dict):
             raise SettingsError(f"{where} is not an object: {cure}")
-        unknown = set(item) - {"name", "role", "sha256", "rate_limit"}
+        unknown = set(item) - {"name", "role", "sha256", "rate_limit", "prefixes"}
         if unknown:
             raise SettingsError(f"{where} has an unknown field {sorted(unknown)[0]!r}: {cure}")
         name, role, digest = item.get("name"), item.get("role"), item.get("sha256")
@@ -227,8 +239,20 @@ def parse_tokens(text: str) -> tuple[Token, ...]:
             check_rate_limits(where, rate)
         if any(t.name == name or t.sha256 == digest for t in tokens):
             raise SettingsError(f"{where} ({name}) has the same name or token as another entry: both must be unique")
-        tokens.append(Token(name, role, digest, rate))
+        tokens.append(Token(name, role, digest, rate, _prefixes(f"{where} ({name})", item.get("prefixes"))))
     return tuple(tokens)
+
+
+def _prefixes(where: str, given: object) -> tuple[str, ...] | None:
+    if given is None:
+        return None
+    cure = 'write a list such as ["billing/"], or omit the field to allow every key'
+    if not isinstance(given, list) or not given or not all(isinstance(prefix, str) for prefix in given):
+        raise SettingsError(f"{where} has invalid prefixes: {cure}")
+    try:
+        return tuple(check_key(prefix, what="a prefix") for prefix in given)
+    except (BadKey, UnicodeEncodeError) as problem:
+        raise SettingsError(f"{where} has invalid prefixes ({problem}): {cure}") from None
 
 
 def check_rate_limits(where: str, text: object) -> str:
@@ -279,6 +303,7 @@ def load_nodes(environ: Mapping[str, str]) -> NodeSettings:
         network_timeout_sec=env.number("NETWORK_TIMEOUT_SEC", 1.0, 0.05, 60),
         max_clock_drift_ms=env.whole("MAX_CLOCK_DRIFT_MS", 500, 1, 3_600_000),
         tombstone_grace_sec=env.number("TOMBSTONE_GRACE_SEC", TOMBSTONE_GRACE_SEC, 0.1, 31_536_000),
+        data_format=env.whole("DATA_FORMAT", 1, 1, MAX_DATA_FORMAT),
         redis=load_redis(environ),
     )
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import hashlib
 
-from ..errors import Forbidden, Unauthorized
+from ..errors import PREFIX, Forbidden, Unauthorized
 from ..settings import Token
 
 _RANK = {"read": 1, "write": 2, "admin": 3}
@@ -40,3 +40,10 @@ def require(token: Token | None, role: str) -> Token:
     if _RANK[token.role] < _RANK[role]:
         raise Forbidden(f"the {role} role is required")
     return token
+
+
+def require_prefix(token: Token, key: str) -> None:
+    """Raises Forbidden unless the token covers every key that starts with ``key``. "" asks for the whole store."""
+    if token.prefixes is not None and not key.startswith(token.prefixes):
+        allowed = " or ".join(f"'{prefix}'" for prefix in token.prefixes)
+        raise Forbidden(f"this token is limited to keys that start with {allowed}").because(PREFIX)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from .. import __version__
-from ..errors import ALL_ERRORS, OVERLOADED, STORE_FULL
+from ..errors import ALL_ERRORS, REASONS, STORE_FULL
 
 _KEY = {
     "name": "key",
@@ -196,8 +196,9 @@ def _schemas(mode: str) -> dict[str, Any]:
             "error": _object({"code": {"enum": codes}, "message": text}),
         }
     )
-    failure["properties"]["reason"] = {"enum": [STORE_FULL, OVERLOADED]}
+    failure["properties"]["reason"] = {"enum": list(REASONS)}
     about = {"mode": {"const": mode}, "zone": text, "version": text}
+    about |= {"data_format": {"type": "integer"}, "max_data_format": {"type": "integer"}}
     ready = _object({"status": {"const": "READY"}, **about})
     ready["properties"] |= {"full_nodes": {"type": "array", "items": text}, "warning": {"enum": [STORE_FULL]}}
     if mode == "ap":

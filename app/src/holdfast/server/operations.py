@@ -178,8 +178,9 @@ class Operations:
     def _serve(self, request: Request, noted: _Noted) -> Response:
         noted.token = self.tokens.identify(request.header("authorization"))
         self.check(noted.token, request.address)
-        auth.require(noted.token, "read" if request.operation == "read" else "write")
+        token = auth.require(noted.token, "read" if request.operation == "read" else "write")
         key = self._key(request, noted)
+        auth.require_prefix(token, key)
         if request.operation == "read":
             return self._read_within_budget(request, noted, key)
         value = self._value(request, noted)

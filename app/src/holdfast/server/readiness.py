@@ -13,6 +13,7 @@ from .runtime import Runtime
 def ready(runtime: Runtime) -> Response:
     settings, reason = runtime.settings, runtime.not_ready()
     about: dict[str, Any] = {"mode": settings.mode, "zone": settings.zone, "version": settings.version}
+    about |= settings.formats
     # A full store stays ready: edges must go on sending it reads, and the deletes that make room.
     if full := runtime.nodes.short_of_memory():
         about["full_nodes"] = full
@@ -23,8 +24,8 @@ def ready(runtime: Runtime) -> Response:
     return in_json(503, {"status": "NOT_READY", **about, "reason": reason}, [*usual_headers(), ("Retry-After", "1")])
 
 
-def live(_runtime: Runtime) -> Response:
-    return in_json(200, {"status": "LIVE"}, usual_headers())
+def live(runtime: Runtime) -> Response:
+    return in_json(200, {"status": "LIVE", **runtime.settings.formats}, usual_headers())
 
 
 ROUTES: dict[str, Callable[[Runtime], Response]] = {"/health": ready, "/health/live": live}

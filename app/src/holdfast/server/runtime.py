@@ -40,6 +40,7 @@ class Runtime:
         self._shared = SharedState(self._directory)
         self.metrics = Metrics(settings.mode, settings.node_names)
         self.metrics.version(settings.version)
+        self.metrics.formats(**settings.formats)
         self.audit = Audit(settings.secret_key, settings.audit_pseudonymise)
         self.nodes = Nodes(settings, notify=lambda name, fields: self.audit.record(name, **fields))
         self.cp: CpService | None = None

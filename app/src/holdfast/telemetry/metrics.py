@@ -21,7 +21,7 @@ from ..errors import ALL_ERRORS
 disable_created_metrics()  # type: ignore[no-untyped-call]
 
 CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8"
-OPERATIONS = ("read", "write", "delete")
+OPERATIONS = ("read", "write", "delete", "list")
 STATUSES = ("success", *(e.code for e in ALL_ERRORS))
 #: Seconds; dense around the objective of 500 ms, so that a quantile near it means something.
 BUCKETS = (0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.4, 0.5, 0.6, 0.75, 1.0, 1.5, 2.5, 5.0)
@@ -86,6 +86,10 @@ class Metrics:
         """Show which one runs, as a label: the value is always 1."""
         text = "Always 1; the label identifies the running package, image and settings."
         self._computed.register(_Computed("holdfast_build_info", text, ["version"], lambda: {(version,): 1.0}))
+
+    def formats(self, data_format: int, max_data_format: int) -> None:
+        self.computed("holdfast_data_format", "The data format that this process writes.", lambda: data_format)
+        self.computed("holdfast_max_data_format", "The newest data format that it supports.", lambda: max_data_format)
 
     def per_node(self, name: str, text: str, read: Callable[[], dict[str, float]]) -> None:
         """A gauge with the label ``node``, computed when it is scraped."""
