@@ -168,10 +168,11 @@ class Client:
         """Raises Refused, NoAnswer."""
         return await self._waited_for(lambda done: self.start_write(key, value, session, timeout, done))
 
-    async def delete(self, key: str, session: str | None, timeout: float) -> Answer:
-        """Raises Refused, NoAnswer."""
-        head = f"DELETE /write/{_quoted(key)} HTTP/1.1\r\n{self._common}{_session(session)}\r\n"
-        return await self._waited_for(lambda done: self._request(head.encode(), timeout, done))
+    async def request(self, method: str, target: str, headers: dict[str, str], body: bytes, timeout: float) -> Answer:
+        """Any request but HEAD. Raises Refused, NoAnswer."""
+        more = "".join(f"{name}: {value}\r\n" for name, value in headers.items())
+        head = f"{method} {target} HTTP/1.1\r\n{self._common}{more}Content-Length: {len(body)}\r\n\r\n"
+        return await self._waited_for(lambda done: self._request(head.encode() + body, timeout, done))
 
     async def read(self, key: str, session: str | None, timeout: float) -> Answer:
         """Raises Refused, NoAnswer."""
