@@ -62,3 +62,16 @@ def is_value(stored: str | bytes) -> bool:
 
 def is_tombstone(stored: str | bytes) -> bool:
     return stored[:1] in _TOMBSTONE
+
+
+def parse_leniently(stored: str | bytes) -> Kind:
+    """For the tools that inspect data: an empty or damaged field gives a kind without a letter."""
+    try:
+        return parse(stored)
+    except ValueError:
+        return Kind("")
+
+
+def is_gone(stored: str | bytes, now_ms: int) -> bool:
+    """A tombstone, or a value that has expired by then."""
+    return is_tombstone(stored) or parse_leniently(stored).expired(now_ms)

@@ -50,7 +50,7 @@ class Nodes:
 def write(nodes: Nodes, *known: str) -> None:
     """``known``: the nodes whose clock was read."""
     service = ApService(nodes, "a", 1.0, 1000, 500, latest=lambda n, _until: 5 if n in known else None)  # type: ignore[arg-type]
-    service.write("k", "v", Session())
+    service.write("k", b"v", Session())
 
 
 def test_a_lost_answer_sends_the_write_on_where_the_node_takes_none_late() -> None:
@@ -88,7 +88,7 @@ def seen(node: str, own: int, **others: int) -> Answer:
 
 def read(session: Session, **results: Result) -> tuple[str | None, bool | None]:
     got = ApService(Nodes(**results), "a", 1.0, 1000, 500).read("k", session, True)  # type: ignore[arg-type]
-    return got.value, got.read_your_writes
+    return got.value.decode(), got.read_your_writes
 
 
 def test_a_session_is_shown_no_node_that_lacks_what_its_own_zone_has() -> None:

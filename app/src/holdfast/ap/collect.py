@@ -35,6 +35,9 @@ A collector may therefore die anywhere, and two may run: a mark that is not abov
 batches with one mark at most one gets past step 3. A delayed drop removes exactly t, which is still right. Nodes remove
 at different moments; a node that lacks t while others hold it (a lost drop) is sent t again and all collect it later.
 The digests leave out tombstones that may have been collected (ap/divergence.py). Clocks and the grace decide only when.
+
+A value that has expired by every node's clock goes the same way, as the argument uses only its version. It is never
+turned into a tombstone: that would be a second content under t, and under a new version it could beat a renewal.
 """
 
 from __future__ import annotations
@@ -43,8 +46,9 @@ from collections.abc import Generator, Iterable
 from dataclasses import dataclass
 from enum import Enum
 
+from ..kinds import is_gone
 from ..nodes.guard import Guard
-from ..versions import TOMBSTONE, Version
+from ..versions import Version
 from .positions import Position
 
 #: Looks at the positions before a batch is put off, and the rest before each in seconds.
@@ -116,6 +120,15 @@ class Send:
 
 
 @dataclass(frozen=True, slots=True)
+class Copy:
+    """Expired values for a node that lacks them: it merges what ``source`` has now, as a page of a copy."""
+
+    guard: Guard
+    source: str
+    keys: tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True)
 class Mark:
     guard: Guard
     mark: int
@@ -145,7 +158,7 @@ class Looked:
 
 @dataclass(frozen=True, slots=True)
 class Done:
-    """A Send, Mark or Drop took place; ``count``: tombstones removed."""
+    """A Send, Copy, Mark or Drop took place; ``count``: tombstones removed."""
 
     count: int = 0
 
@@ -157,7 +170,7 @@ class Failed:
     why: str
 
 
-Step = Look | Send | Mark | Drop
+Step = Look | Send | Copy | Mark | Drop
 Told = Looked | Done | Failed
 Round = list[tuple[str, Step]]
 Collecting = Generator[Round, list[Told], "Collected"]
@@ -179,8 +192,10 @@ def collect(
     grace_ms: int,
     enough: int = 0,
     wait_for_positions: bool = True,
+    expired: frozenset[str] = frozenset(),
 ) -> Collecting:
     """One batch of (key, version), tombstones of one node. ``members``: the nodes that vote, with their guards.
+    ``expired``: the keys among them that are expired values instead.
 
     ``enough`` below the number of nodes and no waiting for positions are negative controls of the tests.
     """
@@ -198,9 +213,8 @@ def collect(
     if before:
         return Collected(0, Reason.OLD_DATA, f"data predates a collection: holdfast repair {before} --suspect")
     ready, waits = _ready(rows, looks, members, grace_ms)
-    behind = _behind(rows, looks)
-    if behind:
-        yield [(n, Send(members[n], looks[n].mark, part)) for n, part in behind.items()]
+    if missing := _missing(rows, expired, looks, members):
+        yield missing
     if not ready:
         return waits
     heads = {n: Position(members[n].incarnation, look.sequence, None) for n, look in looks.items()}
@@ -244,25 +258,33 @@ def _ready(
             waits = Collected(0, Reason.PARKED, "future-dated entries are parked: see holdfast parked list")
         elif version.milliseconds > limit or version.region_epoch > epoch:
             waits = Collected(0, Reason.CLOCK, "by one node's clock, the tombstone is still within its grace period")
-        elif any(look.held[i] != (raw, TOMBSTONE) for look in looks.values()):
+        elif any(look.held[i][0] != raw or not is_gone(look.held[i][1], look.now_ms) for look in looks.values()):
             waits = Collected(0, Reason.NOT_EVERYWHERE, "some nodes do not have these tombstones, or have newer writes")
         else:
             ready.append((key, raw))
     return tuple(ready), waits
 
 
-def _behind(rows: tuple[tuple[str, str], ...], looks: dict[str, Looked]) -> dict[str, tuple[tuple[str, str], ...]]:
-    """For each node the rows it holds nothing of, or something older."""
-    behind: dict[str, tuple[tuple[str, str], ...]] = {}
+def _missing(
+    rows: tuple[tuple[str, str], ...], expired: frozenset[str], looks: dict[str, Looked], members: dict[str, Guard]
+) -> Round:
+    """The steps that give each node the rows of which it holds nothing, or something older."""
+    steps: Round = []
     for node, look in looks.items():
-        old = tuple(
-            row
-            for row, (held, _) in zip(rows, look.held, strict=True)
-            if not held or Version.parse(held).order() < Version.parse(row[1]).order()
-        )
-        if old:
-            behind[node] = old
-    return behind
+        tombstones: list[tuple[str, str]] = []
+        values: dict[str, list[str]] = {}
+        for i, (key, version) in enumerate(rows):
+            held = look.held[i][0]
+            if held and Version.parse(held).order() >= Version.parse(version).order():
+                continue
+            if key not in expired:
+                tombstones.append((key, version))
+            elif source := next((n for n, other in looks.items() if other.held[i][0] == version), None):
+                values.setdefault(source, []).append(key)
+        if tombstones:
+            steps.append((node, Send(members[node], look.mark, tuple(tombstones))))
+        steps += [(node, Copy(members[node], source, tuple(keys))) for source, keys in values.items()]
+    return steps
 
 
 def lagging(heads: dict[str, Position], positions: dict[str, dict[str, Position]]) -> str:

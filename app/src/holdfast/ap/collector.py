@@ -14,6 +14,7 @@ from typing import Any
 
 from prometheus_client import Counter
 
+from ..kinds import is_value
 from ..nodes import scripts
 from ..nodes.command import Answer
 from ..nodes.links import drive
@@ -23,6 +24,7 @@ from ..telemetry.logs import LOG, event
 from ..telemetry.metrics import Metrics
 from .collect import (
     Collected,
+    Copy,
     Done,
     Drop,
     Failed,
@@ -32,10 +34,12 @@ from .collect import (
     Marks,
     Reason,
     Round,
+    Send,
     Step,
     Told,
     collect,
 )
+from .merging import Broken, Merging
 from .positions import parse_peers
 
 PAGE_KEYS = 200
@@ -64,6 +68,7 @@ class ApTombstoneCollector:
         self._keeper, self._leading, self._asked = min(nodes.names), False, float("-inf")
         self._passes, self._waits = 0, Collected()
         self._collected = collected
+        self._merging = Merging(settings, nodes, lambda _node, _twins: 0)
         self._waiting = metrics.gauge(
             "ap_tombstones_waiting",
             "Expired AP tombstones that the last pass could not remove; 0 unless this is the active collector.",
@@ -125,9 +130,10 @@ class ApTombstoneCollector:
                 return
             cursor, _seen, flat = reply
             text = [field.decode() for field in flat]
-            rows = tuple(zip(text[::2], text[1::2], strict=True))
+            rows = tuple(zip(text[::3], text[1::3], strict=True))
+            expired = frozenset(key for key, kind in zip(text[::3], text[2::3], strict=True) if is_value(kind))
             if rows:
-                result = drive(collect(rows, members, self._nodes.names, self._grace_ms), self._round)
+                result = drive(collect(rows, members, self._nodes.names, self._grace_ms, expired=expired), self._round)
                 waiting += len(rows) - result.count
                 waits = result if result.reason else waits
                 if result.count:
@@ -159,8 +165,16 @@ class ApTombstoneCollector:
         rest = max((s.rest_sec for _, s in wanted if isinstance(s, Look)), default=0.0)
         if rest and self._stop.wait(rest):
             return [Failed("stopping") for _ in wanted]
-        results = self._nodes.run([(node, *_command(step, self._drift)) for node, step in wanted], self._timeout)
-        return [_told(step, result) for (_, step), result in zip(wanted, results, strict=True)]
+        calls = [(node, *_command(step, self._drift)) for node, step in wanted if not isinstance(step, Copy)]
+        results = iter(self._nodes.run(calls, self._timeout))
+        return [self._copy(n, step) if isinstance(step, Copy) else _told(step, next(results)) for n, step in wanted]
+
+    def _copy(self, node: str, step: Copy) -> Told:
+        try:
+            self._merging.take(node, step.guard, step.source, [key.encode() for key in step.keys])
+        except Broken as why:
+            return Failed(str(why))
+        return Done()
 
     def _ask(self, node: str, script: scripts.Script, keys: list[Any], args: list[Any]) -> list[Any] | str:
         """The reply, or why there is none."""
@@ -182,7 +196,7 @@ def fence(
     return ours.mark, why if theirs.before(ours) else ""
 
 
-def _command(step: Step, drift_ms: int) -> tuple[scripts.Script, list[Any], list[Any]]:
+def _command(step: Look | Send | Mark | Drop, drift_ms: int) -> tuple[scripts.Script, list[Any], list[Any]]:
     believed = step.guard.expectation()
     keys: list[Any] = [scripts.GUARD, scripts.AP_STATE]
     if isinstance(step, Look):

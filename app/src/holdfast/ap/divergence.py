@@ -18,6 +18,7 @@ import struct
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
+from ..kinds import is_tombstone
 from ..versions import Version
 from .positions import Position
 
@@ -77,7 +78,7 @@ def entry_hash(key: bytes, version: bytes, kind: bytes, value: bytes) -> int:
 def rank(kind: bytes, value: bytes) -> bytes:
     """Of two contents under one version the larger rank wins: a tombstone, or the larger SHA-1; as in lua/_ap.lua."""
     whole = hashlib.sha1(kind + b"\n" + value, usedforsecurity=False).hexdigest()
-    return (b"1" if kind == b"d" else b"0") + whole.encode()
+    return (b"1" if is_tombstone(kind) else b"0") + whole.encode()
 
 
 def page_keys(keys: int, hashed: int) -> int:
@@ -121,7 +122,12 @@ def collected_ms(cycle: int, period_ms: int, grace_ms: int) -> int:
     Nodes remove a tombstone at different moments once it is older than the grace (ap/collect.py), perhaps while the
     cycle lasts. The collector itself sends those that are left out to nodes that lack them.
     """
-    return cycle * period_ms - grace_ms + min(grace_ms // 2, COLLECTION_SLACK_MS)
+    return ended_ms(cycle, period_ms, grace_ms) - grace_ms
+
+
+def ended_ms(cycle: int, period_ms: int, grace_ms: int) -> int:
+    """A time by which the cycle is over on every node's clock. Values that expire by then count as tombstones."""
+    return cycle * period_ms + min(grace_ms // 2, COLLECTION_SLACK_MS)
 
 
 def next_cycle(now_ms: int, period_ms: int, last: int, took_ms: int) -> int | None:

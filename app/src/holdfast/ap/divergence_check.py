@@ -175,10 +175,11 @@ class DivergenceCheck:
         """Every page of one scan of ``node``, with rests. Raises Broken when it is no longer the same history."""
         youngest = f"{max(0, divergence.cutoff_ms(cycle, self._period_ms, self._lag)):012x}"
         collected = f"{max(0, divergence.collected_ms(cycle, self._period_ms, self._grace_ms)):012x}"
+        ended = divergence.ended_ms(cycle, self._period_ms, self._grace_ms)
         cursor, run_id, keys = b"0", b"", 1
         while True:
             fields, cursor, page, server, hashed = self._merging.ask(
-                node, scripts.AP_DIGEST, [scripts.GUARD], [cursor, keys, youngest, wanted, collected]
+                node, scripts.AP_DIGEST, [scripts.GUARD], [cursor, keys, youngest, wanted, collected, ended]
             )
             keys = divergence.page_keys(keys, hashed)
             if self._merging.admit(node, fields) != guard or run_id not in (b"", server):

@@ -32,12 +32,14 @@ class HttpSessions:
         self._allowance, self._counted = float(NEW_AT_ONCE), time.monotonic()
         self._lock = BriefLock()
 
-    def write(self, key: str, value: str | None, token: str | None, cookies: str | None) -> tuple[ApWritten, Headers]:
+    def write(
+        self, key: str, value: bytes | None, token: str | None, cookies: str | None, ttl_ms: int | None = None
+    ) -> tuple[ApWritten, Headers]:
         """Write, or (None) delete. ``token``, ``cookies``: the headers, None if there was none. Raises as AP does."""
         base = (decode(token, *self._token_keys) if token else None) or Session()
         shown = self._shown(cookies) if token is None else None
         ap = self._ap
-        written = ap.delete(key, base, shown) if value is None else ap.write(key, value, base, shown)
+        written = ap.delete(key, base, shown) if value is None else ap.write(key, value, base, shown, ttl_ms)
         headers = [(SESSION_HEADER, encode(written.session, self._token_keys[0]))]
         if written.cookie is not None:
             headers.append(self._set_cookie(*written.cookie))

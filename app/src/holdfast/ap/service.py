@@ -8,7 +8,8 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
-from ..errors import STORE_FULL, STORE_FULL_MESSAGE, WITHHELD, Fenced, NoRoom, NotFound, OutcomeUnknown, Unavailable
+from .. import kinds, listing
+from ..errors import INDEXING, STORE_FULL, STORE_FULL_MESSAGE, WITHHELD, Fenced, NoRoom, OutcomeUnknown, Unavailable
 from ..locks import BriefLock
 from ..nodes import scripts
 from ..nodes.command import FULL, Admit, Answer, Failed
@@ -35,21 +36,30 @@ class ApWritten:
     acks: tuple[str, ...]
     session: Session
     cookie: tuple[str, int] | None = None
+    expires_ms: int | None = None
 
 
 @dataclass(slots=True)
 class ApRead:
-    """``found`` False: never written or deleted. ``read_your_writes`` is None when the client showed no session.
+    """``value`` None: never written, deleted or expired. ``read_your_writes`` is None without a session.
     ``prolonged``: the record of the session is kept longer from now on, and so must be its cookie."""
 
-    found: bool
-    value: str | None
+    value: bytes | None
     version: str
     staleness_ms: int | None
     stale: bool
     source: str
     read_your_writes: bool | None
     prolonged: bool = False
+    expires_ms: int | None = None
+
+
+@dataclass(slots=True)
+class ApListing:
+    page: listing.Listing
+    staleness_ms: int | None
+    stale: bool
+    source: str
 
 
 @dataclass(slots=True)
@@ -59,8 +69,8 @@ class _Seen:
     node: str
     incarnation: str
     version: str
-    kind: str
-    value: str
+    kind: bytes
+    value: bytes
     now_ms: int
     sequence: int
     peers: dict[str, Position]
@@ -99,16 +109,18 @@ class ApService:
         self._lock = BriefLock()
         self._records = Records(self._ask, session_ttl_sec)
 
-    def write(self, key: str, value: str, session: Session, shown: Shown | None = None) -> ApWritten:
+    def write(
+        self, key: str, value: bytes, session: Session, shown: Shown | None = None, ttl_ms: int | None = None
+    ) -> ApWritten:
         """Durable on one disk when it returns; noted in the record of the session ``shown``, unless that is None.
 
         Raises Unavailable, OutcomeUnknown, Fenced.
         """
-        return self._write(key, VALUE, value, session, shown)
+        return self._write(key, VALUE if ttl_ms is None else str(ttl_ms), value, session, shown)
 
     def delete(self, key: str, session: Session, shown: Shown | None = None) -> ApWritten:
         """A tombstone; deleting what is not there succeeds."""
-        return self._write(key, TOMBSTONE, "", session, shown)
+        return self._write(key, TOMBSTONE, b"", session, shown)
 
     def read(
         self,
@@ -121,8 +133,7 @@ class ApService:
         """The value here and how far behind it may be. ``session_known`` False: something was shown and is not ours.
         ``identity``: of a session with a record, which is taken together with ``session``.
 
-        Raises NotFound only through the caller's check of ``found``; Unavailable, Fenced; NoRoom if ``admit``
-        refuses a reply.
+        Raises Unavailable, Fenced; NoRoom if ``admit`` refuses a reply.
         """
         deadline = time.monotonic() + self._timeout
         seen = self._read_first(key, deadline, admit, identity)
@@ -138,16 +149,45 @@ class ApService:
             seen, honoured = self._honour(key, session, seen, deadline, admit)
         lag = worst(staleness(seen.node, self._nodes.guards.members(), seen.peers, seen.now_ms))
         self._remember(seen.version)
+        found = kinds.is_value(seen.kind)
         return ApRead(
-            found=seen.kind == VALUE,
-            value=seen.value if seen.kind == VALUE else None,
+            value=seen.value if found else None,
             version=seen.version,
             staleness_ms=lag,
             stale=lag is None or lag > self._max_staleness,
             source=seen.node,
             read_your_writes=honoured,
             prolonged=prolonged,
+            expires_ms=kinds.parse(seen.kind).expires_ms if found else None,
         )
+
+    def page(self, prefix: str, after: str, limit: int, values: bool, admit: Admit | None = None) -> ApListing:
+        """One page of a listing, from the first node that answers and has a complete index. Raises like ``read``."""
+        deadline = time.monotonic() + self._timeout
+        args = [*listing.bounds(prefix, after), limit, listing.PAGE_BYTES if values else 0]
+        screen = partial(_screen_page, admit) if admit else None
+        reasons: list[str] = []
+        indexing = False
+        for node in self._order:
+            result = self._ask(node, scripts.AP_LIST, [scripts.GUARD, scripts.PEERS], args, deadline, screen=screen)
+            if result is _NOT_ADMITTED:
+                raise NoRoom
+            if not isinstance(result, Answer):
+                reasons.append(f"{node}: {_why(result)}")
+            elif not result.value:
+                indexing = True
+            else:
+                flat, last, now, peers = result.value
+                items = [
+                    listing.Item(key.decode(), version.decode(), kinds.parse(k).expires_ms, value if values else None)
+                    for key, version, k, value in zip(*(flat[i::4] for i in range(4)), strict=True)
+                ]
+                lag = worst(staleness(node, self._nodes.guards.members(), parse_peers(peers), int(now)))
+                stale = lag is None or lag > self._max_staleness
+                return ApListing(listing.Listing(items, last.decode() or None), lag, stale, node)
+        if indexing:
+            raise Unavailable("the replicators are still building the key index; try again").because(INDEXING)
+        raise self._none_left(reasons)
 
     def not_ready(self) -> str | None:
         """None if some member node answers, otherwise the reason's code."""
@@ -160,7 +200,8 @@ class ApService:
         answering = [n for n in self._order if self._nodes.answering(n) and self._nodes.guards.usable(n)]
         return bool(answering) and all(n in full for n in answering)
 
-    def _write(self, key: str, kind: str, value: str, session: Session, shown: Shown | None) -> ApWritten:
+    def _write(self, key: str, kind: str, value: bytes, session: Session, shown: Shown | None) -> ApWritten:
+        """``kind``: as ap_write.lua takes it."""
         deadline = time.monotonic() + self._timeout
         script = scripts.AP_DELETE if kind == TOMBSTONE else scripts.AP_WRITE
         maybe_stored = full = False
@@ -180,11 +221,11 @@ class ApService:
             args = partial(self._write_arguments, node, [kind, value, key, floor, self._drift], noted, deadlines)
             result = self._ask(node, script, keys, args, deadline, order[-1])
             if isinstance(result, Answer):
-                version, sequence, incarnation, prolonged = map(bytes.decode, result.value)
+                version, sequence, incarnation, prolonged, *expires = map(bytes.decode, result.value)
                 self._remember(version)
                 cookie = (keep.identity, keep.seconds) if keep is not None and prolonged == "1" else None
                 after = session.with_write(node, incarnation, int(sequence), hlc_of(version))
-                return ApWritten(version, (node,), after, cookie)
+                return ApWritten(version, (node,), after, cookie, int(expires[0]) if expires else None)
             reasons.append(f"{node}: {_why(result)}")
             full = full or result == FULL
             if isinstance(result, Failed) and not result.certain:
@@ -275,8 +316,8 @@ class ApService:
             node,
             guard.incarnation if guard else "",
             version.decode(),
-            kind.decode(),
-            value.decode(),
+            kind,
+            value,
             int(now),
             int(sequence),
             parse_peers(peers),
@@ -336,6 +377,13 @@ def _screen(admit: Admit, result: Result) -> Result:
     return _NOT_ADMITTED if isinstance(result, Answer) and not admit(len(result.value[2])) else result
 
 
+def _screen_page(admit: Admit, result: Result) -> Result:
+    """For a reply of ap_list."""
+    if isinstance(result, Answer) and result.value and not admit(sum(map(len, result.value[0]))):
+        return _NOT_ADMITTED
+    return result
+
+
 def _outlast(failure: Failed, until: float, latest_ms: int) -> str:
     """Wait until a node can no longer execute an abandoned write. Returns an HLC above what its clock showed until
     then, which matters if that clock is ahead of the next node's."""
@@ -354,14 +402,3 @@ def _why(result: Result) -> str:
     if isinstance(result, Refused):
         return f"guard {result.guard.state if result.guard else 'missing'}"
     return result.reason if isinstance(result, Failed) else "answered"
-
-
-def require_found(answer: ApRead) -> ApRead:
-    """Raises NotFound if there is no value; with how stale that is, and whether a session was honoured."""
-    if not answer.found:
-        missing = NotFound("key not found")
-        missing.details = {"staleness_ms": answer.staleness_ms, "stale": answer.stale, "source": answer.source}
-        if answer.read_your_writes is not None:
-            missing.details["read_your_writes"] = answer.read_your_writes
-        raise missing
-    return answer

@@ -1,5 +1,7 @@
 -- Prepended to the scripts that write AP values. A version is '<epoch 8>.<ms 12><counter 4>.<origin>', see versions.py.
 -- include _clock
+-- include _kind
+-- include _index
 
 -- Is version a older than version b? The head has a fixed width; origins are compared by bytes (Lua's < uses the locale).
 local function older(a, b)
@@ -26,7 +28,7 @@ end
 -- Which of two contents under one version wins, on every node alike: the larger rank. A tombstone is above every value, so
 -- that no delete comes undone; of two values the one with the larger SHA-1 stays. divergence.rank is the same.
 local function rank(kind, value)
-  return (kind == 'd' and '1' or '0') .. redis.sha1hex(kind .. '\n' .. value)
+  return (is_tombstone(kind) and '1' or '0') .. redis.sha1hex(kind .. '\n' .. value)
 end
 
 -- The field rep of a value: the versions of the future (at most 32, the largest) that an origin has written anew, one after
@@ -77,5 +79,6 @@ local function merge(key, version, kind, value, prev, replaces, parked_key)
     return 'lost', met, held
   end
   redis.call('HSET', key, 'ver', version, 'k', kind, 'v', value)
+  if not held then index_add(key) end
   return 'applied', met, held
 end

@@ -1,7 +1,9 @@
 #!lua flags=allow-oom
 -- include _guard
--- AP collection: remove the tombstones that still have exactly the given version. KEYS: guard, AP state, then the value's
--- key of each. ARGV[7]: the batch's mark, which this node must have; ARGV[8...]: the versions.
+-- include _kind
+-- include _index
+-- AP collection: remove the tombstones and expiring values that still have exactly the given version. KEYS: guard, AP
+-- state, then the value's key of each. ARGV[7]: the batch's mark, which this node must have; ARGV[8...]: the versions.
 -- Returns {'OK', number removed} or {'LATE', mark}.
 local refusal = guard_refusal()
 if refusal then return refusal end
@@ -11,8 +13,9 @@ if not st[2] or tonumber(st[2]) < tonumber(ARGV[7]) then redis.call('HSET', KEYS
 local removed = 0
 for i = 3, #KEYS do
   local r = redis.call('HMGET', KEYS[i], 'ver', 'k')
-  if r[1] == ARGV[5 + i] and r[2] == 'd' then
+  if r[1] == ARGV[5 + i] and (is_tombstone(r[2]) or expires_ms(r[2])) then
     redis.call('HDEL', KEYS[i], 'ver', 'k', 'v')
+    index_remove(KEYS[i])
     removed = removed + 1
   end
 end

@@ -36,6 +36,7 @@ for i = 1, tonumber(ARGV[8]) do
   redis.call('XADD', KEYS[2], string.format('%d-0', seq), 'key', key, 'ver', version, 'k', kind, 'v', value,
     'prev', held[1] or '', 'rep', gone)
   redis.call('HSET', 'ap:' .. key, 'ver', version, 'k', kind, 'v', value)
+  if not held[1] then index_add('ap:' .. key) end
   note_replaced('ap:' .. key, held[4] or '', gone, KEYS[4])
   minted[#minted + 1] = version
   minted[#minted + 1] = held[1] or ''
