@@ -26,7 +26,7 @@ def raw_segments(raw_uri: str) -> list[str]:
     return path[1:].split("/")
 
 
-def _decode(segment: str, error: type[ServiceError], what: str) -> str:
+def percent_decode(segment: str, error: type[ServiceError], what: str) -> str:
     if segment.isascii() and "%" not in segment:
         return segment
     if _BAD_ESCAPE.search(segment):
@@ -45,7 +45,7 @@ def _decode(segment: str, error: type[ServiceError], what: str) -> str:
 
 def decode_key(segment: str) -> str:
     """Raises BadKey."""
-    return check_key(_decode(segment, BadKey, "key"))
+    return check_key(percent_decode(segment, BadKey, "key"))
 
 
 def check_key(key: str, error: type[ServiceError] = BadKey, what: str = "a key") -> str:
@@ -62,20 +62,15 @@ def decode_path_value(segment: str, max_bytes: int) -> str:
     """The value of ``POST /write/<key>/<value>``. Raises BadValue, TooLarge."""
     if segment == "":
         raise BadValue("the value in the path is empty; to store an empty value, POST /write/<key> with no body")
-    value = _decode(segment, BadValue, "value")
-    _check_size(len(value.encode("utf-8")), max_bytes)
+    value = percent_decode(segment, BadValue, "value")
+    if (size := len(value.encode("utf-8"))) > max_bytes:
+        raise TooLarge(f"a value must be at most {max_bytes} bytes long, got {size}")
     return value
 
 
-def decode_body_value(body: bytes, max_bytes: int) -> str:
-    """The value of ``POST /write/<key>``: the whole body, UTF-8 text, may be empty. Raises BadValue, TooLarge."""
-    _check_size(len(body), max_bytes)
+def is_text(value: bytes) -> bool:
     try:
-        return body.decode("utf-8")
+        value.decode("utf-8")
     except UnicodeDecodeError:
-        raise BadValue("the value is not valid UTF-8") from None
-
-
-def _check_size(size: int, max_bytes: int) -> None:
-    if size > max_bytes:
-        raise TooLarge(f"a value must be at most {max_bytes} bytes long, got {size}")
+        return False
+    return True

@@ -28,7 +28,7 @@ from dataclasses import dataclass
 
 from .locks import BriefLock
 
-_TAG = re.compile(r"[0-9a-f]{8}\.[0-9a-f]{16}\.[0-9a-f]{28}")
+TAG = re.compile(r"[0-9a-f]{8}\.[0-9a-f]{16}\.[0-9a-f]{28}")
 _VERSION = re.compile(r"([0-9a-f]{8})\.([0-9a-f]{12})([0-9a-f]{4})\.([A-Za-z0-9_-]{1,64})")
 
 #: Kinds of a stored thing, one letter each on disk.
@@ -55,7 +55,7 @@ class Tag:
     @staticmethod
     def parse(text: str) -> Tag:
         """Inverse of ``str``. Raises ValueError on anything else."""
-        if not _TAG.fullmatch(text):
+        if not TAG.fullmatch(text):
             raise ValueError(f"not a tag: {text!r}")
         return Tag(int(text[:8], 16), int(text[9:25], 16), text[26:])
 

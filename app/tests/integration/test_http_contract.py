@@ -209,7 +209,7 @@ def test_unlimited_means_no_limit_for_anybody(shared: Cluster) -> None:
 
 def test_openapi_is_true_of_live_answers(app: App) -> None:
     doc = app.request("GET", "/openapi.json", token="reader").json
-    assert doc == document(mode(app))
+    assert doc == document(mode(app), app.request("GET", "/health").json["data_format"])
     schemas = doc["components"]["schemas"]
 
     def fits(schema: str, answer: dict[str, Any]) -> None:

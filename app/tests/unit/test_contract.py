@@ -31,7 +31,7 @@ def test_every_error_is_listed_once() -> None:
 
 @pytest.mark.parametrize("mode", ["cp", "ap"])
 def test_openapi_names_only_known_codes(mode: str) -> None:
-    doc = document(mode)
+    doc = document(mode, 2)
     codes = {e.code: str(e.status) for e in ALL_ERRORS}
     for path in doc["paths"].values():
         for operation in path.values():

@@ -13,7 +13,6 @@ import pytest
 from probe_lines import LAYOUT, Lines
 
 from holdfast import cli
-from holdfast.ap.service import ApRead, require_found
 from holdfast.errors import NotFound, SettingsError
 from holdfast.probe.acks import Acks, WriterLog
 from holdfast.probe.answers import outcome, parse, seen_fields
@@ -24,7 +23,7 @@ from holdfast.probe.options import parse_target, read_targets
 from holdfast.probe.reads import ReadCheck
 from holdfast.probe.records import Layout, decode, encode, parse_time, stamp
 from holdfast.probe.series import Covered, Latencies, longest_gap
-from holdfast.server.operations import failed
+from holdfast.server.responses import Found, as_json, failed
 
 
 def test_longest_gap() -> None:
@@ -183,7 +182,7 @@ def test_a_session_read_of_nothing_is_judged_by_what_the_service_says(
     promised: bool | None, declined: int, violated: int
 ) -> None:
     with pytest.raises(NotFound) as missing:
-        require_found(ApRead(False, None, "", 0, False, "db_g1", promised))
+        as_json("ap", "k", Found(None, "", None, {"stale": False, "read_your_writes": promised}, []))
     body = parse(failed("ap", missing.value).body)
     fields = seen_fields(LAYOUT, "k", "w", outcome(404, body), body)
     check = ReadCheck("ap")

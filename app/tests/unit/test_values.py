@@ -6,7 +6,7 @@ import pytest
 
 from holdfast.ap.sessions import Session, decode, encode
 from holdfast.errors import BadKey, BadValue, TooLarge
-from holdfast.keys import decode_body_value, decode_key, decode_path_value, raw_segments
+from holdfast.keys import decode_key, decode_path_value, is_text, raw_segments
 from holdfast.versions import NO_TAG, Tag, Version, WriterIds, next_tag
 
 W = "a" * 28
@@ -87,16 +87,10 @@ def test_bad_keys(segment: str) -> None:
 
 
 def test_values() -> None:
-    assert decode_body_value(b"", 10) == ""
-    assert decode_body_value("é\n".encode(), 10) == "é\n"
+    assert [is_text(value) for value in (b"", "é\n".encode(), b"\xff", b"\xed\xa0\x80")] == [True, True, False, False]
     assert decode_path_value("a%2Fb%0A", 10) == "a/b\n"
-    for bad in (b"\xff", b"\xed\xa0\x80"):
-        with pytest.raises(BadValue):
-            decode_body_value(bad, 10)
     with pytest.raises(BadValue):
         decode_path_value("", 10)
-    with pytest.raises(TooLarge):
-        decode_body_value(b"x" * 11, 10)
     with pytest.raises(TooLarge):
         decode_path_value("%C3%A9" * 6, 10)
 

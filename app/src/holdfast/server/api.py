@@ -18,7 +18,8 @@ from ..telemetry.logs import LOG
 from ..telemetry.metrics import CONTENT_TYPE
 from . import auth, breakers, readiness
 from .openapi import document
-from .operations import OPERATIONS, Operations, Request, Response, failed
+from .operations import Operations, Request, route
+from .responses import Response, failed
 from .runtime import Runtime
 
 #: Endpoints for which a request is identified and counted here. The others are open, or `operations` do it.
@@ -26,7 +27,7 @@ ADMITTED = ("openapi", "force_breaker")
 
 
 class RawPath:
-    """WSGI: route /read/... and /write/... on the raw target, so that an encoded slash stays in its segment."""
+    """WSGI: route /read, /write and /v1/kv on the raw target, so that an encoded slash stays in its segment."""
 
     def __init__(self, inner: Callable[[WSGIEnvironment, StartResponse], Any]) -> None:
         self._inner = inner
@@ -35,8 +36,9 @@ class RawPath:
         raw = environ.get("RAW_URI") or environ.get("REQUEST_URI") or environ.get("PATH_INFO", "/")
         segments = raw_segments(str(raw))
         if segments[0] in ("read", "write"):
-            environ["PATH_INFO"] = f"/{segments[0]}"
-            environ["holdfast.segments"] = segments[1:]
+            environ |= {"PATH_INFO": f"/{segments[0]}", "holdfast.segments": segments}
+        elif segments[:2] == ["v1", "kv"]:
+            environ |= {"PATH_INFO": "/v1/kv/key" if segments[2:] else "/v1/kv", "holdfast.segments": segments}
         return self._inner(environ, start_response)
 
 
@@ -44,6 +46,7 @@ def create_app(runtime: Runtime, operations: Operations) -> Flask:
     settings = runtime.settings
     app = Flask("holdfast", static_folder=None)
     app.json.sort_keys = False  # type: ignore[attr-defined]
+    app.url_map.merge_slashes = False
     app.config.update(MAX_CONTENT_LENGTH=settings.max_value_bytes, PROPAGATE_EXCEPTIONS=False)
 
     @app.before_request
@@ -67,7 +70,7 @@ def client_address() -> str:
 
 def _install_routes(app: Flask, runtime: Runtime, operations: Operations) -> None:
     options: dict[str, Any] = {"provide_automatic_options": False}
-    spec = document(runtime.settings.mode)
+    spec = document(runtime.settings.mode, runtime.settings.data_format)
 
     @app.get("/health", **options)
     def health() -> ResponseReturnValue:
@@ -99,26 +102,22 @@ def _install_routes(app: Flask, runtime: Runtime, operations: Operations) -> Non
         return jsonify(spec)
 
     @app.get("/read", **options)
-    def read() -> ResponseReturnValue:
-        return _handle(operations)
-
-    @app.post("/write", **options)
-    def write() -> ResponseReturnValue:
-        return _handle(operations)
-
-    @app.delete("/write", **options)
-    def delete() -> ResponseReturnValue:
+    @app.route("/write", methods=["POST", "DELETE"], **options)
+    @app.get("/v1/kv", **options)
+    @app.route("/v1/kv/key", methods=["GET", "PUT", "DELETE"], **options)
+    def data() -> ResponseReturnValue:
         return _handle(operations)
 
 
 def _handle(operations: Operations) -> FlaskResponse:
-    """By /read and /write as RawPath has left them. A body without a length is chunked or empty."""
+    """By the path as RawPath has left it. A body without a length is chunked or empty."""
     environ = request.environ
+    if "holdfast.segments" not in environ:  # Flask found the route only by decoding or normalising the path
+        raise NotFound("no such path")
     length = environ.get("CONTENT_LENGTH") or ""
     chunked = "HTTP_TRANSFER_ENCODING" in environ
     incoming = Request(
-        OPERATIONS[environ["REQUEST_METHOD"], environ["PATH_INFO"][1:]],
-        environ["holdfast.segments"],
+        *route(environ["REQUEST_METHOD"], environ["holdfast.segments"]),
         client_address(),
         request.headers.get,
         int(length) if length.isdecimal() else None if chunked else 0,
@@ -144,7 +143,7 @@ def _install_endings(app: Flask, runtime: Runtime) -> None:
     def http_failed(problem: HTTPException) -> ResponseReturnValue:
         response = refused(_translate(problem, runtime.settings.max_value_bytes))
         if problem.code == 405 and isinstance(getattr(problem, "valid_methods", None), (list, tuple, set)):
-            with_value = len(request.environ.get("holdfast.segments", [])) == 2
+            with_value = request.path == "/write" and len(request.environ.get("holdfast.segments", [])) == 3
             allowed = ["POST"] if with_value else sorted(problem.valid_methods)  # type: ignore[attr-defined]
             response.headers["Allow"] = ", ".join(allowed)
         return response

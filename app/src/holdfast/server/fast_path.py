@@ -18,12 +18,14 @@ from ..keys import raw_segments
 
 if TYPE_CHECKING:
     from .connection import Connection
-    from .operations import Operations, Response
+    from .operations import Operations
+    from .responses import Response
     from .runtime import Runtime
 
 MAX_LINE, MAX_HEAD, MAX_HEADERS = 4096, 8192, 40
 _HEAD = re.compile(
-    rb"(GET(?= /[rh])|POST(?= /w)|DELETE(?= /w)) (/(?:read|write)/[!-~]*|/health(?:/live)?) HTTP/1\.1\r\n"
+    rb"(GET(?= /[rhv])|POST(?= /w)|PUT(?= /v1/kv/)|DELETE(?= /w| /v1/kv/)) "
+    rb"(/(?:read/|write/|v1/kv[/?])[!-~]*|/health(?:/live)?) HTTP/1\.1\r\n"
     rb"((?:[A-Za-z][A-Za-z0-9-]*:[\t -~]*\r\n)+)\r\n"
 )
 _HEADER = re.compile(r"([A-Za-z0-9-]+):[\t ]*([^\r]*)\r\n")
@@ -59,7 +61,7 @@ def simple(data: bytes) -> Head | None:
     if "host" not in headers or not _NOT_SIMPLE.isdisjoint(headers):
         return None
     length = headers.get("content-length", "0")
-    if not _LENGTH.fullmatch(length) or (method != "POST" and length != "0"):
+    if not _LENGTH.fullmatch(length) or (length != "0" and method not in ("POST", "PUT")):
         return None
     connection = headers.get("connection", "keep-alive").lower()
     if connection not in ("keep-alive", "close"):
@@ -72,7 +74,7 @@ def answers(runtime: Runtime, operations: Operations) -> Callable[[Head, bytes, 
     # Here, as the worker reads this module before it has patched the standard library.
     from werkzeug.http import parse_list_header
 
-    from .operations import OPERATIONS, Request
+    from .operations import Request, route
     from .readiness import ROUTES
 
     trusted_proxies = runtime.settings.trusted_proxy_count
@@ -85,15 +87,12 @@ def answers(runtime: Runtime, operations: Operations) -> Callable[[Head, bytes, 
     def answer(head: Head, body: bytes, peer: str, connection: Connection) -> Response:
         if head.target in ROUTES:
             return ROUTES[head.target](runtime)
-        segments = raw_segments(head.target)
         forwarded = head.headers.get("x-forwarded-for")
         if forwarded is not None and trusted_proxies:
             peer = client(forwarded, peer)
-        operation = OPERATIONS[head.method, segments[0]]
         return operations.answer(
             Request(
-                operation,
-                segments[1:],
+                *route(head.method, raw_segments(head.target)),
                 peer,
                 head.headers.get,
                 head.length,

@@ -6,6 +6,8 @@ from typing import Any
 
 from .. import __version__
 from ..errors import ALL_ERRORS, REASONS, STORE_FULL
+from ..listing import PAGE_KEYS
+from .kv_syntax import ETAGS, MAX_TTL_SEC, VERSION_ETAG
 
 _KEY = {
     "name": "key",
@@ -29,7 +31,7 @@ _COOKIE = {
     "description": "AP mode: the session cookie set by an earlier write; ignored if X-Session-Token is sent",
 }
 _UNCONDITIONAL = (
-    "Writes are unconditional and keys do not expire. A request with a condition (If-Match, "
+    "Unconditional, and removes any expiry; see /v1/kv. A request with a condition (If-Match, "
     "If-None-Match, ?cas=), a TTL (?ttl=) or a value in the query string is rejected with 400 bad_request and "
     "changes nothing, as is a delete with a body. Other query parameters, such as cache busters, are ignored."
 )
@@ -58,7 +60,74 @@ def _errors(*codes: str) -> dict[str, Any]:
     return answers
 
 
-def document(mode: str) -> dict[str, Any]:
+def _optional(place: str, name: str, schema: dict[str, Any], description: str) -> dict[str, Any]:
+    return {"name": name, "in": place, "required": False, "schema": schema, "description": description}
+
+
+def _matching(pattern: str) -> dict[str, Any]:
+    return {"type": "string", "pattern": f"^(?:{pattern})$"}
+
+
+def _kv_paths(mode: str, common: tuple[str, ...], data_format: int) -> dict[str, Any]:
+    """/v1/kv, without what this mode or data format answers with not_supported."""
+    text, number, flag = {"type": "string"}, {"type": "integer"}, {"type": "boolean"}
+    key = _KEY | {"description": "1 to 512 bytes of UTF-8 without control characters; may contain slashes"}
+    keyed = [key, _SESSION, _COOKIE] if mode == "ap" else [key]
+    etag = {"ETag": {"schema": text, "required": True, "description": "the version, in double quotes"}}
+    headers = etag | {"Holdfast-Expires": {"schema": number, "description": "the deadline in Unix milliseconds"}}
+    if mode == "ap":
+        about = {"Source": text, "Stale": flag, "Staleness-Ms": number, "Read-Your-Writes": flag}
+        headers |= {f"Holdfast-{name}": {"schema": schema} for name, schema in about.items()}
+    raw = {"application/octet-stream": {"schema": {"type": "string", "format": "binary"}}}
+    reading = [
+        *keyed,
+        _optional("header", "If-None-Match", _matching(ETAGS), "answer 304 if the key has one of these ETags"),
+        _optional("header", "If-Match", _matching(ETAGS), "answer 412 unless the key has one of these ETags"),
+    ]
+    read = {
+        "200": {"description": "the value", "headers": headers, "content": raw},
+        "304": {"description": "not modified", "headers": headers},
+        **_errors(*common, "precondition_failed"),
+    }
+    without_bodies = {status: {k: v for k, v in answer.items() if k != "content"} for status, answer in read.items()}
+    conditions = [
+        _optional("header", "If-Match", _matching(rf"\*|{VERSION_ETAG}"), "only if the key exists, at this version"),
+        _optional("header", "If-None-Match", {"enum": ["*"]}, "only if the key is absent; not with If-Match"),
+    ]
+    writing = [*keyed, *conditions] if mode == "cp" and data_format > 1 else keyed
+    seconds = {"type": "number", "minimum": 0.001, "maximum": MAX_TTL_SEC}
+    ttl = _optional("query", "ttl", seconds, "seconds until the key expires; without it, any expiry is removed")
+    refused = _errors(*common, "outcome_unknown", "too_large", "not_supported", "precondition_failed")
+    cursor = {"type": "string", "maxLength": 512, "pattern": "^[^\\u0000-\\u001f\\u007f-\\u009f]*$"}
+    listing = [
+        _optional("query", "prefix", cursor, "only keys that start with this"),
+        _optional("query", "after", cursor, "`next` of the previous page; must start with the prefix"),
+        _optional("query", "limit", number | {"minimum": 1, "maximum": PAGE_KEYS}, "the most keys in the page"),
+        _optional("query", "values", flag, "include the values"),
+    ]
+
+    def operation(summary: str, parameters: list[Any], responses: dict[str, Any]) -> dict[str, Any]:
+        return {"summary": summary, "security": [{"bearer": []}], "parameters": parameters, "responses": responses}
+
+    stored = {"200": {"description": "done", "headers": etag, "content": _content("Stored")}, **refused}
+    put = operation("Store the request body", [*writing, ttl] if data_format > 1 else writing, stored)
+    body = raw if data_format > 1 else {"text/plain": {"schema": text}}
+    deleted = {"200": {"description": "done", "content": _content("Written")}, **refused}
+    paths = {
+        "/v1/kv/{key}": {
+            "get": operation("Read a value as bytes", reading, read),
+            "head": operation("Read a key's version and deadline", reading, without_bodies),
+            "put": put | {"requestBody": {"required": False, "content": body}},
+            "delete": operation("Delete a key", writing, deleted),
+        }
+    }
+    if data_format > 1:
+        page = {"200": {"description": "one page; the last has next: null", "content": _content("Page")}}
+        paths["/v1/kv"] = {"get": operation("List keys in byte order", listing, page | _errors(*common))}
+    return paths
+
+
+def document(mode: str, data_format: int) -> dict[str, Any]:
     down = ("unavailable", "fenced", *(("no_quorum",) if mode == "cp" else ()))
     common = ("bad_key", "bad_request", "unauthorized", "forbidden", "rate_limited", "not_found", "internal", *down)
     writing = (*common, "outcome_unknown", "bad_value", "too_large")
@@ -85,7 +154,10 @@ def document(mode: str) -> dict[str, Any]:
         "summary": "Read a key",
         "security": secured,
         "parameters": [_KEY, *session],
-        "responses": {"200": {"description": "the value", "content": _content("Value")}, **_errors(*common)},
+        "responses": {
+            "200": {"description": "the value", "content": _content("Value")},
+            **_errors(*common, "not_text"),
+        },
     }
     plain = {"200": {"description": "ok", "content": {"application/json": {"schema": {"type": "object"}}}}}
     return {
@@ -98,6 +170,7 @@ def document(mode: str) -> dict[str, Any]:
                 "delete": write("Delete a key", [_KEY]),
             },
             "/read/{key}": {"get": read},
+            **_kv_paths(mode, common, data_format),
             "/health": {
                 "get": {
                     "summary": "Readiness check: whether this instance can serve requests in its mode",
@@ -203,8 +276,15 @@ def _schemas(mode: str) -> dict[str, Any]:
     ready["properties"] |= {"full_nodes": {"type": "array", "items": text}, "warning": {"enum": [STORE_FULL]}}
     if mode == "ap":
         failure["properties"] |= {"read_your_writes": flag, **staleness}
+    written = {"status": {"const": "SUCCESS"}, **head, "acks": {"type": "array", "items": text}}
+    expires = {"expires": {"type": ["integer", "null"], "description": "the deadline in Unix milliseconds"}}
+    item = _object({"key": text, "version": text, **expires})
+    item["properties"]["value_base64"] = {"type": "string", "contentEncoding": "base64"}
+    page = {"items": {"type": "array", "items": item}, "next": {"type": ["string", "null"]}}
     return {
-        "Written": _object({"status": {"const": "SUCCESS"}, **head, "acks": {"type": "array", "items": text}}),
+        "Written": _object(written),
+        "Stored": _object(written | expires),
+        "Page": _object({"status": {"const": "SUCCESS"}, "mode": {"const": mode}, **page, **staleness}),
         "Value": value,
         "Failure": failure,
         **_breaker_schemas(mode),

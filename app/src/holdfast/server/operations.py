@@ -1,4 +1,4 @@
-"""What GET /read, POST /write and DELETE /write do, from the token to the audit line, knowing no web framework.
+"""What requests for /read, /write and /v1/kv do, from the token to the audit line, knowing no web framework.
 
 The server's fast path and Flask's routes both end here, so a request is judged, counted, audited and answered alike
 whichever way it came. Order: rate limit, token and role, key, body, unsupported options, the operation.
@@ -7,16 +7,20 @@ Errors become answers here.
 
 from __future__ import annotations
 
-import json
 import queue
 import time
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
-from ..ap.service import require_found
+from ..ap.service import ApWritten
+from ..cp.contract import Condition
+from ..cp.service import CpAnswer
 from ..errors import (
+    DATA_FORMAT,
+    MODE,
     OVERLOADED,
     BadKey,
     BadRequest,
@@ -25,42 +29,56 @@ from ..errors import (
     NoQuorum,
     NoRoom,
     NotFound,
+    NotSupported,
     ServiceError,
     TooLarge,
-    Unauthorized,
     Unavailable,
 )
-from ..keys import decode_body_value, decode_key, decode_path_value
+from ..keys import decode_key, decode_path_value, is_text
 from ..nodes.command import Admit
 from ..settings import Token
 from ..telemetry import logs
 from ..telemetry.logs import LOG
-from . import auth, rate_limits
+from . import auth, kv_syntax, rate_limits, responses
 from .budget import SHARE, SMALL_BYTES, Budget, container_limit
 from .connection import Connection
+from .responses import Found, Response, failed, in_json, usual_headers
 from .runtime import Runtime
-from .unsupported import refuse_unsupported
+from .unsupported import refuse_headers, refuse_unsupported
 
 #: Which operation a method is on a path's first segment. HEAD is a read whose body the server leaves out.
-OPERATIONS = {
+_OPERATIONS = {
     ("GET", "read"): "read",
     ("HEAD", "read"): "read",
     ("POST", "write"): "write",
     ("DELETE", "write"): "delete",
+    ("GET", "v1"): "read",
+    ("HEAD", "v1"): "read",
+    ("PUT", "v1"): "write",
+    ("DELETE", "v1"): "delete",
 }
 _EVENTS = {"cp": "CP", "ap": "AP"}
-_json = json.JSONEncoder(separators=(",", ":")).encode
+
+
+def route(method: str, segments: list[str]) -> tuple[str, bool, list[str]]:
+    """The first fields of a Request, from all segments of a path below /read, /write or /v1/kv."""
+    operation = _OPERATIONS[method, segments[0]]
+    if segments[0] != "v1":
+        return operation, False, segments[1:]
+    return operation if len(segments) > 2 else "list", True, segments[2:]
 
 
 @dataclass(slots=True)
 class Request:
-    """A request. ``segments``: the still-encoded path after /read or /write. ``header`` takes a lower-case name.
+    """A request. ``v1``: for /v1/kv. ``segments``: the still-encoded path after that, /read or /write.
 
     ``address``: what the trusted proxies saw. ``length`` is the declared size of the body, None if it is chunked;
-    ``body(n)`` reads at most n bytes of it. ``target``: as it was sent, with its query string.
+    ``body(n)`` reads at most n bytes of it. ``target``: as it was sent, with its query string. ``header`` takes a
+    lower-case name.
     """
 
     operation: str
+    v1: bool
     segments: list[str]
     address: str
     header: Callable[[str], str | None]
@@ -68,15 +86,6 @@ class Request:
     body: Callable[[int], bytes]
     target: str
     connection: Connection
-
-
-@dataclass(slots=True)
-class Response:
-    """An answer. ``headers`` lack Content-Length only."""
-
-    status: int
-    headers: list[tuple[str, str]]
-    body: bytes
 
 
 @dataclass(slots=True, eq=False)
@@ -126,7 +135,7 @@ class Operations:
         self._runtime = runtime
         settings = runtime.settings
         self.tokens, self.check = auth.Tokens(settings.tokens), rate_limits.Check(settings, runtime.counts)
-        self._mode, self._max = settings.mode, settings.max_value_bytes
+        self._mode, self._max, self._format = settings.mode, settings.max_value_bytes, settings.data_format
         self._wait = wait = settings.network_timeout_sec
         self._slots = _Slots(settings.requests_at_once, wait)
         share = int((settings.memory_limit_bytes or container_limit()) * SHARE / settings.workers)
@@ -178,24 +187,33 @@ class Operations:
     def _serve(self, request: Request, noted: _Noted) -> Response:
         noted.token = self.tokens.identify(request.header("authorization"))
         self.check(noted.token, request.address)
-        token = auth.require(noted.token, "read" if request.operation == "read" else "write")
+        operation = request.operation
+        token = auth.require(noted.token, "read" if operation in ("read", "list") else "write")
+        if operation == "list":
+            wanted = kv_syntax.listing(request.target)
+            noted.key = wanted.prefix
+            auth.require_prefix(token, wanted.prefix)
+            self._require_format_2("listing")
+            return self._read_within_budget(request, noted, partial(self._list, wanted))
         key = self._key(request, noted)
         auth.require_prefix(token, key)
-        if request.operation == "read":
-            return self._read_within_budget(request, noted, key)
+        if operation == "read":
+            read = self._get if request.v1 else self._read
+            return self._read_within_budget(request, noted, partial(read, request, key))
         value = self._value(request, noted)
-        refuse_unsupported(request.target, request.header, len(request.segments) == 2, value == "")
-        with self._slots:
-            return in_json(200, *self._write(request, noted, key, value))
+        if request.v1:
+            return self._write_v1(request, noted, key, value)
+        refuse_unsupported(request.target, request.header, len(request.segments) == 2, value == b"")
+        return self._write(request, noted, key, value)
 
-    def _read_within_budget(self, request: Request, noted: _Noted, key: str) -> Response:
+    def _read_within_budget(self, request: Request, noted: _Noted, read: Callable[[Admit], Response]) -> Response:
         """A value's size is known only once it has been read. If there is no room for it, it is dropped, and read again
         when there is."""
         deadline = time.monotonic() + self._wait
         for _attempt in range(3):  # once for each budget, and once with both
             try:
                 with self._slots:
-                    response = in_json(200, *self._read(request, key, partial(self._admit, noted)))
+                    response = read(partial(self._admit, noted))
             except NoRoom:
                 pass
             else:
@@ -217,64 +235,131 @@ class Operations:
         noted.needs = max(noted.needs, size * self._copies)
         return not noted.ended and self._work.take(noted, noted.needs)
 
-    def _read(self, request: Request, key: str, admit: Admit) -> tuple[dict[str, Any], list[tuple[str, str]]]:
+    def _read(self, request: Request, key: str, admit: Admit) -> Response:
+        return responses.as_json(self._mode, key, self._find(request, key, admit))
+
+    def _get(self, request: Request, key: str, admit: Admit) -> Response:
+        kv_syntax.parameters(request.target)
+        if_match = kv_syntax.etags("If-Match", request.header("if-match"))
+        if_none_match = kv_syntax.etags("If-None-Match", request.header("if-none-match"))
+        return responses.as_bytes(self._find(request, key, admit), if_match, if_none_match)
+
+    def _find(self, request: Request, key: str, admit: Admit) -> Found:
         cp = self._runtime.cp
-        body = self._about(key)
         if cp is not None:
-            got = cp.read(key, admit)
-            body |= {"value": (got.value or b"").decode(), "version": got.version, "staleness_ms": 0, "stale": False}
-            return body | {"source": "majority"}, usual_headers()
+            try:
+                got = cp.read(key, admit)
+            except NotFound:
+                return Found(None, "", None, {}, [])
+            return Found(got.value or b"", got.version, got.expires_ms, {}, [])
         sessions = self._runtime.http_sessions()
         answer, more = sessions.read(key, request.header("x-session-token"), request.header("cookie"), admit)
-        require_found(answer)
-        body |= {"value": answer.value, "version": answer.version, "staleness_ms": answer.staleness_ms}
-        body |= {"stale": answer.stale, "source": answer.source}
+        freshness = {"staleness_ms": answer.staleness_ms, "stale": answer.stale, "source": answer.source}
         if answer.read_your_writes is not None:
-            body["read_your_writes"] = answer.read_your_writes
-        return body, [*usual_headers(), *more]
+            freshness["read_your_writes"] = answer.read_your_writes
+        return Found(answer.value, answer.version, answer.expires_ms, freshness, more)
 
-    def _write(
-        self, request: Request, noted: _Noted, key: str, value: str | None
-    ) -> tuple[dict[str, Any], list[tuple[str, str]]]:
-        """Write or (None) delete, in the instance's mode."""
+    def _list(self, wanted: kv_syntax.Wanted, admit: Admit) -> Response:
         cp = self._runtime.cp
         if cp is not None:
-            done = cp.delete(key) if value is None else cp.write(key, value.encode())
-            noted.version = done.version
-            return self._about(key) | {"version": done.version, "acks": list(done.acks)}, usual_headers()
-        sessions = self._runtime.http_sessions()
-        written, more = sessions.write(key, value, request.header("x-session-token"), request.header("cookie"))
-        noted.version = written.version
-        return self._about(key) | {"version": written.version, "acks": list(written.acks)}, [*usual_headers(), *more]
+            return responses.page(self._mode, cp.list(*wanted, admit), {})
+        got = self._runtime.need_ap().page(*wanted, admit)
+        freshness = {"staleness_ms": got.staleness_ms, "stale": got.stale, "source": got.source}
+        return responses.page(self._mode, got.page, freshness)
 
-    def _about(self, key: str) -> dict[str, Any]:
-        return {"status": "SUCCESS", "mode": self._mode, "key": key}
+    def _write_v1(self, request: Request, noted: _Noted, key: str, value: bytes | None) -> Response:
+        header = request.header
+        refuse_headers(header)
+        ttl_ms = kv_syntax.ttl_ms(kv_syntax.parameters(request.target, () if value is None else ("ttl",)).get("ttl"))
+        if ttl_ms is not None:
+            self._require_format_2("ttl")
+        if value and self._format < 2 and not is_text(value):
+            self._require_format_2("a value that is not UTF-8")
+        if header("if-match") is None and header("if-none-match") is None:
+            return self._write(request, noted, key, value, ttl_ms)
+        if self._mode == "ap":
+            why = "AP mode has no conditional writes, because two zones could both accept one: use CP mode"
+            raise NotSupported(why).because(MODE)
+        condition = kv_syntax.condition(header("if-match"), header("if-none-match"))
+        self._require_format_2("a conditional write")
+        deadline = time.monotonic() + self._wait
+        for _attempt in range(2):  # it reads the old value, and writes nothing if there is no room for that
+            with suppress(NoRoom):
+                return self._write(request, noted, key, value, ttl_ms, condition)
+            if not self._work.wait(noted, noted.needs, deadline):
+                break
+        raise _overloaded()
+
+    def _write(
+        self,
+        request: Request,
+        noted: _Noted,
+        key: str,
+        value: bytes | None,
+        ttl_ms: int | None = None,
+        condition: Condition | None = None,
+    ) -> Response:
+        """Write or (None) delete, in the instance's mode."""
+        cp, headers = self._runtime.cp, usual_headers()
+        done: CpAnswer | ApWritten
+        with self._slots:
+            if cp is not None:
+                admit = None if condition is None else partial(self._admit, noted)
+                if value is None:
+                    done = cp.delete(key, condition, admit)
+                else:
+                    done = cp.write(key, value, ttl_ms, condition, admit)
+            else:
+                session = request.header("x-session-token"), request.header("cookie")
+                done, more = self._runtime.http_sessions().write(key, value, *session, ttl_ms)
+                headers += more
+        noted.version = done.version
+        body: dict[str, Any] = {
+            "status": "SUCCESS",
+            "mode": self._mode,
+            "key": key,
+            "version": done.version,
+            "acks": done.acks,
+        }
+        if request.v1 and value is not None:
+            body["expires"] = done.expires_ms
+            headers.append(("ETag", f'"{done.version}"'))
+        return in_json(200, body, headers)
+
+    def _require_format_2(self, what: str) -> None:
+        if self._format < 2:
+            cure = "run the switch_format runbook, or set DATA_FORMAT=2"
+            raise NotSupported(f"{what} needs data format 2: an operator must {cure}").because(DATA_FORMAT)
 
     def _key(self, request: Request, noted: _Noted) -> str:
         segments = request.segments
         if not segments:
             raise BadKey("the path has no key")
-        if len(segments) > (2 if request.operation == "write" else 1):
+        if not request.v1 and len(segments) > (2 if request.operation == "write" else 1):
             raise NotFound("no such path (encode a slash in a key or value as %2F)")
-        noted.key = key = decode_key(segments[0])
+        noted.key = key = decode_key("/".join(segments) if request.v1 else segments[0])
         return key
 
-    def _value(self, request: Request, noted: _Noted) -> str | None:
+    def _value(self, request: Request, noted: _Noted) -> bytes | None:
         """None for a delete."""
         body = self._body(request)
         if request.operation == "delete":
             if body.strip() not in (b"", b"{}", b"null"):  # what some clients send for no body
-                raise BadRequest("nothing was deleted: a delete takes no body, and there are no conditional deletes")
+                raise BadRequest("nothing was deleted: a delete takes no body")
             return None
         if len(body) > SMALL_BYTES:
             noted.needs = len(body) * self._copies
             if not self._work.wait(noted, noted.needs, time.monotonic() + self._wait):
                 raise _overloaded()
+        if request.v1:
+            return body
         if len(request.segments) == 1:
-            return decode_body_value(body, self._max)
+            if not is_text(body):
+                raise BadValue("the value is not valid UTF-8: store binary values with PUT /v1/kv/<key>")
+            return body
         if body:
             raise BadValue("both the path and the body contain a value: send only one")
-        return decode_path_value(request.segments[1], self._max)
+        return decode_path_value(request.segments[1], self._max).encode()
 
     def _body(self, request: Request) -> bytes:
         """The whole body. A body that was cut off on its way is refused, never stored."""
@@ -301,8 +386,8 @@ class Operations:
             name = "AUTHORIZATION_FAILURE"
         elif status == "rate_limited":
             name = "RATE_LIMITED"
-        elif request.operation == "read":
-            name = f"{prefix}_READ"
+        elif request.operation in ("read", "list"):
+            name = f"{prefix}_{request.operation.upper()}"
         elif status == "success":
             name = f"{prefix}_COMMIT"
         else:
@@ -328,26 +413,3 @@ def _receive(request: Request, most: int) -> bytes:
 
 def _overloaded() -> ServiceError:
     return Unavailable("too many large values are in transit at once; nothing was written").because(OVERLOADED)
-
-
-def in_json(status: int, fields: dict[str, Any], headers: list[tuple[str, str]]) -> Response:
-    return Response(status, headers, (_json(fields) + "\n").encode())
-
-
-def usual_headers() -> list[tuple[str, str]]:
-    return [("Content-Type", "application/json"), ("Cache-Control", "no-store")]
-
-
-def failure(mode: str, error: ServiceError) -> dict[str, Any]:
-    """The body of every answer that is not a success."""
-    return {"status": "FAILURE", "mode": mode, "error": {"code": error.code, "message": error.message}, **error.details}
-
-
-def failed(mode: str, error: ServiceError) -> Response:
-    """The whole answer that an error becomes."""
-    headers = usual_headers()
-    if error.retry_after is not None:
-        headers.append(("Retry-After", str(error.retry_after)))
-    if isinstance(error, Unauthorized):
-        headers.append(("WWW-Authenticate", 'Bearer realm="holdfast"'))
-    return in_json(error.status, failure(mode, error), headers)

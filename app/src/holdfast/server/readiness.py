@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import Any
 
 from ..errors import STORE_FULL
-from .operations import Response, in_json, usual_headers
+from .responses import Response, in_json, usual_headers
 from .runtime import Runtime
 
 

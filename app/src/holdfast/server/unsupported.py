@@ -12,13 +12,13 @@ from urllib.parse import unquote_plus
 
 from ..errors import BadRequest
 
-_CONDITION = "Holdfast has no conditional writes"
-_EXPIRY = "keys do not expire; delete them when they are no longer needed"
+_CONDITION = "for a conditional write, send If-Match or If-None-Match to /v1/kv/<key>"
+_EXPIRY = "for a key that expires, use PUT /v1/kv/<key>?ttl=<seconds>"
 _VALUE = "send the whole value as the body, uncompressed"
-_METHOD = "use POST to write and DELETE to delete one key"
+_METHOD = "use the real HTTP method, on one key"
 
 _HEADERS = {
-    **dict.fromkeys(("if-match", "if-none-match", "if-unmodified-since", "if"), _CONDITION),
+    **dict.fromkeys(("if-unmodified-since", "if"), _CONDITION),
     **dict.fromkeys(("ttl", "x-ttl", "x-expires", "x-expires-in", "x-delete-after", "x-delete-at"), _EXPIRY),
     **dict.fromkeys(("content-range", "content-encoding"), _VALUE),
     **dict.fromkeys(("x-http-method-override", "x-http-method", "x-method-override"), _METHOD),
@@ -36,11 +36,18 @@ _PARAMETERS = {
 _CACHE_BUSTER = re.compile(r"|t|ts|time|timestamp|cb|r|rnd|rand|random|nonce|(no|prevent)?cache(bust|buster)?|bust")
 
 
-def refuse_unsupported(target: str, header: Callable[[str], str | None], in_path: bool, empty: bool) -> None:
-    """Raises BadRequest. ``in_path``: the value is in the path. ``empty``: the empty value would be stored."""
+def refuse_headers(header: Callable[[str], str | None]) -> None:
+    """Raises BadRequest for a header that no route supports."""
     for name, why in _HEADERS.items():
         if (value := header(name)) is not None and (name, value.lower()) != ("content-encoding", "identity"):
             raise BadRequest(f"nothing was written: the header {name} is not supported; {why}")
+
+
+def refuse_unsupported(target: str, header: Callable[[str], str | None], in_path: bool, empty: bool) -> None:
+    """For /write. Raises BadRequest. ``in_path``: the value is in the path. ``empty``: the value is empty."""
+    if header("if-match") is not None or header("if-none-match") is not None:
+        raise BadRequest(f"nothing was written: /write is unconditional; {_CONDITION}")
+    refuse_headers(header)
     if "#" in target or (in_path and target.endswith("?")):
         raise _cut_short()
     for parameter in filter(None, re.split("[&;]", target.partition("?")[2])) if "?" in target else ():

@@ -1,8 +1,8 @@
 """The server of `holdfast serve`: gunicorn's gevent worker made short. ``master`` has what concerns its master.
 
-Each connection is a greenlet. A plain request for /read, /write or /health (``fast_path.simple``) goes straight to
-``operations`` or ``readiness``; every other byte goes through gunicorn's own parser and Flask, and the connection comes
-back afterwards.
+Each connection is a greenlet. A plain request for /read, /write, /v1/kv or /health (``fast_path.simple``) goes
+straight to ``operations`` or ``readiness``; every other byte goes through gunicorn's own parser and Flask, and the
+connection comes back afterwards.
 Limits: REQUEST_SEC to send a request and to take an answer, KEEPALIVE_SEC between requests, CONNECTIONS at once in a
 worker. Clients that stall lose their place sooner when others need it: a connection here, memory in ``budget``.
 
@@ -195,12 +195,12 @@ class Worker(GeventWorker):  # type: ignore[misc]
         if second != self._second:
             self._second, self._date = second, f"Server: gunicorn\r\nDate: {util.http_date()}\r\n".encode()
         headers = "".join([f"{name}: {value}\r\n" for name, value in done.headers])
-        return b"%b%bConnection: %b\r\n%bContent-Length: %d\r\n\r\n" % (
+        return b"%b%bConnection: %b\r\n%b%b\r\n" % (
             _STATUS_LINES[done.status],
             self._date,
             b"keep-alive" if keep else b"close",
             headers.encode("latin-1"),
-            len(done.body),
+            b"" if done.status == 304 else b"Content-Length: %d\r\n" % len(done.body),
         )
 
     def _full(self, name: Any, connection: Connection, addr: Any, data: bytes) -> tuple[bytes, bool]:
@@ -315,7 +315,8 @@ class Server(BaseApplication):  # type: ignore[misc]
 
     def load(self) -> Any:
         from .api import create_app
-        from .operations import Operations, failure
+        from .operations import Operations
+        from .responses import failure
         from .runtime import Runtime
 
         self.configure_logs()
