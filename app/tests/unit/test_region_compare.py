@@ -241,21 +241,21 @@ def line(there: Held | None = None, kind: str = "value") -> dict[str, Any]:
 @pytest.mark.parametrize(
     ("record", "present", "end"),
     [
-        (line(), Present("", None), None),
-        (line(DEL_OLDER), Present("", None), None),
-        (line(OLDER), Present(OLDER.version, "old"), None),
-        (line(NEW), Present(NEW.version, "new"), None),
-        (line(OLDER), Present("", None), "changed"),
-        (line(), Present(NEW.version, "y"), "changed"),
-        (line(OLDER), Present(NEW.version, "y"), "changed"),
-        (line(), Present(NEW.version, "x"), "already"),
-        (line(OLDER), Present(OLD.version, "x"), "changed"),
-        (line(OLDER, "tombstone"), Present(OLDER.version, "old"), None),
-        (line(OLDER, "tombstone"), Present("", None), "already"),
-        (line(OLDER, "tombstone"), Present(NEW.version, "y"), "changed"),
+        (line(), now("", None), None),
+        (line(DEL_OLDER), now("", None), None),
+        (line(OLDER), now(OLDER.version, "old"), None),
+        (line(NEW), now(NEW.version, "new"), None),
+        (line(OLDER), now("", None), "changed"),
+        (line(), now(NEW.version, "y"), "changed"),
+        (line(OLDER), now(NEW.version, "y"), "changed"),
+        (line(), now(NEW.version, "x"), "already"),
+        (line(OLDER), now(OLD.version, "x"), "changed"),
+        (line(OLDER, "tombstone"), now(OLDER.version, "old"), None),
+        (line(OLDER, "tombstone"), now("", None), "already"),
+        (line(OLDER, "tombstone"), now(NEW.version, "y"), "changed"),
     ],
 )
-def test_what_a_replay_does(record: dict[str, Any], present: Present, end: str | None) -> None:
+def test_what_a_replay_does(record: dict[str, Any], present: Reply, end: str | None) -> None:
     assert judge_replay(record, present, 2) == end
 
 
@@ -265,8 +265,8 @@ class Reading(Replay):
     async def _pace(self) -> None:
         pass
 
-    async def _read(self, _line: dict[str, Any]) -> Present:
-        return Present(NEW.version, "x")
+    async def _read(self, _line: dict[str, Any]) -> Reply:
+        return now(NEW.version, "x")
 
 
 @pytest.mark.parametrize(("parted", "end"), [(2, "already"), (3, "changed")])

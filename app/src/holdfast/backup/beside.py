@@ -3,6 +3,7 @@
 Of the extracts of all nodes the largest version of each key counts. What differs goes into FILE, which `holdfast region
 replay` writes back through the edge, like any client, and only where the key is still what was shown here. A key that
 was deleted at that moment is shown and never written back by itself (class *undone*): to delete it, delete it.
+The same goes for a value whose deadline has passed since.
 """
 
 from __future__ import annotations
@@ -18,12 +19,12 @@ from typing import Any
 
 from .. import moments
 from ..errors import SettingsError
-from ..probe.answers import outcome, parse
 from ..probe.client import Client, NoAnswer, Url
 from ..probe.client import Refused as NotSent
 from ..probe.options import checked, make_access
 from ..region.compare import SAFE, UNDONE
-from ..region.lost_writes import LostFile
+from ..region.edge_store import EdgeStore, Reply
+from ..region.lost_writes import Content, LostFile, there_field
 from ..versions import Version
 from .compare import milliseconds
 from .refusals import Code, Refused
@@ -53,17 +54,19 @@ def _beside(arguments: Namespace, say: Say) -> int:
     target = checked("edge", face, arguments.url, "--url")
     access = make_access((target,), arguments.ca_file, arguments.token_file, arguments.timeout, arguments.resolver)
     client = Client(Url.parse(arguments.url), access.token, access.tls, access.lookup())
-    today = asyncio.run(_read_all(client, [r["key"] for r in rows], arguments.timeout))
+    today = asyncio.run(_read_all(EdgeStore(client, face, arguments.timeout), [r["key"] for r in rows]))
     began, out, differ = moments.shown(time.time()), LostFile(arguments.out), 0
     try:
         for row, now in zip(rows, today, strict=True):
-            deleted = row["kind"] == "tombstone"
-            same = now.get("value") == row["value"]
-            say("BACKUP_KEY", key=row["key"], at_the_moment=_shown(row, face), now=_shown(now, face), same=same)
+            then = Content.of(row)
+            left = then.at(now.now_ms)
+            same = now.content.matches(left)
+            before, after = _shown(then, row["version"], face), _shown(now.content, now.version, face)
+            say("BACKUP_KEY", key=row["key"], at_the_moment=before, now=after, same=same)
             if not same:
-                differ += not deleted
-                there = {"version": now["version"], "kind": "value"} if now else None
-                out.line({**row, "class": UNDONE if deleted else SAFE, "there": there, "nodes": []})
+                differ += left.value is not None
+                there = there_field(now.version, False, now.content.expires_ms) if now.version else None
+                out.line({**row, "class": UNDONE if left.value is None else SAFE, "there": there, "nodes": []})
         summary = {"type": "summary", "complete": True, "region": arguments.region, "epoch": arguments.epoch}
         out.end(summary | {"moment": moment, "read": began, "lines": out.lines})
     except BaseException:
@@ -99,47 +102,47 @@ def gather(files: list[Path]) -> tuple[list[dict[str, Any]], str, str]:
 
 
 def _order(row: dict[str, Any]) -> Any:
-    return row["version"] if row["face"] == "cp" else Version.parse(row["version"]).order()
+    return row.get("tag", row["version"]) if row["face"] == "cp" else Version.parse(row["version"]).order()
 
 
-def _shown(row: dict[str, Any], face: str) -> dict[str, Any] | None:
+def _shown(content: Content, version: str, face: str) -> dict[str, Any] | None:
     """None: there is no such key."""
-    if not row:
+    if not version:
         return None
-    value = row["value"]
-    written = moments.shown(milliseconds(f"{face}:".encode(), row["version"]) / 1000)
-    if value is None:
+    written = moments.shown(milliseconds(f"{face}:".encode(), version) / 1000)
+    if content.value is None:
         return {"deleted": True, "written": written}
-    return {"value": value if len(value) <= SHOWN else f"{value[:SHOWN]}... ({len(value)})", "written": written}
+    fields = content.fields()
+    name = "value_base64" if fields["value"] is None else "value"
+    text = fields[name]
+    shown = {name: text if len(text) <= SHOWN else f"{text[:SHOWN]}... ({len(text)})", "written": written}
+    return shown if content.expires_ms is None else shown | {"expires": moments.shown(content.expires_ms / 1000)}
 
 
-async def _read_all(client: Client, keys: list[str], timeout: float) -> list[dict[str, Any]]:
-    client.start()
+async def _read_all(store: EdgeStore, keys: list[str]) -> list[Reply]:
+    store.client.start()
     try:
-        return [await _read(client, key, timeout) for key in keys]
+        return [await _read(store, key) for key in keys]
     finally:
-        client.close()
+        store.client.close()
 
 
-async def _read(client: Client, key: str, timeout: float) -> dict[str, Any]:
-    """Empty: there is no such key. Raises Refused."""
+async def _read(store: EdgeStore, key: str) -> Reply:
+    """Raises Refused."""
     why = ""
     for attempt in range(ATTEMPTS):
         if attempt:
             await asyncio.sleep(PAUSE_SEC)
         try:
-            answer = await client.read(key, None, timeout)
+            reply = await store.read(key)
         except UnicodeEncodeError:
             raise Refused("a key is not valid UTF-8", "clients cannot read or write it: leave it out") from None
         except (NotSent, NoAnswer) as problem:
             why = str(problem)
             continue
-        body = parse(answer.body)
-        why = outcome(answer.status, body)
-        if why == "not_found":
-            return {}
+        why = reply.code
         if why == "ok":
-            return {"version": str(body["version"]), "value": str(body["value"])}
+            return reply
         if why in ("unauthorized", "forbidden"):
-            raise SettingsError(f"--token-file: the service returned {why}; give a token with the read role")
+            raise SettingsError(f"--token-file: the service returned {why}; give a token that may read these keys")
     raise Refused(f"cannot read the current values ({why})", "check that it is serving and run this again")

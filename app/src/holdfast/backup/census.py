@@ -31,7 +31,7 @@ class Answers(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """``kind``: v a value, d a deleted one. ``content``: checksum of the value. All empty: there is no such key."""
+    """``kind``: as stored (kinds.py). ``content``: checksum of the value. All empty: there is no such key."""
 
     key: bytes
     version: str

@@ -8,12 +8,13 @@ what one node lacks another one may have: the numbers say what an operator has t
 
 from __future__ import annotations
 
+import time
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Any
 
-from .. import moments
-from ..versions import TOMBSTONE, Version
+from .. import kinds, moments
+from ..versions import Version
 from .census import PREFIXES, SCAN_COUNT, Answers
 
 BATCH = 200
@@ -23,14 +24,10 @@ CHANGED, GONE, BACK = "changed", "gone", "back"
 
 @dataclass(frozen=True, slots=True)
 class Held:
-    """``kind`` '' and ``version`` '': there is no such key."""
+    """``version``: as clients see it, '' if there is no such key. ``lives``: it is neither deleted nor expired."""
 
     version: str
-    kind: str
-
-    @property
-    def lives(self) -> bool:
-        return self.version != "" and self.kind != TOMBSTONE
+    lives: bool
 
 
 @dataclass(slots=True)
@@ -108,4 +105,9 @@ def pages(node: Answers, match: str = "*") -> Iterator[list[bytes]]:
 def look(node: Answers, keys: list[bytes]) -> list[Held]:
     fields = [next(f for p, f in PREFIXES if key.startswith(p)) for key in keys]
     answers = node.ask(tuple(("HMGET", k, f, "k") for k, f in zip(keys, fields, strict=True)))
-    return [Held((v or b"").decode("latin-1"), (k or b"").decode("latin-1")) for v, k in answers]
+    now_ms = int(time.time() * 1000)
+    return [_held((tag or b"").decode("latin-1"), kind or b"", now_ms) for tag, kind in answers]
+
+
+def _held(tag: str, kind: bytes, now_ms: int) -> Held:
+    return Held(kinds.parse_leniently(kind).version(tag), bool(tag) and not kinds.is_gone(kind, now_ms))

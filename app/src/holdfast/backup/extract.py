@@ -1,6 +1,7 @@
 """`holdfast backup extract`: keys as they were at a moment, out of a restored directory with a private Redis on it.
 
-A row is ``{"face", "key", "kind", "value", "version"}``, kind "value" or "tombstone", as `region compare` has them.
+A row is ``{"face", "key", "kind", "value", "version"}``, kind "value" or "tombstone", as `region compare` has them,
+with ``value_base64`` and ``expires`` where they apply, and ``tag`` if a CP ballot stored the write under a newer one.
 One node need not hold what a majority acknowledged: extracts of all nodes are put together by their versions
 (backup/beside.py).
 """
@@ -12,8 +13,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
+from .. import kinds
 from ..nodes import scripts
-from ..versions import TOMBSTONE
+from ..region.lost_writes import Content
 from .census import PREFIXES, Answers
 from .compare import pages
 from .refusals import Refused
@@ -74,11 +76,7 @@ def _keys(node: Answers, wanted: Wanted) -> Iterator[bytes]:
 
 
 def _row(face: str, key: bytes, version: bytes, kind: bytes | None, value: bytes | None) -> dict[str, Any]:
-    deleted = kind == TOMBSTONE.encode()
-    return {
-        "face": face,
-        "key": key[3:].decode("utf-8", "surrogateescape"),
-        "kind": "tombstone" if deleted else "value",
-        "value": None if deleted else (value or b"").decode("utf-8", "surrogateescape"),
-        "version": version.decode("latin-1"),
-    }
+    tag, content = version.decode("latin-1"), Content.stored(kind or b"", value)
+    row = {"face": face, "key": key[3:].decode("utf-8", "surrogateescape"), **content.fields()}
+    row["version"] = kinds.parse_leniently(kind or b"").version(tag)
+    return row if row["version"] == tag else row | {"tag": tag}

@@ -3,7 +3,7 @@
 Compared with the newest census that ended before the moment, of the same line. A key passes if it has the same version
 and content, or a younger version: it was written between the census and the moment, of which an AP version's clock must
 be before the moment. One that lacks a version which the census saw, or has another content under the same version,
-fails. Keys that came after the census are not looked at.
+fails, unless it was deleted or had expired and was collected. Keys that came after the census are not looked at.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from .. import moments
+from .. import kinds, moments
 from ..nodes import scripts
 from ..nodes.guard import RECOVERING
 from ..versions import Version
@@ -74,7 +74,8 @@ def verify(store: Path, sets: Sequence[Set], plan: Plan, directory: Path) -> Ver
     """Starts Redis ``STARTS`` times on ``directory``; the first and the last time every key is looked at."""
     census = pick(sets, plan.line, plan.moment)
     seen_beats = [s.facts["sentinel"] for s in sets if s.moment <= plan.moment and s.listing[0] == plan.line]
-    before = math.inf if plan.newest else (math.floor(plan.moment) + AHEAD_SEC) * 1000
+    ended_ms = (math.floor(plan.moment) + AHEAD_SEC) * 1000
+    before = math.inf if plan.newest else ended_ms
     verdict = Verdict(census=census.path)
     for number in range(STARTS):
         with ScratchNode(directory) as node:
@@ -82,7 +83,7 @@ def verify(store: Path, sets: Sequence[Set], plan: Plan, directory: Path) -> Ver
             verdict.sizes.append(_lasting(node.ask((("INFO", "keyspace"),))[0]))
             if number in (0, STARTS - 1):
                 seen = Verdict()
-                _compare(node, censuses.rows(store, census), before, seen)
+                _compare(node, censuses.rows(store, census), before, ended_ms, seen)
                 _guard(node, plan, seen_beats[-1] if seen_beats else None, seen)
                 verdict.keys, verdict.same, verdict.younger = seen.keys, seen.same, seen.younger
                 verdict.collected = seen.collected
@@ -99,25 +100,25 @@ def _lasting(keyspace: bytes) -> int:
     return int(found[1]) - int(found[2]) if found else 0
 
 
-def _compare(node: ScratchNode, expected: Iterator[Row], before: float, verdict: Verdict) -> None:
-    """``before``: milliseconds that no AP version may have reached."""
+def _compare(node: ScratchNode, expected: Iterator[Row], before: float, ended_ms: int, verdict: Verdict) -> None:
+    """``before``: milliseconds that no AP version may have reached. What expired by ``ended_ms`` may be missing."""
     batch: list[Row] = []
     for row in expected:
         batch.append(row)
         if len(batch) == BATCH:
-            _judge(node, batch, before, verdict)
+            _judge(node, batch, before, ended_ms, verdict)
             batch = []
     if batch:
-        _judge(node, batch, before, verdict)
+        _judge(node, batch, before, ended_ms, verdict)
 
 
-def _judge(node: ScratchNode, batch: list[Row], before: float, verdict: Verdict) -> None:
+def _judge(node: ScratchNode, batch: list[Row], before: float, ended_ms: int, verdict: Verdict) -> None:
     for was, now in zip(batch, censuses.look(node, [r.key for r in batch]), strict=True):
         verdict.keys += 1
         if now == was:
             verdict.same += 1
         elif not now.version:
-            if was.kind == "d":
+            if kinds.is_gone(was.kind, ended_ms):
                 verdict.collected += 1
             else:
                 verdict.reject(was.key, "is missing")

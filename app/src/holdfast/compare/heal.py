@@ -82,7 +82,7 @@ class Healer:
         except ServiceError as why:
             return str(why)
         except UnicodeError:
-            return "the key or value is not valid UTF-8"
+            return "the key is not valid UTF-8"
         return ""
 
     def _merge(self, found: list[Found], at_once: int) -> dict[bytes, str]:

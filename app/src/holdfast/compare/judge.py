@@ -13,8 +13,8 @@ the others' writes cannot say too much then. Classes (they are stable, programs 
   the key, at or below the floor of all others, which have nothing of it. AP: the data of those that have it is from
   before a collection (``Marks.before``).
 
-No difference is: what is younger than ``LAG_MS``, as it may be on its way; and a tombstone beside nothing. Both mean
-that there is no such key, and collection makes the one of the other (cp/collect.py, ap/collect.py).
+No difference is: what is younger than ``LAG_MS``, as it may be on its way; and a tombstone or an expired value beside
+nothing. Both mean that there is no such key, and collection makes the one of the other (cp/collect.py, ap/collect.py).
 """
 
 from __future__ import annotations
@@ -25,9 +25,10 @@ from dataclasses import dataclass
 from ..ap.collect import Marks
 from ..ap.divergence import LAG_MS
 from ..ap.positions import Position, staleness
+from ..kinds import is_gone
 from ..nodes.guard import FENCED, MEMBER, PROMOTED
 from ..nodes.status import Status, Statuses, majority
-from ..versions import TOMBSTONE, Tag, Version
+from ..versions import Tag, Version
 
 CP, AP = "cp", "ap"
 LAG, PARKED, MISSED, TWO_CONTENTS = "lag", "parked", "missed", "two_contents"
@@ -118,7 +119,8 @@ def judge(
     holders = tuple(n for n in same if there[n].content == newest.content)
     holders = tuple(sorted(holders, key=lambda n: is_old(n, seen)))  # who is merged from comes first
     behind = tuple(n for n in held if n not in holders)
-    if not behind or (newest.kind == TOMBSTONE and not any(n in there for n in behind)):
+    absent = is_gone(newest.kind, min(s.now_ms for s in seen.values()))
+    if not behind or (absent and not any(n in there for n in behind)):
         return None
     if len(same) > len(holders):
         return Differs(TWO_CONTENTS, holders, behind, tuple(same))

@@ -14,9 +14,9 @@ from collections.abc import Callable, Iterator, Mapping
 from ..ap.collect import Marks
 from ..ap.divergence_check import REST_SEC
 from ..ap.positions import parse_peers
+from ..kinds import is_gone
 from ..nodes import scripts
 from ..region.walk import Page, Reads, Unread, Walk
-from ..versions import TOMBSTONE
 from .judge import Copy, Found, Seen, judge
 
 AGAIN_SEC = 1.0
@@ -26,7 +26,7 @@ PART_KEYS = 200
 class Differences(Walk):
     """``names``: all nodes of the region; ``nodes``: those that can be read, and ``unread`` says why not the others.
 
-    ``keys``: how many were compared, without deleted ones.
+    ``keys``: how many were compared, without deleted and expired ones.
     """
 
     def __init__(
@@ -46,7 +46,8 @@ class Differences(Walk):
     def found(self) -> Iterator[list[Found]]:
         """What differs, some keys at a time."""
         for page in self.pages():
-            self.keys += sum(kind != TOMBSTONE.encode() for kind in page.flat[2::4])
+            now_ms = int(time.time() * 1000)
+            self.keys += sum(not is_gone(kind, now_ms) for kind in page.flat[2::4])
             self._progress(self.keys)
             differing = [key for key in self._differing(page) if self._is_new(key)]
             if differing:

@@ -8,8 +8,8 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ..escaping import printable
+from ..kinds import is_tombstone, parse_leniently
 from ..moments import shown
-from ..versions import TOMBSTONE
 from .judge import (
     AP,
     CLASSES,
@@ -152,7 +152,8 @@ def key_text(found: Found, region: str, hide: Callable[[str], str]) -> str:
         f"The {found.face.upper()} key {printable(hide(found.name))} is {said}. On {len(found.held)} nodes of {region}:"
     ]
     for node, copy in found.held.items():
-        lines.append(f"  {node}  {_shown(copy, found.face)}{f', version {copy.version}' if copy.version else ''}")
+        versions = "".join(f", {name} {text}" for name, text in _versions(copy).items() if text)
+        lines.append(f"  {node}  {_shown(copy, found.face)}{versions}")
     return "\n".join(lines) + "\n"
 
 
@@ -172,13 +173,22 @@ def _shown(copy: Copy, face: str) -> str:
         written = min(copy.written_ms(face) / 1000, LATEST_SEC)
     except ValueError:
         return "damaged"
-    return f"{'deleted' if copy.kind == TOMBSTONE else 'written'} {shown(written)}"
+    expires = parse_leniently(copy.kind).expires_ms
+    until = f", expires {shown(min(expires / 1000, LATEST_SEC))}" if expires else ""
+    return f"{'deleted' if is_tombstone(copy.kind) else 'written'} {shown(written)}{until}"
+
+
+def _versions(copy: Copy) -> dict[str, str]:
+    """The version that clients see, and the tag if a CP ballot has stored that write under a newer one."""
+    version = parse_leniently(copy.kind).version(copy.version)
+    return {"version": version} if version == copy.version else {"version": version, "tag": copy.version}
 
 
 def _as_json(found: Found, hide: Callable[[str], str]) -> dict[str, Any]:
-    def one(copy: Copy) -> dict[str, str] | None:
-        kind = "tombstone" if copy.kind == TOMBSTONE else "value"
-        return {"version": copy.version, "kind": kind} if copy.version else None
+    def one(copy: Copy) -> dict[str, Any] | None:
+        fields = {**_versions(copy), "kind": "tombstone" if is_tombstone(copy.kind) else "value"}
+        expires = parse_leniently(copy.kind).expires_ms
+        return {**fields, **({"expires": expires} if expires else {})} if copy.version else None
 
     held = {node: one(copy) for node, copy in found.held.items()}
     why = found.differs.why if found.differs else None

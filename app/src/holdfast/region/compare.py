@@ -15,6 +15,10 @@ serving region's largest:
   cannot have seen the old value, so no order between the two is right by itself: a person decides. A key that is gone
   counts as such too, where deletes of since then have been collected: it may have been written and deleted since.
 
+An expired value counts as a delete, because an older value must not take its place. A CP ballot can store the same
+write again under a new tag, so tags only pick each region's newest copy; the regions are compared by the versions that
+clients see.
+
 Whether a value that was written over had got there is not in the registers. It is known of old ones: a promoted node
 keeps the last heartbeat that its primary had sent (``copied_ms``), and what that primary had executed by then is in the
 copy. An AP write was executed by its origin when its version was minted. An acknowledged CP write was executed then by
@@ -35,9 +39,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from .. import kinds
 from ..nodes.guard import FENCED, VOTING, Guard
 from ..nodes.status import Status, Statuses, majority, superseded_by
-from ..versions import TOMBSTONE, Version
+from ..versions import Version
 from .serving import RegionRefused
 
 CP, AP = "cp", "ap"
@@ -55,13 +60,22 @@ class Held:
     kind: str
     replaced: str = ""
 
+    @property
+    def written(self) -> str:
+        """The version that clients see. ``version`` is the one it is stored under, a tag in CP."""
+        return kinds.parse_leniently(self.kind).version(self.version)
+
+    def includes(self, version: str) -> bool:
+        """It is that write, or is known to have replaced it."""
+        return version == self.written or version in kinds.parse_leniently(self.kind).lineage
+
 
 @dataclass(frozen=True, slots=True)
 class Serving:
     """The serving region. ``floors``: of each face the largest version whose tombstone was collected, '' for none.
     ``restored``: its data was put back to a moment at an epoch above the old region's. ``parted``: the epoch of the
     promotion that made two histories of one. ``seen_ms``: None, or that was the old region's, and these are the last
-    heartbeats that had come to its nodes by then."""
+    heartbeats that had come to its nodes by then. ``now_ms``: the slowest of its nodes' clocks."""
 
     region: str
     epoch: int
@@ -71,6 +85,7 @@ class Serving:
     floors: Mapping[str, str] = field(default_factory=dict)
     restored: bool = False
     seen_ms: Mapping[str, int] | None = None
+    now_ms: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,9 +111,9 @@ def judge(face: str, old: Mapping[str, Held], there: Mapping[str, Held], serving
     mine = _largest(face, old, gone)
     theirs = _largest(face, there, gone) if there else None
     nodes = tuple(n for n, h in old.items() if h.version == mine.version)
-    missing = [h for h in old.values() if theirs is None or _order(face, theirs.version) < _order(face, h.version)]
-    if any(h.version == mine.version for h in there.values()):
-        verdict = SAME if theirs is not None and theirs.version == mine.version else SUPERSEDED
+    missing = [h for h in old.values() if theirs is None or _order(face, theirs.written) < _order(face, h.written)]
+    if any(h.includes(mine.written) for h in there.values()):
+        verdict = SAME if theirs is not None and theirs.written == mine.written else SUPERSEDED
     else:
         verdict = _verdict(face, mine, theirs, gone, serving)
     if verdict == CONFLICT:  # theirs may be the larger one and have missed each of these all the same
@@ -113,14 +128,14 @@ def judge(face: str, old: Mapping[str, Held], there: Mapping[str, Held], serving
 def _verdict(face: str, mine: Held, theirs: Held | None, gone: set[str], serving: Serving) -> str:
     if mine.version in gone:
         return SUPERSEDED
-    if mine.kind == TOMBSTONE and (theirs is None or theirs.kind == TOMBSTONE):
+    if all(held is None or kinds.is_gone(held.kind, serving.now_ms) for held in (mine, theirs)):
         return MOOT
-    larger = theirs is not None and _order(face, mine.version) < _order(face, theirs.version)
-    if _written_since(face, theirs.version if theirs else serving.floors.get(face, ""), serving):
+    larger = theirs is not None and _order(face, mine.written) < _order(face, theirs.written)
+    if _written_since(face, theirs.written if theirs else serving.floors.get(face, ""), serving):
         if serving.seen_ms is None:
-            known = had_got_there(face, mine.version, serving.copied_ms, len(serving.names))
+            known = had_got_there(face, mine.written, serving.copied_ms, len(serving.names))
         else:  # it came from there, or was written here
-            known = larger and epoch_of(mine.version) < serving.parted
+            known = larger and epoch_of(mine.written) < serving.parted
         return SUPERSEDED if known else CONFLICT
     return SUPERSEDED if larger else SAFE
 

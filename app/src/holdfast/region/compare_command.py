@@ -14,15 +14,15 @@ from datetime import UTC, datetime
 from enum import IntEnum
 from typing import Any
 
+from .. import kinds
 from ..errors import SettingsError
 from ..nodes.look import RegionNodes
 from ..nodes.status import Statuses
 from ..settings import NodeSettings
 from ..telemetry.audit import Audit
-from ..versions import TOMBSTONE
 from .compare import AP, CONFLICT, CP, DRILL_PREFIX, SAFE, UNDONE, Held, Plan, plan
 from .compare_reader import Comparison, Lost, ServingUnread
-from .lost_writes import STDOUT, LostFile
+from .lost_writes import STDOUT, Content, LostFile, there_field
 from .serving import RegionRefused
 from .walk import Reads
 
@@ -79,7 +79,7 @@ class CompareCommand:
                 silent = len(settings.nodes) - len(planned.read)
                 comparison, problem = None, ""
                 try:
-                    planned = _with_floors(planned, peer_reads)
+                    planned = _with_floors_and_time(planned, peer_reads)
                     comparison = Comparison(planned, own_reads, peer_reads, silent)
                     for lost in comparison.lost():
                         out.line(self._record(lost))
@@ -158,10 +158,8 @@ class CompareCommand:
     def _record(self, lost: Lost) -> dict[str, Any]:
         judged, key = lost.judged, lost.key[3:].decode("utf-8", "surrogateescape")
         drill, counts = key.startswith(DRILL_PREFIX), self._found[lost.face]
-        deleted = judged.old.kind == TOMBSTONE
-        record: dict[str, Any] = {"face": lost.face, "key": key, "kind": "tombstone" if deleted else "value"}
-        record["value"] = None if deleted else lost.value.decode("utf-8", "surrogateescape")
-        record |= {"version": judged.old.version, "nodes": list(judged.nodes), "class": judged.verdict}
+        record = {"face": lost.face, "key": key, **Content.stored(judged.old.kind, lost.value).fields()}
+        record |= {"version": judged.old.written, "nodes": list(judged.nodes), "class": judged.verdict}
         record |= {"there": _there(judged.there)}
         if lost.face == CP:
             record["acknowledged"] = judged.acknowledged
@@ -176,14 +174,15 @@ class CompareCommand:
         return record
 
 
-def _with_floors(planned: Plan, peers: Reads) -> Plan:
+def _with_floors_and_time(planned: Plan, peers: Reads) -> Plan:
     floors: dict[str, list[str]] = {CP: [], AP: []}
     for node in planned.voters:
         for face, key in ((CP, "holdfast:cp"), (AP, "holdfast:ap")):
             floors[face].append((peers.plain(node, "HGET", key, "floor").result() or b"").decode())
     # Their epoch is all that is asked for, and it stands in front.
-    serving = planned.serving
-    serving = replace(serving, floors={f: max(v) for f, v in floors.items()})
+    serving = replace(planned.serving, floors={f: max(v) for f, v in floors.items()})
+    clocks = [peers.plain(node, "TIME").result() for node in planned.voters]
+    serving = replace(serving, now_ms=min(int(seconds) * 1000 + int(micros) // 1000 for seconds, micros in clocks))
     return Plan(planned.read, planned.unread, planned.voters, serving)
 
 
@@ -192,10 +191,10 @@ def _differs(before: Any, now: Any) -> bool:
     return before is None or now is None or (before.node, before.incarnation) != (now.node, now.incarnation)
 
 
-def _there(held: Held | None) -> dict[str, str] | None:
+def _there(held: Held | None) -> dict[str, Any] | None:
     if held is None:
         return None
-    return {"version": held.version, "kind": "tombstone" if held.kind == TOMBSTONE else "value"}
+    return there_field(held.written, kinds.is_tombstone(held.kind), kinds.parse_leniently(held.kind).expires_ms)
 
 
 def _stamp(seconds: float) -> str:

@@ -10,8 +10,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from ..versions import TOMBSTONE
+from .. import kinds
 from .compare import CONFLICT, MOOT, SAME, SUPERSEDED, UNDONE, Held, Judged, Plan, judge
+from .lost_writes import Content
 from .walk import ALIKE, Page, Reads, Unread, Walk, alike, digest
 
 VALUES_AT_ONCE = 16
@@ -110,10 +111,11 @@ class Comparison(Walk):
     def _is_there_again(self, key: bytes, judged: Judged, value: bytes | None) -> bool:
         """The same value was written since: by a replay, or by the client itself."""
         there = judged.there
-        if judged.verdict not in (CONFLICT, UNDONE) or there is None or TOMBSTONE in (there.kind, judged.old.kind):
+        if judged.verdict not in (CONFLICT, UNDONE) or there is None or kinds.is_tombstone(there.kind):
             return False
-        held = self._peers.plain(judged.there_node, *_value(key)).result()
-        return bool(held == [there.version.encode(), value])
+        version, held = self._peers.plain(judged.there_node, *_value(key)).result()
+        old = Content.stored(judged.old.kind, value)
+        return version == there.version.encode() and Content.stored(there.kind, held).matches(old)
 
 
 def _value(key: bytes) -> tuple[Any, ...]:

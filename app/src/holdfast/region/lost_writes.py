@@ -9,14 +9,69 @@ from __future__ import annotations
 import json
 import os
 import sys
+from base64 import b64decode, b64encode
 from collections.abc import Iterator
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, BinaryIO
 
+from .. import kinds
 from ..errors import SettingsError
 
 STDOUT = "-"
 _FIELDS = {"face", "key", "kind", "value", "version", "class", "there"}
+#: A replay turns a deadline into a TTL and the service turns it back, which shifts it by the clocks' difference.
+SAME_DEADLINE_MS = 5000
+
+
+@dataclass(frozen=True, slots=True)
+class Content:
+    """What a key holds. ``value`` None: nothing. ``expires_ms``: the deadline in Unix milliseconds, if there is one."""
+
+    value: bytes | None
+    expires_ms: int | None = None
+
+    @staticmethod
+    def stored(kind: str | bytes, value: bytes | None) -> Content:
+        """Of the fields ``k`` and ``v`` on a node."""
+        return ABSENT if kinds.is_tombstone(kind) else Content(value or b"", kinds.parse_leniently(kind).expires_ms)
+
+    @staticmethod
+    def of(record: dict[str, Any]) -> Content:
+        """Inverse of ``fields``. Raises ValueError."""
+        if record["kind"] == "tombstone":
+            return ABSENT
+        text, binary, expires = record["value"], record.get("value_base64"), record.get("expires")
+        if not isinstance(binary if text is None else text, str) or not isinstance(expires, int | None):
+            raise ValueError("invalid value or deadline")
+        value = b64decode(str(binary), validate=True) if text is None else text.encode("utf-8", "surrogateescape")
+        return Content(value, expires)
+
+    def fields(self) -> dict[str, Any]:
+        """As a line has it: a value that is not UTF-8 is in ``value_base64``, and ``value`` is null."""
+        if self.value is None:
+            return {"kind": "tombstone", "value": None}
+        fields: dict[str, Any] = {"kind": "value"}
+        try:
+            fields["value"] = self.value.decode()
+        except UnicodeDecodeError:
+            fields |= {"value": None, "value_base64": b64encode(self.value).decode()}
+        return fields if self.expires_ms is None else fields | {"expires": self.expires_ms}
+
+    def at(self, now_ms: int) -> Content:
+        return ABSENT if self.expires_ms is not None and self.expires_ms <= now_ms else self
+
+    def matches(self, other: Content) -> bool:
+        return self.value == other.value and abs((self.expires_ms or 0) - (other.expires_ms or 0)) <= SAME_DEADLINE_MS
+
+
+ABSENT = Content(None)
+
+
+def there_field(version: str, deleted: bool, expires_ms: int | None) -> dict[str, Any]:
+    """A line's ``there``: what the serving region held."""
+    there = {"version": version, "kind": "tombstone" if deleted else "value"}
+    return there if expires_ms is None else {**there, "expires": expires_ms}
 
 
 class LostFile:
@@ -58,7 +113,7 @@ def read_summary(path: Path) -> dict[str, Any]:
     try:
         with path.open("rb") as lines:
             for line in lines:
-                if count and not set(_parsed(last)) >= _FIELDS:
+                if count and not _is_usable(_parsed(last)):
                     raise SettingsError(f"{path}: line {count} is damaged: fetch the file again or rerun compare")
                 last, count = line, count + 1
     except OSError as problem:
@@ -80,6 +135,13 @@ def read_lines(path: Path) -> Iterator[dict[str, Any]]:
             record = _parsed(line)
             if record.get("type") != "summary":
                 yield record
+
+
+def _is_usable(record: dict[str, Any]) -> bool:
+    try:
+        return set(record) >= _FIELDS and Content.of(record) is not None
+    except ValueError:
+        return False
 
 
 def _parsed(line: bytes) -> dict[str, Any]:

@@ -1,8 +1,10 @@
 """The command `holdfast region replay`: writes what `region compare` found back through the edge, as any client would.
 
 Before each write the key is read: only if it is still what compare saw there is the old value written. A key that holds
-it already counts as done, so the command may be run again, and goes on after a kill. Between that read and the write
-another client may write; nothing but a condition in the service could exclude that, and it has none.
+it already counts as done, so the command may be run again, and goes on after a kill. In CP mode on data format 2 the
+write is conditional on what was read. Elsewhere, another client's write between the two can be overwritten.
+
+A value keeps its deadline. If that has passed, the key is deleted instead, as it would have expired.
 
 One JSON object on standard output. Exit codes: ``Exit``.
 """
@@ -11,6 +13,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import math
 import sys
 from argparse import Namespace
 from collections.abc import Iterator
@@ -20,12 +23,11 @@ from pathlib import Path
 from typing import Any
 
 from ..errors import SettingsError
-from ..probe.answers import outcome, parse
 from ..probe.client import Client, NoAnswer, Refused, Url
-from ..probe.http1 import Answer
 from ..probe.options import Target, checked, make_access
 from .compare import CONFLICT, SAFE, UNDONE, epoch_of
-from .lost_writes import read_lines, read_summary
+from .edge_store import EdgeStore, Reply
+from .lost_writes import Content, read_lines, read_summary
 
 PARALLEL = 8
 ATTEMPTS = 5
@@ -55,26 +57,18 @@ class End(StrEnum):
     FAILED = "failed"
 
 
-@dataclass(frozen=True, slots=True)
-class Present:
-    """What a read showed. ``version`` '' and ``value`` None: there is no such key."""
-
-    version: str
-    value: str | None
-
-
-def judge(line: dict[str, Any], present: Present, epoch: int) -> End | None:
+def judge(line: dict[str, Any], present: Reply, epoch: int) -> End | None:
     """What became of a lost write by what its key is now; None: it is still as compare saw it. ``epoch``: that from
     which on the serving region has written alone. Pure."""
-    there, deleted = line["there"], line["kind"] == "tombstone"
-    if present.value is None:
-        if deleted:
+    there, lost = line["there"], Content.of(line).at(present.now_ms)
+    if present.content.value is None:
+        if lost.value is None:
             return End.ALREADY
-        return None if there is None or there["kind"] == "tombstone" else End.CHANGED
+        was_gone = there is None or there["kind"] == "tombstone" or there.get("expires", math.inf) <= present.now_ms
+        return None if was_gone else End.CHANGED
     if there is not None and present.version == there["version"]:
         return None
-    since = epoch_of(present.version) >= epoch
-    return End.ALREADY if since and not deleted and present.value == line["value"] else End.CHANGED
+    return End.ALREADY if epoch_of(present.version) >= epoch and present.content.matches(lost) else End.CHANGED
 
 
 def execute(arguments: Namespace) -> int:
@@ -129,14 +123,14 @@ class Replay:
         access = make_access(targets, arguments.ca_file, arguments.token_file, arguments.timeout, arguments.resolver)
         self._access, self._timeout, self._targets = access, arguments.timeout, targets
         self._interval, self._next = 1 / arguments.rate, 0.0
-        self._clients: dict[str, Client] = {}
+        self._stores: dict[str, EdgeStore] = {}
         self._told = _Told()
 
     async def run(self) -> int:
         access = self._access
         for target in self._targets:
             client = Client(Url.parse(target.url), access.token, access.tls, access.lookup())
-            self._clients[target.mode] = client
+            self._stores[target.mode] = EdgeStore(client, target.mode, self._timeout)
             client.start()
         lines, stopped = self._chosen(), ""
         workers: list[asyncio.Task[None]] = []
@@ -151,8 +145,8 @@ class Replay:
             for worker in workers:
                 worker.cancel()
             await asyncio.gather(*workers, return_exceptions=True)
-            for client in self._clients.values():
-                client.close()
+            for store in self._stores.values():
+                store.client.close()
         return self._end(stopped)
 
     def _end(self, stopped: str) -> int:
@@ -172,7 +166,7 @@ class Replay:
         """Shared by all workers. No key stands in the file twice, so their order does not matter."""
         for line in read_lines(self._path):
             wanted = line["class"] in self._classes and (not self._keys or line["key"] in self._keys)
-            if wanted and line["face"] in self._clients and (self._drills or not line.get("drill")):
+            if wanted and line["face"] in self._stores and (self._drills or not line.get("drill")):
                 yield line
             else:
                 self._told.left[line["class"]] += 1
@@ -188,42 +182,28 @@ class Replay:
 
     async def _one(self, line: dict[str, Any]) -> End:
         await self._pace()
-        present = await self._read(line)
-        end = judge(line, present, self._parted)
-        if end is not None:
-            return end
-        deleting = line["kind"] == "tombstone"
-        client, key, value = self._clients[line["face"]], line["key"], line["value"]
+        maybe_written = False
         for attempt in range(ATTEMPTS):
-            if deleting:
-                answer = await client.delete(key, None, self._timeout)
-            else:
-                answer = await client.write(key, value, None, self._timeout)
-            body = parse(answer.body)
-            code = outcome(answer.status, body)
-            if code == "ok":
-                self._check_epoch(str(body.get("version") or ""))
+            present = await self._read(line)
+            end = judge(line, present, self._parted)
+            if end is not None:
+                return End.REPLAYED if maybe_written and end is End.ALREADY else end
+            reply = await self._stores[line["face"]].write(line["key"], Content.of(line).at(present.now_ms), present)
+            if reply.code == "ok":
+                self._check_epoch(reply.version)
                 return End.REPLAYED
-            await self._wait_or_fail(code, answer, attempt)
-            if code == "outcome_unknown":  # it may have been done; by now somebody may have written after it
-                end = judge(line, await self._read(line), self._parted)
-                if end is not None:
-                    return End.REPLAYED if end is End.ALREADY else end
+            maybe_written = maybe_written or reply.code == "outcome_unknown"
+            if reply.code != "precondition_failed":
+                await self._wait_or_fail(reply.code, reply, attempt)
         raise _Failed("no definite response after retries")
 
-    async def _read(self, line: dict[str, Any]) -> Present:
+    async def _read(self, line: dict[str, Any]) -> Reply:
         for attempt in range(ATTEMPTS):
-            answer = await self._clients[line["face"]].read(line["key"], None, self._timeout)
-            body = parse(answer.body)
-            code = outcome(answer.status, body)
-            stale = bool(body.get("stale"))
-            if code == "not_found" and not stale:
-                return Present("", None)
-            if code == "ok" and not stale:
-                version = str(body["version"])
-                self._check_epoch(version, reading=True)
-                return Present(version, str(body["value"]))
-            await self._wait_or_fail(_STALE if stale else code, answer, attempt)
+            reply = await self._stores[line["face"]].read(line["key"])
+            if reply.code == "ok" and not reply.stale:
+                self._check_epoch(reply.version, reading=True)
+                return reply
+            await self._wait_or_fail(_STALE if reply.stale else reply.code, reply, attempt)
         raise _Failed("no definite response after retries")
 
     def _check_epoch(self, version: str, reading: bool = False) -> None:
@@ -231,13 +211,12 @@ class Replay:
         if epoch > self._epoch or (not reading and epoch != self._epoch):
             raise Stop(f"the service is at region epoch {epoch}, but FILE is from epoch {self._epoch}: rerun compare")
 
-    async def _wait_or_fail(self, code: str, answer: Answer, attempt: int) -> None:
+    async def _wait_or_fail(self, code: str, reply: Reply, attempt: int) -> None:
         if code in ("unauthorized", "forbidden", "fenced"):
-            raise Stop(f"the service returned {code}: use a token with the write role and the active region's URL")
+            raise Stop(f"the service returned {code}: use the active region's URL and a write token for these keys")
         if code not in _AGAIN or attempt + 1 == ATTEMPTS:
             raise _Failed(code)
-        after = answer.headers.get(b"retry-after", b"1")
-        await asyncio.sleep(min(LONGEST_WAIT_SEC, float(after) if after.isdigit() else 1.0))
+        await asyncio.sleep(min(LONGEST_WAIT_SEC, reply.retry_after))
 
     async def _pace(self) -> None:
         loop = asyncio.get_running_loop()

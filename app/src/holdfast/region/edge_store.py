@@ -1,0 +1,106 @@
+"""Reads and writes keys through the edge, for `holdfast region replay` and `holdfast backup beside`.
+
+It uses /v1/kv, with a condition on CP writes. After a rollback the service may lack that route, and on data format 1
+it refuses conditions; the first such answer switches to /read and /write, or to unconditional writes.
+"""
+
+from __future__ import annotations
+
+import time
+from dataclasses import dataclass
+from email.utils import parsedate_to_datetime
+from urllib.parse import quote
+
+from ..errors import DATA_FORMAT, NO_KEY, NotSupported
+from ..probe.answers import outcome, parse
+from ..probe.client import Client
+from ..probe.http1 import Answer
+from ..probe.records import NOT_FOUND, OK
+from .lost_writes import ABSENT, Content
+
+
+@dataclass(frozen=True, slots=True)
+class Reply:
+    """``code``: "ok", also for a read of a missing key, or the error's code. ``version`` is '' for a missing key.
+    ``now_ms``: the time by the service's clock."""
+
+    code: str
+    version: str = ""
+    content: Content = ABSENT
+    now_ms: int = 0
+    stale: bool = False
+    retry_after: float = 1.0
+
+
+class EdgeStore:
+    """Its methods raise the client's Refused and NoAnswer, and UnicodeEncodeError for a key that is not UTF-8."""
+
+    def __init__(self, client: Client, mode: str, timeout: float) -> None:
+        self.client, self._timeout = client, timeout
+        self._has_v1, self._conditional = True, mode == "cp"
+
+    async def read(self, key: str) -> Reply:
+        if self._has_v1:
+            answer = await self.client.request("GET", _path("/v1/kv", key), {}, b"", self._timeout)
+            if answer.status == 200:
+                headers = answer.headers
+                expires = headers.get(b"holdfast-expires")
+                content = Content(answer.body, int(expires) if expires else None)
+                version, stale = headers.get(b"etag", b"").decode().strip('"'), headers.get(b"holdfast-stale")
+                return Reply(OK, version, content, _now_ms(answer), stale == b"true")
+            if not self._lacks_v1(answer):
+                return _from_json(answer, missing=OK)
+        return _from_json(await self.client.read(key, None, self._timeout), missing=OK)
+
+    async def write(self, key: str, content: Content, seen: Reply) -> Reply:
+        """Store or delete, if possible only while the key is as ``seen``. ``content`` must be unexpired as of then."""
+        value, expires_ms = content.value, content.expires_ms
+        query = "" if expires_ms is None else f"?ttl={(expires_ms - seen.now_ms) / 1000:.3f}"
+        while self._has_v1:
+            condition = {"If-Match": f'"{seen.version}"'} if seen.version else {"If-None-Match": "*"}
+            headers = condition if self._conditional else {}
+            method = "DELETE" if value is None else "PUT"
+            answer = await self.client.request(
+                method, _path("/v1/kv", key) + query, headers, value or b"", self._timeout
+            )
+            if headers and answer.status == NotSupported.status and parse(answer.body).get("reason") == DATA_FORMAT:
+                self._conditional = False
+            elif not self._lacks_v1(answer):
+                return _from_json(answer)
+        if query:
+            return Reply(NotSupported.code)
+        method = "DELETE" if value is None else "POST"
+        return _from_json(await self.client.request(method, _path("/write", key), {}, value or b"", self._timeout))
+
+    def _lacks_v1(self, answer: Answer) -> bool:
+        lacks = answer.status == 404 and parse(answer.body).get("reason") != NO_KEY
+        self._has_v1 = self._has_v1 and not lacks
+        return lacks
+
+
+def _path(route: str, key: str) -> str:
+    return f"{route}/{quote(key, safe=':')}"
+
+
+def _from_json(answer: Answer, missing: str = NOT_FOUND) -> Reply:
+    body = parse(answer.body)
+    code, after = outcome(answer.status, body), answer.headers.get(b"retry-after", b"")
+    return Reply(
+        missing if code == NOT_FOUND else code,
+        str(body.get("version") or ""),
+        Content(str(body["value"]).encode()) if "value" in body else ABSENT,
+        _now_ms(answer),
+        bool(body.get("stale")),
+        float(after) if after.isdigit() else 1.0,
+    )
+
+
+def _now_ms(answer: Answer) -> int:
+    """This machine's clock, kept within the second that the Date header names. A wrong clock here must not make a
+    value look expired, or change its deadline."""
+    now = time.time()
+    try:
+        date = parsedate_to_datetime(answer.headers.get(b"date", b"").decode()).timestamp()
+    except ValueError:
+        return int(now * 1000)
+    return int(min(max(now, date), date + 1) * 1000)
