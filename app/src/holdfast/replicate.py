@@ -40,6 +40,7 @@ from .telemetry.metrics import CONTENT_TYPE, Metrics
 #: The rest after a round that has fetched all there was: what is written meanwhile comes as one batch.
 POLL_SEC = 0.05
 LEASE_MS = 5000
+INDEX_PAGE_KEYS = 500
 #: Is given a script's reply, or None if there was none.
 OnReply = Callable[[list[Any] | None], None]
 
@@ -56,7 +57,7 @@ class Replicator:
         self._owner = f"{settings.zone}-{secrets.token_hex(8)}"
         self._held, self._expires = threading.Event(), 0.0
         self._lease_lock = threading.Lock()
-        self._unparking = False
+        self._unparking = self._indexing = False
         self._stop = threading.Event()
         cp = TombstoneCollector(settings, nodes, metrics, self._held, self._stop)
         ap = ApTombstoneCollector(settings, nodes, metrics, cp.collected, self._owner, self._held, self._stop)
@@ -113,7 +114,7 @@ class Replicator:
                     outbox.wait(*puller.idle)
 
     def _keep_house(self) -> None:
-        """Each second: the lease, parked entries whose time has come, the trimming of our own outbox."""
+        """Each second: the lease, parked entries whose time has come, the trimming of our own outbox, the key index."""
         if self._stop.is_set():
             return
         self._take_lease(LEASE_MS, partial(self._renewed, time.monotonic()))
@@ -121,6 +122,8 @@ class Replicator:
             if not self._unparking:
                 self._unpark(b"0")
             self._trim()
+            if self._settings.data_format > 1 and not self._indexing:
+                self._index()
 
     def _renewed(self, asked: float, reply: list[Any] | None) -> None:
         if reply is not None and reply[0] == 1:
@@ -173,6 +176,20 @@ class Replicator:
         self._unparking = True
         args = [self._settings.max_clock_drift_ms, cursor, 200]
         self._send(scripts.AP_UNPARK, [scripts.AP_STATE, scripts.PARKED], args, next_page)
+
+    def _index(self) -> None:
+        """One page, unless the node's key index is complete; its reply sends for the next."""
+
+        def next_page(reply: list[Any] | None) -> None:
+            if reply == [b"more"] and not self._stop.is_set():
+                self._index()
+                return
+            self._indexing = False
+            if reply == [b"built"]:
+                event(LOG, 20, "INDEX_BUILT", node=self._settings.local_node)
+
+        self._indexing = True
+        self._send(scripts.INDEX_BUILD, [scripts.CP_STATE], [INDEX_PAGE_KEYS], next_page)
 
     def _trim(self) -> None:
         guard = self._local_guard()

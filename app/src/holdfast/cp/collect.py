@@ -7,7 +7,7 @@ guards of one membership epoch, each complete before the next:
 1. Lock: every node raises its floor to the batch's largest tag, and takes no vouched store until the lock ends.
 2. Hold: every node, still locked by this batch, holds exactly t, or nothing. Other keys leave the batch.
 3. Hold, once more: the locks were there all the time while step 2 looked.
-4. Drop: every node removes the registers that still hold exactly t, and ends its lock.
+4. Drop: every node removes the registers that still hold exactly t, and promises up to t, and ends its lock.
 
 Invariant: after step 3 no member ever holds a tag s < t of the key. At step 2 none does. Afterwards a node that has the
 key holds t or more and keeps the larger tag; a node that has nothing refuses s, because its floor is >= t, except a
@@ -29,8 +29,9 @@ from __future__ import annotations
 from collections.abc import Generator
 from dataclasses import dataclass
 
+from ..kinds import is_tombstone
 from ..nodes.guard import Guard
-from ..versions import NO_TAG, TOMBSTONE
+from ..versions import NO_TAG
 from .contract import Ask, Differs, NotDone, Register, Reply, Store
 
 
@@ -132,11 +133,7 @@ def collect(
         if len(holds) < enough:
             yield from _end(members, batch)
             return Collected(why="a node became unavailable or lost its lock")
-        rows = tuple(
-            (key, tag)
-            for i, (key, tag) in enumerate(rows)
-            if all(h[i][0] == NO_TAG or h[i] == (tag, TOMBSTONE) for h in holds)
-        )
+        rows = tuple((key, tag) for i, (key, tag) in enumerate(rows) if all(_agrees(h[i], tag) for h in holds))
     yield [(n, Drop(g, batch, rows)) for n, g in members.items()]
     return Collected(len(rows))
 
@@ -154,12 +151,19 @@ def _ready(
     stores: list[tuple[str, CollectStep]] = []
     for i, (key, tag) in enumerate(rows):
         behind = [n for n, h in held.items() if NO_TAG < h[i][0] < tag]
-        stores += [(n, Ask(members[n], key, Store(Register(tag, TOMBSTONE, None)))) for n in behind]
-        if all(h[i][0] == NO_TAG or h[i] == (tag, TOMBSTONE) for h in held.values()):
+        kind = next((h[i][1] for h in held.values() if h[i][0] == tag), "")  # with its lineage
+        if is_tombstone(kind):
+            stores += [(n, Ask(members[n], key, Store(Register(tag, kind, None)))) for n in behind]
+        if all(_agrees(h[i], tag) for h in held.values()):
             ready.append((key, tag))
     if stores:
         yield stores
     return tuple(ready)
+
+
+def _agrees(held: tuple[str, str], tag: str) -> bool:
+    """The node has nothing, or exactly this tombstone."""
+    return held[0] == NO_TAG or (held[0] == tag and is_tombstone(held[1]))
 
 
 def _end(members: dict[str, Guard], batch: str) -> Generator[list[tuple[str, CollectStep]], list[CollectTold], None]:

@@ -2,6 +2,8 @@
 
 One active per zone by the replicator's lease, which only saves work: collectors of several zones keep apart by the lock
 of a batch, and a lock that stays for ``STALE_SEC`` is taken over. Nothing is collected unless every node votes.
+
+The same scan finds expired values that nobody reads, and promises that a dead proposer left. A majority will do there.
 """
 
 from __future__ import annotations
@@ -9,8 +11,10 @@ from __future__ import annotations
 import secrets
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
+from ..errors import ServiceError
 from ..nodes import scripts
 from ..nodes.command import Answer
 from ..nodes.guard import Guard
@@ -32,14 +36,17 @@ from .collect import (
     Locked,
     collect,
 )
-from .contract import Differs, NotDone, Reply
-from .storage import floored
+from .contract import Differs, NotDone
+from .service import CpService
+from .storage import stored
 
 PAGE_KEYS = 200
 #: Between two pages, and the longest time between two scans.
 PAGE_PAUSE_SEC, SCAN_PAUSE_SEC = 0.05, 60.0
 #: After that time another batch's lock is one that was left behind.
 STALE_SEC = 5.0
+#: Ballots that run at the same time, so that they share the nodes' fsyncs.
+BALLOTS_AT_ONCE = 16
 
 
 class TombstoneCollector:
@@ -52,6 +59,7 @@ class TombstoneCollector:
         self._timeout = max(2.0, settings.network_timeout_sec * 3)
         self._pause = min(SCAN_PAUSE_SEC, max(0.5, settings.tombstone_grace_sec / 4))
         self._nodes, self._held, self._stop = nodes, held, stop
+        self._registers = CpService(nodes, self._timeout)
         self.collected = metrics.counter(
             "tombstones_collected_total", "Tombstones removed from all nodes.", {"mode": ("cp", "ap")}
         )
@@ -83,7 +91,9 @@ class TombstoneCollector:
             result = self._nodes.call(self._local, scripts.CP_COLLECT_SCAN, keys, args, deadline)
             if not isinstance(result, Answer):
                 return
-            cursor, locked, count, flat = result.value
+            cursor, locked, count, flat, due = result.value
+            if due:
+                self._resolve([field.decode() for field in due])
             text = [field.decode() for field in flat]
             batch = Collected(busy=locked.decode())
             rows = tuple(zip(text[::2], text[1::2], strict=True))
@@ -94,6 +104,16 @@ class TombstoneCollector:
                 self._waiting.set(seen - gone)
                 return
             self._stop.wait(PAGE_PAUSE_SEC)
+
+    def _resolve(self, flat: list[str]) -> None:
+        """``flat``: keys and their promises. After a failure the rest is left to the next scan."""
+        pool = ThreadPoolExecutor(BALLOTS_AT_ONCE)
+        try:
+            list(pool.map(self._registers.resolve, flat[::2], flat[1::2]))
+        except ServiceError as why:
+            event(LOG, 20, "TOMBSTONES_WAIT", mode="cp", count=len(flat) // 2, why=str(why))
+        finally:
+            pool.shutdown(cancel_futures=True)
 
     def _batch(self, rows: tuple[tuple[str, str], ...], members: dict[str, Guard], locked: str) -> Collected:
         over = self._stale(locked)
@@ -154,4 +174,4 @@ def _told(step: CollectStep, result: Result) -> CollectTold:
         return Held(tuple(zip(text[::2], text[1::2], strict=True)))
     if isinstance(step, Drop):
         return Dropped(value[0])
-    return floored(value) or Reply(step.request.register)  # type: ignore[union-attr]
+    return stored(step.request.register, *value)  # type: ignore[union-attr]

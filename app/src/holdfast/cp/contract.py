@@ -6,7 +6,7 @@ Nothing here is changed once it is made. What each request makes is not frozen a
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Protocol
 
 from ..nodes.guard import Guard
@@ -35,13 +35,34 @@ class Condition:
 
 @dataclass(frozen=True, slots=True)
 class Query:
-    """Return the register, or (``want_value`` False) only a tag: the register's or the node's floor if that is larger.
+    """Return the register, or (``want_value`` False) only a tag: the largest of its tag, its promise and the floor.
 
-    ``bare``: the register's tag without the floor. For those who compare contents; a writer must see the floor.
+    ``bare``: the register's own tag. For those who compare contents; a writer must see the other two.
+    ``clock``: with the node's clock, for a write that expires.
     """
 
     want_value: bool
     bare: bool = False
+    clock: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class Prepare:
+    """Promise ``tag`` if it is above the register's tag, its promise and the floor.
+
+    The reply's ``promise`` is the largest of those three as they were; it has the register, floor and clock as well.
+    """
+
+    tag: str
+
+
+@dataclass(frozen=True, slots=True)
+class Range:
+    """List the registers that follow ``after``. The request's key is their prefix."""
+
+    after: str
+    limit: int
+    values: bool
 
 
 @dataclass(slots=True)
@@ -56,14 +77,36 @@ class Store:
     vouched: str = ""
 
 
-Request = Query | Store
+Request = Query | Store | Prepare | Range
 
 
 @dataclass(slots=True)
 class Reply:
-    """An answer that counts: the node's guard matched in the same atomic step, and what it says is on its disk."""
+    """A voter's answer: its guard matched in the same atomic step, and what it says is on its disk.
+
+    ``promise``: the largest ballot that it has seen for the key; a query may omit one that is not above the tag.
+    ``floor``: after a store, only if the node holds a larger tag. It stands in for promises that were collected.
+    ``clock_ms``: after a query, at least if it was asked for or the value expires; else 0.
+    """
 
     register: Register
+    promise: str = ""
+    floor: str = ""
+    clock_ms: int = 0
+
+    def size(self) -> int:
+        return len(self.register.value or b"")
+
+
+@dataclass(slots=True)
+class Listed(Reply):
+    """The answer to a ``Range``: what a query of each key would have answered, and whether more keys follow."""
+
+    rows: dict[str, Reply] = field(default_factory=dict)
+    more: bool = False
+
+    def size(self) -> int:
+        return sum(row.size() for row in self.rows.values())
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,7 +134,7 @@ class Ask:
 
     guard: Guard
     key: str
-    request: Query | Store
+    request: Request
 
 
 @dataclass(frozen=True, slots=True)

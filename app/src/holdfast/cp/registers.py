@@ -28,6 +28,11 @@ carries the present region epoch: such a tag is above every tag of before, and w
 majority of these very nodes, which the one that answered meets. A write needs a majority only: its tag carries the
 present region epoch. A read that does not hear all nodes when it must is refused; it never answers what may be old.
 
+Promises (cp/ballot.py): an answer counts for a tag only if the node's promise is not above it. At the first one that
+is, or at an expired value, the operation ends as ``BLOCKED`` and a ballot takes over. A node that holds a larger tag
+and a larger floor may have collected such a promise, so its answer does not count either. That alone starts no ballot:
+data in format 1 has floors too, and must stay in format 1.
+
 Decisions: ``NO_QUORUM`` is given only when no node can hold what this operation wanted to write: either no store
 was ever requested, or every node said for certain that it did not execute it. ``UNKNOWN``: a store was requested and
 a majority did not confirm.
@@ -40,11 +45,13 @@ from dataclasses import dataclass
 from enum import Enum
 from operator import attrgetter
 
+from ..kinds import Kind, parse
 from ..versions import NO_TAG, VALUE, epoch_of, next_tag
 from .contract import Floored, NotDone, Query, Register, Reply, Request, Store
 
 EMPTY = Register(NO_TAG, VALUE, None)
-TAGS, VALUES = Query(want_value=False), Query(want_value=True)
+TAGS, CLOCKS, VALUES = Query(want_value=False), Query(want_value=False, clock=True), Query(want_value=True)
+_OVERTAKEN = NotDone("floor: the key was written again, and may have been collected in between", False)
 _TAG_OF = attrgetter("tag")
 #: A read looks for somebody to vouch so often, and starts over so often when the key was collected meanwhile.
 VOUCHES, RESTARTS = 10, 5
@@ -54,6 +61,9 @@ class Verdict(Enum):
     SUCCESS = "success"
     NO_QUORUM = "no_quorum"
     UNKNOWN = "outcome_unknown"
+    REJECTED = "precondition_failed"
+    #: Not a result: the request goes on as a ``Proposal``.
+    BLOCKED = "blocked"
 
 
 @dataclass(slots=True)
@@ -64,6 +74,8 @@ class Decision:
     register: Register
     acks: tuple[str, ...]
     reasons: tuple[str, ...] = ()
+    #: What has BLOCKED it; empty if that was an expired value.
+    promise: str = NO_TAG
 
 
 @dataclass(slots=True)
@@ -80,13 +92,20 @@ class Send:
         return dict(self.apart).get(node, self.request) if self.apart else self.request
 
 
-class _Operation(ABC):
-    """The part both operations share: one phase at a time, each counted to a majority of *all* nodes."""
+class Operation(ABC):
+    """The part all operations share: one phase at a time, each counted to a majority of *all* nodes.
 
-    def __init__(self, nodes: tuple[str, ...]) -> None:
+    ``unsettled_epoch``: the region epoch of promoted copies that are not settled yet, otherwise 0.
+    """
+
+    #: Of the replies to the query: the largest promise, and the clocks.
+    _promise = NO_TAG
+    _clocks: tuple[int, ...] = ()
+
+    def __init__(self, nodes: tuple[str, ...], unsettled_epoch: int = 0) -> None:
         if len(set(nodes)) != len(nodes) or not nodes:
             raise ValueError("nodes must be distinct and not none")
-        self._nodes = nodes
+        self._nodes, self._unsettled_epoch = nodes, unsettled_epoch
         self.majority = len(nodes) // 2 + 1
         self.decision: Decision | None = None
         self.phase = 1
@@ -95,6 +114,10 @@ class _Operation(ABC):
         self._acks: list[str] = []
         self._failed: dict[str, NotDone] = {}
         self._target = EMPTY
+
+    @abstractmethod
+    def start(self) -> Send:
+        """The first requests."""
 
     def on_reply(self, node: str, phase: int, reply: Reply | NotDone) -> Send | None:
         """Feed one reply. Duplicates, replies of an earlier phase and replies after the end change nothing."""
@@ -109,11 +132,29 @@ class _Operation(ABC):
             return None
         if self._querying:
             self._replies[node] = reply.register
+            if reply.clock_ms:
+                self._clocks += (reply.clock_ms,)
+            if reply.promise > self._promise:
+                self._promise = reply.promise
             if self._heard_enough():
                 return self._after_query()
             if self._failed and self._hopeless():
                 self._fail()
             return None
+        if reply.promise > self._target.tag or reply.floor > self._target.tag:
+            return self._on_objection(node, reply)
+        return self._count(node)
+
+    def _on_objection(self, node: str, reply: Reply) -> Send | None:
+        if reply.promise > self._target.tag:
+            return self._block(reply.promise)
+        return self.on_reply(node, self.phase, _OVERTAKEN)
+
+    def _block(self, promise: str) -> Send | None:
+        self.decision = Decision(Verdict.BLOCKED, self._target, (), ("the key is contended",), promise)
+        return None
+
+    def _count(self, node: str) -> Send | None:
         self._acks.append(node)
         if len(self._acks) >= self.majority:
             self._succeed()
@@ -127,10 +168,26 @@ class _Operation(ABC):
             self._fail()
 
     def _hopeless(self) -> bool:
-        return len(self._nodes) - len(self._failed) < self.majority
+        """While querying also when nobody is left to hear and that was not enough."""
+        left = len(self._nodes) - len(self._failed)
+        return left < self.majority or (self._querying and left == len(self._replies))
 
     def _heard_enough(self) -> bool:
-        return len(self._replies) >= self.majority
+        if len(self._replies) < self.majority:
+            return False
+        everybody = len(self._replies) == len(self._nodes)
+        return everybody or not self._unsettled_epoch or epoch_of(self._largest().tag) >= self._unsettled_epoch
+
+    def _refused_by_all(self) -> bool:
+        return len(self._failed) == len(self._nodes) and all(f.certain for f in self._failed.values())
+
+    def _storing_is_decided(self) -> bool:
+        """As long as all refusals are certain, every node is heard out: if *all* refuse, nothing is stored."""
+        return bool(self._acks) or not all(f.certain for f in self._failed.values()) or self._refused_by_all()
+
+    def _expiry(self, ttl_ms: int | None) -> int | None:
+        """From the latest clock of a majority, so that a minority of slow ones cannot shorten a key's life."""
+        return max(self._clocks) + ttl_ms if ttl_ms else None
 
     def _largest(self) -> Register:
         return max(self._replies.values(), key=_TAG_OF)
@@ -159,26 +216,36 @@ class _Operation(ABC):
     def _reasons(self) -> tuple[str, ...]:
         answered = self._replies if self._querying else self._acks
         silent = [f"{n}: timed out" for n in self._nodes if n not in self._failed and n not in answered]
+        if self._querying and self._unsettled_epoch:
+            silent.append("all nodes are required until the promoted replicas have settled")
         return tuple(f"{n}: {f.reason}" for n, f in sorted(self._failed.items())) + tuple(silent)
 
 
-class Write(_Operation):
+class Write(Operation):
     """One write (a delete is a write of a tombstone). ``writer`` must never be used for another write."""
 
     def __init__(
-        self, nodes: tuple[str, ...], epoch: int, writer: str, kind: str, value: bytes | None, clock_ms: int = 0
+        self,
+        nodes: tuple[str, ...],
+        epoch: int,
+        writer: str,
+        kind: str,
+        value: bytes | None,
+        clock_ms: int = 0,
+        ttl_ms: int | None = None,
     ) -> None:
         super().__init__(nodes)
         self._epoch, self._writer, self._kind, self._value = epoch, writer, kind, value
-        self._clock_ms = clock_ms
+        self._clock_ms, self._ttl_ms = clock_ms, ttl_ms
         self._attempts = 0
 
     def start(self) -> Send:
-        return Send(1, self._nodes, TAGS)
+        return Send(1, self._nodes, CLOCKS if self._ttl_ms else TAGS)
 
     def _after_query(self) -> Send | None:
         tag = next_tag(self._largest().tag, self._epoch, self._writer, self._clock_ms)
-        return self._begin_store(Register(tag, self._kind, self._value), self._nodes, ())
+        kind = str(Kind(self._kind, self._expiry(self._ttl_ms))) if self._ttl_ms else self._kind
+        return self._begin_store(Register(tag, kind, self._value), self._nodes, ())
 
     def again(self, nodes: tuple[str, ...] = ()) -> Send | None:
         """After UNKNOWN: the same tag and value once more, for callers that learned of a raised membership epoch.
@@ -195,32 +262,19 @@ class Write(_Operation):
         return send
 
     def _hopeless(self) -> bool:
-        # In phase 2, as long as all refusals are certain, hear every node out: if *all* refuse, nothing is stored.
-        if not super()._hopeless():
-            return False
-        return (
-            self._querying
-            or self._attempts > 0
-            or bool(self._acks)
-            or self._any_uncertain()
-            or len(self._failed) == len(self._nodes)
-        )
-
-    def _any_uncertain(self) -> bool:
-        return any(not f.certain for f in self._failed.values())
+        return super()._hopeless() and (self._querying or self._attempts > 0 or self._storing_is_decided())
 
     def _failure(self) -> Verdict:
         if self._querying:
             return Verdict.NO_QUORUM
-        nothing_stored = self._attempts == 0 and len(self._failed) == len(self._nodes) and not self._any_uncertain()
-        return Verdict.NO_QUORUM if nothing_stored else Verdict.UNKNOWN
+        return Verdict.NO_QUORUM if self._attempts == 0 and self._refused_by_all() else Verdict.UNKNOWN
 
 
-class Read(_Operation):
-    """One read. ``unsettled_epoch``: the region epoch of promoted copies that are not settled yet, otherwise 0.
+class Read(Operation):
+    """One read.
 
     ``everywhere``: it succeeds only when each of ``nodes`` answered and holds what was read; ``nodes`` may then be any
-    majority of the region's. So it asks and stores more than a client's read, and nothing else.
+    majority of the region's. Such a read only copies, and answers no client, so it ignores promises and expiry.
 
     ``write_back=False`` and ``ask_members=False`` exist for the negative controls of the tests only.
     """
@@ -233,10 +287,10 @@ class Read(_Operation):
         unsettled_epoch: int = 0,
         everywhere: bool = False,
     ) -> None:
-        super().__init__(nodes)
+        super().__init__(nodes, unsettled_epoch)
         if everywhere:
             self.majority = len(nodes)
-        self._unsettled_epoch = unsettled_epoch
+        self._copying = everywhere
         self._write_back, self._ask_members = write_back, ask_members
         self._restarts = self._rounds = self._stored_from = 0
         self._floored: dict[str, Floored] = {}
@@ -258,27 +312,22 @@ class Read(_Operation):
             return None if self._asked else self._vouch([])
         return super().on_reply(node, self.phase, reply)
 
-    def _heard_enough(self) -> bool:
-        if len(self._replies) < self.majority:
-            return False
-        everybody = len(self._replies) == len(self._nodes)
-        return everybody or not self._unsettled_epoch or epoch_of(self._largest().tag) >= self._unsettled_epoch
-
-    def _hopeless(self) -> bool:
-        """While querying also when nobody is left to hear and that was not enough."""
-        if super()._hopeless():
-            return True
-        return self._querying and len(self._replies) + len(self._failed) == len(self._nodes)
-
-    def _reasons(self) -> tuple[str, ...]:
-        more = ("all nodes are required until the promoted replicas have settled",)
-        return super()._reasons() + (more if self._querying and self._unsettled_epoch else ())
+    def _on_objection(self, node: str, reply: Reply) -> Send | None:
+        if self._copying:
+            return self._count(node)
+        return self._block(reply.promise) if reply.promise > self._target.tag else self._start_over()
 
     def _after_query(self) -> Send | None:
-        target = self._largest()
+        self._target = target = self._largest()
+        if not self._copying:
+            if self._promise > target.tag:
+                return self._block(self._promise)
+            # Nodes that lack the value may have sent no clock. The ballot hears them all.
+            if self._clocks and parse(target.kind).expired(min(self._clocks)):
+                return self._block(NO_TAG)
         holders = tuple(n for n, r in self._replies.items() if r.tag == target.tag)
         if len(holders) >= self.majority or not self._write_back:
-            self._target, self._acks = target, list(holders)
+            self._acks = list(holders)
             self._succeed()
             return None
         behind = tuple(n for n in self._nodes if n not in holders)
@@ -336,5 +385,6 @@ class Read(_Operation):
         self.phase += 1
         self._querying = True
         self._replies, self._acks, self._failed, self._target = {}, [], {}, EMPTY
-        self._floored, self._vouching, self._members = {}, {}, frozenset()
+        self._floored, self._vouching, self._members, self._asked = {}, {}, frozenset(), set()
+        self._promise, self._clocks = NO_TAG, ()
         return Send(self.phase, self._nodes, VALUES)

@@ -1,8 +1,9 @@
-"""The CP face: drives the pure operations of cp/registers.py against the nodes, within one deadline."""
+"""The CP face: drives the pure operations (registers.py, ballot.py, listing.py) on the nodes, within one deadline."""
 
 from __future__ import annotations
 
 import queue
+import random
 import secrets
 import time
 from collections.abc import Callable, Collection
@@ -10,6 +11,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from ..errors import (
+    INDEXING,
     STORE_FULL,
     STORE_FULL_MESSAGE,
     WITHHELD,
@@ -18,22 +20,29 @@ from ..errors import (
     NoRoom,
     NotFound,
     OutcomeUnknown,
+    PreconditionFailed,
     ServiceError,
 )
+from ..kinds import parse
+from ..listing import PAGE_BYTES, Item, Listing
 from ..locks import BriefLock
 from ..nodes.command import Admit
 from ..nodes.guard import unsettled
 from ..nodes.pool import Nodes
 from ..nodes.status import majority
-from ..versions import NO_TAG, TOMBSTONE, VALUE, WriterIds
-from .contract import NotDone, Reply
-from .registers import Decision, Read, Send, Verdict, Write
-from .storage import RedisRegisters
+from ..versions import TOMBSTONE, VALUE, WriterIds
+from .ballot import Change, Proposal
+from .contract import Condition, NotDone, Range, Reply
+from .listing import ListPage
+from .registers import Decision, Operation, Read, Send, Verdict, Write
+from .storage import UNINDEXED, RedisRegisters
 
 #: Tries of one operation within its deadline, and the pause between them, while guards are being moved.
 ATTEMPTS, RAISE_PAUSE_SEC = 6, 0.01
 #: How often a write is stored once more because guards were moved while it was being stored.
 CONFIRMS = 3
+#: Pauses between ballots are measured in the duration of the last attempt, taken as at least this.
+LEAST_ATTEMPT_SEC = 0.002
 
 
 @dataclass(slots=True)
@@ -50,26 +59,60 @@ class CpService:
         self._timeout = timeout_sec
         self._writers = WriterIds(secrets.token_hex(8))
 
-    def write(self, key: str, value: bytes) -> CpAnswer:
-        """Returns when a majority has the value on disk. Raises NoQuorum, OutcomeUnknown, Fenced."""
+    def write(
+        self,
+        key: str,
+        value: bytes,
+        ttl_ms: int | None = None,
+        condition: Condition | None = None,
+        admit: Admit | None = None,
+    ) -> CpAnswer:
+        """Returns when a majority has the value on disk. Raises NoQuorum, OutcomeUnknown, PreconditionFailed, Fenced;
+        NoRoom if ``admit`` refuses the old value, and then nothing was written."""
         # Before any store: a value on a minority of the nodes would be a write whose outcome is unknown.
         if self._nodes.full and self.lacks_room(self._nodes.full):
             raise NoQuorum(f"nothing was written; {STORE_FULL_MESSAGE}").because(STORE_FULL)
-        return self._write(key, VALUE, value)
+        return self._write(key, value, ttl_ms, condition, admit)
 
-    def delete(self, key: str) -> CpAnswer:
+    def delete(self, key: str, condition: Condition | None = None, admit: Admit | None = None) -> CpAnswer:
         """A write of a tombstone; deleting what is not there succeeds. Raises like ``write``."""
-        return self._write(key, TOMBSTONE, None)
+        return self._write(key, None, None, condition, admit)
 
     def read(self, key: str, admit: Admit | None = None) -> CpAnswer:
         """The latest value: linearizable. Raises NotFound, NoQuorum, Fenced; NoRoom if ``admit`` refuses a reply."""
-        decision = self._decide(key, lambda names, _epoch, copies: Read(names, unsettled_epoch=copies), admit)
-        if decision.verdict is not Verdict.SUCCESS:
-            raise self._failure(NoQuorum, "no quorum", "the read failed", decision)
-        register = decision.register
-        if register.tag == NO_TAG or register.kind == TOMBSTONE:
+        decision = self._read(key, self._deadline(), admit)
+        if decision.register.value is None:
             raise NotFound("key not found")
-        return CpAnswer(register.tag, decision.acks, register.value)
+        return _answer(decision, decision.register.value)
+
+    def list(self, prefix: str, after: str, limit: int, values: bool, admit: Admit | None = None) -> Listing:
+        """Of the next ``limit`` keys with ``prefix``, those that exist. Each is a linearizable read; the page is no
+        snapshot. Raises like ``read``, but never NotFound."""
+        deadline = self._deadline()
+        page = self._page(prefix, Range(after, limit, values), deadline, admit)
+        items: list[Item] = []
+        size, examined = 0, ""
+        for key, listed in page.entries():
+            if size >= PAGE_BYTES:
+                return Listing(items, examined)
+            try:
+                register = listed or self._read(key, deadline, admit).register
+            except NoQuorum:
+                if not examined:
+                    raise
+                return Listing(items, examined)
+            examined = key
+            if register.value is not None:
+                kind = parse(register.kind)
+                items.append(Item(key, kind.version(register.tag), kind.expires_ms, register.value if values else None))
+                size += len(register.value) if values else 0
+        return Listing(items, examined if page.more else None)
+
+    def resolve(self, key: str, promise: str) -> None:
+        """Replace an expired value by its tombstone, and close ``promise`` if one is given. Raises NoQuorum, Fenced."""
+        decision = self._propose(key, Proposal(None, promise), None, self._deadline())
+        if decision.verdict is not Verdict.SUCCESS:
+            raise self._failure(NoQuorum, "no quorum", "a key could not be expired", decision)
 
     def spread(self, key: str, nodes: tuple[str, ...]) -> None:
         """A read that ends only when each of ``nodes``, a majority or more, holds what it found. Raises NoQuorum,
@@ -80,7 +123,7 @@ class CpService:
                 raise NoQuorum(f"{', '.join(nodes) or 'no node'}: not a quorum of {', '.join(names)}")
             return Read(names if copies else nodes, unsettled_epoch=copies, everywhere=True)
 
-        decision = self._decide(key, begin)
+        decision = self._decide(key, begin, self._deadline())
         if decision.verdict is not Verdict.SUCCESS:
             raise NoQuorum(_explain("the value did not reach all nodes", decision))
 
@@ -104,25 +147,88 @@ class CpService:
             return error(_explain(f"{effect}; {STORE_FULL_MESSAGE}", decision)).because(STORE_FULL)
         return error(_explain(f"{cause}; {effect}", decision))
 
-    def _write(self, key: str, kind: str, value: bytes | None) -> CpAnswer:
-        decision = self._decide(key, lambda names, epoch, _copies: self._new_write(names, epoch, kind, value))
+    def _deadline(self) -> float:
+        return time.monotonic() + self._timeout
+
+    def _read(self, key: str, deadline: float, admit: Admit | None) -> Decision:
+        decision = self._decide(key, _new_read, deadline, admit)
+        if decision.verdict is Verdict.BLOCKED:
+            decision = self._propose(key, Proposal(None), decision, deadline, admit)
+        if decision.verdict is not Verdict.SUCCESS:
+            raise self._failure(NoQuorum, "no quorum", "the read failed", decision)
+        return decision
+
+    def _page(self, prefix: str, wanted: Range, deadline: float, admit: Admit | None) -> ListPage:
+        pages = []
+
+        def begin(names: tuple[str, ...], _epoch: int, copies: int) -> ListPage:
+            pages.append(ListPage(names, wanted, copies))
+            return pages[-1]
+
+        decision = self._decide(prefix, begin, deadline, admit)
+        if decision.verdict is Verdict.SUCCESS:
+            return pages[-1]
+        error = NoQuorum(_explain("no quorum; the listing failed", decision))
+        raise error.because(INDEXING) if any(why.endswith(UNINDEXED) for why in decision.reasons) else error
+
+    def _write(
+        self, key: str, value: bytes | None, ttl_ms: int | None, condition: Condition | None, admit: Admit | None
+    ) -> CpAnswer:
+        def begin(names: tuple[str, ...], epoch: int, _copies: int) -> Write:
+            kind = TOMBSTONE if value is None else VALUE
+            return Write(names, epoch, self._writers.next(), kind, value, _clock_ms(), ttl_ms)
+
+        deadline = self._deadline()
+        if condition is not None:
+            decision = self._propose(key, Proposal(Change(value, ttl_ms, condition)), None, deadline, admit)
+        elif (decision := self._decide(key, begin, deadline)).verdict is Verdict.BLOCKED:
+            proposal = Proposal(Change(value, ttl_ms)).after_write(decision)
+            decision = self._propose(key, proposal, decision, deadline, admit)
+        if decision.verdict is Verdict.SUCCESS:
+            return _answer(decision, None)
+        if decision.verdict is Verdict.REJECTED:
+            raise PreconditionFailed("the condition does not hold; nothing was written")
         if decision.verdict is Verdict.NO_QUORUM:
             raise self._failure(NoQuorum, "no quorum", "nothing was written", decision)
-        if decision.verdict is Verdict.UNKNOWN:
-            raise self._failure(
-                OutcomeUnknown, "a quorum did not confirm in time", "the write may still take effect", decision
-            )
-        return CpAnswer(decision.register.tag, decision.acks)
+        raise self._failure(
+            OutcomeUnknown, "a quorum did not confirm in time", "the write may still take effect", decision
+        )
 
-    def _new_write(self, names: tuple[str, ...], epoch: int, kind: str, value: bytes | None) -> Write:
-        # The clock makes tags comparable with time; nothing but the speed of collection rests on it.
-        return Write(names, epoch, self._writers.next(), kind, value, time.time_ns() // 1_000_000)
+    def _propose(
+        self, key: str, proposal: Proposal, last: Decision | None, deadline: float, admit: Admit | None = None
+    ) -> Decision:
+        """The slow path: attempts until there is a result, or no time. ``last``: of the plain operation before."""
+
+        def begin(names: tuple[str, ...], epoch: int, copies: int) -> Operation:
+            return proposal.begin(names, epoch, copies, self._writers.next(), _clock_ms())
+
+        reading, took = proposal.change is None, LEAST_ATTEMPT_SEC
+        # A first attempt is a read, or a ballot that has no value to send.
+        last = last or self._decide(key, begin, deadline, admit, reading)
+        while (result := proposal.conclude(last)) is None:
+            if pause := proposal.pause(random.random()) * took:  # noqa: S311
+                time.sleep(max(0.0, min(pause, (deadline - time.monotonic()) / 2)))
+            if (began := time.monotonic()) >= deadline:
+                return proposal.give_up(last)
+            try:
+                last = self._decide(key, begin, deadline, admit, reading)
+            except (Fenced, NoRoom):
+                if not proposal.sent:  # both errors say that nothing was written
+                    raise
+                return proposal.give_up(last)
+            took = max(LEAST_ATTEMPT_SEC, time.monotonic() - began)
+        return result
 
     def _decide(
-        self, key: str, begin: Callable[[tuple[str, ...], int, int], Read | Write], admit: Admit | None = None
+        self,
+        key: str,
+        begin: Callable[[tuple[str, ...], int, int], Operation],
+        deadline: float,
+        admit: Admit | None = None,
+        reading: bool = False,
     ) -> Decision:
-        """Run one operation. If it found no quorum because guards had changed, run it again: nothing was stored."""
-        deadline = time.monotonic() + self._timeout
+        """Run one operation. If it found no quorum because guards had changed, begin anew: a write has stored nothing,
+        and a ballot's proposal remembers what it has sent."""
         decision = None
         for attempt in range(ATTEMPTS):
             book = self._nodes.guards
@@ -131,7 +237,7 @@ class CpService:
             names, voters = book.quorum()
             epoch = next(iter(voters.values())).region_epoch if voters else 0
             operation = begin(names, epoch, unsettled(voters))
-            storage = RedisRegisters(self._nodes, voters, isinstance(operation, Read))
+            storage = RedisRegisters(self._nodes, voters, reading or isinstance(operation, Read))
             decision = _Run(key, operation, storage, deadline, admit).decide(operation.start())
             since = version
             for _again in range(CONFIRMS):
@@ -183,11 +289,11 @@ class _Run:
     at once and the waiting request wakes up for the decision only."""
 
     def __init__(
-        self, key: str, operation: Read | Write, storage: RedisRegisters, deadline: float, admit: Admit | None = None
+        self, key: str, operation: Operation, storage: RedisRegisters, deadline: float, admit: Admit | None = None
     ) -> None:
         self._key, self._storage, self._deadline, self._admit = key, storage, deadline, admit
         #: None once it has ended: requests that wait for a hanging node must not keep the other nodes' replies alive.
-        self._operation: Read | Write | None = operation
+        self._operation: Operation | None = operation
         self._lock = BriefLock()
         self._ended: queue.SimpleQueue[Exception | None] = queue.SimpleQueue()
 
@@ -219,7 +325,7 @@ class _Run:
             operation = self._operation
             if operation is None or operation.decision is not None:
                 return
-            if self._admit and isinstance(reply, Reply) and not self._admit(len(reply.register.value or b"")):
+            if self._admit and isinstance(reply, Reply) and not self._admit(reply.size()):
                 self._operation = None
                 self._ended.put(None)
                 return
@@ -233,6 +339,20 @@ class _Run:
             self._ended.put(None)
         elif following is not None:
             self._send(following)
+
+
+def _new_read(names: tuple[str, ...], _epoch: int, copies: int) -> Read:
+    return Read(names, unsettled_epoch=copies)
+
+
+def _clock_ms() -> int:
+    """It makes tags comparable with time; nothing but the speed of collection rests on it."""
+    return time.time_ns() // 1_000_000
+
+
+def _answer(decision: Decision, value: bytes | None) -> CpAnswer:
+    kind = parse(decision.register.kind)
+    return CpAnswer(kind.version(decision.register.tag), decision.acks, value, kind.expires_ms)
 
 
 def _refuse_if_withheld(why: str | None) -> None:

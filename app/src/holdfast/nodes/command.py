@@ -63,7 +63,7 @@ def script_command(script: Script, keys: list[str], args: list[Any], deadline: f
 
 
 def register_command(
-    script: Script, key: str, args: tuple[str, ...], size: int, deadline: float, done: Done
+    script: Script, key: str, args: tuple[str | bytes, ...], size: int, deadline: float, done: Done
 ) -> Command:
     """As ``script_command`` for one register of CP, of which each operation makes several. ``size``: of its value."""
     return Command(("EVALSHA", script.sha, 3, *cp_keys(key), *args), script, deadline, done, len(key) + size)

@@ -42,6 +42,8 @@ GUARD_RECORD = load("guard_record")
 CP_QUERY = load("cp_query", each=1)
 CP_STORE = load("cp_store", each=4)
 CP_STORE_RESERVE = load("cp_store_reserve")
+CP_PREPARE = load("cp_prepare")
+CP_LIST = load("cp_list")
 CP_COLLECT_SCAN = load("cp_collect_scan")
 CP_COLLECT_LOCK = load("cp_collect_lock")
 CP_COLLECT_HELD = load("cp_collect_held")
@@ -69,6 +71,7 @@ AP_COLLECT_LOOK = load("ap_collect_look")
 AP_COLLECT_MARK = load("ap_collect_mark")
 AP_COLLECT_DROP = load("ap_collect_drop")
 CLOCK_READ = load("clock_read")
+INDEX_BUILD = load("index_build")
 LEASE = load("lease")
 LIMIT_COUNT = load("limit_count")
 SESSION_READ = load("session_read")
@@ -84,10 +87,11 @@ REPAIR_PAGE = load("repair_page")
 REPAIR_OLDER = load("repair_older")
 REPAIR_FETCH = load("repair_fetch")
 REPAIR_MERGE = load("repair_merge")
+REPAIR_PROMISES = load("repair_promises")
 REPAIR_AP_PURGE = load("repair_ap_purge")
 REPAIR_AP_MARKS = load("repair_ap_marks")
 
-# Every key Holdfast uses. The ACL of the user `service` allows these patterns and nothing else.
+# Every key Holdfast uses, but for the index (lua/_index.lua). The ACL of the user `service` allows nothing else.
 GUARD = "holdfast:guard"
 OUTBOX = "holdfast:outbox"
 AP_STATE = "holdfast:ap"

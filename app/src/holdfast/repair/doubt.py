@@ -11,8 +11,9 @@ invariant of cp/collect.py), so theirs were not.
 from __future__ import annotations
 
 from ..cp.contract import Ask, Query, Reply
+from ..kinds import is_tombstone
 from ..nodes.guard import Guard
-from ..versions import NO_TAG, TOMBSTONE
+from ..versions import NO_TAG
 from .plan import Code, Page, Rows, Steps, Stopped, older_on
 
 ATTEMPTS = 5
@@ -78,6 +79,6 @@ def _of_page(
         (answer,) = yield [(source, Ask(guards[source], key, Query(want_value=True)))]
         if not isinstance(answer, Reply):
             return None
-        if answer.register.kind != TOMBSTONE and answer.register.tag != NO_TAG:
+        if not is_tombstone(answer.register.kind) and answer.register.tag != NO_TAG:
             found.add(key)
     return found

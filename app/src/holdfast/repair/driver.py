@@ -5,16 +5,14 @@ from __future__ import annotations
 import time
 from typing import Any, TypeVar
 
-from ..cp.contract import Ask, Differs, NotDone, Query, Register, Reply
-from ..cp.storage import floored, query_word
-from ..kinds import is_value
+from ..cp.contract import Differs, NotDone, Query, Store
+from ..cp.storage import queried, query_word, stored
 from ..nodes import scripts
 from ..nodes.command import Answer, Failed, Outcome
 from ..nodes.guard import Guard
 from ..nodes.links import Call, Links, drive
 from ..nodes.scripts import Script
 from ..settings import NodeSettings
-from ..versions import VALUE
 from .plan import (
     Compare,
     Fetch,
@@ -27,6 +25,7 @@ from .plan import (
     Moved,
     Older,
     Page,
+    Promise,
     Round,
     Rows,
     Seen,
@@ -100,6 +99,8 @@ def _command(step: Step) -> tuple[Script, list[Any], list[Any]]:
         return scripts.REPAIR_FETCH, [scripts.GUARD, *map(scripts.cp_key, step.keys)], [*believed, FETCH_BYTES]
     if isinstance(step, Merge):
         return scripts.REPAIR_MERGE, [scripts.GUARD, scripts.CP_STATE], [*believed, step.registers]
+    if isinstance(step, Promise):
+        return scripts.REPAIR_PROMISES, [scripts.GUARD], [*believed, step.promises]
     if isinstance(step, Floor):
         return scripts.REPAIR_FLOOR, [scripts.GUARD, scripts.CP_STATE], [*believed, step.floor]
     if isinstance(step, Forget):
@@ -108,6 +109,8 @@ def _command(step: Step) -> tuple[Script, list[Any], list[Any]]:
     keys = scripts.cp_keys(step.key)
     if isinstance(step.request, Query):
         return scripts.CP_QUERY, keys, [*believed, query_word(step.request)]
+    if not isinstance(step.request, Store):
+        raise TypeError(f"a repair only queries and stores: {step.request}")
     register = step.request.register
     return scripts.CP_STORE, keys, [*believed, register.tag, register.kind, register.value or b"", step.request.vouched]
 
@@ -129,10 +132,10 @@ def _told(step: Step, outcome: Answer | Failed) -> Told:
             marked == b"1",
             batch.decode(),
         )
-    if isinstance(step, Move | Floor | Forget):
+    if isinstance(step, Move | Promise | Floor | Forget):
         return Moved()
     if isinstance(step, Page):
-        return Rows(rest[0].decode(), rest[1].decode(), rest[2], rest[3])
+        return Rows(rest[0].decode(), rest[1].decode(), *rest[2:])
     if isinstance(step, Compare):
         fields = map(bytes.decode, rest[0])
         return Older(dict(zip(fields, fields, strict=True)))
@@ -140,7 +143,4 @@ def _told(step: Step, outcome: Answer | Failed) -> Told:
         return Fetched(*rest)
     if isinstance(step, Merge):
         return Moved() if head == b"OK" else NotDone("floor", True)
-    if isinstance(step, Ask) and isinstance(step.request, Query):
-        tag, kind, value = rest
-        return Reply(Register(tag.decode(), kind.decode() or VALUE, value if is_value(kind) else None))
-    return floored(rest) or Reply(step.request.register)
+    return stored(step.request.register, *rest) if isinstance(step.request, Store) else queried(*rest)

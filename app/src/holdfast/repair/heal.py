@@ -29,6 +29,8 @@ majority Q:
   a source that was restarted (another run id) begins again.
 - Step 3 works on several pages at once. Their order does not matter, because a store keeps the larger tag, and a pass
   ends only when every store has been acknowledged.
+- The same holds for a promise that X gave to a ballot (cp/ballot.py), so step 3 copies promises too: also those below
+  the tag, and those of keys without a register.
 
 Deletes that were collected stay deleted. Every collection that removed anything had raised the floor of all nodes
 before, those that step 2 raises under their old epoch; so their largest floor, read after step 2, is not below anything
@@ -66,6 +68,7 @@ from .plan import (
     Older,
     Page,
     Progress,
+    Promise,
     Rows,
     Steps,
     Stopped,
@@ -82,7 +85,7 @@ WINDOW = 4
 #: How often a step is tried when nodes change or do not answer meanwhile.
 ATTEMPTS = 5
 
-CopyStep = Page | Compare | Fetch | Merge
+CopyStep = Page | Compare | Fetch | Merge | Promise
 
 
 @dataclass(frozen=True, slots=True)
@@ -279,12 +282,13 @@ def copy_all(target: str, guard: Guard, source: str, held: Guard, progress: Prog
                     cursor, run_id = None if answer.cursor == "0" else answer.cursor, answer.run_id
                     looked += answer.count
                     waiting += [Compare(guard, answer.page)] if answer.count else []
+                    waiting += [Promise(guard, answer.promises)] if answer.promises else []
                 case Compare(), Older():
                     waiting += [Fetch(held, tuple(answer.tags))] if answer.tags else []
                 case Fetch(_, keys), Fetched(count, registers):
                     copied += count
                     waiting += [Merge(guard, registers), *([Fetch(held, keys[count:])] if keys[count:] else [])]
-                case Merge(), Moved():
+                case Merge() | Promise(), Moved():
                     pass
                 case _, Differs(now) if node == source and now is not None and _raised(step.guard, now):
                     held = max(held, now, key=lambda g: g.membership_epoch)

@@ -1,7 +1,8 @@
 """Brings each CP key to all of some voters while clients use them. Pure: no I/O, no clock; driven like repair/heal.py.
 
 A key that differs is read as a client reads it, but to the end that all hold it. So nothing is stored that a read might
-not store at any time, and a key that was deleted and collected stays so.
+not store at any time, and a key that was deleted and collected stays so. Promises (cp/ballot.py) are copied as well: a
+larger promise is always safe.
 """
 
 from __future__ import annotations
@@ -10,7 +11,7 @@ from ..cp.contract import Ask, NotDone, Reply
 from ..cp.registers import Read, Verdict
 from ..nodes.guard import Guard
 from .heal import ATTEMPTS
-from .plan import Code, Page, Progress, Rows, Steps, Stopped, older_on
+from .plan import Code, Moved, Page, Progress, Promise, Rows, Steps, Stopped, older_on
 
 #: Keys read in one round; bounds the memory (a value has at most MAX_VALUE_BYTES).
 CHUNK = 16
@@ -31,12 +32,14 @@ def level(voters: dict[str, Guard], progress: Progress) -> Steps[None]:
 
 
 def _page(voters: dict[str, Guard], source: str, cursor: str) -> Steps[tuple[Rows, list[str]]]:
-    """A page of ``source``, and those of its keys that are older on another node."""
+    """A page of ``source``, and those of its keys that are older on another node. The others get its promises."""
+    others = {n: g for n, g in voters.items() if n != source}
     for _attempt in range(ATTEMPTS):
         (page,) = yield [(source, Page(voters[source], cursor))]
         if isinstance(page, Rows):
-            older = yield from older_on({n: g for n, g in voters.items() if n != source}, page)
-            if older is not None:
+            told = (yield [(n, Promise(g, page.promises)) for n, g in others.items()]) if page.promises else []
+            older = yield from older_on(others, page)
+            if older is not None and all(isinstance(t, Moved) for t in told):
                 return page, sorted({key for tags in older for key in tags})
     raise Stopped(Code.UNREACHABLE, "a node failed or was repaired during the key comparison; run this again")
 

@@ -95,6 +95,14 @@ class Merge:
 
 
 @dataclass(frozen=True, slots=True)
+class Promise:
+    """Raise each key's promise to that of another node's page. Executed only under exactly this guard."""
+
+    guard: Guard
+    promises: Packed
+
+
+@dataclass(frozen=True, slots=True)
 class Seen:
     guard: Guard | None
     empty: bool
@@ -132,12 +140,13 @@ class Moved:
 
 @dataclass(frozen=True, slots=True)
 class Rows:
-    """``page``: the keys and tags of ``count`` registers."""
+    """``page``: the keys and tags of ``count`` registers. ``promises``: of the same part of the node; empty if none."""
 
     run_id: str
     cursor: str
     count: int
     page: Packed
+    promises: Packed = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -155,7 +164,7 @@ class Fetched:
     registers: Packed
 
 
-Step = Look | Move | Page | Compare | Fetch | Merge | Ask | Floor | Forget
+Step = Look | Move | Page | Compare | Fetch | Merge | Promise | Ask | Floor | Forget
 Told = Seen | Moved | Rows | Older | Fetched | Reply | Differs | NotDone
 Round = list[tuple[str, Step]]
 T = TypeVar("T")

@@ -1,15 +1,20 @@
 #!lua flags=allow-oom
 -- include _guard
+-- include _index
 -- Collection: remove registers that still hold exactly the given tag, and end the batch's lock. KEYS: guard, CP state,
 -- registers. ARGV[7]: the batch; ARGV[8...]: the tag of each register. Returns {'OK', number removed}.
+-- A promise up to that tag goes too, also where the register never arrived: the floor stands in for it. A larger one stays.
 local refusal = guard_refusal()
 if refusal then return refusal end
 local removed = 0
 for i = 3, #KEYS do
-  if redis.call('HGET', KEYS[i], 't') == ARGV[5 + i] then
+  local r, tag = redis.call('HMGET', KEYS[i], 't', 'p'), ARGV[5 + i]
+  if r[1] == tag then
+    index_remove(KEYS[i])
     redis.call('HDEL', KEYS[i], 't', 'k', 'v')
     removed = removed + 1
   end
+  if r[2] and r[2] <= tag and (r[1] == tag or not r[1]) then redis.call('HDEL', KEYS[i], 'p') end
 end
 if redis.call('HGET', KEYS[2], 'batch') == ARGV[7] then redis.call('HDEL', KEYS[2], 'locked') end
 return {'OK', removed}

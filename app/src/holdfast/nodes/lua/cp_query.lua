@@ -1,9 +1,12 @@
 #!lua flags=allow-oom
 -- include _guard
+-- include _clock
+-- include _kind
 -- CP phase 1, for one operation or many (nodes/group.py). KEYS: guard, CP state, registers. ARGV[7...]: for each register 'tag',
--- 'value' or 'held'.
--- Returns {'OK', and for each register tag, kind, value}; the tag is '' if there is no such register. For 'tag' it is the
--- register's or, if that is larger, the node's floor (a new write must be above both); for 'held' the register's alone.
+-- 'clock', 'value' or 'held'.
+-- Returns {'OK', and for each register tag, kind, value}; the tag is '' if there is no such register. For 'tag' and 'clock' it
+-- is the largest of the register's, its promise and the node's floor (a new write must be above all); for 'held' the register's alone.
+-- For 'clock', and for a value that expires or is below its promise, the tag is followed by ' <promise> <clock in ms>'.
 -- 'LATER' in place of a tag: the values before it are so large that this one is to be asked for by itself.
 local refusal = guard_refusal()
 if refusal then return refusal end
@@ -13,14 +16,19 @@ for i = 3, #KEYS do
   if what == 'value' and bytes > 262144 then
     out[n + 1], out[n + 2], out[n + 3] = 'LATER', '', ''
   elseif what == 'value' then
-    local r = redis.call('HMGET', KEYS[i], 't', 'k', 'v')
-    out[n + 1], out[n + 2], out[n + 3] = r[1] or '', r[2] or '', r[3] or ''
+    local r = redis.call('HMGET', KEYS[i], 't', 'k', 'v', 'p')
+    local tag = r[1] or ''
+    if (r[4] and r[4] > tag) or expires_ms(r[2]) then tag = string.format('%s %s %d', tag, r[4] or '', now_ms()) end
+    out[n + 1], out[n + 2], out[n + 3] = tag, r[2] or '', r[3] or ''
     bytes = bytes + #out[n + 3]
   else
-    local tag = redis.call('HGET', KEYS[i], 't') or ''
-    if what == 'tag' then
+    local r = redis.call('HMGET', KEYS[i], 't', 'p')
+    local tag = r[1] or ''
+    if what ~= 'held' then
       floor = floor or redis.call('HGET', KEYS[2], 'floor') or ''
       if floor > tag then tag = floor end
+      if r[2] and r[2] > tag then tag = r[2] end
+      if what == 'clock' then tag = string.format('%s  %d', tag, now_ms()) end
     end
     out[n + 1], out[n + 2], out[n + 3] = tag, '', ''
   end

@@ -1,0 +1,24 @@
+#!lua flags=allow-oom
+-- include _guard
+-- include _index
+-- include _room
+-- Data format 2: add the next page of this node's keys, of both faces, to the key index (see _index). KEYS: guard, CP state.
+-- ARGV[7]: COUNT of the SCAN. From the first call on, the other scripts index the keys that they create and remove.
+-- The cursor is kept in the mark. It means nothing to another process or in other data, so it names the run id and incarnation.
+-- Returns {'OK', 'more'}, {'OK', 'built'} after the last page, {'OK', 'complete'} ever after, or {'OK', 'full'}.
+local refusal = guard_refusal()
+if refusal then return refusal end
+local mark = index_state() or ''
+if mark == 'complete' then return {'OK', mark} end
+if not has_room(0) then return {'OK', 'full'} end
+local pass = string.match(redis.call('INFO', 'server'), 'run_id:(%x+)') .. ' ' .. ARGV[5] .. ' '
+local cursor = string.sub(mark, 1, #pass) == pass and string.sub(mark, #pass + 1) or '0'
+local page = redis.call('SCAN', cursor, 'MATCH', '[ac]p:*', 'COUNT', ARGV[7], 'TYPE', 'hash')
+index_mark = page[1] == '0' and 'complete' or pass .. page[1]
+for _, key in ipairs(page[2]) do
+  if redis.call('HGET', key, string.sub(key, 1, 2) == 'cp' and 't' or 'ver') then index_add(key) end
+end
+-- Fails under an ACL without the index. A mark would then make every script fail that creates a key.
+redis.call('ZRANGE', 'holdfast:index:cp', 0, 0)
+redis.call('HSET', KEYS[2], 'index', index_mark)
+return {'OK', page[1] == '0' and 'built' or 'more'}

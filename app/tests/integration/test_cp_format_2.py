@@ -1,0 +1,189 @@
+"""Conditions, expiry and listing on real nodes, below HTTP; and what each existing mechanism does with their data."""
+
+from __future__ import annotations
+
+import contextlib
+import subprocess
+import time
+from collections.abc import Iterator
+
+import pytest
+from cluster import Cluster, loaded, wait_for
+
+from holdfast import kinds, settings
+from holdfast.cp.contract import Condition
+from holdfast.cp.service import CpService
+from holdfast.errors import NoQuorum, NotFound, PreconditionFailed
+from holdfast.listing import PAGE_BYTES
+from holdfast.nodes.pool import Nodes
+
+ABSENT, PRESENT = Condition(False), Condition(True)
+BINARY = bytes(range(256))
+
+
+@contextlib.contextmanager
+def service(cluster: Cluster) -> Iterator[CpService]:
+    nodes = Nodes(settings.load(cluster.env("cp")))
+    nodes.start()
+    try:
+        yield CpService(nodes, 5.0)
+    finally:
+        nodes.stop()
+
+
+@pytest.fixture(scope="module")
+def cp(shared):
+    for name in shared.nodes:
+        shared.run("replicate", "ap", name, DATA_FORMAT="2")
+    wait_for("the nodes are indexed", lambda: everywhere(shared, "holdfast:cp", "index") == [b"complete"] * 3)
+    with service(shared) as made:
+        yield made
+
+
+def everywhere(cluster, key, field):
+    return [node.client().hget(key, field) for node in cluster.nodes.values()]
+
+
+def tag(counter):
+    return f"00000001.{counter:016x}.{0:028x}"
+
+
+def soon():
+    """Above every tag that was written so far."""
+    return tag(time.time_ns() // 1_000_000 + 1000)
+
+
+def listed(cp, prefix, limit=200, values=False):
+    pages = [cp.list(prefix, "", limit, values)]
+    while pages[-1].next is not None:
+        pages.append(cp.list(prefix, pages[-1].next, limit, values))
+    return pages
+
+
+def keys(pages):
+    return [item.key for page in pages for item in page.items]
+
+
+def test_a_write_is_applied_only_while_its_condition_holds(cp):
+    with pytest.raises(PreconditionFailed):
+        cp.write("c", b"no", condition=PRESENT)
+    first = cp.write("c", BINARY, condition=ABSENT).version
+    assert (cp.read("c").value, cp.read("c").version) == (BINARY, first)
+    second = cp.write("c", b"", condition=Condition(True, first)).version
+    for stale in (ABSENT, Condition(True, first)):
+        with pytest.raises(PreconditionFailed):
+            cp.write("c", b"no", condition=stale)
+        with pytest.raises(PreconditionFailed):
+            cp.delete("c", stale)
+    assert cp.read("c").value == b""
+    plain = cp.write("c", b"plain").version
+    deleted = cp.delete("c", Condition(True, plain)).version
+    with pytest.raises(PreconditionFailed):
+        cp.write("c", b"no", condition=Condition(True, deleted))
+    assert first < second < plain < deleted < cp.write("c", b"again", condition=ABSENT).version
+
+
+def test_a_read_closes_a_dead_proposers_promise_and_keeps_version_and_expiry(cp, shared):
+    written, promise = cp.write("open", b"kept", ttl_ms=3_600_000), soon()
+    for node in shared.nodes.values():
+        node.client().hset("cp:open", "p", promise)
+    for _again in range(2):
+        read = cp.read("open")
+        assert (read.value, read.version, read.expires_ms) == (b"kept", written.version, written.expires_ms)
+    assert sum(held.decode() > promise for held in everywhere(shared, "cp:open", "t")) >= 2
+
+
+def test_an_expired_key_is_absent_and_becomes_a_tombstone(cp, shared):
+    before = time.time() * 1000
+    lease = cp.write("lease", b"one", ttl_ms=50, condition=ABSENT)
+    assert before + 49 <= lease.expires_ms <= time.time() * 1000 + 50
+    cp.write("lasting", b"x", ttl_ms=50)
+    cp.write("lasting", b"x")
+    last = cp.write("session", b"x", ttl_ms=50)
+    wait_for("the deadline", lambda: time.time() * 1000 > last.expires_ms)
+    with pytest.raises(NotFound):
+        cp.read("session")
+    assert sum(kinds.is_tombstone(kind) for kind in everywhere(shared, "cp:session", "k")) >= 2
+    with pytest.raises(PreconditionFailed):
+        cp.write("lease", b"renewed", ttl_ms=50, condition=Condition(True, lease.version))
+    assert cp.write("lease", b"two", condition=ABSENT).version > lease.version
+    assert cp.read("lasting").expires_ms is None
+
+
+@pytest.mark.parametrize("limit", [1, 3, 200])
+def test_a_listing_has_each_existing_key_once_in_byte_order(cp, shared, limit):
+    prefix = f"l{limit}/"
+    names = [prefix + name for name in ("", "B", "a", "a/b", "b", "z", "é", "\uffff", "😀")]
+    versions = {name: cp.write(name, name.encode(), ttl_ms=3_600_000).version for name in reversed(names)}
+    for outside in (prefix[:-1], prefix[:-1] + "0"):
+        cp.write(outside, b"x")
+    cp.write(prefix + "deleted", b"x")
+    cp.delete(prefix + "deleted")
+    expired = cp.write(prefix + "expired", b"x", ttl_ms=1)
+    for node, name in zip(shared.nodes.values(), names[1:4], strict=True):  # each node has missed another key
+        wait_for("it has arrived", lambda node=node, name=name: node.client().delete(f"cp:{name}"))
+        node.client().zrem("holdfast:index:cp", name)
+        node.client().hset(f"cp:{prefix}b", "p", soon())
+    wait_for("the deadline", lambda: time.time() * 1000 > expired.expires_ms)
+    pages = listed(cp, prefix, limit, values=True)
+    assert keys(pages) == names
+    assert all(len(page.items) <= limit for page in pages)
+    for item in (item for page in pages for item in page.items):
+        assert (item.value, item.version) == (item.key.encode(), versions[item.key])
+        assert item.expires_ms
+    assert {item.value for page in listed(cp, prefix) for item in page.items} == {None}
+
+
+def test_a_page_of_large_values_ends_at_its_size(cp):
+    for number in range(5):
+        cp.write(f"large/{number}", bytes(PAGE_BYTES // 2))
+    assert [len(page.items) for page in listed(cp, "large/", values=True)] == [2, 2, 1]
+    assert [len(page.items) for page in listed(cp, "large/")] == [5]
+
+
+def test_from_format_1_through_the_switch_to_collection_and_repair(cluster):
+    """One cluster, as the steps build on each other."""
+    one, two, three = (node.client() for node in cluster.nodes.values())
+    old_acl = ("-zadd", "-zrem", "-zrange")
+    for client in (one, two, three):
+        client.execute_command("ACL", "SETUSER", "service", *old_acl)
+        with client.pipeline(transaction=False) as pipe:
+            for number in range(1200):
+                pipe.hset(f"cp:old/{number:04}", mapping={"t": tag(1), "k": "v", "v": "x"})
+            pipe.hset("ap:old", mapping={"ver": f"00000001.{1:016x}.db_g1", "k": "v", "v": "x"})
+            pipe.execute()
+    with service(cluster) as cp:
+        cp.write("plain", b"x")
+        cp.delete("plain")
+        assert set(one.hgetall("cp:plain")) | set(two.hgetall("cp:plain")) == {b"t", b"k", b"v"}
+        assert not one.keys("holdfast:index:*")
+        with pytest.raises(NoQuorum) as refused:
+            cp.list("", "", 200, False)
+        assert refused.value.details == {"reason": "indexing"}
+
+        for client in (one, two, three):
+            client.execute_command("ACL", "SETUSER", "service", *(f"+{command[1:]}" for command in old_acl))
+        cp.write("unread", BINARY, ttl_ms=1)
+        cp.write("kept", BINARY, condition=ABSENT)
+        two.hset("cp:abandoned", "p", tag(2))
+        replicators = [
+            cluster.run("replicate", "ap", name, DATA_FORMAT="2", TOMBSTONE_GRACE_SEC="1") for name in cluster.nodes
+        ]
+        gone = ("cp:plain", "cp:unread", "cp:abandoned")
+        wait_for("nothing is left of them", lambda: not any(client.exists(*gone) for client in (one, two, three)))
+        expected = ["kept", *(f"old/{number:04}" for number in range(1200))]
+        assert keys(listed(cp, "")) == expected
+        assert one.zcard("holdfast:index:cp") == len(expected)
+        assert one.zrange("holdfast:index:ap", 0, -1) == [b"old"]
+
+        for replicator in replicators[:2]:
+            replicator.stop()
+        promise = tag(2**50)
+        one.hset("cp:promised", "p", promise)
+        three.flushall()
+        done = subprocess.run([loaded(), "-m", "holdfast", "repair", "db_g3"], env=cluster.env("cp"), timeout=60)
+        assert done.returncode == 0
+        assert three.hgetall("cp:promised") == {b"p": promise.encode()}
+        assert three.hgetall("cp:kept") in (one.hgetall("cp:kept"), two.hgetall("cp:kept"))
+        wait_for("the repaired node is indexed", lambda: three.hget("holdfast:cp", "index") == b"complete")
+        assert three.zcard("holdfast:index:cp") == len(expected)
