@@ -281,6 +281,9 @@ class App:
     def delete(self, key: str, **options: Any) -> Reply:
         return self.request("DELETE", f"/write/{quote(key)}", **options)
 
+    def kv(self, method: str, key: str, body: bytes | None = None, query: str = "", **options: Any) -> Reply:
+        return self.request(method, f"/v1/kv/{quote(key)}{query}", body, **options)
+
     def ready(self) -> bool:
         return self.request("GET", "/health", token=None).status == 200
 

@@ -55,7 +55,9 @@ def test_plain_requests_are_simple() -> None:
     closing = assert_same(PLAIN.replace(b"Host: x", b"Host: x\r\nConnection: Close"))
     assert closing is not None
     assert not closing.keep
-    assert all(assert_same(PLAIN.replace(b"/read/k", target)) for target in (b"/health", b"/health/live"))
+    for target in (b"/health", b"/health/live", b"/v1/kv/a/b", b"/v1/kv?prefix=a"):
+        assert assert_same(PLAIN.replace(b"/read/k", target))
+    assert assert_same(POST.replace(b"POST /write/k", b"PUT /v1/kv/k?ttl=1"))
 
 
 LEFT_TO_THE_PARSER = [
@@ -63,7 +65,8 @@ LEFT_TO_THE_PARSER = [
     PLAIN.replace(b"1.1", b"1.0"),
     PLAIN.replace(b"Host: x\r\n", b""),
     *(PLAIN.replace(b"/read/k", other) for other in (b"/metrics", b"/health/", b"/health?x", b"/health/lively")),
-    POST.replace(b"/write/k", b"/health"),
+    *(POST.replace(b"POST /write/k", other) for other in (b"POST /health", b"POST /v1/kv/k", b"PUT /v1/kv?k")),
+    *(PLAIN.replace(b"GET /read/k", other) for other in (b"HEAD /v1/kv/k", b"DELETE /v1/kv?k", b"GET /v1/kvk")),
     PLAIN.replace(b"/read/k", b"http://x/read/k"),
     PLAIN.replace(b"/read/k", b"/read/\xff"),
     PLAIN.replace(b"GET", b"PUT"),
@@ -118,8 +121,9 @@ lines = st.one_of(
 
 @settings(max_examples=1500, deadline=None)
 @given(
-    method=st.sampled_from(["GET", "POST", "DELETE", "HEAD", "get"]),
-    target=st.sampled_from(["/read/k", "/write/a%2Fb/c?x#y", "/read/[", "/write//x", "/health"]) | st.text(max_size=10),
+    method=st.sampled_from(["GET", "POST", "PUT", "DELETE", "HEAD", "get"]),
+    target=st.sampled_from(["/read/k", "/write/a%2Fb/c?x#y", "/read/[", "/write//x", "/health", "/v1/kv/k"])
+    | st.text(max_size=10),
     version=st.sampled_from(["HTTP/1.1", "HTTP/1.0", "HTTP/1.1 "]),
     headers=st.lists(lines, max_size=6),
     end=st.sampled_from(["\r\n", "\r\n", "\r\n", "\n"]),

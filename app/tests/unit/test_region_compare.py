@@ -14,8 +14,9 @@ from holdfast.errors import SettingsError
 from holdfast.nodes.guard import FENCED, MEMBER, PROMOTED, RECOVERING, Guard
 from holdfast.nodes.status import Status
 from holdfast.region.compare import SLACK_MS, Held, Serving, judge, plan
-from holdfast.region.lost_writes import LostFile, read_lines, read_summary
-from holdfast.region.replay import Present, Replay
+from holdfast.region.edge_store import Reply
+from holdfast.region.lost_writes import Content, LostFile, read_lines, read_summary
+from holdfast.region.replay import Replay
 from holdfast.region.replay import judge as judge_replay
 from holdfast.region.serving import RegionRefused
 
@@ -42,11 +43,19 @@ def copied(**after_made: int) -> Serving:
 
 OLD, OLDER, NEWER, NEW = cp(1, MADE), cp(1, MADE - 1), cp(1, MADE + 1), cp(2, MADE)
 DEL_OLD, DEL_OLDER, DEL_NEW = cp(1, MADE, "d"), cp(1, MADE - 1, "d"), cp(2, MADE, "d")
+KEPT, SWAPPED, EXPIRING = f"v l={OLD.version}", f"v l={NEW.version},{OLD.version}", cp(1, MADE, "v e=7")
 LONG = SLACK_MS
 MOVED = replace(SERVING, epoch=3)
 HERE = replace(MOVED, seen_ms={"a": MADE + LONG, "b": MADE + LONG})
 CP_TABLE: list[tuple[str, dict[str, Held], dict[str, Held], Serving, str, bool]] = [
     ("came through", on("abc", OLD), on("abc", OLD), SERVING, "same", False),
+    ("stored again by a ballot", on("abc", cp(1, MADE + 1, KEPT)), on("abc", OLD), SERVING, "same", False),
+    ("stored again there", on("abc", OLD), on("abc", cp(2, MADE, KEPT)), SERVING, "same", False),
+    ("an older one was stored again", on("abc", NEWER), on("abc", cp(2, MADE, KEPT)), SERVING, "safe", True),
+    ("replaced by compare-and-set", on("abc", OLD), on("abc", cp(2, MADE, SWAPPED)), SERVING, "superseded", False),
+    ("expired, and nothing is there", on("abc", EXPIRING), {}, replace(SERVING, now_ms=7), "moot", True),
+    ("not expired yet", on("abc", EXPIRING), {}, replace(SERVING, now_ms=6), "safe", True),
+    ("expired over an older one", on("abc", EXPIRING), on("abc", OLDER), replace(SERVING, now_ms=7), "safe", True),
     ("came through to one copy", on("abc", OLD), {**on("ab", OLDER), "c": OLD}, SERVING, "same", False),
     ("never came", on("abc", OLD), {}, SERVING, "safe", True),
     ("an older one came", on("abc", OLD), on("abc", OLDER), SERVING, "safe", True),
@@ -233,9 +242,13 @@ def test_a_majority_of_the_serving_region_is_needed() -> None:
         planned(WEST, {**EAST, "b": AWAY, "c": AWAY}, without_peers="bc")
 
 
-def line(there: Held | None = None, kind: str = "value") -> dict[str, Any]:
+def line(there: Held | None = None, kind: str = "value", **more: Any) -> dict[str, Any]:
     shown = there and {"version": there.version, "kind": "tombstone" if there.kind == "d" else "value"}
-    return {"kind": kind, "value": "x" if kind == "value" else None, "there": shown}
+    return {"kind": kind, "value": "x" if kind == "value" else None, "there": shown, **more}
+
+
+def now(version: str, value: str | None, expires_ms: int | None = None) -> Reply:
+    return Reply("ok", version, Content(value and value.encode(), expires_ms), now_ms=MADE)
 
 
 @pytest.mark.parametrize(
@@ -253,6 +266,17 @@ def line(there: Held | None = None, kind: str = "value") -> dict[str, Any]:
         (line(OLDER, "tombstone"), now(OLDER.version, "old"), None),
         (line(OLDER, "tombstone"), now("", None), "already"),
         (line(OLDER, "tombstone"), now(NEW.version, "y"), "changed"),
+        (line(expires=MADE + 1), now("", None), None),
+        (line(expires=MADE), now("", None), "already"),
+        (line(OLDER, expires=MADE), now(OLDER.version, "old"), None),
+        (line(expires=2 * MADE), now(NEW.version, "x", 2 * MADE + 30), "already"),
+        (line(expires=2 * MADE), now(NEW.version, "x"), "changed"),
+        (line() | {"there": {"version": OLDER.version, "kind": "value", "expires": MADE}}, now("", None), None),
+        (
+            line() | {"there": {"version": OLDER.version, "kind": "value", "expires": MADE + 1}},
+            now("", None),
+            "changed",
+        ),
     ],
 )
 def test_what_a_replay_does(record: dict[str, Any], present: Reply, end: str | None) -> None:
@@ -292,6 +316,10 @@ def test_the_file_is_private_whole_or_refused(tmp_path: Path) -> None:
     assert [r["key"] for r in read_lines(path)] == ["a\nb\u2028ü"]
     whole = path.read_bytes()
     first, last = whole.splitlines(keepends=True)
+    for value in (b'null, "value_base64": "/w="', b"null", b'"x", "expires": "soon"'):
+        path.write_bytes(whole.replace(b'"x"', value))
+        with pytest.raises(SettingsError, match="damaged"):
+            read_summary(path)
     for broken in (first, whole[:-1], whole[:-9], b"", last, first * 2 + last, first[5:] + last, b"{}\n" + last):
         path.write_bytes(broken)
         with pytest.raises(SettingsError, match=r"truncated|lines|damaged"):
