@@ -5,10 +5,10 @@ from __future__ import annotations
 from typing import Any
 
 from ap_node import EPOCH, ApNode, Refused
-from ap_replicator import Process
+from ap_replicator import Process, Talk, need
 from events import Events, Network
 
-from holdfast.ap.collect import Collected, Collecting, Drop, Failed, Look, Mark, Send, Step, collect
+from holdfast.ap.collect import Collected, Collecting, Copy, Done, Drop, Failed, Look, Mark, Send, Step, collect
 from holdfast.nodes.guard import MEMBER, Guard
 
 
@@ -36,7 +36,10 @@ class ApCollector(Process):
         }
         enough = len(self.nodes) - 1 if "collected while a node is away" in self.controls else 0
         wait = "positions not waited for" not in self.controls
-        self._drive(collect(rows, members, tuple(self.nodes), self.grace, enough, wait))
+        expired = frozenset(key for key, _ in rows if node.memory.values[key][1] is not None)
+        if "tombstones sent for expired values" in self.controls:
+            expired = frozenset()
+        self._drive(collect(rows, members, tuple(self.nodes), self.grace, enough, wait, expired))
 
     def _drive(self, steps: Collecting, told: list[Any] | None = None) -> None:
         if self.events.random.random() < 0.005:
@@ -57,12 +60,24 @@ class ApCollector(Process):
 
         rest = max((s.rest_sec * 100 for _, s in wanted if isinstance(s, Look)), default=0.0)
         for index, (node, step) in enumerate(wanted):
-            self.events.at(rest, self.ask, node, self._call(step), lambda answer, i=index: heard(i, answer))
+            if isinstance(step, Copy):
+                self.talk(self._copy(node, step), lambda i=index: heard(i, Done()))
+            else:
+                self.events.at(rest, self.ask, node, self._call(step), lambda answer, i=index: heard(i, answer))
+
+    def _copy(self, node: str, step: Copy) -> Talk:
+        """As ap/merging.py."""
+        ours = need((yield node, lambda n: n.memory.marks))
+        if need((yield step.source, lambda n: n.memory.marks)).before(ours):
+            return
+        entries = need((yield step.source, lambda n: n.some(step.keys)))
+        need((yield node, lambda n: n.apply(step.guard.incarnation, step.source, "*", "", entries, ours.mark)))
+        self.events.count("expired value copied")
 
     def _call(self, step: Step) -> Any:
         incarnation = step.guard.incarnation
         if isinstance(step, Look):
-            return lambda n: n.look(incarnation, step.keys)
+            return lambda n: n.look(incarnation, step.keys, "expired by one clock" in self.controls)
         if isinstance(step, Mark):
             return lambda n: n.raise_mark(incarnation, step.mark, step.floor)
         if isinstance(step, Drop):

@@ -12,7 +12,8 @@ from holdfast.ap import divergence
 from holdfast.ap.collect import Done, Looked, Marks, highest
 from holdfast.ap.divergence import Digest
 from holdfast.ap.positions import Position
-from holdfast.versions import Version
+from holdfast.kinds import Kind, is_gone
+from holdfast.versions import VALUE, Version
 
 EPOCH = 1
 DRIFT_MS = 500
@@ -58,9 +59,18 @@ def copied(state: State) -> State:
     )
 
 
+def deadline(value: str | None) -> int | None:
+    """A value that expires is written "<deadline>@<text>"."""
+    return int(value.partition("@")[0]) if value and "@" in value else None
+
+
+def kind(value: str | None) -> str:
+    return "d" if value is None else str(Kind(VALUE, deadline(value)))
+
+
 def content(value: str | None) -> tuple[bytes, bytes]:
     """Kind and value as a node has them."""
-    return (b"d", b"") if value is None else (b"v", value.encode())
+    return kind(value).encode(), (value or "").encode()
 
 
 def newer(one: str, other: str) -> bool:
@@ -83,6 +93,10 @@ class ApNode:
         self._syncing = False
         #: The largest version of each key that was removed here.
         self.dropped: dict[str, str] = {}
+        #: The tombstones that a collector sent here.
+        self.sent: set[tuple[str, str]] = set()
+        #: The latest time that its clock has shown to a collector, and what went wrong with expiry here.
+        self.looked_ms, self.problem = 0, ""
 
     def clock(self) -> int:
         self._events.hit("clock jumps", self.name)
@@ -281,14 +295,17 @@ class ApNode:
         return 1
 
     def old_tombstones(self, grace: int) -> tuple[tuple[str, str], ...]:
-        limit = self.clock() - grace
-        held = self.memory.values.items()
-        return tuple((k, v) for k, (v, x) in held if x is None and Version.parse(v).milliseconds <= limit)
+        """And expired values."""
+        now = self.clock()
+        gone = [(k, v) for k, (v, x) in self.memory.values.items() if is_gone(kind(x), now)]
+        return tuple((k, v) for k, v in gone if Version.parse(v).milliseconds <= now - grace)
 
-    def look(self, incarnation: str, keys: tuple[str, ...]) -> Looked:
+    def look(self, incarnation: str, keys: tuple[str, ...], hide_deadlines: bool = False) -> Looked:
         m = self._expect(incarnation)
+        self.looked_ms = max(self.looked_ms, self.clock())
         held = tuple(
-            (v or "", "" if not v else "d" if x is None else "v") for v, x in (m.values.get(k, ("", "")) for k in keys)
+            (v, "" if not v else "d" if hide_deadlines and deadline(x) else kind(x))
+            for v, x in (m.values.get(k, ("", "")) for k in keys)
         )
         parked = frozenset(key for _, key in m.parked)
         return Looked(self.clock(), m.sequence, m.marks.mark, m.marks.done, self.positions(), held, parked)
@@ -307,15 +324,19 @@ class ApNode:
         if m.marks.mark < mark:
             raise Refused("late")
         m.marks = replace(m.marks, done=max(m.marks.done, mark))
-        gone = [(k, v) for k, v in rows if m.values.get(k) == (v, None)]
+        gone = [(k, v) for k, v in rows if k in m.values and m.values[k][0] == v and kind(m.values[k][1]) != VALUE]
         for key, version in gone:
-            del m.values[key]
+            if expires := deadline(m.values.pop(key)[1]):
+                self._events.count("expired value collected")
+                if expires > self.looked_ms:
+                    self.problem = f"collected before its deadline by the clock of {self.name}: {key} {version}"
             self.dropped[key] = max(self.dropped.get(key, ""), version)
         return Done(len(gone))
 
     def take_tombstones(self, incarnation: str, mark: int, rows: tuple[tuple[str, str], ...]) -> Done:
         self.apply(incarnation, "", "*", "", [Entry(0, k, v, None) for k, v in rows], mark)
         self._events.count("tombstone sent again")
+        self.sent |= set(rows)
         return Done()
 
     def purge(self, incarnation: str, floor: str, record: str, origins: list[str]) -> int:

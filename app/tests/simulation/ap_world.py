@@ -8,7 +8,7 @@ from typing import Any
 
 from ap_collector import ApCollector
 from ap_digests import GRACE_MS, Digests
-from ap_node import ApNode, Refused, State, copied, newer
+from ap_node import ApNode, Refused, State, copied, deadline, newer
 from ap_replicator import Process, Replicator, Talk, need
 from ap_restamp import RestampOperator
 from events import Events, Network
@@ -40,7 +40,12 @@ CONTROLS = {
     "digests without tombstones": (0, 300),
     "restamp under the old version": (26, 300),
     "replaced versions not copied": (3, 1000),
+    "tombstones sent for expired values": (0, 300),
+    "expired by one clock": (1042, 6000),
 }
+#: The other controls run without expiry, so that their seeds stay what they are.
+EXPIRY_CONTROLS = frozenset({"tombstones sent for expired values", "expired by one clock"})
+TTLS_MS = (None, None, 100, 400, 1500)
 #: What a seed has beside: most of them neither, for the digests need a grace in which nothing is collected.
 MIX = ("digests",) * 3 + ("restamp",) * 3 + ("neither",) * 14
 #: What a seed with the control has.
@@ -158,7 +163,13 @@ class ApWorld:
         process.talk(talk, lambda: self.events.at(self.random.expovariate(0.3), self._client, number, *state))
 
     def _write(self, node: str, key: str, value: str | None, state: list[Any]) -> Talk:
-        version, sequence, incarnation = need((yield node, lambda n: n.write(key, value, state[2])))
+        ttl = self.random.choice(TTLS_MS) if value is not None and self.controls <= EXPIRY_CONTROLS else None
+
+        def write(n: ApNode) -> tuple[str | None, str, int, str]:
+            stored = value if ttl is None else f"{n.clock() + ttl}@{value}"
+            return stored, *n.write(key, stored, state[2])
+
+        value, version, sequence, incarnation = need((yield node, write))
         self.events.note(node, "wrote", key, value, version, sequence, incarnation)
         self.result.operations += 1
         self.acknowledged.append(Acknowledged(version, key, value, node, sequence, incarnation))
@@ -395,6 +406,12 @@ class ApWorld:
             self.events.run(self.events.now + 50.0 + max(0, max(late) - clock) / 10)
 
     def _check(self) -> str | None:
+        if problem := next((n.problem for n in self.nodes.values() if n.problem), None):
+            return problem
+        expiring = {(w.key, w.version) for w in self.acknowledged if deadline(w.value)}
+        deletes = {(w.key, w.version) for w in self.acknowledged if w.value is None}
+        if twins := set().union(*(n.sent for n in self.nodes.values())) & expiring - deletes:
+            return f"an expired value was sent as a tombstone, a second content of its version: {min(twins)}"
         first, *others = (self._visible(n) for n in self.nodes.values())
         for other in others:
             if other != first:
@@ -414,12 +431,12 @@ class ApWorld:
                 return f"{what}: {write}, in the end {held}"
             if self.operator and self.operator.came_back(write.key, held[0], self.cut_after):
                 return f"a version that was written anew came back: {write}, in the end {held}"
-            twins = (write.key, write.version) in self.rotten
-            if held[0] == write.version and held[1] != write.value and not twins:
+            rotten = (write.key, write.version) in self.rotten
+            if held[0] == write.version and held[1] != write.value and not rotten:
                 return f"one version, two values: {write}, in the end {held}"
         return None
 
     def _visible(self, node: ApNode) -> dict[str, tuple[str, str | None]]:
-        """What the node holds, without tombstones that a node has removed already: the others will."""
-        held = node.memory.values.items()
-        return {k: (v, x) for k, (v, x) in held if x is not None or newer(v, self._dropped(k))}
+        """What the node holds, without tombstones and expired values that a node has removed: the others will."""
+        held = {k: (v, x) for k, (v, x) in node.memory.values.items() if x is not None or newer(v, self._dropped(k))}
+        return {k: (v, x) for k, (v, x) in held.items() if not deadline(x) or v != self._dropped(k)}

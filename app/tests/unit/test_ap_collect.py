@@ -80,6 +80,7 @@ def test_what_all_nodes_hold_is_marked_everywhere_and_then_removed() -> None:
         ({**FINE, "b": Failed("timeout")}, Reason.MEMBER_AWAY),
         (changed("b", held=((NEWER, "v"),)), Reason.NOT_EVERYWHERE),
         (changed("b", held=((OLD, "v"),)), Reason.NOT_EVERYWHERE),
+        (changed("b", held=((OLD, f"v e={NOW + 1}"),)), Reason.NOT_EVERYWHERE),
         (changed("b", held=(("", ""),)), Reason.NOT_EVERYWHERE),
         (changed("b", parked=frozenset({"k"})), Reason.PARKED),
         (changed("b", more_parked=True), Reason.PARKED),

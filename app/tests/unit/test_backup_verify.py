@@ -60,8 +60,16 @@ class Restored:
         return b"recovering" if verb == "HGET" else str(int(START + 5) * 1000).encode()
 
 
-def verdict(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, key: str, version: str, to: float, newest: bool = False):
-    row = census.Row(key.encode(), "00000001.0000000000000001.a", "v", "c")
+def verdict(
+    tmp_path: Path,
+    monkeypatch: pytest.MonkeyPatch,
+    key: str,
+    version: str,
+    to: float,
+    newest: bool = False,
+    kind: str = "v",
+):
+    row = census.Row(key.encode(), "00000001.0000000000000001.a", kind, "c")
     monkeypatch.setattr(backup_verify, "ScratchNode", lambda _directory: Restored(version))
     monkeypatch.setattr(backup_verify.censuses, "rows", lambda *_what: iter([row]))
     # The heartbeat of the older line is younger than what was restored: it is not asked for.
@@ -82,6 +90,12 @@ def test_an_ap_version_of_after_the_moment_fails(tmp_path: Path, monkeypatch: py
         verdict(tmp_path, monkeypatch, "cp:a", at, to),  # it counts, it tells no time
     ):
         assert (good.wrong_count, good.younger) == (0, 1)
+
+
+def test_only_a_key_that_had_expired_may_be_missing(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
+    to = math.floor(START) + 7295
+    found = [verdict(tmp_path, monkeypatch, "ap:a", "", to, kind=f"v e={(to + sec) * 1000}") for sec in (0, 2)]
+    assert [(one.collected, one.wrong_count) for one in found] == [(1, 0), (0, 1)]
 
 
 def piece(incr: str, take: int) -> Part:
