@@ -7,6 +7,7 @@ what it forbids refused. A healthy service answers no 5xx at all, one without a 
 from __future__ import annotations
 
 import json
+import os
 import re
 import subprocess
 import sys
@@ -16,6 +17,10 @@ import pytest
 from cluster import TOKENS, App, Cluster, wait_for
 
 SEED = "1"  # the same requests every time; another one to look further
+#: The defaults, and 412: a valid condition may be false.
+CONFIG = """[checks.positive_data_acceptance]
+expected-statuses = ["2xx", "3xx", "401", "403", "404", "409", "412", "429", "5xx"]
+"""
 
 
 def schemathesis(where: str, directory: Path, examples: int, *more: str) -> tuple[int, int, str]:
@@ -29,7 +34,9 @@ def schemathesis(where: str, directory: Path, examples: int, *more: str) -> tupl
         *("--seed", SEED, "-n", str(examples), "--no-shrink", "--phases", "examples,coverage,fuzzing"),
         *("--checks", "all", "--suppress-health-check", "too_slow", *more),
     ]
-    done = subprocess.run(command, cwd=directory, capture_output=True, text=True, timeout=600)
+    (directory / "schemathesis.toml").write_text(CONFIG)
+    env = os.environ | {"SCHEMATHESIS_HOOKS": "conformance_hooks", "PYTHONPATH": str(Path(__file__).parent)}
+    done = subprocess.run(command, cwd=directory, env=env, capture_output=True, text=True, timeout=600)
     made = re.search(r"(\d+) generated", done.stdout)
     return done.returncode, int(made[1]) if made else 0, done.stdout + done.stderr
 
@@ -40,13 +47,21 @@ def assert_unharmed(app: App) -> None:
     assert not broken
 
 
+@pytest.fixture(scope="module")
+def indexed(shared: Cluster) -> None:
+    for node in shared.nodes:
+        shared.run("replicate", "ap", node, DATA_FORMAT="2")
+
+
+@pytest.mark.usefixtures("indexed")
 @pytest.mark.parametrize(("examples", "requests"), [(20, 100), pytest.param(60, 200, marks=pytest.mark.long)])
 @pytest.mark.parametrize("mode", ["cp", "ap"])
 def test_a_healthy_service_keeps_its_contract(
     shared: Cluster, tmp_path: Path, mode: str, examples: int, requests: int
 ) -> None:
     # A deadline that a busy machine does not break: here any 5xx is a failure.
-    app = shared.run("serve", mode, RATE_LIMITS="unlimited", NETWORK_TIMEOUT_SEC="10")
+    app = shared.run("serve", mode, RATE_LIMITS="unlimited", NETWORK_TIMEOUT_SEC="10", DATA_FORMAT="2")
+    wait_for("the index is built", lambda: app.request("GET", "/v1/kv").status == 200)
     code, made, said = schemathesis(f"http://127.0.0.1:{app.port}/openapi.json", tmp_path, examples)
     assert code == 0, said
     assert made > requests, said

@@ -65,7 +65,7 @@ def _optional(place: str, name: str, schema: dict[str, Any], description: str) -
 
 
 def _matching(pattern: str) -> dict[str, Any]:
-    return {"type": "string", "pattern": f"^(?:{pattern})$"}
+    return {"type": "string", "pattern": f"^(?:{pattern})$", "examples": ["*"]}
 
 
 def _kv_paths(mode: str, common: tuple[str, ...], data_format: int) -> dict[str, Any]:
