@@ -23,7 +23,7 @@ LAST_RESORT = "left to repair --all --confirm"
 #: What a test can take away: a seed in which the checker finds that, and within how many it must have.
 CONTROLS = {
     "two nodes at once": (59, 500),
-    "next node before the keys are level": (30, 500),
+    "next node before the keys are level": (59, 500),
     "collected beside a new node": (78, 500),
 }
 
@@ -166,7 +166,7 @@ class ChangingWorld(CpWorld):
         for some in heard:
             self.network.cut = {(reader.name, n) for n in FIVE if n not in some}
             for key in self.history:
-                reader.operate(key, "read", None, self._record)
+                self._read_at_the_end(reader, key)
             self.events.run(self.events.now + 20.0)
 
     def _unfinished(self) -> str | None:

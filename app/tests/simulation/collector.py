@@ -8,7 +8,8 @@ from nodes import SimNode
 
 from holdfast.cp.collect import Collected, Collecting, Dropped, collect
 from holdfast.cp.contract import NotDone
-from holdfast.versions import TOMBSTONE, Tag
+from holdfast.kinds import is_tombstone
+from holdfast.versions import Tag
 
 ROUND_TIMEOUT = 15.0
 
@@ -54,9 +55,9 @@ class Collector(Instance):
         rows = [
             (key, r.tag)
             for key, r in node.registers.items()
-            if r.kind == TOMBSTONE and Tag.parse(r.tag).counter <= limit
+            if is_tombstone(r.kind) and Tag.parse(r.tag).counter <= limit
         ]
-        return tuple(rows) if node.up else ()
+        return tuple(rows) if node.up and not self.book.unsettled_epoch() else ()
 
     def _drive(self, steps: Collecting, run: int, told: list[object] | None = None) -> None:
         if run != self._run or self.over:

@@ -12,11 +12,11 @@ from functools import partial
 from events import Events, Network
 from nodes import Group, SimNode
 
-from holdfast.cp.contract import Ask, Differs, NotDone, Query, Reply
+from holdfast.cp.contract import Ask, Differs, NotDone, Query, Reply, Store
 from holdfast.cp.registers import Read, Send, Verdict, Write
 from holdfast.nodes.guard import RECOVERING, Guard, GuardBook, unsettled
 from holdfast.repair.plan import Look, Seen, Step, Told
-from holdfast.versions import TOMBSTONE, VALUE, WriterIds
+from holdfast.versions import TOMBSTONE, VALUE, WriterIds, epoch_of
 
 DEADLINE = 100.0
 LOOK_EVERY = 10.0
@@ -184,24 +184,24 @@ class Operation:
         self.version = instance.book.version
         names, self.voters = instance.book.quorum()
         epoch = next(iter(self.voters.values())).region_epoch if self.voters else 0
-        if self.kind == "read":
-            if "one-node reads" in instance.controls:
-                self.inner = OneNodeRead(names)
-            elif self.everywhere and len(self.voters) > len(names) // 2 and not unsettled(self.voters):
-                self.inner = Read(tuple(self.voters), everywhere=True)
-            else:
-                self.inner = Read(
-                    names,
-                    write_back="no write-back" not in instance.controls,
-                    ask_members="vouching without asking" not in instance.controls,
-                    unsettled_epoch=0
-                    if "majority reads after a promotion" in instance.controls
-                    else unsettled(self.voters),
-                )
-        else:
-            kind = VALUE if self.kind == "write" else TOMBSTONE
-            self.inner = Write(names, epoch, instance.writer(), kind, self.value, instance.clock())
+        self.inner = self._make(names, epoch)
         self._send(self.inner.start())
+
+    def _make(self, names: tuple[str, ...], epoch: int) -> Read | Write:
+        instance = self.instance
+        if self.kind != "read":
+            kind = VALUE if self.kind == "write" else TOMBSTONE
+            return Write(names, epoch, instance.writer(), kind, self.value, instance.clock())
+        if "one-node reads" in instance.controls:
+            return OneNodeRead(names)
+        if self.everywhere and len(self.voters) > len(names) // 2 and not unsettled(self.voters):
+            return Read(tuple(self.voters), everywhere=True)
+        return Read(
+            names,
+            write_back="no write-back" not in instance.controls,
+            ask_members="vouching without asking" not in instance.controls,
+            unsettled_epoch=0 if "majority reads after a promotion" in instance.controls else unsettled(self.voters),
+        )
 
     def _send(self, send: Send) -> None:
         inner, voters = self.inner, self.voters
@@ -211,7 +211,7 @@ class Operation:
                 request = send.request_to(node)
                 self.instance.ask(node, Ask(guard, self.key, request), self._hear(inner, node, send.phase))
                 continue
-            healing = None if isinstance(send.request, Query) else self.instance.book.healing(node)
+            healing = self.instance.book.healing(node) if isinstance(send.request, Store) else None
             if healing is not None and healing.state == RECOVERING:
                 self.instance.ask(node, Ask(healing, self.key, send.request), lambda _told: None)
             self._deliver(inner, node, send.phase, NotDone("not voting", healing is None))
@@ -251,7 +251,8 @@ class Operation:
         if self.over or inner is not self.inner:
             return
         names, self.voters = self.instance.book.quorum()
-        send = inner.again(names) if self.voters else None
+        same_epoch = any(g.region_epoch == epoch_of(inner.decision.register.tag) for g in self.voters.values())
+        send = inner.again(names) if same_epoch else None
         if send is None:
             self._end()
         else:

@@ -32,9 +32,9 @@ CONTROLS = {
     "guard checked when connecting": (13, 1000),
     "epoch not raised": (376, 2500),
     "collected before all nodes hold it": (97, 1500),
-    "no floor": (43, 1500),
-    "floor not taken by repair": (337, 1500),
-    "vouching without asking": (86, 1500),
+    "no floor": (18, 1500),
+    "floor not taken by repair": (553, 1500),
+    "vouching without asking": (352, 1500),
 }
 
 
@@ -77,7 +77,7 @@ class CpWorld:
         self.history: dict[str, list[Op]] = {key: [] for key in KEYS}
         self.never: set[str] = set()
         self.result = Result()
-        self.old_disks: dict[str, tuple[dict[str, object], tuple[str, str, bool]]] = {}
+        self.old_disks: dict[str, tuple] = {}
         self.values = 0
         self.over = False
 
@@ -129,6 +129,7 @@ class CpWorld:
 
     def _record(self, operation: Operation) -> None:
         decision, now = operation.inner.decision, self.events.now
+        assert decision.verdict is not Verdict.BLOCKED, "in data format 1 nothing may start a ballot"
         history, register = self.history[operation.key], decision.register
         self.events.note(
             operation.instance.name,
@@ -274,9 +275,12 @@ class CpWorld:
         for absent in self.names:
             self.network.cut = {(reader.name, absent)}
             for key in KEYS:
-                reader.operate(key, "read", None, self._record)
+                self._read_at_the_end(reader, key)
             self.events.run(self.events.now + 20.0)
         self.network.cut.clear()
+
+    def _read_at_the_end(self, reader: Instance, key: str) -> None:
+        reader.operate(key, "read", None, self._record)
 
     def _judge(self, key: str, history: list[Op]) -> str | None:
         """A read of "nothing" saw the state never written, or, once the key was collected, a delete.

@@ -13,8 +13,9 @@ from random import Random
 from events import Events
 
 from holdfast.cp.collect import Busy, Drop, Dropped, Held, Hold, Lock, Locked
-from holdfast.cp.contract import Ask, Differs, Floored, NotDone, Query, Reply, Store
+from holdfast.cp.contract import Ask, Differs, Floored, Listed, NotDone, Prepare, Query, Range, Reply, Store
 from holdfast.cp.registers import EMPTY
+from holdfast.kinds import parse
 from holdfast.nodes.guard import RECOVERING, Guard
 from holdfast.repair.plan import (
     Compare,
@@ -28,6 +29,7 @@ from holdfast.repair.plan import (
     Moved,
     Older,
     Page,
+    Promise,
     Rows,
     Seen,
     Step,
@@ -35,6 +37,8 @@ from holdfast.repair.plan import (
 )
 
 PAGE_KEYS = 2
+#: So that a slow clock is still above zero.
+CLOCK_AT_START = 1000
 Answer = Callable[[Told], None]
 
 
@@ -50,6 +54,8 @@ class SimNode:
     def __init__(self, name: str, guard: Guard | None, events: Events, controls: frozenset[str]) -> None:
         self.name, self.guard, self.up = name, guard, True
         self.registers: dict[str, object] = {}
+        self.promises: dict[str, str] = {}
+        self.clock_error = 0
         #: What holdfast:cp holds: the floor, the last batch of collection, and whether it holds the lock.
         self.collection = ("", "", False)
         self.paused_until = 0.0
@@ -65,6 +71,9 @@ class SimNode:
     @property
     def run_id(self) -> str:
         return f"{self.name}/{self._boot}"
+
+    def clock(self) -> int:
+        return CLOCK_AT_START + int(self._events.now) + self.clock_error
 
     def receive(self, request: Step, process: str, answer: Answer) -> None:
         events = self._events
@@ -124,17 +133,18 @@ class SimNode:
 
     def erase(self, guard: Guard | None) -> None:
         self.registers.clear()
+        self.promises.clear()
         self.collection = ("", "", False)
         self._undo.clear()
         self.guard = guard
 
-    def kept(self) -> tuple[dict[str, object], tuple[str, str, bool]]:
+    def kept(self) -> tuple:
         """A copy of the data, as a backup or an old disk would have it."""
-        return dict(self.registers), self.collection
+        return dict(self.registers), self.collection, dict(self.promises)
 
-    def restore(self, kept: tuple[dict[str, object], tuple[str, str, bool]], guard: Guard) -> None:
+    def restore(self, kept: tuple, guard: Guard) -> None:
         self.erase(guard)
-        self.registers, self.collection = dict(kept[0]), kept[1]
+        self.registers, self.collection, self.promises = dict(kept[0]), kept[1], dict(kept[2])
 
     def execute(self, request: Step, process: str) -> Told:
         if isinstance(request, Look):
@@ -154,6 +164,12 @@ class SimNode:
             guard = request.guard
             told = [self._register(Ask(guard, k, Store(new, guard.incarnation))) for k, new in request.registers]
             return next((t for t in told if isinstance(t, Floored)), Moved())
+        if isinstance(request, Promise):
+            self._events.count("promises copied")
+            if f"{'repair' if self.guard.state == RECOVERING else 'level'} without promises" not in self._controls:
+                for key, promise in request.promises:
+                    self._promise(key, max(promise, self.promises.get(key, "")))
+            return Moved()
         if isinstance(request, Ask):
             return self._register(request)
         if isinstance(request, Group):
@@ -177,7 +193,9 @@ class SimNode:
             return Held(tuple((r.tag, r.kind if r.tag else "") for r in held))
         count = 0
         for key, tag in request.rows:
-            held = self.registers.get(key, EMPTY)
+            held, promise = self.registers.get(key, EMPTY), self.promises.get(key)
+            if promise and held.tag in ("", tag) and (promise <= tag or "open promise collected" in self._controls):
+                self._promise(key, "")
             if held.tag == tag:
                 count += 1
                 if isinstance(request, Drop):
@@ -205,13 +223,26 @@ class SimNode:
         return guard == self.guard
 
     def _register(self, ask: Ask) -> Told:
-        held = self.registers.get(ask.key, EMPTY)
-        if isinstance(ask.request, Query):
-            if not ask.request.want_value and not ask.request.bare and "no floor" not in self._controls:
-                held = replace(held, tag=max(held.tag, self.collection[0]))
-            return Reply(held if ask.request.want_value else replace(held, value=None))
-        new = ask.request.register
+        held, promise = self.registers.get(ask.key, EMPTY), self.promises.get(ask.key, "")
         floor, batch, locked = self.collection
+        top = max(held.tag, promise, "" if "no floor" in self._controls else floor)
+        if isinstance(ask.request, Query):
+            if not ask.request.want_value:
+                tag = held.tag if ask.request.bare else top
+                return Reply(replace(held, tag=tag, value=None), clock_ms=self.clock() if ask.request.clock else 0)
+            if promise > held.tag or parse(held.kind).expires_ms:
+                return Reply(held, promise, clock_ms=self.clock())
+            return Reply(held)
+        if isinstance(ask.request, Prepare):
+            if ask.request.tag > top:
+                self._promise(ask.key, ask.request.tag)
+            return Reply(held, top, floor, self.clock())
+        if isinstance(ask.request, Range):
+            keys = sorted(key for key in self.registers if key > ask.request.after)
+            page = keys[: self._events.random.randint(1, ask.request.limit)]  # values may be large
+            rows = {key: Reply(self.registers[key], self.promises.get(key, ""), "", self.clock()) for key in page}
+            return Listed(EMPTY, rows=rows, more=page != keys)
+        new = ask.request.register
         if held is EMPTY and new.tag <= floor and "no floor" not in self._controls:
             named = "" if locked and "lock ignored" not in self._controls else batch
             if not named or named != ask.request.vouched:
@@ -221,7 +252,14 @@ class SimNode:
         if new.tag > held.tag:
             self._undo.append(lambda: self._put(ask.key, held))
             self.registers[ask.key] = new
-        return Reply(new)
+        overtaken = held.tag > new.tag and "no floor for collected promises" not in self._controls
+        return Reply(new, promise, floor if overtaken else "")
+
+    def _promise(self, key: str, promise: str) -> None:
+        before = self.promises.get(key, "")
+        if promise != before:
+            self._undo.append(lambda: self.promises.update({key: before}))
+            self.promises[key] = promise
 
     def _put(self, key: str, register: object) -> None:
         if register is EMPTY:
@@ -250,8 +288,10 @@ class SimNode:
 
     def _page(self, page: Page) -> Told:
         """SCAN: the order is that of a hash of this process; keys that come later never move others."""
-        order = sorted((Random(f"{self.run_id}{key}").randrange(1, 1 << 30), key) for key in self.registers)
+        keys = {*self.registers, *(key for key, promise in self.promises.items() if promise)}
+        order = sorted((Random(f"{self.run_id}{key}").randrange(1, 1 << 30), key) for key in keys)
         after = [pair for pair in order if pair[0] > int(page.cursor)]
-        rows = tuple((key, self.registers[key].tag) for _, key in after[:PAGE_KEYS])
+        rows = tuple((key, self.registers[key].tag) for _, key in after[:PAGE_KEYS] if key in self.registers)
+        promises = tuple((key, self.promises[key]) for _, key in after[:PAGE_KEYS] if self.promises.get(key))
         cursor = "0" if len(after) <= PAGE_KEYS else str(after[PAGE_KEYS - 1][0])
-        return Rows(self.run_id, cursor, len(rows), rows)
+        return Rows(self.run_id, cursor, len(rows), rows, promises)

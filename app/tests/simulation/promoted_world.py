@@ -28,6 +28,9 @@ CONTROLS = {
 class Settler(Operator):
     """The operator of a promoted region: settles, killed now and then; nothing else is healed."""
 
+    #: It has seen a few reads first: at once, there would be nothing to see.
+    not_before = 120.0
+
     def not_voting(self) -> list[str]:
         return [n for n, node in self.nodes.items() if node.guard.state != MEMBER]
 
@@ -35,8 +38,7 @@ class Settler(Operator):
         without = frozenset[str]()
         if "settled without one that is away" in self.controls:
             without = frozenset(n for n, node in self.nodes.items() if not node.up)
-        # It has seen a few reads first: at once, there would be nothing to see.
-        if self.events.now < 120:
+        if self.events.now < self.not_before:
             return
         made = yield from settle(
             self.names, self.region, self._progress, without, copy="settled without copying" not in self.controls

@@ -1,7 +1,8 @@
 """Run seeds by hand: ``python tests/simulation/replay.py WORLD SEED [CONTROL]`` prints a trace of one seed.
 
 WORLD: cp, edited (CP with an edited list of nodes), changing (CP while nodes join and leave), ap, promoted (CP after a
-promotion), promoted-ap, ap-fallback (AP writes that go on to another node).
+promotion), promoted-ap, ap-fallback (AP writes that go on to another node), conditional, conditional-changing and
+conditional-promoted (CP in data format 2).
 """
 
 from __future__ import annotations
@@ -18,6 +19,7 @@ def main() -> int:
     from ap_fallback_world import ApFallbackWorld
     from ap_world import ApWorld
     from changing_world import ChangingWorld
+    from conditional_world import WORLDS
     from cp_world import CpWorld
     from edited_world import EditedWorld
     from promoted_ap_world import PromotedApWorld
@@ -31,6 +33,7 @@ def main() -> int:
         "ap-fallback": ApFallbackWorld,
         "promoted": PromotedWorld,
         "promoted-ap": PromotedApWorld,
+        **WORLDS,
     }
     world = worlds[sys.argv[1]]
     seed, controls = int(sys.argv[2]), frozenset(sys.argv[3:])

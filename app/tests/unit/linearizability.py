@@ -1,43 +1,80 @@
 """A checker for one register with unique values: is there an order of the operations that explains every answer?
 
-Wing and Gong's search with memory of the (done operations, value) pairs already tried.
+Wing and Gong's search with memory of the states already tried. Where versions are given, each value has one, and they
+grow in that order. None is an absent key, and writing it is a delete.
 """
 
 from __future__ import annotations
 
+from collections import defaultdict, deque
 from dataclasses import dataclass
 
 INFINITY = float("inf")
+#: What a write can expect besides one value, or None.
+ANYTHING, ANY_VALUE = "<anything>", "<any value>"
 
 
 @dataclass(frozen=True, slots=True)
 class Op:
-    """``end`` is INFINITY for writes of unknown outcome; such a write may take effect at any later time or never."""
+    """``kind``: read, write, or rejected for a write whose condition failed.
+
+    ``end`` is INFINITY for writes of unknown outcome; such a write may take effect at any later time or never.
+    """
 
     start: float
     end: float
     kind: str
     value: str | None
+    expects: str | None = ANYTHING
+    version: str | None = None
+
+    def fits(self, held: str | None) -> bool:
+        if self.kind == "read":
+            return held == self.value
+        holds = self.expects in (ANYTHING, held) or (self.expects == ANY_VALUE and held is not None)
+        return holds == (self.kind == "write")
+
+
+def expiry(value: str, earliest: float) -> Op:
+    """A value that expires is deleted by a conditional write of unknown outcome."""
+    return Op(earliest, INFINITY, "write", None, value)
 
 
 def linearizable(history: list[Op]) -> bool:
-    ops = sorted(history, key=lambda o: o.start)
-    must = frozenset(i for i, o in enumerate(ops) if o.end != INFINITY)
-    tried: set[tuple[frozenset[int], str | None]] = set()
-    stack: list[tuple[frozenset[int], str | None]] = [(frozenset(), None)]
-    while stack:
-        done, value = stack.pop()
-        if must <= done:
+    versions: dict[str | None, str] = {}
+    for op in history:
+        if op.value is not None and op.version and versions.setdefault(op.value, op.version) != op.version:
+            return False
+    read = {op.value for op in history if op.kind == "read"} - {None}
+    certain = [op for op in history if op.end != INFINITY or op.value in read]
+    optional = sorted((op for op in history if op.end == INFINITY and op.value not in read), key=lambda op: op.start)
+    numbered = {
+        i: v for i, op in enumerate(certain) if op.kind == "write" and (v := op.version or versions.get(op.value))
+    }
+    if len(set(numbered.values())) < len(numbered):
+        return False
+    named = {None, *(op.expects for op in history)}
+
+    # States that need fewer optional writes come first, and make those that need more of them redundant.
+    queue = deque([(frozenset(range(len(certain))), None, frozenset[int]())])
+    tried = defaultdict(list)
+    while queue:
+        left, held, used = queue.popleft()
+        if not left:
             return True
-        if (done, value) in tried:
+        if any(before <= used for before in tried[left, held]):
             continue
-        tried.add((done, value))
-        first_end = min(o.end for i, o in enumerate(ops) if i not in done)
-        for i, op in enumerate(ops):
-            if i in done or op.start > first_end:
-                continue
-            if op.kind == "write":
-                stack.append((done | {i}, op.value))
-            elif op.value == value:
-                stack.append((done | {i}, value))
+        tried[left, held].append(used)
+        first_end = min(certain[i].end for i in left)
+        ready = [i for i in left if certain[i].start <= first_end and certain[i].fits(held)]
+        if observers := {i for i in ready if certain[i].kind != "write"}:  # they change nothing, so now is never wrong
+            queue.appendleft((left - observers, held, used))
+            continue
+        oldest = min((numbered[i] for i in left if i in numbered), default=None)
+        queue.extendleft((left - {i}, certain[i].value, used) for i in ready if numbered.get(i, oldest) == oldest)
+        alike = {}
+        for i, op in enumerate(optional):
+            if i not in used and op.start <= first_end and op.fits(held):
+                alike.setdefault((op.value if op.value in named else ANY_VALUE, op.expects), i)
+        queue.extend((left, optional[i].value, used | {i}) for i in alike.values())
     return False

@@ -1,0 +1,159 @@
+"""Schedules that are too narrow for a random search. Each is linearizable with its rule, and is not without it."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from changing_world import SimChange
+from conditional_world import ConditionalWorld
+from cp_world import REGION
+
+from holdfast.cp.collect import collect
+from holdfast.cp.contract import Ask, Prepare, Query, Store
+from holdfast.nodes.guard import recorded
+from holdfast.nodes.links import drive
+from holdfast.repair.heal import heal, readmit
+from holdfast.repair.membership import Goal
+
+KEY = "x"
+
+
+class Scene(ConditionalWorld):
+    """One key, one instance and no faults but the scripted ones. Nodes are named by their digits."""
+
+    def __init__(self, controls: frozenset[str], size: int) -> None:
+        self.size = size
+        super().__init__(0, controls)
+        self.over, self.keys, self.wrong_clock = True, (KEY,), 0
+        self.operator.retire()
+        for collector in self.collectors:
+            collector.over = True
+        self.instance = self.instances[0]
+        self.network.carry, self.instance.groups = self._carry, False
+        self.reach, self.held = {}, []
+        self.instance.restart()
+        self.events.run(1.0)
+
+    def _size(self) -> int:
+        return self.size
+
+    def _unfinished(self) -> None:
+        return None
+
+    def _carry(self, _process, node, action, *args) -> None:
+        request = args[0].request if isinstance(args[0], Ask) else None
+        if request is None or node[1] in self.reach[type(request)]:
+            self.events.at(0.01, action, *args)
+        elif isinstance(request, Store):
+            self.held.append((node, action, args))
+
+    def _reaching(self, reach: str) -> None:
+        self.reach, self.held = dict(zip((Query, Prepare, Store), (reach.split() * 3)[:3], strict=True)), []
+
+    def op(self, what: str, reach: str) -> list:
+        """``reach``: the nodes that get its queries, prepares and stores. Returns the stores that are held back."""
+        self._reaching(reach)
+        self.request(self.instance, KEY, what)
+        self.events.run(self.events.now + 8)
+        return self.held
+
+    def deliver(self, held: list, to: str, then: str = "") -> None:
+        """``then``: the nodes that get whatever follows, if not the same."""
+        self._reaching(then or to)
+        for node, action, args in held:
+            if node[1] in to:
+                action(*args)
+        self.events.run(self.events.now + 12)
+
+    def do(self, steps):
+        """A procedure of the operator or the collector, without delays."""
+        return drive(steps, lambda wanted: [self.nodes[node].execute(step, "scene") for node, step in wanted])
+
+    def collect(self) -> None:
+        rows, guards = ((KEY, self.nodes["n0"].registers[KEY].tag),), {n: self.nodes[n].guard for n in self.names}
+        assert self.do(collect(rows, guards, self.names, "batch")).count == 1
+
+    def learn_guards(self) -> None:
+        for name, node in self.nodes.items():
+            self.instance.book.learn(name, node.guard)
+
+
+def rejected_on_a_minority_write(scene: Scene) -> None:
+    """CASSANDRA-12126: a condition fails on a write that only one node has, and then holds on the other two."""
+    scene.op("w", "012")
+    scene.op("w", "012 - 0")
+    scene.op("c", "12 01 01")
+    scene.op("c", "12")
+
+
+def promiser_is_repaired(scene: Scene) -> None:
+    """It then helps a slow plain write to a majority, below a conditional write that did not see it."""
+    scene.op("w", "012")
+    slow = scene.op("w", "012 - 2")
+    scene.op("c", "01")
+    scene.nodes["n1"].erase(None)
+    healed = scene.do(heal("n1", scene.names, REGION, "fresh", scene.events.note))
+    scene.do(readmit("n1", healed, scene.names, REGION))
+    scene.learn_guards()
+    scene.deliver(slow, "01", then="12")  # refused, and stored again under the new guards
+    scene.op("r", "01")
+
+
+def promiser_leaves(scene: Scene) -> None:
+    """Two of three nodes promise after a fourth was filled. One of them leaves, and a slow write gets the other two."""
+    three = scene.names[:3]
+    for name, node in scene.nodes.items():
+        node.guard = replace(node.guard, nodes=recorded(three)) if name in three else None
+    scene.instance.changing = frozenset(("n0", "n3"))
+    scene.instance.restart()
+    scene.learn_guards()
+    scene.op("w", "012")
+    slow = scene.op("w", "012 - 2")
+    change = SimChange(Goal(REGION, scene.names, scene.instance.changing, frozenset(scene.names[1:])), scene.operator)
+    change.fill_ap = lambda *_filled: (scene.learn_guards(), scene.op("c", "01"))
+    scene.do(change.steps())
+    scene.learn_guards()
+    scene.deliver(slow, "01", then="23")
+    scene.op("r", "12")
+
+
+def promise_is_collected(scene: Scene) -> None:
+    """A node forgets its promise with the tombstone, gets the key again, and acknowledges a slow write from before."""
+    scene.op("w", "012")
+    slow = scene.op("w", "012 - 2")
+    scene.op("x", "01 01 012")
+    scene.collect()
+    scene.op("w", "012 - 0")
+    scene.deliver(slow, "0")
+    scene.op("r", "12")
+
+
+def tombstone_is_collected_under_a_ballot(scene: Scene) -> None:
+    """A create has its promises when the tombstone below it goes, and a slow plain write arrives before its stores."""
+    scene.op("w", "012")
+    scene.op("d", "012")
+    slow = scene.op("w", "012 - -")
+    create = scene.op("n", "012 012 -")
+    scene.collect()
+    scene.deliver(slow, "012")
+    scene.op("r", "012")
+    scene.deliver(create, "012")
+    scene.op("r", "012")
+
+
+#: By the control that takes the rule away: the schedule and its number of nodes.
+SCENES = {
+    "412 without a store": (rejected_on_a_minority_write, 3),
+    "repair without promises": (promiser_is_repaired, 3),
+    "level without promises": (promiser_leaves, 4),
+    "no floor for collected promises": (promise_is_collected, 3),
+    "open promise collected": (tombstone_is_collected_under_a_ballot, 3),
+}
+
+
+def play(name: str, controls: frozenset[str]) -> str | None:
+    """The problem that the checker finds, if any."""
+    schedule, size = SCENES[name]
+    scene = Scene(controls, size)
+    schedule(scene)
+    return scene._check()

@@ -1,0 +1,220 @@
+"""Seeded histories in data format 2: conditional writes, expiry and listings mixed with plain operations.
+
+They run among the faults of CpWorld, among the membership changes of ChangingWorld, and through a promotion or restore.
+One node's clock may be wrong.
+"""
+
+from __future__ import annotations
+
+from unittest import mock
+
+from changing_world import ChangingWorld
+from conditional_request import Listing, Request
+from cp_world import KEYS, REGION, CpWorld, Result
+from linearizability import ANY_VALUE, ANYTHING, INFINITY, Op, expiry, linearizable
+from nodes import CLOCK_AT_START
+from promoted_world import EPOCH, PromotedWorld, Settler
+
+from holdfast import kinds
+from holdfast.cp import ballot
+from holdfast.cp.ballot import Change
+from holdfast.cp.contract import Condition, Range
+from holdfast.cp.registers import EMPTY, Verdict
+from holdfast.nodes.guard import PROMOTED, Guard
+from holdfast.versions import epoch_of
+
+#: Read, list, write, delete; create, compare-and-set, delete if unchanged, write if present.
+MIXES = ("rrlwdccnxp", "rcccn", "wrrc", "nxdrwl", "nxr", "wrrxn")
+
+
+class ConditionalWorld(CpWorld):
+    def __init__(self, seed: int, controls: frozenset[str] = frozenset(), trace: bool = False) -> None:
+        super().__init__(seed, controls, trace)
+        rnd = self.random
+        self.mix, self.keys, self.ttls = rnd.choice(MIXES), KEYS[: rnd.randint(1, 3)], rnd.choice((0, 0.3, 0.8))
+        self.wrong_clock = rnd.choice(list(self.nodes.values())).clock_error = rnd.choice((0, 0, -40, 40, 400))
+        #: By key: the version and value that clients have last seen.
+        self.known: dict[str, tuple[str, str]] = {}
+        self.versions: dict[str, str] = {}
+        self.events.at(30.0, self._sweep)
+
+    def run(self) -> Result:
+        with mock.patch.object(ballot, "LINEAGE", self.random.choice((2, 4, ballot.LINEAGE))):
+            return super().run()
+
+    def _client(self, number: int) -> None:
+        if self.over:
+            return
+        rnd, instance = self.random, self.instances[number % len(self.instances)]
+        what, key = rnd.choice(self.mix), rnd.choice(self.keys)
+
+        def rest() -> None:
+            self.events.at(rnd.expovariate(1 / rnd.choice((1, 5, 15))), self._client, number)
+
+        if what == "l":
+            Listing(
+                instance, Range(rnd.choice(("", *KEYS)), rnd.randint(1, 3), True), lambda op: self._listed(op, rest)
+            )
+        else:
+            self.request(instance, key, what, rnd.choice((3, 15, 60)) if rnd.random() < self.ttls else None, rest)
+
+    def request(self, instance, key, what, ttl=None, then=lambda: None) -> None:
+        self.values += 1
+        value = None if what in "rdx" else f"v{self.values}"
+        condition, expects = None, ANYTHING
+        if what in "cx" and key in self.known:
+            condition, expects = Condition(True, self.known[key][0]), self.known[key][1]
+        elif what in "cxnp":
+            condition, expects = Condition(what == "p"), ANY_VALUE if what == "p" else None
+        if value and ttl:  # clocks are whole numbers
+            self.history[key].append(expiry(value, self.events.now + ttl - 1))
+
+        def done(request: Request) -> None:
+            self._answered(request, expects)
+            then()
+
+        self.events.note(instance.name, "begins", what, key, value, expects, ttl)
+        Request(instance, key, None if what == "r" else Change(value, value and ttl, condition), done)
+
+    def _answered(self, request: Request, expects: str | None) -> None:
+        verdict, register, start = request.decision.verdict, request.decision.register, request.started
+        self.events.note(request.instance.name, request.kind, request.key, request.value, "->", verdict.value, register)
+        self.events.count(f"{'conditional' if expects != ANYTHING else 'plain'} {request.kind} {verdict.value}")
+        history, now = self.history[request.key], self.events.now
+        if verdict is Verdict.SUCCESS and request.change is None:
+            self._saw(request.key, start, register)
+        elif verdict is Verdict.SUCCESS:
+            version = kinds.parse(register.kind).version(register.tag)
+            history.append(Op(start, now, "write", request.value, expects, version))
+            self._know(request.key, version, request.value)
+        elif verdict is Verdict.REJECTED:
+            history.append(Op(start, now, "rejected", request.value, expects))
+        elif verdict is Verdict.UNKNOWN and request.change is not None:
+            history.append(Op(start, INFINITY, "write", request.value, expects))
+        self.result.operations += verdict in (Verdict.SUCCESS, Verdict.REJECTED)
+
+    def _saw(self, key, start, register) -> None:
+        kind = kinds.parse(register.kind)
+        version = kind.version(register.tag) if register.value else None
+        self.history[key].append(Op(start, self.events.now, "read", register.value, version=version))
+        self._know(key, version, register.value)
+        if kind.expired(CLOCK_AT_START + int(start) + min(0, self.wrong_clock)):
+            self.result.problem = f"{key}: {register.value} was read after it had expired by every clock"
+
+    def _know(self, key, version, value) -> None:
+        if value:
+            self.known[key] = (version, value)
+            if self.versions.setdefault(value, version) != version:
+                self.result.problem = f"{key}: {value} was applied twice"
+
+    def _listed(self, listing: Listing, then) -> None:
+        page = listing.inner
+        if page.decision.verdict is Verdict.SUCCESS:
+            self.events.count("listing")
+            entries = dict(page.entries())
+            for key in self.keys:
+                covered = listing.wanted.after < key and (not page.more or key <= page.keys[-1])
+                if covered and (register := entries.get(key, EMPTY)):
+                    self._saw(key, listing.started, register)
+        then()
+
+    def _sweep(self) -> None:
+        """The collector's scan, for promises and expired values. It has no grace here."""
+        if not self.over:
+            node = self.random.choice(list(self.nodes.values()))
+            for key in self.keys:
+                held, promise = node.registers.get(key, EMPTY), node.promises.get(key, "")
+                if promise > held.tag or kinds.parse(held.kind).expired(node.clock()):
+                    Request(self.instances[0], key, None, lambda _done: None, promise if promise > held.tag else "")
+            self.events.at(self.random.uniform(30, 90), self._sweep)
+
+    def _read_at_the_end(self, reader, key) -> None:
+        self.request(reader, key, "r")
+
+    def _write_once(self) -> None:
+        """ChangingWorld's keys of their own are not needed here."""
+
+    def _histories(self, key: str) -> list[list[Op]]:
+        return [self.history[key]]
+
+    def _check(self) -> str | None:
+        for request in [request for instance in self.instances for request in instance.running]:
+            request.abandon()
+        for key in self.keys:
+            if not all(map(linearizable, self._histories(key))):
+                return f"{key}: no order with growing versions explains the answers"
+        return self.result.problem or (None if self.controls else self._unfinished())
+
+
+class ConditionalChangingWorld(ConditionalWorld, ChangingWorld):
+    length = 600.0
+
+
+class ConditionalPromotedWorld(ConditionalWorld):
+    """In mid-history every node is replaced by a copy under the next region epoch, while requests are running.
+
+    After a planned move the copies are current, and the whole history must be linearizable. After an unplanned failover
+    each is behind by its own time, after a restore all by the same: then a second history begins with what is left.
+    """
+
+    _lose_disk = PromotedWorld._lose_disk
+
+    def __init__(self, seed: int, controls: frozenset[str] = frozenset(), trace: bool = False) -> None:
+        super().__init__(seed, controls, trace)
+        rnd = self.random
+        self.operator.retire()
+        self.operator = Settler(REGION, self.nodes, self.events, self.network, controls)
+        self.how, self.moment = rnd.choice(("planned move", "failover", "restore")), rnd.uniform(100, 200)
+        self.operator.not_before = self.moment + rnd.uniform(0, 120)
+        self.copies, self.left = {}, {}
+        back = rnd.uniform(20, 80)
+        for name in self.names:
+            lag = {"planned move": 0, "failover": rnd.uniform(0, 50), "restore": back + rnd.random()}[self.how]
+            self.events.at(self.moment - lag, lambda name=name: self.copies.update({name: self.nodes[name].kept()}))
+        self.events.at(self.moment, self._promote)
+
+    def _promote(self) -> None:
+        self.events.count(self.how)
+        for name, node in self.nodes.items():
+            node.restore(self.copies[name], Guard(PROMOTED, REGION, name, EPOCH, 1, f"copy-{name}"))
+            node.collection = (node.collection[0], node.guard.incarnation, False)
+        for key in self.keys:
+            held = (node.registers.get(key, EMPTY) for node in self.nodes.values())
+            self.left[key] = max(held, key=lambda register: register.tag)
+
+    def _histories(self, key: str) -> list[list[Op]]:
+        history, moment, left = self.history[key], self.moment, self.left[key]
+        if self.how == "planned move":
+            return [history]
+        # What was running at that moment belongs to the side of its version; without one it proves nothing.
+        before, after = [], [Op(-2, -1, "write", left.value, version=kinds.parse(left.kind).version(left.tag))]
+        for op in history:
+            if op.start < moment and op.end > moment and op.kind == "write" and not op.version:
+                before.append(op)
+                after += [op] if op.value is None or op.value != left.value else []
+            elif op.end <= moment or (op.start < moment and op.kind == "write" and epoch_of(op.version) < EPOCH):
+                before.append(op)
+            elif op.start >= moment or op.kind == "write":
+                after.append(op)
+        return [before, after]
+
+
+WORLDS = {
+    "conditional": ConditionalWorld,
+    "conditional-changing": ConditionalChangingWorld,
+    "conditional-promoted": ConditionalPromotedWorld,
+}
+#: What a test can take away: the world, a seed in which the checker finds that, and within how many it must have.
+CONTROLS = {
+    "writes ignore promises": ("conditional", 15, 500),
+    "reads ignore promises": ("conditional", 12, 1000),
+    "retries ignore the lineage": ("conditional", 0, 200),
+    "expiry without a tombstone": ("conditional", 40, 1000),
+    "expiry by the fastest clock": ("conditional", 18, 1000),
+    "majority ballots after a promotion": ("conditional-promoted", 8, 2500),
+    "sent again in a new region epoch": ("conditional-promoted", 18, 1000),
+}
+
+
+def run(world: str, seed: int, controls: frozenset[str]) -> Result:
+    return WORLDS[world](seed, controls).run()

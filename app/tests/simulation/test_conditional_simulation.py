@@ -1,0 +1,46 @@
+"""Conditional writes, expiry and listing in any mix with plain operations; each rule has a control that must fail."""
+
+from __future__ import annotations
+
+from functools import partial
+
+import pytest
+from conditional_scenes import SCENES, play
+from conditional_world import CONTROLS, run
+from seeds import WANTED, explain, find_violation, run_seeds
+
+#: Of each world. A short run has few, as the scripted schedules cover the narrow cases.
+SEEDS = WANTED // 4 if WANTED >= 10_000 else 25
+#: What must happen at least once in ten seeds, in every world and in its own.
+EVERYWHERE = (
+    *("conditional write success", "conditional write precondition_failed", "conditional write outcome_unknown"),
+    *("plain write blocked", "read blocked", "expired value met", "listing", "collection"),
+)
+BESIDES = {
+    "conditional": ("promises copied",),
+    "conditional-changing": ("promises copied", "3 to 4", "4 to 5", "5 to 4", "4 to 3"),
+    "conditional-promoted": ("planned move", "failover", "restore", "ballot while unsettled"),
+}
+
+
+@pytest.mark.parametrize("world", BESIDES)
+def test_every_history_is_linearizable_with_growing_versions(world: str) -> None:
+    total = run_seeds(partial(run, world), SEEDS)
+    assert not total.problems, explain(world, total)
+    assert total.quiet < total.busy * 2, "too quiet: faults and operations must take place"
+    for what in (*EVERYWHERE, *BESIDES[world]):
+        assert total.seen[what] > total.busy / 10, what
+    print(total, dict(total.seen))
+
+
+@pytest.mark.parametrize("control", sorted(CONTROLS))
+def test_negative_control(control: str) -> None:
+    world, known, most = CONTROLS[control]
+    seed, said = find_violation(world, partial(run, world), control, known, most)
+    print(f"{control}: found by seed {seed}; {said}")
+
+
+@pytest.mark.parametrize("control", sorted(SCENES))
+def test_a_scripted_schedule_needs_its_rule(control: str) -> None:
+    assert play(control, frozenset()) is None
+    assert play(control, frozenset({control})) is not None
