@@ -1,4 +1,4 @@
-"""The service with one rule of its reads taken away, for negative controls: ``python broken_build.py BUILD serve``.
+"""The service with one rule of CP taken away, for negative controls: ``python broken_build.py BUILD serve``.
 
 The pure code is changed in the process that this starts, before the server forks. Production code has no such switch.
 """
@@ -8,7 +8,8 @@ from __future__ import annotations
 import sys
 
 from holdfast import cli
-from holdfast.cp import registers
+from holdfast.cp import registers, storage
+from holdfast.cp.contract import Reply
 
 BUILDS = ("one_node_reads", "no_write_back")
 
@@ -26,6 +27,13 @@ def break_reads(build: str) -> None:
     registers.Read.__init__ = broken  # type: ignore[method-assign]
 
 
+def ignore_promises() -> None:
+    storage.Reply = lambda register, promise="", floor="", clock_ms=0: Reply(register, clock_ms=clock_ms)
+
+
 if __name__ == "__main__":
-    break_reads(sys.argv[1])
+    if sys.argv[1] == "no_promises":
+        ignore_promises()
+    else:
+        break_reads(sys.argv[1])
     sys.exit(cli.main(sys.argv[2:]))

@@ -35,7 +35,7 @@ WRITES, SLOW_SEC = 150, 120.0
 class Rig:
     """Three nodes, three instances, and a path of its own between each two of them."""
 
-    def __init__(self, cluster: Cluster, proxies: Proxies, build: str | None) -> None:
+    def __init__(self, cluster: Cluster, proxies: Proxies, build: str | None, **settings: str) -> None:
         self.cluster = cluster
         self.random = Random(7)
         self.changes = 0
@@ -46,7 +46,7 @@ class Rig:
             nodes = ",".join(f"{name}=127.0.0.1:{route.port}" for name, route in routes.items())
             launch = None if build is None else (str(Path(__file__).with_name("broken_build.py")), build)
             self.routes.append(routes)
-            self.apps.append(cluster.run("serve", "cp", f"db_g{number + 1}", launch=launch, NODES=nodes))
+            self.apps.append(cluster.run("serve", "cp", f"db_g{number + 1}", launch=launch, NODES=nodes, **settings))
         wait_for("all instances are ready", lambda: all(a.ready() for a in self.apps))
 
     def clients(self) -> Histories:
@@ -86,7 +86,7 @@ class Rig:
     def whole(self) -> None:
         for routes in self.routes:
             for route in routes.values():
-                route.delay, route.cut = 0.0, False
+                route.delay, route.request_delay, route.cut = 0.0, 0.0, False
 
     def delayed(self) -> int:
         return sum(route.delayed for routes in self.routes for route in routes.values())

@@ -1,0 +1,95 @@
+"""Conditional writes on real nodes under kills, pauses, cuts and one-way delays: a history, a counter and a lock."""
+
+from __future__ import annotations
+
+import contextlib
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from itertools import cycle
+from random import Random
+
+import pytest
+from cluster import wait_for
+from conditional_clients import Lock, Mix, SharedCounter, ask
+from test_linearizability import FAULTS, Rig, kill_node, pause_node, proxies  # noqa: F401
+
+#: Seconds on the way to a node only, and each way.
+ONE_WAY, BOTH_WAYS = (0.0, 0.0, 0.005, 0.04), (0.0, 0.0, 0.0, 0.005)
+
+
+class Clients:
+    """One of each kind on every instance."""
+
+    def __init__(self, rig: Rig) -> None:
+        self.rig, self.mix, self.counter, self.lock = rig, Mix(), SharedCounter(), Lock()
+
+    @contextlib.contextmanager
+    def running(self):
+        over, kinds = threading.Event(), (self.mix, self.mix, self.counter, self.lock)
+
+        def work(client, app, rnd):
+            while not over.wait(rnd.uniform(0, 0.03)):
+                client.step(app, rnd)
+
+        pairs = [(client, app) for client in kinds for app in self.rig.apps]
+        with ThreadPoolExecutor(len(pairs)) as pool:
+            running = [pool.submit(work, *pair, Random(number)) for number, pair in enumerate(pairs)]
+            try:
+                yield
+            finally:
+                over.set()
+                self.rig.whole()
+        for one in running:
+            one.result()
+
+    def change_lag(self) -> None:
+        for route in (route for routes in self.rig.routes for route in routes.values()):
+            route.request_delay, route.delay = self.rig.random.choice(ONE_WAY), self.rig.random.choice(BOTH_WAYS)
+        time.sleep(0.25)
+
+    def fewest(self) -> int:
+        mixed = (self.mix.outcomes[f"{kind} 200"] for kind in ("conditional", "plain", "read"))
+        return min(*mixed, self.mix.outcomes["conditional 412"], self.counter.increments.total(), len(self.lock.held))
+
+    def problems(self) -> list[str | None]:
+        app = self.rig.apps[0]
+        for key in list(self.mix.ops):
+            wait_for(f"{key} is answered", lambda key=key: self.mix.read(app, key))
+        total = wait_for("the counter is answered", lambda: (got := ask(app, "GET", "counter")).status == 200 and got)
+        return [self.mix.problem(), self.counter.problem(total.json["total"]), self.lock.problem()]
+
+
+@pytest.mark.parametrize(
+    ("faults", "least"),
+    [((kill_node, pause_node), 5), pytest.param(FAULTS * 4, 100, marks=pytest.mark.long)],
+    ids=("short", "long"),
+)
+def test_the_history_is_linearizable_the_counter_exact_and_the_lock_exclusive(cluster, proxies, faults, least):  # noqa: F811
+    clients = Clients(Rig(cluster, proxies, None, DATA_FORMAT="2"))
+    with clients.running():
+        for done, fault in enumerate(cycle(faults)):
+            clients.change_lag()
+            if done >= len(faults) and clients.fewest() >= least:
+                break
+            assert done < 200, f"too little progress: {dict(clients.mix.outcomes)}"
+            fault(clients.rig)
+            clients.change_lag()
+    assert clients.problems() == [None, None, None]
+    assert clients.rig.delayed() > 10 * least
+    assert not [outcome for outcome in clients.mix.outcomes if outcome.endswith((" 400", " 500"))]
+    print(
+        dict(clients.mix.outcomes), clients.counter.increments.total(), "increments", len(clients.lock.held), "grants"
+    )
+
+
+@pytest.mark.long
+def test_negative_control_each_check_catches_a_build_that_ignores_promises(cluster, proxies):  # noqa: F811
+    clients = Clients(Rig(cluster, proxies, "no_promises", DATA_FORMAT="2"))
+    for _round in range(30):
+        with clients.running():
+            for _change in range(12):
+                clients.change_lag()
+        if all(problems := clients.problems()):
+            break
+    assert all(problems), [bool(problem) for problem in problems]

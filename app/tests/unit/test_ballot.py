@@ -1,0 +1,59 @@
+"""Ballots: the decisions that a random history rarely reaches. Whole histories: tests/simulation."""
+
+import pytest
+
+from holdfast import kinds
+from holdfast.cp.ballot import LINEAGE, LINEAGE_MS, Change, Proposal
+from holdfast.cp.contract import NotDone, Register, Reply
+from holdfast.cp.registers import Read, Verdict, Write
+from holdfast.versions import Tag
+
+NODES, NOW = ("a", "b", "c"), 100_000
+
+
+def tag(counter):
+    return str(Tag(1, counter, "0" * 28))
+
+
+def prepared(change, held, clocks=(NOW, NOW)):
+    """The proposal, its ballot, and what that stores."""
+    proposal = Proposal(change, held.tag)
+    ballot = proposal.begin(NODES, 1, 0, "1" * 28, NOW)
+    sends = [ballot.on_reply(n, 1, Reply(held, held.tag, "", clock)) for n, clock in zip("ab", clocks, strict=True)]
+    return proposal, ballot, sends[1].request.register
+
+
+@pytest.mark.parametrize(("apart_ms", "length"), [(1, LINEAGE), (LINEAGE_MS * 2 // 5, 4), (LINEAGE_MS, 2)])
+def test_a_lineage_keeps_recent_versions_and_one_older(apart_ms, length):
+    past = tuple(tag(NOW - apart_ms * number) for number in range(1, LINEAGE + 1))
+    _, _, stored = prepared(Change(b"new"), Register(past[0], str(kinds.Kind("v", None, past)), b"old"))
+    assert kinds.parse(stored.kind).lineage == (stored.tag, *past[: length - 1])
+
+
+@pytest.mark.parametrize(("clocks", "value"), [((49, 9000), b"old"), ((50, 9000), None)])
+def test_a_value_expires_by_the_slowest_clock_of_the_majority(clocks, value):
+    assert prepared(None, Register(tag(1), "v e=50", b"old"), clocks)[2].value == value
+
+
+def test_a_deadline_counts_from_the_fastest_clock_of_the_majority():
+    assert kinds.parse(prepared(Change(b"new", 10), Register(tag(1), "v", b""), (7, 40))[2].kind).expires_ms == 50
+
+
+@pytest.mark.parametrize(("certain", "verdict"), [(True, Verdict.NO_QUORUM), (False, Verdict.UNKNOWN)])
+def test_nothing_was_written_only_if_every_node_certainly_refused(certain, verdict):
+    proposal, ballot, _ = prepared(Change(b"new"), Register(tag(1), "v", b"old"))
+    for node in NODES:
+        ballot.on_reply(node, 2, NotDone("oom", certain or node != "c"))
+    assert proposal.conclude(ballot.decision).verdict is verdict
+
+
+def test_a_floor_alone_starts_no_ballot_so_format_1_stays_format_1():
+    held = Register(tag(1), "v", b"old")
+    write, read = Write(NODES, 1, "1" * 28, "v", b"new"), Read(NODES)
+    for operation in (write, read):
+        operation.on_reply("a", 1, Reply(held))
+        operation.on_reply("b", 1, Reply(Register("", "v", None)))
+    for node in "bc":
+        write.on_reply(node, 2, Reply(held, floor=tag(9)))
+    assert write.decision.verdict is Verdict.UNKNOWN
+    assert read.on_reply("b", 2, Reply(held, floor=tag(9))).request == read.start().request
