@@ -80,6 +80,8 @@ x-app: &app
 
 x-environment: &environment
   REGION: local
+  # .env.example sets 2. An .env from before format 2 leaves its volumes on format 1.
+  DATA_FORMAT: ${DATA_FORMAT:-1}
   NODES: db_g1=db_g1:6379,db_g2=db_g2:6379,db_g3=db_g3:6379
   # The nodes' network is internal: it has no way out of this machine, and nothing on it is published.
   REDIS_TLS: "off"

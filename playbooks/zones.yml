@@ -60,6 +60,24 @@
         - region_nodes | map(attribute='host') | difference(ansible_play_hosts) | length == 0
         - ansible_play_hosts | map('extract', hostvars, '__redis_node_unused') is all
 
+# After the checks above: hosts that are refused there, and then recovered, must not count as a new deployment.
+- name: Detect the data format
+  hosts: zones
+  gather_facts: false
+  become: true
+  any_errors_fatal: true
+  tags: always
+  tasks:
+    - name: Give every host the deployment's data format
+      ansible.builtin.import_role: {name: data_format}
+
+    - name: Correct the lock file
+      ansible.builtin.include_role: {name: versions, tasks_from: format, apply: {tags: always}}
+      vars: {versions_data_format: "{{ __data_format_found }}"}
+      when:
+        - __data_format_found | int != data_format_recorded | int
+        - groups.zones | difference(ansible_play_hosts) | length == 0 and not ansible_check_mode
+
 # This comes first because other nodes cannot restart without the new node's vote. If no active region is known, all nodes are new.
 - name: Join new nodes to the quorum
   hosts: zones

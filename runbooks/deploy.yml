@@ -82,6 +82,11 @@
       ansible.builtin.include_role: {name: versions, tasks_from: fetch}
       when: __versions_any and not ansible_check_mode
 
+    # A new version may use keys and commands that the running one does not.
+    - name: Update the nodes' ACLs
+      ansible.builtin.include_role: {name: redis_node, tasks_from: users}
+      when: __versions_any and not ansible_check_mode
+
     - name: Measure the baseline as a client
       ansible.builtin.include_role: {name: drill, tasks_from: judge}
       when: __versions_any and not ansible_check_mode

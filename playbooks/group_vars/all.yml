@@ -69,7 +69,10 @@ images_extra_ca_certificates: "{{ extra_ca_certificates }}"
 
 # Which versions ran, beside images.lock.yml. It has the form of an inventory without hosts.
 versions_file: "{{ images_lock_file | dirname }}/versions.lock.yml"
-versions_known: "{{ (lookup('ansible.builtin.file', versions_file, errors='ignore') | default('{}', true) | from_yaml).versions.vars.known | default([]) }}"
+versions_on_file: "{{ (lookup('ansible.builtin.file', versions_file, errors='ignore') | default('{}', true) | from_yaml).versions.vars | default({}) }}"
+versions_known: "{{ versions_on_file.known | default([]) }}"
+data_format_recorded: "{{ versions_on_file.data_format | default(1) }}"
+versions_data_format: "{{ data_format_recorded | int }}"
 versions_locked: "{{ images_locked }}"
 versions_judged_file: "{{ drill_directory }}/judged.json"
 images_left: "{{ versions_known | selectattr('left', 'defined') | list }}"

@@ -55,6 +55,9 @@ pki_public_names: "{{ acme_names }}"
 edge_proxy_networks: "{{ load_balancer_networks }}"
 edge_direct_addresses: "{{ host_addresses if edge_proxy_networks else [] }}"
 
+data_format_hosts: "{{ groups.zones }}"
+data_format_nodes: "{{ redis_node_nodes | map(attribute='name') | list }}"
+
 versions_images: {app: "{{ app_image }}", edge: "{{ edge_image }}"}
 versions_serving: "{{ groups.versions_serving | default([]) }}"
 drill_edge_port: "{{ edge_cp_port | int }}"

@@ -36,6 +36,7 @@ GIVEN: dict[str, dict[str, Any]] = {
     "restore_node": {"host": "a1", "node": "db_g1", "to": "newest", "confirm": "db_g1"},
     "restore_region": {"to": "2026-05-01T10:14:59Z", "confirm": "east"},
     "roll_back": {"to": "previous"},
+    "switch_format": {"confirm": "switch"},
     "update_hosts": {"confirm": "update"},
     "rotate_certificates": {"renew": "leaves", "confirm": "leaves"},
     "rotate_secrets": {"stage": "use", "confirm": "use"},
@@ -44,6 +45,7 @@ VERSION: dict[str, Any] = {"version": "3f2a91c2-5b1e0c", "images": {"app": "imag
 #: What the real roles would find out.
 FOUND: dict[str, Any] = {
     "__region_plan": {"epoch": 4, "loss": [], "behind": []},
+    "__data_format_host": {"format": 1},
     "__drill_missing": [],
     "__region_seen": {"epoch": 3},
     "__region_closed_below": 0,

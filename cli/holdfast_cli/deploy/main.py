@@ -22,6 +22,7 @@ COMMANDS = {
     "init": "create an inventory, prompting for hosts, networks and the backup target: init FOLDER",
     "site": "deploy everything, then test a write and a read through every zone: site -i INVENTORY",
     "run": "run a runbook: run RUNBOOK -i INVENTORY ...; without options, describe it",
+    "token": "add, list or revoke client tokens: token add NAME -i INVENTORY --role write --prefix billing/",
     "upkeep": "for a scheduler: if healthy, update the images, deploy and verify: upkeep -i INVENTORY",
     "move-state": "move an older deployment's CA and token into its inventory, to share them: move-state -i INVENTORY",
     "kit": "print the recovery kit, which contains secrets: kit -i INVENTORY",
@@ -51,6 +52,9 @@ text, never a template."""
 
 #: Where bin/vault-password makes the vault's password if the user names no other place.
 PASSWORD = Path.home() / ".holdfast-vault-password"
+#: `token` needs libraries and the service's code, and this program runs without them. Arguments: two paths, then its own.
+WITH_LIBRARIES = """import sys; sys.path[:0] = sys.argv[1:3]
+from holdfast_cli.deploy import tokens; sys.exit(tokens.main(sys.argv[3], sys.argv[4:]))"""
 #: With these a playbook reaches no host.
 LOOKS = {"--help", "-h", "--version", "--syntax-check", "--list-hosts", "--list-tasks", "--list-tags"}
 
@@ -99,6 +103,8 @@ def _run(words: list[str]) -> int:
         return _playbook("site", rest)
     elif given.command == "upkeep":
         return upkeep.main(rest, NAME)
+    elif given.command == "token":
+        _become(ansible("python"), ["-P", "-c", WITH_LIBRARIES, f"{paths.ROOT}/cli", f"{paths.ROOT}/app/src", NAME, *rest])
     elif given.command == "kit":
         return kit.print_kit(rest, NAME, os.environ | _environment(rest))
     elif given.command == "fetch-inventory":

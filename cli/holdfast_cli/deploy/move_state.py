@@ -124,7 +124,7 @@ def _accepted_token(state: State) -> str:
     return token if hashlib.sha256(token.encode()).hexdigest() in state.token_hashes else ""
 
 
-def _write(path: Path, data: bytes, mode: int) -> None:
+def write_atomically(path: Path, data: bytes, mode: int) -> None:
     new = path.with_name(f".{path.name}.new")
     with open(os.open(new, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, mode), "wb") as file:
         file.write(data)
@@ -141,7 +141,7 @@ def _copy(files: dict[str, bytes], target: Path) -> None:
     shutil.rmtree(draft, ignore_errors=True)
     for name, data in files.items():
         (draft / name).parent.mkdir(mode=0o700, exist_ok=True)
-        _write(draft / name, data, 0o644 if name.endswith(".pem") else 0o600)
+        write_atomically(draft / name, data, 0o644 if name.endswith(".pem") else 0o600)
     draft.rename(target)
 
 
@@ -151,7 +151,7 @@ def _unset(inventory: Path, variables: list[str]) -> None:
     for file in team.variable_files(inventory):
         text, count = setting.subn(rb"\1# Now in the inventory (move-state): \2", file.read_bytes())
         if count:
-            _write(file.resolve(), text, file.stat().st_mode & 0o777)
+            write_atomically(file.resolve(), text, file.stat().st_mode & 0o777)
 
 
 def _retire_old_ca(state: State, again: str) -> None:

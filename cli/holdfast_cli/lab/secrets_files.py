@@ -43,7 +43,9 @@ def make() -> str:
     _keep_extra_ca()
     # While runbooks/rotate_secrets.yml is at work the list holds the old tokens as well.
     if not (paths.SECRETS / "rotation.json").exists():
-        _write(paths.SECRETS / "api_tokens.json", json.dumps(hashed, indent=1))
+        listed = paths.SECRETS / "api_tokens.json"
+        added = [entry for entry in json.loads(listed.read_text()) if entry["name"] not in ROLES] if listed.exists() else []
+        _write(listed, json.dumps(hashed + added, indent=1))
     return f"{made} created" if made else "unchanged"
 
 

@@ -8,7 +8,7 @@ from typing import Any
 import yaml
 
 #: Settings that say where a host is, and not what is run: no version goes back to them.
-PLACE = re.compile(r"REGION|ZONE|NODES|CHANGING_NODES|PEER_.*|LOCAL_NODE|RELEASE|REDIS_.*")
+PLACE = re.compile(r"REGION|ZONE|NODES|CHANGING_NODES|PEER_.*|LOCAL_NODE|DATA_FORMAT|RELEASE|REDIS_.*")
 
 
 def _variable(setting: str) -> str:

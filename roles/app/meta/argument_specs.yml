@@ -78,6 +78,7 @@ argument_specs:
           name: {type: str, required: true, description: "Name of the client, for limits and the audit log."}
           role: {type: str, required: true, choices: [read, write, admin], description: What the token may do.}
           sha256: {type: str, required: true, description: "SHA-256 of the token, in hexadecimal."}
+          prefixes: {type: list, elements: str, description: "Key prefixes to which the token is limited; omit it to allow every key."}
           rate_limit: {type: str, description: Overrides app_rate_limits for this token; may be `unlimited`.}
       app_network_timeout_seconds:
         type: float
@@ -156,5 +157,6 @@ argument_specs:
   drain: *main
   start: *main
   version: *main
+  compatible: *main
   ready: *main
   verify: *main

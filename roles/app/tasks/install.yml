@@ -10,3 +10,6 @@
     name: "{{ app_image }}"
     pull: not_present
   when: not ansible_check_mode
+
+- name: Check the image
+  ansible.builtin.import_tasks: compatible.yml

@@ -100,5 +100,5 @@
     that:
       - app_api_tokens | map(attribute='role') | unique | length == 3
       - app_api_tokens | rejectattr('sha256', 'match', '^[0-9a-f]{64}$') | length == 0
-    fail_msg: app_api_tokens needs a token for each of read, write and admin, each with its SHA-256 in hexadecimal (holdfast hash-token).
+    fail_msg: app_api_tokens needs a token for each of read, write and admin, each with its SHA-256 in hexadecimal. See `holdfast-deploy token --help`.
     quiet: true

@@ -13,3 +13,9 @@
     name: "{{ backup_image }}"
     pull: not_present
   when: not ansible_check_mode
+
+# In site.yml, role app has just checked the same image.
+- name: Check that the image supports the data format
+  data_format_host:
+    image: "{{ backup_image }}"
+  when: not preflight_passed | default(false) | bool

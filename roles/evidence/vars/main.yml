@@ -6,4 +6,4 @@ __evidence_checkout_file: "{{ evidence_lock_file | dirname }}/deployed.json"
 # Playbooks and these runbooks apply the inventory to the hosts. The other runbooks are for incidents, and a stale checkout must not stop them.
 __evidence_deploys: >-
   {{ __evidence_run.runbook | default('')
-     in ['', 'change_zones', 'deploy', 'replace_host', 'roll_back', 'rotate_certificates', 'rotate_secrets', 'update_hosts'] }}
+     in ['', 'change_zones', 'deploy', 'replace_host', 'roll_back', 'rotate_certificates', 'rotate_secrets', 'switch_format', 'update_hosts'] }}

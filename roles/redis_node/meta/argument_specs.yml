@@ -129,6 +129,7 @@ argument_specs:
         description: For leave. Names of the nodes to stop.
   preflight: *main
   observe: *main
+  users: *main
   promote: *main
   primaries: *main
   swap: *main

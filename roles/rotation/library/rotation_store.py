@@ -226,6 +226,7 @@ def act(store: Vault | Directory, state: str, wanted: str, kinds: list[str], tok
     if held != before and not checking:
         store.write(held)
     rotation = held.get(ROTATION, {})
+    accepted = {entry["sha256"] for entry in held.get(TOKENS) or []}  # a token may have been revoked during the rotation
     return result | {
         "changed": held != before,
         "stage": rotation.get("stage", ""),
@@ -233,7 +234,7 @@ def act(store: Vault | Directory, state: str, wanted: str, kinds: list[str], tok
         "kinds": rotation.get("kinds", kinds or [*KINDS, "tokens"]),
         "given": {name: value for name, value in held.items() if name != ROTATION},
         "retired": rotation.get("retired", {}) | {"tokens": rotation.get("retired_tokens", {})},
-        "tokens": rotation.get("tokens", {}),
+        "tokens": {name: token for name, token in rotation.get("tokens", {}).items() if sha256(token) in accepted},
     }
 
 

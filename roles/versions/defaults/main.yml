@@ -1,4 +1,5 @@
 versions_known: []
+versions_data_format: 1
 versions_locked: {}
 versions_images: {}
 versions_serving: []

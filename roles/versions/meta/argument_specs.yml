@@ -11,6 +11,10 @@ argument_specs:
         elements: dict
         default: []
         description: Its current entries, newest first.
+      versions_data_format:
+        type: int
+        default: 1
+        description: The data format to record in it.
       versions_locked:
         type: dict
         default: {}
@@ -47,5 +51,7 @@ argument_specs:
   fetch: *main
   record: *main
   leave: *main
+  format: *main
+  running: *main
   note: *main
   agreed: *main

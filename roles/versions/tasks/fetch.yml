@@ -35,3 +35,6 @@
   register: __versions_tagged
   changed_when: false
   failed_when: __versions_tagged.rc != 0 and item in __versions_to.images | dict2items  # this host may run something else by now
+
+- name: Check the pulled image
+  ansible.builtin.include_role: {name: app, tasks_from: compatible}

@@ -1,7 +1,7 @@
 # A run went back from versions_running: written down, so that no playbook brings it again by itself.
 - name: Mark the version as rolled back
   ansible.builtin.copy:
-    content: "{{ __versions_header ~ {'versions': {'vars': {'known': __versions_now}}} | to_nice_yaml(indent=2, sort_keys=false) }}"
+    content: "{{ __versions_text }}"
     dest: "{{ versions_file }}"
     mode: "0644"
   vars:

@@ -3,6 +3,9 @@
 - name: Resolve the host's target version
   ansible.builtin.include_role: {name: app, tasks_from: version}
 
+- name: Check its image, if the host has it
+  ansible.builtin.include_role: {name: app, tasks_from: compatible}
+
 - name: Determine which images the host needs
   ansible.builtin.set_fact:
     __versions_wanted: "{{ __app_version.wanted }}"

@@ -1,7 +1,7 @@
 # Every host runs versions_running: written down, so that there is a way back to it. Changes nothing on hosts.
 - name: Update the version history
   ansible.builtin.copy:
-    content: "{{ __versions_header ~ {'versions': {'vars': {'known': __versions_now}}} | to_nice_yaml(indent=2, sort_keys=false) }}"
+    content: "{{ __versions_text }}"
     dest: "{{ versions_file }}"
     mode: "{{ omit if versions_file is file else '0644' }}"  # a clone's mode follows its owner's umask
   vars:

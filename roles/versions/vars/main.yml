@@ -23,6 +23,10 @@ __versions_lines: >-
 # As an inventory without hosts, so that a release which does not know the file passes over it.
 __versions_header: |
   # Version history with rollbacks, newest first. Written by runbooks/deploy.yml, roll_back.yml and playbooks/zones.yml. Commit it.
+__versions_text: >-
+  {{ __versions_header ~ {'versions': {'vars': __versions_format | combine({'known': __versions_now})}} | to_nice_yaml(indent=2, sort_keys=false) }}
+# Omitted at 1, so that an upgrade leaves the file as it is.
+__versions_format: "{{ {'data_format': versions_data_format | int} if versions_data_format | int > 1 else {} }}"
 
 # Why a run went back: what its operator said, or what its clients saw.
 __versions_reason: >-

@@ -1,0 +1,214 @@
+"""`holdfast-deploy token`: add, list and revoke client tokens in an inventory. No host is contacted; `site` deploys the change.
+
+Runs in Holdfast's Python environment with app/src on its path, so that the service's own code validates the tokens.
+"""
+
+import argparse
+import contextlib
+import fcntl
+import hashlib
+import json
+import os
+import secrets
+import shlex
+import subprocess
+import sys
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+import yaml
+
+from holdfast.errors import SettingsError
+from holdfast.settings import ROLES, parse_tokens
+
+from ..playbook import ansible
+from ..progress import Problem, answered
+from . import yaml_list
+from .inventory import evaluate
+from .move_state import write_atomically
+
+Entry = dict[str, Any]
+#: runbooks/rotate_secrets.yml keeps a client's previous token under its name with this suffix.
+OLD = ".old"
+VAULT_HEADER = "$ANSIBLE_VAULT;"
+
+
+@dataclass(frozen=True)
+class Tokens:
+    """`entries` are what the hosts would get. `store` is a vault with the variable `name`, or a directory with a JSON file of that name."""
+
+    entries: list[Entry]
+    store: Path
+    name: str
+    runbooks_token: str
+
+    @property
+    def file(self) -> Path:
+        return (self.store / self.name if self.store.is_dir() else self.store).resolve()
+
+    def is_for_runbooks(self, entry: Entry) -> bool:
+        return bool(entry["sha256"] == _sha256(self.runbooks_token))
+
+
+def main(command: str, arguments: Sequence[str]) -> int:
+    """`command` is holdfast-deploy as it is typed here. Standard output gets only the new token or the list."""
+    given, output = _parser(command).parse_args(arguments), sys.stdout
+    options = ["-i", given.inventory]
+    site = f"{command} site {shlex.join(options)}"
+
+    def run() -> int:
+        tokens = _read(options, command)
+        if given.action == "list":
+            print(_listing(tokens), file=output)
+        elif given.action == "add":
+            print(_add(tokens, given, options, command), file=output)
+            print(f"Added {given.name} to {tokens.file}. Only its hash is stored, so hand the token to its client now.")
+            print(f"It works once you have run: {site}")
+        else:
+            _revoke(tokens, given.name, options, command)
+            print(f"Removed {given.name} from {tokens.file}.\nThe hosts STILL ACCEPT it until you have run: {site}")
+        return 0
+
+    with contextlib.redirect_stdout(sys.stderr), _locked(Path(given.inventory)):
+        return answered(run)
+
+
+def _parser(command: str) -> argparse.ArgumentParser:
+    parser = argparse.ArgumentParser(f"{command} token", description="Add, list and revoke client tokens. site deploys the change.")
+    actions = parser.add_subparsers(dest="action", required=True)
+    add = actions.add_parser("add", help="create a token and print it, once")
+    actions.add_parser("list", help="show each token's name, role, rate limit and prefixes")
+    revoke = actions.add_parser("revoke", help="remove a token")
+    for each in (add, revoke):
+        each.add_argument("name", help="the client's name, as the audit log shows it")
+    for each in actions.choices.values():
+        each.add_argument("-i", "--inventory", required=True)
+    add.add_argument("--role", required=True, choices=ROLES, help="write includes read, and admin includes both")
+    add.add_argument("--prefix", action="append", help="allow only keys that start with this; may be repeated. Default: all keys")
+    add.add_argument("--rate-limit", help="such as '10000 per minute' or unlimited. Default: app_rate_limits")
+    return parser
+
+
+def _read(options: list[str], command: str) -> Tokens:
+    found = evaluate("tokens_found", ["tokens"], options, dict(os.environ))
+    if found is None:
+        raise Problem("the inventory cannot be read", f"{command} preflight {shlex.join(options)} shows why")
+    if not found["entries"]:
+        raise Problem("the inventory has no tokens yet", f"generate the first ones with {command} site {shlex.join(options)}")
+    tokens = Tokens(**found | {"store": Path(found["store"])})
+    try:
+        parse_tokens(json.dumps(tokens.entries))
+    except SettingsError as error:
+        raise Problem(f"the inventory's tokens are invalid: {error}", f"correct {tokens.name}: ansible-vault edit {tokens.file}") from None
+    return tokens
+
+
+def _listing(tokens: Tokens) -> str:
+    rows = [("NAME", "ROLE", "RATE LIMIT", "PREFIXES")]
+    for entry in tokens.entries:
+        prefixes = shlex.join(entry.get("prefixes") or []) or "(all keys)"
+        note = "  used by runbooks" * tokens.is_for_runbooks(entry)
+        rows.append((entry["name"], entry["role"], entry.get("rate_limit") or "default", prefixes + note))
+    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+    return "\n".join("  ".join(map(str.ljust, row, widths)).rstrip() for row in rows)
+
+
+def _add(tokens: Tokens, given: argparse.Namespace, options: list[str], command: str) -> str:
+    if any(entry["name"] == given.name for entry in tokens.entries):
+        raise Problem(f"there is already a token named {given.name}", "choose another name, or revoke that token first", code=2)
+    if given.name.endswith(OLD):
+        raise Problem(f"rotate_secrets deletes tokens whose names end in {OLD}", "choose another name", code=2)
+    for prefix in given.prefix or []:
+        if prefix.endswith("*"):
+            raise Problem(f"the prefix {prefix} is not a pattern, and would allow only keys with that *", "leave out the *", code=2)
+    token = secrets.token_hex(32)
+    entry = {"name": given.name, "role": given.role, "sha256": _sha256(token), "prefixes": given.prefix, "rate_limit": given.rate_limit}
+    entry = {field: value for field, value in entry.items() if value is not None}  # older images refuse an unknown field
+    try:
+        parse_tokens(json.dumps([entry]))
+    except SettingsError as error:
+        cause = str(error).replace("secret api_tokens, entry 1", "the token")
+        raise Problem(cause, f"correct the arguments; see {command} token add --help", code=2) from None
+    _change(tokens, [], [entry], options, command)
+    return token
+
+
+def _revoke(tokens: Tokens, name: str, options: list[str], command: str) -> None:
+    removed = {number: entry for number, entry in enumerate(tokens.entries) if entry["name"] in (name, name + OLD)}
+    if not removed:
+        raise Problem(f"there is no token named {name}", f"{command} token list {shlex.join(options)} shows the names", code=2)
+    if any(map(tokens.is_for_runbooks, removed.values())):
+        rotate = f"{command} run rotate_secrets {shlex.join(options)} -e only=tokens -e stage=use -e 'reason=\"replace a token\"'"
+        raise Problem(f"runbooks test the service with the token {name}", f"replace it instead: {rotate}", code=2)
+    roles_left = {entry["role"] for number, entry in enumerate(tokens.entries) if number not in removed}
+    for role in {entry["role"] for entry in removed.values()} - roles_left:
+        cure = f"first add its successor: {command} token add NAME --role {role} {shlex.join(options)}"
+        raise Problem(f"{name} is the only token with the role {role}, and each role needs one", cure, code=2)
+    _change(tokens, removed, [], options, command)
+
+
+def _change(tokens: Tokens, removed: Collection[int], added: list[Entry], options: list[str], command: str) -> None:
+    """Edit the store, and put it back unless the inventory then evaluates to exactly the wanted tokens."""
+    wanted = [entry for number, entry in enumerate(tokens.entries) if number not in removed] + added
+    not_there = Problem(
+        f"the tokens in use are not the plain list {tokens.name} in {tokens.store}. Nothing was changed",
+        "move the list there, and remove app_api_tokens from the inventory if it overrides the list",
+    )
+    try:
+        before, mode = tokens.file.read_bytes(), tokens.file.stat().st_mode & 0o777
+        after = _edited_directory(tokens, wanted) if tokens.store.is_dir() else _edited_vault(tokens, removed, added)
+        if after is None:
+            raise not_there
+        write_atomically(tokens.file, after.encode(), mode)
+        try:
+            if (evaluate("tokens_found", ["tokens"], options, dict(os.environ)) or {}).get("entries") != wanted:
+                raise not_there
+        except BaseException:
+            write_atomically(tokens.file, before, mode)
+            raise
+    except (FileNotFoundError, IndexError):
+        raise not_there from None
+    except OSError as error:
+        raise Problem(f"cannot update {tokens.file}: {error.strerror}", "fix that, then run the command again") from None
+
+
+def _edited_directory(tokens: Tokens, wanted: list[Entry]) -> str:
+    if (tokens.store / "rotation.json").exists():  # its next stage would rewrite the file from that journal
+        raise Problem("a rotation of secrets is in progress. Nothing was changed", "finish it with rotate_secrets -e stage=drop")
+    return json.dumps(wanted, indent=1)
+
+
+def _edited_vault(tokens: Tokens, removed: Collection[int], added: list[Entry]) -> str | None:
+    text = tokens.file.read_bytes().decode("utf-8-sig")
+    encrypted = text.startswith(VAULT_HEADER)
+    try:
+        after = yaml_list.edited(_vault("decrypt", text) if encrypted else text, tokens.name, removed, added)
+    except yaml.YAMLError:
+        return None
+    return _vault("encrypt", after) if after and encrypted else after
+
+
+def _vault(verb: str, text: str) -> str:
+    """Through pipes, so that the secrets never reach a disk."""
+    done = subprocess.run([ansible("ansible-vault"), verb, "--output=-"], input=text.encode(), capture_output=True)
+    if done.returncode != 0:
+        cause = f"ansible-vault {verb} failed, and nothing was changed: {done.stderr.decode(errors='replace').strip()[-300:]}"
+        raise Problem(cause, "set ANSIBLE_VAULT_PASSWORD_FILE to this inventory's password file")
+    return done.stdout.decode("utf-8-sig")
+
+
+@contextlib.contextmanager
+def _locked(inventory: Path) -> Iterator[None]:
+    """Commands that run at once would undo each other's change."""
+    descriptor = os.open(next(filter(os.path.isdir, [inventory, *inventory.absolute().parents])), os.O_RDONLY)
+    try:
+        fcntl.flock(descriptor, fcntl.LOCK_EX)
+        yield
+    finally:
+        os.close(descriptor)
+
+
+def _sha256(token: str) -> str:
+    return hashlib.sha256(token.encode()).hexdigest()

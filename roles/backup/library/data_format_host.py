@@ -1,0 +1,1 @@
+../../data_format/library/data_format_host.py

@@ -1,0 +1,1 @@
+data_format_recorded: 1
