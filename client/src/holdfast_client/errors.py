@@ -1,0 +1,39 @@
+"""A write that raises anything but OutcomeUnknown was not applied, and never will be."""
+
+
+class HoldfastError(Exception):
+    """`code` and `reason` are the service's, if it answered."""
+
+    def __init__(self, message: str, code: str = "", reason: str = "") -> None:
+        super().__init__(message)
+        self.code, self.reason = code, reason
+
+
+class Refused(HoldfastError):
+    """The request is invalid or not allowed. Repeating it does not help."""
+
+
+class ConditionFailed(HoldfastError):
+    """The key's version was not the expected one."""
+
+
+class Unavailable(HoldfastError):
+    """No edge served the request before the timeout."""
+
+
+class RateLimited(Unavailable):
+    """The token's rate limit lasts longer than the timeout."""
+
+    retry_after: float = 1.0
+
+
+class OutcomeUnknown(HoldfastError):
+    """The write may have been applied, or may still be."""
+
+
+class LockTimeout(HoldfastError):
+    """Another client held the lock for the whole wait."""
+
+
+class LockLost(HoldfastError):
+    """The lease ended before it was renewed or released, so another client may have held the lock meanwhile."""

@@ -1,0 +1,169 @@
+"""The export format: JSON lines between a header and a trailer that counts them, so that a truncated file is recognized.
+
+The reader also takes what other tools make of it: gzip, UTF-16, a byte-order mark, any line endings, indented JSON, or one JSON array.
+"""
+
+import base64
+import contextlib
+import gzip
+import io
+import json
+import re
+import time
+import zlib
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+from typing import IO, Any
+
+from .client import Entry
+
+HEADER, TRAILER = "holdfast_export", "end_of_export"
+FIELDS = ("key", "value", "value_base64", "expires", "ttl", "version")
+MAX_KEY_BYTES, MAX_TTL_SECONDS = 512, 315_360_000
+CHUNK, MAX_RECORD = 1 << 16, 1 << 27
+_BETWEEN_RECORDS = re.compile(r"[\s,\[\]\ufeff]*")
+_CONTROL = re.compile(r"[\x00-\x1f\x7f-\x9f]")
+
+
+class BadFile(Exception):
+    """Says where the file is invalid, and why."""
+
+
+class Incomplete(BadFile):
+    """The records that the file has are valid, but some are missing."""
+
+
+@dataclass(frozen=True)
+class Record:
+    """`expires` is in Unix milliseconds. `line` is 0 if the record is not from a file."""
+
+    key: str
+    value: bytes
+    expires: float | None
+    line: int = 0
+
+
+def write(entries: Iterable[Entry], prefix: str, file: IO[bytes] | gzip.GzipFile) -> int:
+    """Returns the number of keys. The output is ASCII, so it survives a shell that converts encodings."""
+
+    def line(fields: dict[str, Any]) -> None:
+        file.write(json.dumps(fields).encode() + b"\n")
+
+    line({HEADER: 1, "prefix": prefix, "at": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())})
+    count = 0
+    for entry in entries:
+        try:
+            value = {"value": entry.value.decode()}
+        except UnicodeDecodeError:
+            value = {"value_base64": base64.b64encode(entry.value).decode()}
+        line({"key": entry.key, **value, **({} if entry.expires is None else {"expires": entry.expires}), "version": entry.version})
+        count += 1
+    line({TRAILER: True, "keys": count})
+    return count
+
+
+def read(file: IO[bytes]) -> Iterator[Record]:
+    """The records of a seekable file, from its start. Raises BadFile at an invalid one, and Incomplete after the last."""
+    headers = trailers = promised = count = 0
+    try:
+        with _as_text(file) as text:
+            for line, fields in _objects(text):
+                if HEADER in fields:
+                    if fields[HEADER] != 1:
+                        raise BadFile(f"line {line}: the export is from a newer holdfast-client. Upgrade this one")
+                    headers += 1
+                elif TRAILER in fields and isinstance(fields.get("keys"), int):
+                    trailers, promised = trailers + 1, promised + fields["keys"]
+                else:
+                    count += 1
+                    yield _record(fields, line)
+    except EOFError:
+        raise Incomplete("it is truncated: the compressed data ends early") from None
+    except (gzip.BadGzipFile, zlib.error, UnicodeError) as error:
+        raise BadFile(f"it is damaged or truncated: {error}") from None
+    if headers > trailers:
+        raise Incomplete(f"it is truncated: the export's last line is missing, after {count} keys")
+    if trailers and promised != count:
+        raise Incomplete(f"it was edited or damaged: it has {count} keys, but {promised} were exported")
+    if not (count or headers):
+        raise BadFile("it is empty")
+
+
+def key_fault(key: str) -> str:
+    """Why the service would refuse the key; empty if it would not."""
+    try:
+        size = len(key.encode())
+    except UnicodeEncodeError:
+        return "the key is not valid UTF-8"
+    if not 1 <= size <= MAX_KEY_BYTES:
+        return f"the key has {size} bytes, not 1 to {MAX_KEY_BYTES}"
+    return "the key contains a control character" if _CONTROL.search(key) else ""
+
+
+@contextlib.contextmanager
+def _as_text(file: IO[bytes]) -> Iterator[io.TextIOWrapper]:
+    """Leaves `file` open. Invalid UTF-8 becomes surrogates, so that the record which contains it is reported with its line."""
+    file.seek(0)
+    compressed = file.read(2) == b"\x1f\x8b"
+    file.seek(0)
+    data: Any = gzip.GzipFile(fileobj=file, mode="rb") if compressed else file
+    encoding = json.detect_encoding(data.read(4))
+    data.seek(0)
+    text = io.TextIOWrapper(data, encoding, "surrogateescape" if encoding.startswith("utf-8") else "strict")
+    try:
+        yield text
+    finally:
+        if not file.closed:
+            text.detach()
+
+
+def _objects(text: io.TextIOWrapper) -> Iterator[tuple[int, dict[str, Any]]]:
+    """Each JSON object with its first line. Holds only one of them in memory, even if all are on one line."""
+    decode = json.JSONDecoder().raw_decode
+    buffer, at, line, open_arrays = "", 0, 1, 0
+    while True:
+        skipped = found[0] if (found := _BETWEEN_RECORDS.match(buffer, at)) else ""
+        at, line, open_arrays = at + len(skipped), line + skipped.count("\n"), open_arrays + skipped.count("[") - skipped.count("]")
+        if buffer[at : at + 1] not in ("{", ""):
+            raise BadFile(f'line {line}: expected a JSON object such as {{"key": "k", "value": "v"}}')
+        try:
+            fields, end = decode(buffer, at)
+        except json.JSONDecodeError as error:
+            if "\n" in buffer[error.pos :].rstrip() or len(buffer) - at > MAX_RECORD:
+                wrong = line + buffer.count("\n", at, error.pos)
+                raise BadFile(f"line {wrong}: invalid JSON: {error.msg.removesuffix(' at')}") from None
+            if more := text.read(max(CHUNK, len(buffer) - at)):
+                buffer, at = buffer[at:] + more, 0
+                continue
+            if at < len(buffer) or open_arrays:
+                raise Incomplete(f"it is truncated, or its last record is invalid JSON (line {line})") from None
+            return
+        except (RecursionError, ValueError):
+            raise BadFile(f"line {line}: not a record of a key and a value") from None
+        yield line, fields
+        at, line = end, line + buffer.count("\n", at, end)
+
+
+def _record(fields: dict[str, Any], line: int) -> Record:
+    def bad(why: str) -> BadFile:
+        return BadFile(f"line {line}: {why}")
+
+    if unknown := [name for name in fields if name not in FIELDS]:
+        raise bad(f"unknown field {unknown[0]!r}. The fields are {', '.join(FIELDS)}")
+    key, text, encoded, expires, ttl = (fields.get(name) for name in FIELDS[:5])
+    if fault := key_fault(key) if isinstance(key, str) else '"key" must be a string':
+        raise bad(fault)
+    if (text is None) == (encoded is None) or not isinstance(encoded if text is None else text, str):
+        raise bad('give either "value" or "value_base64", as a string in quotes')
+    try:
+        value = base64.b64decode("".join(str(encoded).split()), validate=True) if text is None else text.encode()
+    except ValueError:
+        raise bad('"value_base64" is not Base64' if text is None else "the value is not valid UTF-8. Save the file as UTF-8") from None
+    now = time.time()
+    if ttl is not None:
+        if expires is not None or type(ttl) not in (int, float) or not 0 < ttl <= MAX_TTL_SECONDS:
+            raise bad(f'"ttl" must be a number of seconds above 0 and up to {MAX_TTL_SECONDS}, and excludes "expires"')
+        expires = (now + ttl) * 1000
+    elif expires is not None and (type(expires) not in (int, float) or not 1e11 < expires < (now + 2 * MAX_TTL_SECONDS) * 1000):
+        raise bad('"expires" must be a number of Unix milliseconds, such as 1800000000000')  # seconds would look long expired
+    return Record(str(key), value, expires, line)

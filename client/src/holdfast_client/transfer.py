@@ -1,0 +1,137 @@
+"""Bulk reads and writes in constant memory. Both wait out a rate limit."""
+
+import threading
+import time
+from collections import deque
+from collections.abc import Callable, Iterable, Iterator
+from concurrent.futures import CancelledError, Future, ThreadPoolExecutor
+from functools import partial
+from typing import TypeVar
+
+from .client import Client, Entry
+from .errors import ConditionFailed, OutcomeUnknown, RateLimited, Refused
+from .export_file import MAX_TTL_SECONDS, Record
+from .progress import Progress, say
+
+T = TypeVar("T")
+WRITTEN, EXPIRED, KEPT, TOO_LARGE = "written", "already expired", "already present", "too large"
+
+
+class Patience:
+    """Repeats a rate-limited request until `stop` is set."""
+
+    def __init__(self) -> None:
+        self.stop, self._told = threading.Event(), threading.Lock()
+
+    def call(self, request: Callable[[], T]) -> T:
+        while True:
+            try:
+                return request()
+            except RateLimited as error:
+                if self._told.acquire(blocking=False):
+                    say(f"Rate limited; waiting {error.retry_after:.0f} s. A token made with --rate-limit unlimited is faster.")
+                if self.stop.wait(error.retry_after):
+                    raise
+
+
+def entries(client: Client, prefix: str, values: bool, progress: Progress | None = None) -> Iterator[Entry]:
+    patience, warned = Patience(), False
+    after: str | None = ""
+    while after is not None:
+        page, after = patience.call(partial(client.page, prefix, after, values=values))
+        for entry in page:
+            if entry.stale and not warned:
+                warned = True
+                say("Warning: the AP node is stale, so recent writes in other zones may be missing.")
+            yield entry
+            if progress:
+                progress.step()
+
+
+class Import:
+    """Writes records in parallel, but accounts for them in order, so that it can say exactly what was written if it stops."""
+
+    def __init__(self, client: Client, workers: int, keep_existing: bool) -> None:
+        self._client, self._workers, self._keep_existing = client, workers, keep_existing
+        self._patience = Patience()
+        self._window: deque[tuple[Record, Future[str]]] = deque()
+        self.counts = dict.fromkeys((WRITTEN, EXPIRED, KEPT, "skipped"), 0)
+
+    def check_access(self, keys: Iterable[str]) -> None:
+        """Raises Refused if the token may not read one of them."""
+        for key in keys:
+            try:
+                self._patience.call(partial(self._client.get, key))
+            except Refused as error:
+                raise Refused(f"{error} (key {key!r})", error.code, error.reason) from None
+
+    def skip(self, key: str, why: str) -> None:
+        self.counts["skipped"] += 1
+        say(f"Skipped {key!r}: {why}")
+
+    def run(self, records: Iterable[Record], progress: Progress) -> None:
+        with ThreadPoolExecutor(self._workers) as pool:
+            try:
+                for record in records:
+                    # The last record of a key must win.
+                    while len(self._window) >= 2 * self._workers or any(record.key == other.key for other, _ in self._window):
+                        self._finish_oldest(progress)
+                    self._window.append((record, pool.submit(self._write, record)))
+                while self._window:
+                    self._finish_oldest(progress)
+            except BaseException:
+                self._patience.stop.set()
+                pool.shutdown(cancel_futures=True)
+                self._report_stop()
+                raise
+
+    def summary(self) -> str:
+        others = [f"{count:,} {what}" for what, count in self.counts.items() if count and what != WRITTEN]
+        return "; ".join([f"Imported {self.counts[WRITTEN]:,} keys", *others]) + "."
+
+    def _write(self, record: Record) -> str:
+        def put() -> str:
+            ttl = None if record.expires is None else min(record.expires / 1000 - time.time(), MAX_TTL_SECONDS)
+            if ttl is not None and ttl < 0.001:
+                return EXPIRED
+            self._client.put(record.key, record.value, ttl=ttl, if_absent=self._keep_existing, idempotent=True)
+            return WRITTEN
+
+        if self._patience.stop.is_set():
+            raise CancelledError
+        try:
+            return self._patience.call(put)
+        except ConditionFailed:
+            return KEPT
+        except Refused as error:
+            if error.code == "too_large":
+                return TOO_LARGE
+            raise
+
+    def _finish_oldest(self, progress: Progress) -> None:
+        record, future = self._window[0]
+        outcome = future.result()
+        self._window.popleft()
+        self._count(record, outcome)
+        progress.step()
+
+    def _count(self, record: Record, outcome: str) -> None:
+        if outcome == TOO_LARGE:
+            self.skip(record.key, f"the service refuses a value of {len(record.value):,} bytes")
+        else:
+            self.counts[outcome] += 1
+
+    def _report_stop(self) -> None:
+        """The window starts at the first record that is not known to be done. Nothing behind the window was sent."""
+        if self._window:
+            first = self._window[0][0]
+            say(f"Stopped at {first.key!r}{f', line {first.line}' if first.line else ''}. Every key before it was processed.")
+        for record, future in self._window:
+            error = CancelledError() if future.cancelled() else future.exception()
+            if error is None:
+                self._count(record, future.result())
+                if future.result() == WRITTEN:
+                    say(f"Also written: {record.key!r}")
+            elif isinstance(error, OutcomeUnknown):
+                say(f"Possibly written: {record.key!r}")
+        say(f"{self.summary()} Nothing else was written. Running the import again is safe.")
