@@ -6,7 +6,6 @@ wrk has no fixed rate. hey and h2load send one body to all requests, but etcd ta
 from __future__ import annotations
 
 import contextlib
-import itertools
 import math
 import re
 import select
@@ -14,7 +13,7 @@ import socket
 import ssl
 import time
 from collections import deque
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -29,11 +28,15 @@ class BenchmarkError(Exception):
 
 @dataclass(frozen=True)
 class Operation:
-    """``requests`` are sent in turn to ``port`` on 127.0.0.1. Each must get a 200 that contains ``expected``."""
+    """``requests`` are sent in turn to ``port`` on 127.0.0.1. Each must get a 200 that contains ``expected``.
+
+    ``successor`` makes a request's replacement from its number and its response, as a conditional write needs.
+    """
 
     port: int
-    requests: Sequence[bytes]
+    requests: list[bytes]
     expected: bytes = b""
+    successor: Callable[[int, bytes], bytes] | None = None
 
 
 @dataclass(frozen=True)
@@ -63,7 +66,7 @@ class Client:
 
     def __init__(self, operation: Operation, ca_file: Path) -> None:
         self._operation = operation
-        self._requests = itertools.cycle(operation.requests)
+        self._due = deque(range(len(operation.requests)))
         self._connections: dict[int, ssl.SSLSocket] = {}
         self._poll = select.epoll()
         context = ssl.create_default_context(cafile=ca_file)
@@ -88,6 +91,7 @@ class Client:
         """
         idle = deque(self._connections)
         since: dict[int, float] = {}
+        numbers: dict[int, int] = {}
         received = dict.fromkeys(idle, b"")
         latencies: list[float] = []
         sent, start = 0, time.perf_counter()
@@ -97,7 +101,8 @@ class Client:
             more = sent < count and due < start + seconds
             if more and idle and due <= now:
                 fd = idle.popleft()
-                self._connections[fd].sendall(next(self._requests))
+                numbers[fd] = self._due.popleft()
+                self._connections[fd].sendall(self._operation.requests[numbers[fd]])
                 since[fd] = due
                 sent += 1
                 continue
@@ -111,6 +116,9 @@ class Client:
                 received[fd] += self._receive(fd)
                 if self._complete(received[fd]):
                     latencies.append(time.perf_counter() - since.pop(fd))
+                    if self._operation.successor:
+                        self._operation.requests[numbers[fd]] = self._operation.successor(numbers[fd], received[fd])
+                    self._due.append(numbers[fd])  # only now, so that no key has two requests in flight
                     received[fd] = b""
                     idle.append(fd)
 

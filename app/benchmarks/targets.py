@@ -91,6 +91,13 @@ class Holdfast(System):
         for mode, port in ports.items():
             operations[f"{mode} write"] = Operation(port, writes)
             operations[f"{mode} read"] = Operation(port, reads, VALUE.encode())
+
+        def swap(number: int, response: bytes = b"") -> bytes:
+            condition = {"If-Match": f'"{_field("version", response)}"'} if response else {"If-None-Match": "*"}
+            return request("PUT", f"/v1/kv/cas-{KEYS[number]}", headers | condition, VALUE)
+
+        if (self.source / "roles/data_format").is_dir():  # older checkouts have no conditional writes
+            operations["cp cas"] = Operation(ports["cp"], [swap(n) for n in range(len(KEYS))], successor=swap)
         return operations
 
     def verify(self, sent: Mapping[str, int]) -> None:
@@ -99,7 +106,7 @@ class Holdfast(System):
             with self.processes.log(name).open() as log:
                 entries = (json.loads(line) for line in log if '_COMMIT"' in line)
                 audited += sum(entry["stream"] == "audit" and entry["operation"] == "write" for entry in entries)
-        writes = sum(count for name, count in sent.items() if name.endswith("write"))
+        writes = sum(count for name, count in sent.items() if not name.endswith("read"))
         if audited != writes:
             raise BenchmarkError(f"{writes} writes were acknowledged, but the audit log has {audited}")
 
@@ -160,6 +167,7 @@ class Holdfast(System):
             app_redis_password=PASSWORD,
             app_api_tokens=tokens,
             app_drain_seconds=0,  # only delays the shutdown
+            **{"__app_host": {"format": 2}},  # as in a new deployment
         )
         return dict(yaml.safe_load(compose)["services"])
 
@@ -201,7 +209,18 @@ class Etcd(System):
         bodies = {key: {"key": _base64(key)} for key in KEYS}
         writes = [request("POST", f"/write/{k}", headers, json.dumps(b | {"value": value})) for k, b in bodies.items()]
         reads = [request("POST", f"/read/{key}", headers, json.dumps(body)) for key, body in bodies.items()]
-        return {"etcd write": Operation(port, writes), "etcd read": Operation(port, reads, value.encode())}
+
+        def swap(number: int, response: bytes = b"") -> bytes:
+            key = {"key": _base64(f"cas-{KEYS[number]}")}
+            compare = key | {"target": "MOD", "mod_revision": _field("revision", response) if response else "0"}
+            transaction = {"compare": [compare], "success": [{"request_put": key | {"value": value}}]}
+            return request("POST", f"/v1/kv/cas-{KEYS[number]}", headers, json.dumps(transaction))
+
+        return {
+            "etcd write": Operation(port, writes),
+            "etcd read": Operation(port, reads, value.encode()),
+            "etcd cas": Operation(port, [swap(n) for n in range(len(KEYS))], b'"succeeded":true', swap),
+        }
 
     def _leader(self, ports: list[int]) -> int | None:
         """The leader's port, once all members know a leader."""
@@ -226,9 +245,17 @@ backend etcd
     http-reuse always
     http-request set-path /v3/kv/put if {{ path_beg /write/ }}
     http-request set-path /v3/kv/range if {{ path_beg /read/ }}
+    http-request set-path /v3/kv/txn if {{ path_beg /v1/kv/ }}
     option httpchk GET /health
     server leader 127.0.0.1:{leader} pool-purge-delay 1h check ssl verify required ca-file {self.ca} crt {self.cert}
 """
+
+
+def _field(name: str, response: bytes) -> str:
+    """The first JSON string of that name. The body may be chunked."""
+    if found := re.search(rf'"{name}": ?"([^"]+)"'.encode(), response):
+        return found[1].decode()
+    raise BenchmarkError(f"a response has no {name}: {response.decode(errors='replace')}")
 
 
 def _base64(text: str) -> str:

@@ -90,9 +90,11 @@ def test_quick_run() -> None:
     done = benchmark("--quick")
     assert done.returncode == 0, done.stderr
     peaks = {name: int(rate) for name, rate in re.findall(r"(?m)^\| (\w+ \w+) \| (\d+) \|", done.stdout)}
-    assert set(peaks) == {f"{mode} {kind}" for mode in ("cp", "ap", "etcd") for kind in ("write", "read")}
+    plain = {f"{mode} {kind}" for mode in ("cp", "ap", "etcd") for kind in ("write", "read")}
+    assert set(peaks) == plain | {"cp cas", "etcd cas"}
     ratios = dict(re.findall(r"(?m)^\| (\w+ \w+) \|.* ([\d.]+) x etcd ", done.stdout))
     assert float(ratios["cp read"]) == pytest.approx(peaks["cp read"] / peaks["etcd read"], abs=0.01)
+    assert float(ratios["cp cas"]) == pytest.approx(peaks["cp cas"] / peaks["etcd cas"], abs=0.01)
     idle = dict(re.findall(r"(?m)^\| (holdfast|etcd) \| ([\d.]+) ", done.stdout))
     assert float(idle["holdfast"]) > 0
     assert float(idle["etcd"]) > 0

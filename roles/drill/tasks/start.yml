@@ -18,6 +18,7 @@
           - --read-rate={{ drill_reads_per_second | int }}
           - --duration={{ drill_seconds | int }}
           - --realtime
+          - --lock-and-counter
           - --out={{ __drill_file }}
       changed_when: true
 

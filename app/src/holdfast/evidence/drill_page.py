@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from .drill import Drill
-from .drill_tables import about, faces, facts, instrument, phases, repeat
+from .drill_tables import about, faces, facts, instrument, lock_and_counter, phases, repeat
 from .judge import NAMES, Judgement, met
 from .markup import Child, Html, join, page, tag
 from .measure import Measurement
@@ -39,6 +39,7 @@ def drill_page(drill: Drill, measurement: Measurement | None, judgement: Judgeme
     ]
     if measurement is not None:
         body += [_cards(drill, measurement), _timeline(drill, measurement), faces(measurement)]
+        body.append(lock_and_counter(measurement))
     body += [phases(drill), facts(drill), about(drill), repeat(drill)]
     if measurement is not None:
         body += [instrument(measurement), _definitions()]

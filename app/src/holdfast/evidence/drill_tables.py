@@ -42,6 +42,31 @@ def faces(measurement: Measurement) -> Html | None:
     return join(tag("h2", "Results by mode"), tag("div", listed, class_="panel pad"))
 
 
+def lock_and_counter(measurement: Measurement) -> Html | None:
+    found = measurement.lock_and_counter
+    if found is None:
+        return None
+    names = {
+        "grants": "Lock grants",
+        "granted_twice": "Granted while still held",
+        "increments": "Acknowledged increments",
+        "increments_lost": "Lost increments",
+        "increments_unknown": "Increments with unknown outcome",
+        "violations": "Violations that no failover explains",
+    }
+    rows: list[list[Child]] = [[name, count(found[key])] for key, name in names.items()]
+    return join(
+        tag("h2", "Lock and counter"),
+        tag("div", table(["", ""], rows, "facts"), class_="panel pad"),
+        tag(
+            "p",
+            "An unplanned failover can lose increments and grant the lock twice; the new region's grant has the larger "
+            "fencing token. A planned move must do neither.",
+            class_="soft",
+        ),
+    )
+
+
 def _rto(face: Face) -> str:
     words = duration(face.rto_seconds)
     if not face.recovered:

@@ -43,7 +43,7 @@ def judge(drill: Drill, measurement: Measurement | None) -> Judgement:
     if not measurement.measured:
         reasons += [f"not measured: {problem}" for problem in measurement.problems or ["the probe has no target"]]
         return Judgement(_not_passed(drill), False, reasons, NOT_MEASURED)
-    reasons += _missed(drill, measurement)
+    reasons += _missed(drill, measurement) + _coordination(drill, measurement.lock_and_counter)
     verdict = _not_passed(drill) if reasons else "passed"
     return Judgement(verdict, True, reasons, FAILED if reasons else PASSED)
 
@@ -67,6 +67,7 @@ def updated(drill: Drill, measurement: Measurement | None, judgement: Judgement)
             "moment": stamp(measurement.began + measurement.moment),
             "moment_is": measurement.moment_is,
             "faces": {face.mode: _face(face) for face in measurement.faces},
+            "lock_and_counter": measurement.lock_and_counter,
         }
     return record
 
@@ -106,6 +107,23 @@ def _missed(drill: Drill, measurement: Measurement) -> list[str]:
                 reasons.append(f"{NAMES[key]} {duration(value)} exceeds the target of {duration(limit)}")
             else:
                 reasons.append(f"{NAMES[key]}: {value:g} exceeds the target of {limit:g}")
+    return reasons
+
+
+def _coordination(drill: Drill, found: dict[str, int] | None) -> list[str]:
+    """Only an unplanned failover may lose an increment or grant the lock twice."""
+    if found is None:
+        return []
+    reasons = []
+    if not (found["grants"] and found["increments"]):
+        reasons.append("the lock was never granted, or the counter never incremented")
+    if found["violations"]:
+        reasons.append(f"the lock and the counter show {found['violations']} violations that no failover explains")
+    if drill.runbook != "dr_failover" and drill.fault_kind not in ("power", "partition"):
+        if found["granted_twice"]:
+            reasons.append(f"the lock had two holders {found['granted_twice']} times in a planned operation")
+        if found["increments_lost"]:
+            reasons.append(f"the counter lost {found['increments_lost']} increments in a planned operation")
     return reasons
 
 

@@ -68,6 +68,7 @@ class Measurement:
     moment: float | None = None
     moment_is: str = ""
     probe: dict[str, Any] = field(default_factory=dict)
+    lock_and_counter: dict[str, int] | None = None
 
     @property
     def measured(self) -> bool:
@@ -132,7 +133,8 @@ def _measure(report: Report, failures: dict[str, array[float]], drill: Drill) ->
         problems.append(f"the {kind} is outside the probe's run ({result['start']} to {result['end']})")
     else:
         problems += _coverage(report, drill, mono, wall, kind)
-    return Measurement(problems, faces, wall, result["seconds"], moment if inside else None, kind, result["probe"])
+    seconds, probe, both = result["seconds"], result["probe"], result["lock_and_counter"]
+    return Measurement(problems, faces, wall, seconds, moment if inside else None, kind, probe, both)
 
 
 def _moment(drill: Drill) -> tuple[float, str]:

@@ -51,6 +51,7 @@ def _run(arguments: argparse.Namespace) -> int:
             arguments.value_bytes,
             arguments.out,
             arguments.realtime,
+            arguments.lock_and_counter,
         )
     )
     try:

@@ -68,6 +68,7 @@ class RunOptions:
     value_bytes: int
     out: Path
     realtime: bool = False
+    lock_and_counter: bool = False
 
 
 def parse_target(text: str, default_mode: str) -> Target:
@@ -158,6 +159,8 @@ def check_run(options: RunOptions) -> RunOptions:
         raise SettingsError(f"--duration is {options.duration_sec:g}: it must be 0 (until a signal) to 604800 seconds")
     if not 0 <= options.value_bytes <= 1048576:
         raise SettingsError(f"--value-bytes is {options.value_bytes}: it must be 0 to 1048576")
+    if options.lock_and_counter and all(t.mode != "cp" for t in options.targets):
+        raise SettingsError("--lock-and-counter needs conditional writes: give a CP target")
     longest = max(len(t.writer) for t in options.targets) + 32
     if not options.prefix or len(options.prefix.encode()) + longest > MAX_KEY_BYTES or not options.prefix.isprintable():
         raise SettingsError("--prefix must be 1 to about 400 printable characters; the default is " + DEFAULT_PREFIX)

@@ -1,7 +1,7 @@
 """The probe's file: JSON lines, and the keys and values of its writes. Pure: no I/O, clocks are arguments.
 
-Line types: ``run`` (first), ``request``, ``stall``, ``end`` (last of a run that was not killed), and from ``verify``:
-``verify``, ``final``, ``verify_end``. docs/internals.md has the table of fields.
+Line types: ``run`` (first), ``request``, ``grant``, ``increment``, ``stall``, ``end`` (last of a run that was not
+killed), and from ``verify``: ``verify``, ``final``, ``verify_end``. docs/internals.md has the fields.
 
 Sequence numbers of a writer are dense, from 1. Three of four writes have a key of their own, so that a lost one cannot
 hide behind a later one; every fourth overwrites one of the writer's *registers*, so that readers can meet old values.

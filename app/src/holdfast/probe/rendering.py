@@ -22,6 +22,8 @@ def render(result: dict[str, Any]) -> str:
                 lines.append(f"    {name}: {_gap(target['longest_gap_in_accepted_writes'])}")
         lines += [_operation(op, numbers) for op, numbers in of["operations"].items()]
         lines += _reads(mode, of)
+    if both := result["lock_and_counter"]:
+        lines += ["", "lock and counter: " + ", ".join(f"{name.replace('_', ' ')} {n}" for name, n in both.items())]
     lines += ["", *_probe(result["probe"])]
     return "\n".join(lines) + "\n"
 

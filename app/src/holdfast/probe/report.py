@@ -24,6 +24,7 @@ from dataclasses import dataclass, field
 from itertools import chain
 from typing import Any
 
+from . import coordination_check
 from .acks import Acks, WriterLog, state_name
 from .reads import Miss, ReadCheck
 from .records import LOST, NEVER_READ, NOT_FOUND, OK, PRESENT, STATES, SUPERSEDED, UNSENT, parse_time, stamp
@@ -61,6 +62,7 @@ class Report:
         self._clock_jumps = 0
         self._clock_stepped = 0.0
         self._unsent: dict[str, int] = {}
+        self._coordination: list[dict[str, Any]] = []
 
     def add(self, record: dict[str, Any] | None) -> None:
         if record is None:
@@ -76,6 +78,8 @@ class Report:
             raise NoRun("not a probe log: give the file written by `holdfast probe run`")
         elif kind == "request":
             self._request(record)
+        elif kind in coordination_check.TYPES:
+            self._coordination.append(record)
         elif kind == "stall":
             self._stalls.add(record["m0"], record["m1"])
             self._clock_jumps += "clock_jump" in record
@@ -170,6 +174,7 @@ class Report:
             "damaged_lines": self._damaged,
             "verified": self._verified is not None,
             "modes": {mode: self._mode(mode, fault, offset) for mode in sorted(self._checks)},
+            "lock_and_counter": coordination_check.check(self._coordination),
             "probe": self._probe(length),
         }
 

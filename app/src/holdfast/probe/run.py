@@ -12,6 +12,8 @@ from pathlib import Path
 from typing import Any, TextIO
 
 from .. import __version__
+from .client import Client, Url
+from .coordination import Coordination
 from .face import Face
 from .ledger import Written
 from .options import RunOptions
@@ -43,16 +45,30 @@ class Probe:
         loop = asyncio.get_running_loop()
         for number in (signal.SIGINT, signal.SIGTERM):
             loop.add_signal_handler(number, self._interrupted, schedule, number)
+        coordination = self._coordination() if options.lock_and_counter else None
+        contending = loop.create_task(coordination.run()) if coordination else None
         try:
             await schedule.run()
+            if coordination:
+                coordination.stop()
             last = time.monotonic() + self._timeout + 1
             while any(face.in_flight for face in faces) and time.monotonic() < last:
                 await asyncio.sleep(0.02)
+            if contending:
+                await contending
         finally:
             watch.stop()
             for face in faces:
                 face.client.close()
         return self._end()
+
+    def _coordination(self) -> Coordination:
+        def log(record: dict[str, Any]) -> None:
+            self._out.write(encode(record))
+
+        access, url = self._options.access, next(t.url for t in self._options.targets if t.mode == "cp")
+        client = Client(Url.parse(url), access.token, access.tls, access.lookup())
+        return Coordination(client, f"{self._layout.prefix}{self._layout.run}:", self._timeout, log)
 
     def _streams(self, faces: list[Face]) -> list[Stream]:
         """Targets are spread over the interval, and reads lie between writes, so that load is even."""

@@ -1,0 +1,63 @@
+"""What a run's lock and counter show. Pure.
+
+- *granted twice*: a grant that began while another client still held the lock by its own clock.
+- *lost increment*: acknowledged, but a later read saw less, or another acknowledged increment produced the same value.
+- *violation*: either of them within one region epoch, or a fencing token there that is not above all earlier ones.
+  Only an unplanned failover excuses the first two, and it raises the epoch.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from itertools import accumulate
+from typing import Any
+
+from ..versions import epoch_of
+from .records import OK, indefinite
+
+Line = Mapping[str, Any]
+TYPES = ("grant", "increment")
+
+
+def check(lines: Sequence[Line]) -> dict[str, int] | None:
+    """None if the run had no lock and counter."""
+    if not lines:
+        return None
+    grants = sorted((line for line in lines if line["type"] == "grant"), key=lambda line: line["m1"])
+    attempts = sorted((line for line in lines if line["type"] == "increment"), key=lambda line: line["m0"])
+    acknowledged = [line for line in attempts if line["outcome"] == OK]
+    twice, lock_violations = _lock(grants)
+    lost, counter_violations = _counter(attempts, acknowledged)
+    return {
+        "grants": len(grants),
+        "granted_twice": twice,
+        "increments": len(acknowledged),
+        "increments_unknown": sum(indefinite(line["outcome"]) for line in attempts),
+        "increments_lost": lost,
+        "violations": lock_violations + counter_violations,
+    }
+
+
+def _lock(grants: Sequence[Line]) -> tuple[int, int]:
+    twice = violations = 0
+    last: dict[int, Line] = {}
+    for grant in grants:
+        if grant["until"] <= grant["m1"]:  # the lease had ended when the response arrived, so it was never held
+            continue
+        epoch = epoch_of(grant["version"])
+        twice += any(grant["m1"] < other["until"] for other in last.values())
+        if before := last.get(epoch):
+            violations += grant["m1"] < before["until"] or grant["version"] <= before["version"]
+        last[epoch] = grant
+    return twice, violations
+
+
+def _counter(attempts: Sequence[Line], acknowledged: Sequence[Line]) -> tuple[int, int]:
+    began = [line["m0"] for line in attempts]
+    least_from = [*reversed([*accumulate((line["seen"] for line in reversed(attempts)), min)]), float("inf")]
+    kept = {line["seen"] for line in acknowledged if least_from[bisect_right(began, line["m1"])] > line["seen"]}
+    in_epoch = Counter((epoch_of(line["version"]), line["seen"]) for line in acknowledged)
+    foreign = sum(line["seen"] < 0 for line in attempts)
+    return len(acknowledged) - len(kept), len(acknowledged) - len(in_epoch) + foreign
