@@ -8,6 +8,8 @@ import time
 import uuid
 from pathlib import Path
 
+from holdfast_client import Client as KvClient
+
 ROOT = Path(__file__).resolve().parents[2]
 
 # Molecule sets Ansible up for itself; the commands under test shall run as a user's would.
@@ -25,6 +27,10 @@ def play(
     given = ["-e", json.dumps(variables)] if variables else []
     command = [ROOT / ".venv/bin/ansible-playbook", playbook, "-i", inventory, *arguments, *given]
     return subprocess.run(command, cwd=ROOT, env=USERS_ENVIRONMENT | environment, capture_output=True, text=True)
+
+
+def kv_client(lab, url: str, token: str = "") -> KvClient:
+    return KvClient(url, token or lab.token("write"), lab.ca_file, timeout=60)
 
 
 def wait_until_ready(lab) -> None:

@@ -15,7 +15,7 @@ from plays import run
 
 #: What nobody needs who deploys. A new folder at the top belongs here or into the package.
 LEFT_OUT = re.compile(
-    r"(\.ci|\.config|molecule|tests|app/tests|app/benchmarks)/|cli/holdfast_cli/dev/|bin/(test|drills|holdfast-deploy)$"
+    r"(\.ci|\.config|client|molecule|tests|app/tests|app/benchmarks)/|cli/holdfast_cli/dev/|bin/(test|drills|holdfast-deploy)$"
     r"|(?!ansible\.cfg)[^/]+$"
 )
 #: What lies around in a used checkout.

@@ -9,6 +9,7 @@ import fcntl
 import hashlib
 import json
 import os
+import re
 import secrets
 import shlex
 import subprocess
@@ -121,6 +122,8 @@ def _add(tokens: Tokens, given: argparse.Namespace, options: list[str], command:
     if given.name.endswith(OLD):
         raise Problem(f"rotate_secrets deletes tokens whose names end in {OLD}", "choose another name", code=2)
     for prefix in given.prefix or []:
+        if re.search(r"\{[{%#]", prefix):
+            raise Problem(f"Ansible would read the prefix {prefix} as a template", "choose a prefix without {{, {% and {#", code=2)
         if prefix.endswith("*"):
             raise Problem(f"the prefix {prefix} is not a pattern, and would allow only keys with that *", "leave out the *", code=2)
     token = secrets.token_hex(32)

@@ -38,6 +38,7 @@ def long(*arguments: str) -> list[str]:
 GROUPS = {
     "service": Group("10,000 simulation seeds; long integration tests", [pytest("app/tests/simulation"), long("app/tests/integration")]),
     "tooling": Group("the long tests of tests/", [long(*TOOLING), long("tests/repositories"), long("tests/restores")]),
+    "client": Group("export and import of a million keys in constant memory; installation with pip", [long("-s", "tests/client")]),
     "install": on_own_hosts("from a Git URL: three servers, then a standby, then a new address", "one_file/test_one_file"),
     "cloud": on_own_hosts("private networks behind NAT, a load balancer and a jump host", "one_file/test_cloud", "-x"),
     "newest": on_own_hosts("from a wheel, on the newest Python and ansible-core: deploy, failover, failback", "one_file/test_newest"),
@@ -51,7 +52,9 @@ GROUPS = {
         "every host and the control machine are lost, and recovered from the kit",
         [pytest("-s", "-x", "molecule/tests/one_file/test_recovery.py")],
     ),
-    "upgrade": on_own_hosts("from the first release to this one, and back", "upgrade/test_upgrade"),
+    "upgrade": on_own_hosts("from the first release to this one, and back", "upgrade/test_upgrade", "-k", "not TestSwitch"),
+    "switch": on_own_hosts("from the first release to data format 2, interrupted once", "upgrade/test_upgrade", "-x", "-k", "TestSwitch"),
+    "tokens": on_new_lab("adding, using and revoking a token with a prefix, under load", [*proof("tokens"), "-s", "-x"]),
     "serving": on_new_lab("DNS, images, app instances, the checklist", long("molecule/tests/serving", f"--ignore={GIVEN_CERTIFICATE}")),
     "edge": on_new_lab("your own certificate; replacing an edge", long(GIVEN_CERTIFICATE), proof("edge")),
     "zone_loss": on_new_lab(

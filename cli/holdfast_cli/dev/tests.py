@@ -40,6 +40,7 @@ STAGES: dict[str, list[list[str]]] = {
     "unit": [
         pytest(*processes(4), "-m", "not long", *TOOLING),
         *(pytest("-n", "2", "-m", "not long", tests) for tests in ("app/tests/unit", "tests/repositories", "tests/restores")),
+        pytest("-m", "not long", "tests/client"),
     ],
     "simulation": [["env", "SIMULATION_SEEDS=2000", *pytest("app/tests/simulation")]],
     "integration": [pytest(*processes(5), "-m", "not (alone or long)", "app/tests/integration"), ALONE],

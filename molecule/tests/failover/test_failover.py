@@ -51,6 +51,7 @@ def test_west_takes_over_from_a_region_without_power(lab, failed_over):
     if measured:
         assert 0 < record["rto_seconds"] < 120, "the client saw an outage, and its end"
         assert record["rpo_seconds"] < 5
+        assert record["measurement"]["lock_and_counter"]["grants"] > 0
     assert lab.client("read").get(f"{west(lab, 'cp')}/read/before", timeout=5).json()["value"] == "the fault"
 
 
@@ -125,6 +126,8 @@ def test_east_comes_back_without_losing_a_write(lab, colleague, failed_over):
     done, record = colleague.runbook("dr_failback", to="east", replay="none", **CLIENT)
     if judge(done, record):
         assert record["lost_acked_writes"] == 0 and record["rto_seconds"] < 60
+        both = record["measurement"]["lock_and_counter"]
+        assert both["increments"] > 0 and both["increments_lost"] == both["granted_twice"] == 0, both
     wait_until_ready(lab)
     for key, value in (("before", "the fault"), ("meanwhile", "in west")):
         assert lab.client("read").get(f"{lab.edges[-1]['cp']}/read/{key}", timeout=5).json()["value"] == value

@@ -29,6 +29,11 @@ def test_write_and_read(ops, mode):
     assert (status, answer["error"]["code"]) == (403, "forbidden")
 
 
+def test_it_is_on_format_2(ops, mode):
+    status, answer = curl(ops, "WRITE_TOKEN", f"-X PUT -d hello 'http://127.0.0.1:{PORTS[mode]}/v1/kv/brief?ttl=60'")
+    assert status == 200 and answer["expires"], answer
+
+
 def test_metrics_as_the_guide_asks(ops, mode):
     assert "app_requests_total" in ops.check_output(f"curl -sS http://127.0.0.1:{PORTS[mode]}/metrics")
 

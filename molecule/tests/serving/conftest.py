@@ -10,7 +10,7 @@ from clients import play
 from measured import hosts_first
 
 #: What these files try with every change harms neither host of the second run, and measures nothing.
-BESIDE_THE_SECOND_RUN = "alert_pages audit_log edges hosts images monitoring_pages registry".split()
+BESIDE_THE_SECOND_RUN = "alert_pages audit_log edges hosts images kv monitoring_pages registry".split()
 
 
 @pytest.hookimpl(trylast=True)

@@ -1,16 +1,24 @@
-"""Hosts of the first released version are upgraded to this tree with their old inventory, while clients write and read."""
+"""Hosts of the first released version are upgraded to this tree with their old inventory, while clients write and read.
+
+One test steps back afterwards; TestSwitch switches to data format 2 instead. To keep the hosts and rerun single steps on them, set
+RELEASED_LAB to a directory.
+"""
 
 import datetime
 import json
+import os
+import signal
 import subprocess
 import sys
 import time
 from pathlib import Path
 
 import pytest
+import yaml
 from backed_up import WANTED, nodes, with_nodes
-from clients import ROOT, USERS_ENVIRONMENT, play, wait_until_ready
+from clients import ROOT, USERS_ENVIRONMENT, kv_client, play, wait_until_ready
 from conftest import Lab
+from holdfast_client import Refused
 from measured import measured
 from programs import succeeded
 from regions import region_status, until
@@ -40,27 +48,39 @@ class Released(Lab):
 
 @pytest.fixture(scope="module")
 def released(tmp_path_factory):
+    kept = os.environ.get("RELEASED_LAB")
+    root = Path(kept).resolve() if kept else tmp_path_factory.mktemp("released")
+    if (root / ".lab").exists():
+        yield Released(root)
+        return
     packed = subprocess.run(["git", "archive", RELEASED], cwd=ROOT, capture_output=True)
     assert packed.returncode == 0, f"this checkout does not have the commit {RELEASED}: fetch the whole history"
-    root = tmp_path_factory.mktemp("released")
+    root.mkdir(exist_ok=True)
     subprocess.run(["tar", "--extract", "--directory", root], input=packed.stdout, check=True)
     subprocess.run([ROOT / "bin/lab", "down"], env=USERS_ENVIRONMENT, check=True, capture_output=True)
     succeeded(subprocess.run([sys.executable, root / "bin/lab"], cwd=root, env=USERS_ENVIRONMENT, capture_output=True, text=True))
     yield Released(root)
-    subprocess.run([root / "bin/lab", "down"], env=USERS_ENVIRONMENT, check=True, capture_output=True)
+    if not kept:
+        subprocess.run([root / "bin/lab", "down"], env=USERS_ENVIRONMENT, check=True, capture_output=True)
+
+
+def backed_up_moment(lab: Released) -> str:
+    """A time that a backup by the released version covers."""
+    lab.old_play("playbooks/site.yml", WANTED)
+    for name in with_nodes(lab):
+        for node in nodes(lab.host(name)):
+            lab.host(name).check_output(f"systemctl start holdfast-backup@{node}")
+    time.sleep(1)  # moments are whole seconds
+    moment = datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+    time.sleep(1)
+    return moment
 
 
 def test_all_that_was_stored_is_there_after_an_upgrade_and_after_a_step_back(released, tmp_path):
     wait_until_ready(released)
     before = Stored(released, "before")
     before.write()
-    released.old_play("playbooks/site.yml", WANTED)
-    for name in with_nodes(released):
-        for node in nodes(released.host(name)):
-            released.host(name).check_output(f"systemctl start holdfast-backup@{node}")
-    time.sleep(1)  # moments are whole seconds
-    moment = datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
-    time.sleep(1)
+    moment = backed_up_moment(released)
     lost = f"{released.edges[0]['cp']}/write/before-1"
     released.client().post(lost, data="overwritten by mistake", timeout=10).raise_for_status()
     before.expected["cp", "before-1"] = "overwritten by mistake"
@@ -82,3 +102,96 @@ def test_all_that_was_stored_is_there_after_an_upgrade_and_after_a_step_back(rel
     wait_until_ready(released)
     assert before.missing() == []
     assert after.missing() == [], "the released version reads what this one stored"
+
+
+class TestSwitch:
+    """In this order. What later steps need is in the lab's state directory."""
+
+    SWITCH = "runbooks/switch_format.yml"
+    ARGUMENTS = WANTED | {"reason": "a test of the switch", "confirm": "switch"}
+
+    @pytest.fixture
+    def lab(self, released):
+        released.state = released.root / ".lab"
+        released.lock = released.state / "versions.lock.yml"
+        return released
+
+    def formats(self, lab) -> set[int]:
+        """Of every instance and replicator in both regions."""
+        look = "docker ps -q --filter name=^app_ | xargs docker inspect --format '{{json .Config.Env}}'"
+        return {2 if "DATA_FORMAT=2" in line else 1 for name in with_nodes(lab) for line in lab.host(name).check_output(look).splitlines()}
+
+    def refused(self, lab, playbook: str, hint: str, *options: str, **variables: object) -> None:
+        done = play(playbook, *options, variables=WANTED | variables, inventory=lab.inventory)
+        assert done.returncode != 0 and hint in " ".join((done.stdout + done.stderr).split()), done.stdout[-4000:]
+
+    def old_version(self, lab) -> str:
+        """Enters the released image into the history, as `deploy` would have done."""
+        history, image = yaml.safe_load(lab.lock.read_text()), (lab.state / "old_image").read_text()
+        current, name = history["versions"]["vars"]["known"][0], image.split(":")[-1][:8] + "-000000"
+        old = current | {"version": name, "images": current["images"] | {"app": image}, "sources": {}}
+        history["versions"]["vars"]["known"] = [current, old]
+        lab.lock.write_text(yaml.safe_dump(history))
+        return name
+
+    def test_released_hosts_cannot_switch(self, lab):
+        wait_until_ready(lab)
+        self.refused(lab, self.SWITCH, "app_replicate runs an older image", **self.ARGUMENTS)
+        lab.client().post(f"{lab.edges[0]['cp']}/write/old", data="format 1", timeout=10).raise_for_status()
+        (lab.state / "moment").write_text(backed_up_moment(lab))
+        (lab.state / "old_image").write_text(yaml.safe_load((lab.state / "images.lock.yml").read_text())["app"])
+
+    def test_an_upgrade_stays_on_format_1_and_could_roll_back(self, lab):
+        lab.new_play("playbooks/site.yml")
+        assert self.formats(lab) == {1}
+        client = kv_client(lab, lab.edges[0]["cp"])
+        assert client.get("old").value == b"format 1"
+        with pytest.raises(Refused) as refused:
+            client.put("lock", "v", if_absent=True)
+        assert refused.value.code == "not_supported"
+        variables = WANTED | {"to": self.old_version(lab), "reason": "the control for the refusals"}
+        succeeded(play("runbooks/roll_back.yml", "--check", variables=variables, inventory=lab.inventory))
+
+    def test_an_unreachable_standby_stops_the_switch(self, lab):
+        (away := lab.inventory / "host_vars/lab-dr1/away.yml").parent.mkdir(parents=True, exist_ok=True)
+        away.write_text("ansible_port: 1\n")
+        try:
+            self.refused(lab, self.SWITCH, "lab-dr1 cannot be reached", **self.ARGUMENTS)
+        finally:
+            away.unlink()
+        assert not any(lab.host(name).file("/etc/holdfast/data_format").exists for name in with_nodes(lab))
+
+    def test_an_interrupted_switch_resumes_without_a_failed_request(self, lab, tmp_path):
+        stored = Stored(lab, "switch")
+        stored.write()
+        command = [ROOT / ".venv/bin/ansible-playbook", self.SWITCH, "-i", lab.inventory, "-e", json.dumps(self.ARGUMENTS)]
+        log = tmp_path / "interrupted.log"
+        with measured(lab, tmp_path), log.open("w") as output:
+            run = subprocess.Popen(command, cwd=ROOT, env=USERS_ENVIRONMENT | {"PYTHONUNBUFFERED": "1"}, stdout=output, stderr=output)
+            until("the first zone has switched", 600, lambda: run.poll() is not None or "Wait for them to be ready" in log.read_text())
+            assert run.poll() is None, log.read_text()[-4000:]
+            run.send_signal(signal.SIGINT)
+            run.wait(timeout=120)
+            assert self.formats(lab) == {1, 2}
+            lab.new_play(self.SWITCH, **self.ARGUMENTS)
+        assert self.formats(lab) == {2} and stored.missing() == []
+        assert yaml.safe_load(lab.lock.read_text())["versions"]["vars"]["data_format"] == 2
+        for mode in ("cp", "ap"):
+            listed = {entry.key for entry in kv_client(lab, lab.edges[0][mode]).list("switch-")}
+            assert listed == {key for (its_mode, key), value in stored.expected.items() if its_mode == mode and value is not None}
+
+    def test_older_images_are_refused_even_without_the_lock_file(self, lab):
+        version, image = self.old_version(lab), (lab.state / "old_image").read_text()
+        for runbook in ("roll_back", "deploy"):
+            self.refused(lab, f"runbooks/{runbook}.yml", "is too old", to=version, reason="back to the released version")
+        lab.lock.unlink()
+        self.refused(lab, "playbooks/zones.yml", "is too old", "--tags=app", app_image=image)
+        lab.new_play("playbooks/site.yml")
+        assert self.formats(lab) == {2} and yaml.safe_load(lab.lock.read_text())["versions"]["vars"]["data_format"] == 2
+
+    def test_a_backup_of_format_1_restores(self, lab):
+        client = kv_client(lab, lab.edges[0]["cp"])
+        client.put("old", b"\xff", ttl=3600, if_version=client.get("old").version)
+        moment = (lab.state / "moment").read_text()
+        lab.new_play("runbooks/restore_key.yml", face="cp", key="old", to=moment, write=True, confirm="old", reason="a backup of format 1")
+        assert (client.get("old").value, client.get("old").expires) == (b"format 1", None)

@@ -1,0 +1,117 @@
+"""holdfast-client against the real service and a real Redis."""
+
+import hashlib
+import json
+import os
+import re
+import subprocess
+import sys
+import time
+
+import pytest
+from programs import succeeded
+from redis_tasks import port_of, running_node
+
+#: Runs the command, and prints its peak memory. ru_maxrss would include that of pytest.
+MEASURED = """import re, sys; from holdfast_client.command import main
+code = main(); print(re.search(r"VmHWM:\\s+(\\d+)", open("/proc/self/status").read())[1]); sys.exit(code)"""
+
+
+def lines(*records: dict) -> bytes:
+    return "".join(json.dumps(record) + "\n" for record in records).encode()
+
+
+def keys(service, prefix: str, mode: str = "cp") -> list[str]:
+    return [entry.key for entry in service.client(mode).list(prefix)]
+
+
+def test_get_put_and_list(service):
+    version = succeeded(service.command("put", "cli/1", stdin=b"\xff\n")).stdout.decode().strip()
+    assert service.command("get", "cli/1").stdout == b"\xff\n"
+    assert service.command("put", "cli/1", "again", "--if-absent").returncode == 1
+    assert service.command("list", "cli/").stdout == b"cli/1\n"
+    succeeded(service.command("delete", "cli/1", "--if-version", version))
+    assert service.command("get", "cli/1").returncode == 1
+
+
+def test_an_export_keeps_lifetimes_and_a_truncated_one_writes_nothing(service, tmp_path):
+    source = service.client()
+    source.put("move/1", b"\xfe", ttl=600)
+    source.put("move/2", "text")
+    whole = succeeded(service.command("export", "--prefix", "move/")).stdout
+    cut = b"".join(whole.splitlines(keepends=True)[:2])
+    assert service.command("import", "-", stdin=cut, url="ap").returncode == 2
+    assert keys(service, "move/", "ap") == []
+
+    succeeded(service.command("import", "-", "--allow-incomplete", stdin=cut, url="ap"))
+    [copy] = service.client("ap").list("move/", values=True)
+    assert copy.value == b"\xfe" and copy.expires == pytest.approx(source.get("move/1").expires, abs=5000)
+
+
+def test_a_failed_export_leaves_the_previous_file(service, tmp_path):
+    (file := tmp_path / "keys.jsonl").write_text("yesterday")
+    assert service.command("export", file, token="team").returncode == 3
+    assert [path.read_text() for path in tmp_path.iterdir()] == ["yesterday"]
+
+
+def test_the_last_record_wins_and_expired_and_existing_keys_are_left_alone(service):
+    records = [{"key": "order/k", "value": str(number)} for number in range(30)]
+    succeeded(service.command("import", "-", stdin=lines(*records, {"key": "order/old", "value": "v", "expires": 1e12})))
+    succeeded(service.command("import", "-", "--keep-existing", stdin=lines(records[0], {"key": "order/new", "value": "v", "ttl": 600})))
+    assert [(entry.key, entry.value) for entry in service.client().list("order/", values=True)] == [("order/k", b"29"), ("order/new", b"v")]
+
+
+def test_an_import_that_is_refused_names_everything_that_it_wrote(service):
+    outside = service.command("import", "-", stdin=lines({"key": "a/0", "value": ""}, {"key": "d/0", "value": ""}), token="team")
+    assert outside.returncode == 3 and keys(service, "a/") == []
+
+    names = ["a/1", "a/2", "b/1", *(f"c/{number:02}" for number in range(60))]
+    stopped = service.command("import", "-", stdin=lines(*({"key": name, "value": ""} for name in names)), token="team")
+    named = re.findall(r"'(\w/\d+)'", stopped.stderr.decode())
+    assert stopped.returncode == 3 and named[0] == "b/1"
+    assert keys(service, "a/") == names[:2] and keys(service, "c/") == named[1:]
+
+
+def test_strings_come_from_redis_with_their_ttls_and_the_rest_is_reported(service, tmp_path):
+    with running_node(tmp_path) as source:
+        source.set("r[1]/plain", b"\0\xff")
+        source.set("r[1]/session", "s", ex=600)
+        source.set("r1/other prefix", "v")
+        source.set("r[1]/large", "v" * (1 << 20) + "v")
+        source.set(b"r[1]/\xff", "v")
+        source.hset("r[1]/hash", "field", "v")
+        done = service.command("import", f"redis://127.0.0.1:{port_of(source)}/0", "--prefix", "r[1]/")
+    assert done.returncode == 6 and len(re.findall(rb"'r\[1]/", done.stderr)) == 3
+    plain, session = service.client().list("r", values=True)
+    assert (plain.value, plain.expires) == (b"\0\xff", None)
+    assert session.expires / 1000 == pytest.approx(time.time() + 600, abs=30)
+
+
+@pytest.mark.parametrize(
+    ("count", "size"),
+    [(600, 60_000), pytest.param(int(os.environ.get("CLIENT_KEYS", "1000000")), 20, marks=pytest.mark.long)],
+    ids=["large values", "many keys"],
+)
+def test_a_round_trip_takes_constant_memory(service, tmp_path, count, size):
+    """Holding either data set would take over 35 MB. The margin is for buffers and threads."""
+
+    def peak_mb(*words) -> float:
+        started = time.monotonic()
+        done = subprocess.run([sys.executable, "-c", MEASURED, *words], env=service.environment(), stdout=subprocess.PIPE, check=True)
+        print(f"{words[0]}: {int(done.stdout) / 1024:.0f} MB, {time.monotonic() - started:.0f} s")
+        return int(done.stdout) / 1024
+
+    def digest(path) -> str:
+        summed = hashlib.sha256()
+        with path.open() as file:
+            for record in map(json.loads, file):
+                summed.update(f"{record['key']}={record['value']};".encode() if "key" in record else b"")
+        return summed.hexdigest()
+
+    prefix, given, back = f"trip{size}/", tmp_path / "given.jsonl", tmp_path / "back.jsonl"
+    with given.open("wb") as file:
+        file.writelines(lines({"key": f"{prefix}{number:07}", "value": str(number).ljust(size, "x")}) for number in range(count))
+    idle = peak_mb("export", back, "--prefix", prefix)
+    assert peak_mb("import", given) < idle + 20
+    assert peak_mb("export", back, "--prefix", prefix) < idle + 20
+    assert digest(back) == digest(given)

@@ -1,0 +1,142 @@
+"""The library against the real service."""
+
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from holdfast_client import ConditionFailed, LockLost, LockTimeout, OutcomeUnknown, RateLimited, Refused, Unavailable
+from loaded_ansible import ROOT
+from local_servers import free_port, http_server, until
+from programs import succeeded
+
+
+def increment(value):
+    return str(int(value or 0) + 1)
+
+
+@pytest.mark.parametrize("mode", ["cp", "ap"])
+def test_keys_values_and_expiry(service, mode):
+    client, keys = service.client(mode), ["odd/ ?#%2F+&", "odd/../x", "odd/é"]
+    for key in keys:
+        version = client.put(key, b"\xff\0" + key.encode())
+        assert (client.get(key).value, client.get(key).version) == (b"\xff\0" + key.encode(), version)
+    assert [entry.key for entry in client.list("odd/")] == keys
+    assert [entry.value for entry in client.list("odd/ ?#%2F+", values=True)] == [b"\xff\0" + keys[0].encode()]
+    client.delete(keys[0])
+    assert client.get(keys[0]) is None
+    client.put("brief", "", ttl=0.2)
+    until(lambda: client.get("brief") is None, "the key did not expire")
+
+
+def test_a_session_reads_its_own_writes_and_can_be_handed_on(service):
+    client = service.client("ap")
+    session = client.session()
+    session.put("cart", "full")
+    assert client.session(session.session_token).get("cart").read_your_writes is True
+    assert client.get("cart").read_your_writes is None
+
+
+def test_concurrent_updates_are_each_applied_once(service):
+    client = service.client()
+
+    def update(_):
+        try:
+            return client.update("counter", increment)
+        except OutcomeUnknown:
+            return None
+
+    with ThreadPoolExecutor(4) as pool:
+        results = list(pool.map(update, range(24)))
+    known = [result for result in results if result]
+    assert len(set(known)) == len(known) > 12 and len(known) <= int(client.get("counter").value) <= 24
+    assert client.update("counter", lambda _: None) is None and client.get("counter") is None
+
+
+def test_a_dead_edge_and_one_without_quorum_are_passed_over(service):
+    cut_off = service.run("serve", DATA_FORMAT="2")
+    for name in service.nodes:
+        cut_off.request("POST", f"/circuit-breaker/{name}", b'{"state": "OPEN", "seconds": 600}')
+    until(lambda: cut_off.read("k").status == 503, "the instance still has a quorum")
+    failing = f"http://127.0.0.1:{free_port()},http://127.0.0.1:{cut_off.port}"
+    service.client(f"{failing},{service.urls['cp']}").put("passed-over", "v", if_absent=True)
+    with pytest.raises(Unavailable):
+        service.client(failing, timeout=0.1).put("passed-over", "w")
+
+
+def test_a_write_whose_response_is_lost_is_repeated_only_if_that_is_safe(service, lossy):
+    client = service.client(lossy.url)
+    lossy.lose = 1
+    with pytest.raises(OutcomeUnknown):
+        client.put("lost", "1")
+    assert lossy.writes == 1
+
+    lossy.lose = 1
+    with pytest.raises(OutcomeUnknown):  # not ConditionFailed, after which it would increment again
+        client.update("lost", increment)
+    assert client.get("lost").value == b"2"
+
+    lossy.lose = 1
+    client.put("lost", "3", idempotent=True)
+    assert client.get("lost").value == b"3"
+
+
+def test_refusals(service):
+    for request, code in [
+        (lambda: service.client(token="team").get("b/1"), "forbidden"),
+        (lambda: service.client(token="wrong").get("k"), "unauthorized"),
+        (lambda: service.client().put("k", "v", ttl=0), "bad_request"),
+        (lambda: service.client().put("k", b"v" * (8 << 20)), "too_large"),
+        (lambda: service.client("ap").lock("k", 5).acquire(), "not_supported"),
+    ]:
+        with pytest.raises(Refused) as refused:
+            request()
+        assert refused.value.code == code
+    with pytest.raises(ConditionFailed):
+        service.client().put("absent", "v", if_version=service.client().put("present", "v"))
+    with pytest.raises(RateLimited):
+        for _ in range(50):
+            service.client(token="slow", timeout=0.5).get("k")
+
+
+def test_another_web_server_is_not_taken_for_holdfast(service):
+    server = http_server(lambda _: "It works")
+    with pytest.raises(Refused):
+        service.client(f"http://127.0.0.1:{server.server_port}").get("k")
+    server.shutdown()
+
+
+def test_a_lock_excludes_others_and_its_tokens_grow(service):
+    client = service.client()
+    with client.lock("lock", ttl=60) as first:
+        token = first.token
+        first.renew()
+        assert first.token == token and 0 < first.remaining <= 60
+        with pytest.raises(LockTimeout):
+            client.lock("lock", ttl=60, wait=0).acquire()
+    paused = client.lock("lock", ttl=0.5)
+    paused.acquire()
+    with client.lock("lock", ttl=60) as successor:
+        assert token < paused.token < successor.token and paused.remaining == 0
+        with pytest.raises(LockLost):
+            paused.release()
+        successor.renew()
+
+
+def test_a_lock_resolves_lost_responses(service, lossy):
+    lock = service.client(lossy.url).lock("lossy-lock", ttl=60, wait=30)
+    for step in (lock.acquire, lock.renew, lock.release):
+        lossy.lose = 1
+        step()
+        assert (service.client().get("lossy-lock") is None) == (step == lock.release)
+
+
+@pytest.mark.long
+def test_it_installs_and_runs_without_any_other_package(service, tmp_path):
+    pip = [sys.executable, "-m", "pip", "-q"]
+    succeeded(subprocess.run([*pip, "wheel", "--no-build-isolation", "-w", tmp_path, ROOT / "client"], capture_output=True, text=True))
+    subprocess.run([sys.executable, "-m", "venv", "--without-pip", tmp_path / "venv"], check=True)
+    subprocess.run([*pip, "--python", tmp_path / "venv", "install", "--no-index", *tmp_path.glob("*.whl")], check=True)
+    env = service.environment() | {"PYTHONPATH": ""}
+    succeeded(subprocess.run([tmp_path / "venv/bin/holdfast-client", "put", "installed", "yes"], env=env, capture_output=True, text=True))
+    assert service.client().get("installed").value == b"yes"

@@ -1,0 +1,72 @@
+"""After the switch, the restore runbooks take backups of both data formats."""
+
+import sys
+
+import pytest
+from holdfast_client import Client
+from loaded_ansible import ROOT
+
+sys.path.insert(0, str(ROOT / "app/tests/integration"))
+
+from backups import moment
+from cluster import TOKENS
+from restored_regions import RestoredRegion, wait_for
+
+
+@pytest.fixture
+def east(tmp_path):
+    made = RestoredRegion(tmp_path)
+    try:
+        yield made
+    finally:
+        made.stop()
+
+
+@pytest.mark.long
+def test_restores_to_after_and_before_the_switch(east):
+    def client(app):
+        return Client(f"http://127.0.0.1:{app.port}", TOKENS["boss"], timeout=60)
+
+    def held(app):
+        return {entry.key: (entry.value, entry.expires) for entry in client(app).list("k/", values=True)}
+
+    def mark(key):
+        nodes = east.region.nodes.values()
+        wait_for("every node has it", lambda: all(node.client().exists(f"cp:{key}", f"ap:{key}") == 2 for node in nodes))
+        between = east.region.moment_between()
+        east.region.collect()
+        return moment(between)
+
+    east.region.collect()
+    for app in (east.cp, east.ap):
+        client(app).put("k/old", "format 1")
+    before = mark("k/old")
+
+    for app in east.region.apps:
+        app.stop()
+    for name in east.region.nodes:
+        east.region.run("replicate", "ap", name, DATA_FORMAT="2")
+    apps = east.cp, east.ap = [east.region.run("serve", mode, DATA_FORMAT="2") for mode in ("cp", "ap")]
+    urls = {"cp": f"http://127.0.0.1:{east.cp.port}", "ap": f"http://127.0.0.1:{east.ap.port}"}
+    for app in apps:
+        client(app).put("k/new", b"\xff\0", ttl=3600, if_absent=app is east.cp)
+    wanted, after = [held(app) for app in apps], mark("k/new")
+    assert [len(keys) for keys in wanted] == [2, 2]
+
+    def restore(runbook, **arguments):
+        code, said = east.play(runbook, drill_urls=urls, **arguments)
+        assert code == 0, said
+
+    client(east.cp).put("k/new", "by mistake")
+    restore("restore_key", face="cp", key="k/new", to=after, write=True, confirm="k/new")
+    value, expires = held(east.cp)["k/new"]
+    assert value == b"\xff\0" and expires == pytest.approx(wanted[0]["k/new"][1], abs=5000)
+
+    for app in apps:
+        client(app).delete("k/new")
+    restore("restore_region", to=after, confirm="east")
+    assert [held(app) for app in apps] == wanted
+
+    restore("restore_region", to=before, confirm="east")
+    assert [held(app) for app in apps] == [{"k/old": (b"format 1", None)}] * 2, "its keys are indexed again"
+    client(east.cp).put("k/new", "again", if_absent=True)

@@ -1,0 +1,186 @@
+"""The shipped plays that detect and switch the data format, on hosts that are directories, with a `docker` that reads its answers there."""
+
+import json
+import os
+import re
+import shutil
+from pathlib import Path
+
+import pytest
+import yaml
+from loaded_ansible import ROOT, playbook
+from plays import LOCAL
+from programs import write_program
+from redis_tasks import running_node
+from role_modules import load
+
+EMPTY = {"stored": 1, "deployed": False, "recovering": False}
+OLD, SWITCHED, REBUILT = EMPTY | {"deployed": True}, EMPTY | {"deployed": True, "stored": 2}, EMPTY | {"deployed": True, "recovering": True}
+
+
+@pytest.mark.parametrize(
+    ("hosts", "complete", "recorded", "wanted"),
+    [
+        pytest.param([EMPTY, EMPTY], True, 1, 2, id="new"),
+        pytest.param([OLD, OLD], True, 1, 1, id="upgraded"),
+        pytest.param([OLD, EMPTY], True, 1, 1, id="upgraded, and a host was replaced"),
+        pytest.param([OLD, OLD], True, 2, 1, id="another deployment's lock file"),
+        pytest.param([EMPTY], False, 1, 1, id="the other hosts are down"),
+        pytest.param([EMPTY], False, 2, 2, id="the other hosts are down, after the switch"),
+        pytest.param([SWITCHED, OLD, EMPTY], True, 1, 2, id="switched, with a stale lock file"),
+        pytest.param([REBUILT, EMPTY], True, 1, 1, id="recovery of format 1"),
+        pytest.param([REBUILT, EMPTY], True, 2, 2, id="recovery of a backup from before the switch"),
+        pytest.param([REBUILT | {"stored": 2}], True, 1, 2, id="recovery of format 2, with a stale lock file"),
+    ],
+)
+def test_which_format_a_deployment_has(hosts, complete, recorded, wanted):
+    assert load("data_format", "data_format", "filter_plugins").data_format_of(hosts, complete, recorded) == wanted
+
+
+def test_the_survey_asks_a_real_node_about_its_acl_and_index(tmp_path, monkeypatch):
+    module = load("data_format", "data_format_host")
+    monkeypatch.setattr(module, "EDGE_FILE", ROOT / "roles/edge/templates/haproxy.cfg.j2")
+    rules = re.search(r"(?m)^user service .*}} (.*)", (ROOT / "roles/redis_node/templates/users.acl.j2").read_text())[1].split()
+    with running_node(tmp_path / "node") as node:
+        port = node.get_connection_kwargs()["port"]
+        write_program(tmp_path / "docker", f'#!/bin/sh\n[ "$1" = ps ] && echo app_cp_1 2 && exit\nshift 5; exec redis-cli -p {port} "$@"\n')
+        monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
+        node.execute_command("ACL", "SETUSER", "service", *rules, "-zadd")
+        before = module.survey(["db_g1"])
+        node.execute_command("ACL", "SETUSER", "service", *rules)
+        node.hset("holdfast:cp", "index", "complete")
+        after = module.survey(["db_g1"])
+    assert [text.split()[0] for text in before["obstacles"] + before["pending"]] == ["db_g1", "app_cp_1", "db_g1"]
+    assert [text.split()[0] for text in after["obstacles"] + after["pending"]] == ["app_cp_1"]
+
+
+IMAGES = {name: f"192.0.2.9:5000/holdfast/app@sha256:{digit * 64}" for name, digit in (("old", "a"), ("new", "b"))}
+DOCKER = f"""#!/bin/bash
+compose=$HOST_ROOT/opt/holdfast/app.yaml
+case "$*" in
+  "image inspect"*{"b" * 64}) echo '{{"io.holdfast.data-format":"2"}}' ;;
+  "image inspect"*) echo null ;;
+  ps*data-format*) cat "$HOST_ROOT/containers" ;;
+  ps*) echo "app_cp_1 $(sed -n 's/^  image: //p' "$compose") $(sed -n 's/^  RELEASE: "\\(.*\\)"/\\1/p' "$compose")" ;;
+  *dryrun*) echo OK ;;
+  *health*) grep -q 'DATA_FORMAT: "2"' "$compose" && echo '{{"data_format":2}}' ;;
+  *hget*) grep -qs DATA_FORMAT "$compose" && echo complete ;;
+esac
+"""
+#: Role app, without what needs Docker or root.
+CONFIGURE = [
+    {"ansible.builtin.import_tasks": "compatible.yml"},
+    {"ansible.builtin.assert": {"that": "inventory_hostname != breaks | default('')"}},
+    {"ansible.builtin.template": {"src": "app.yaml.j2", "dest": "{{ host_root }}/opt/holdfast/app.yaml"}},
+]
+[DETECT] = [play for play in yaml.safe_load((ROOT / "playbooks/zones.yml").read_text()) if play["name"] == "Detect the data format"]
+
+
+class Deployment:
+    def __init__(self, place: Path) -> None:
+        self.place, self.lock = place, place / "prod/versions.lock.yml"
+        for role in ("app", "data_format", "drill", "region"):
+            shutil.copytree(ROOT / "roles" / role, place / "roles" / role)
+        for module in place.glob("roles/*/library/data_format_host.py"):
+            module.write_text(module.read_text().replace('Path("/', 'Path(os.environ["HOST_ROOT"], "'))
+        version = place / "roles/app/tasks/version.yml"
+        version.write_text(version.read_text().replace("cat /", "cat {{ host_root }}/"))
+        (place / "roles/app/tasks/main.yml").write_text(json.dumps(CONFIGURE))
+        for entry in ("app/tasks/ready", "drill/tasks/credentials", "drill/tasks/client", "region/tasks/recorded"):
+            (place / f"roles/{entry}.yml").write_text("[]")
+        (place / "runbooks").mkdir()
+        (place / "runbooks/group_vars").symlink_to(ROOT / "playbooks/group_vars")
+        write_program(place / "docker", DOCKER)
+        self.hosts = {name: {"zone": name, "address": f"192.0.2.{number}"} for number, name in enumerate("abc", 1)}
+        for name in self.hosts:
+            for directory in ("opt/holdfast", "etc/holdfast/edge"):
+                (place / name / directory).mkdir(parents=True)
+            shutil.copy(ROOT / "roles/edge/templates/haproxy.cfg.j2", place / name / "etc/holdfast/edge/haproxy.cfg")
+            (place / name / "containers").write_text("app_cp_1 2\napp_replicate 2\nbackup_db_g1 2\nedge \n")
+        self.lock.parent.mkdir()
+
+    def run(self, name: str, plays: list[dict], *options: str, image: str = "new", **given) -> tuple[int, str]:
+        secrets = {f"vault_{name}": name * 4 for name in ("app_secret_key", "redis_node_service_password")}
+        secrets["vault_app_api_tokens"] = [{"name": r, "role": r, "sha256": str(n) * 64} for n, r in enumerate(("read", "write", "admin"))]
+        variables = LOCAL | secrets | {"vault_app_secret_key_previous": "", "ansible_become": False, "app_image": IMAGES[image]}
+        variables |= {"host_root": f"{self.place}/{{{{ inventory_hostname }}}}", "production_state_dir": str(self.place / "state")}
+        variables["evidence_lock_file"] = "{{ host_root }}/etc/holdfast/runbook.lock"
+        groups = {"zones": {"children": {"region_east": {"hosts": self.hosts}}}, "operations": {"hosts": {"a": {}}}}
+        (self.place / "prod/hosts.yml").write_text(json.dumps({"all": {"vars": variables, "children": groups}}))
+        environment = {"HOST_ROOT": "{{ host_root }}", "PATH": f"{self.place}:{os.environ['PATH']}"}
+        (file := self.place / f"runbooks/{name}.yml").write_text(json.dumps([play | {"environment": environment} for play in plays]))
+        if name == "site":
+            file = file.rename(self.place / "site.yml")
+            if not (self.place / "group_vars").exists():
+                (self.place / "group_vars").symlink_to(ROOT / "playbooks/group_vars")
+        arguments = ["-i", self.place / "prod", "-e", json.dumps(given), *options]
+        done = playbook(file, *arguments, ANSIBLE_ROLES_PATH=f"{self.place}/roles:{ROOT}/roles")
+        return done.returncode, done.stdout + done.stderr
+
+    def site(self, *options: str, detect: bool = True, **given) -> tuple[int, str]:
+        deploy = {"hosts": "zones", "gather_facts": False, "tasks": [{"ansible.builtin.import_role": {"name": "app", "rolespec_validate": False}}]}
+        return self.run("site", [DETECT] * detect + [deploy], *options, **given)
+
+    def switch(self, *options: str, **given) -> tuple[int, str]:
+        plays = yaml.safe_load((ROOT / "runbooks/switch_format.yml").read_text())
+        return self.run("switch_format", plays, *options, **{"reason": "a test of the switch"} | given, confirm="switch")
+
+    def formats(self) -> list[int]:
+        """What each host's instances are given."""
+        files = [yaml.safe_load((self.place / name / "opt/holdfast/app.yaml").read_text()) for name in self.hosts]
+        return [int(file["services"]["app_replicate"]["environment"].get("DATA_FORMAT", 1)) for file in files]
+
+    def recorded(self) -> int:
+        return yaml.safe_load(self.lock.read_text())["versions"]["vars"].get("data_format", 1) if self.lock.exists() else 1
+
+
+def passes(result: tuple[int, str]) -> str:
+    assert result[0] == 0, result[1][-5000:]
+    return result[1]
+
+
+def test_a_new_deployment_gets_format_2_and_refuses_an_older_image(tmp_path):
+    new = Deployment(tmp_path)
+    passes(new.site())
+    assert (new.formats(), new.recorded()) == ([2, 2, 2], 2)
+    new.lock.unlink()
+    code, said = new.site("--limit=b", detect=False, image="old")
+    assert code != 0 and "holdfast-deploy images" in said and IMAGES["old"] not in (tmp_path / "b/opt/holdfast/app.yaml").read_text()
+
+
+@pytest.mark.long
+def test_an_upgraded_deployment_switches_only_when_told_and_ready(tmp_path):
+    old = Deployment(tmp_path)
+    passes(old.site(detect=False, image="old"))
+    limited = [{"name": "billing", "role": "read", "sha256": "0" * 64, "prefixes": ["billing/"]}]
+    assert "token revoke" in old.site(image="old", app_api_tokens=limited)[1]
+    old.lock.write_text("versions: {vars: {data_format: 2, known: []}}")
+    passes(old.site())
+    assert (old.formats(), old.recorded()) == ([1, 1, 1], 1)
+
+    containers = tmp_path / "c/containers"
+    current = containers.read_text()
+    containers.write_text(current.replace("app_replicate 2", "app_replicate "))
+    code, said = old.switch()
+    assert code != 0 and "app_replicate" in said
+    containers.write_text(current)
+    reachable, old.hosts["c"] = old.hosts["c"], old.hosts["c"] | {"ansible_connection": "ssh", "ansible_host": "127.0.0.1", "ansible_port": 1}
+    code, said = old.switch()
+    assert code != 0 and "replace_host" in said
+    old.hosts["c"] = reachable
+    passes(old.switch("--check"))
+    assert not list(tmp_path.glob("?/etc/holdfast/data_format")) and old.recorded() == 1
+
+    assert old.switch(breaks="b")[0] != 0
+    assert (old.formats(), old.recorded()) == ([2, 1, 1], 2)
+    assert old.site("--limit=c", detect=False, image="old")[0] != 0
+    passes(old.switch())
+    assert old.formats() == [2, 2, 2]
+
+    old.lock.unlink()
+    shutil.rmtree(tmp_path / "b/opt/holdfast")
+    (tmp_path / "b/opt/holdfast").mkdir()
+    (tmp_path / "b/etc/holdfast/data_format").unlink()
+    passes(old.site())
+    assert (old.formats(), old.recorded()) == ([2, 2, 2], 2)
+    assert set(re.findall(r"changed=(\d+)", passes(old.site()))) == {"0"}
