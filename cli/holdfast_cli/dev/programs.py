@@ -65,6 +65,7 @@ def prepare_benchmark(report: Report) -> None:
     _with_libraries(report, "redis-server-8", "redis-tools", "usr/bin/redis-check-rdb", libraries)
     etcd = paths.VENV / "bin" / "etcd"
     if not etcd.exists():
+        etcd.unlink(missing_ok=True)  # it dangles after the checkout was moved
         etcd.symlink_to(machine.unpacked(report, "etcd-server", "trixie") / "usr/bin/etcd")
 
 
