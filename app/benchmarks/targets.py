@@ -167,7 +167,7 @@ class Holdfast(System):
             app_redis_password=PASSWORD,
             app_api_tokens=tokens,
             app_drain_seconds=0,  # only delays the shutdown
-            **{"__app_host": {"format": 2}},  # as in a new deployment
+            __app_host={"format": 2},  # as in a new deployment
         )
         return dict(yaml.safe_load(compose)["services"])
 

@@ -53,10 +53,11 @@ def send(tls: tuple[Path, ssl.SSLContext], monkeypatch: pytest.MonkeyPatch) -> I
                 for part in RESPONSES[path]:
                     connection.sendall(part)
 
-    def run(paths: list[str], rate: float | None = None) -> load.Result:
+    def run(paths: list[str], rate: float | None = None, successor=None, rounds: int = 1) -> load.Result:
         requests = [load.request("GET", path, {}) for path in paths]
-        with closing(load.Client(load.Operation(listener.getsockname()[1], requests, b"value"), ca)) as client:
-            return client.run(count=len(paths), rate=rate)
+        operation = load.Operation(listener.getsockname()[1], requests, b"value", successor)
+        with closing(load.Client(operation, ca)) as client:
+            return client.run(count=len(paths) * rounds, rate=rate)
 
     with socket.create_server(("127.0.0.1", 0)) as listener:
         threading.Thread(target=serve, daemon=True).start()
@@ -72,6 +73,17 @@ def test_requests_are_paced_and_each_is_counted(send) -> None:
     result = send(["/chunked", *["/ok"] * 10], rate=100)
     assert len(result.latencies) == 11
     assert result.seconds >= 0.1
+
+
+def test_a_response_decides_the_next_request_for_its_key(send) -> None:
+    seen = []
+
+    def successor(number: int, response: bytes) -> bytes:
+        seen.append((number, response == OK))
+        return load.request("GET", "/chunked", {})
+
+    send(["/ok", "/ok"], successor=successor, rounds=2)
+    assert seen == [(0, True), (1, True), (0, False), (1, False)]
 
 
 @pytest.mark.parametrize("path", ["/refused", "/wrong", "/closed"])

@@ -23,6 +23,7 @@ def probed(cluster: Cluster, place: Path, data_format: str, meanwhile=lambda _: 
     return report(out)["lock_and_counter"]
 
 
+@pytest.mark.long
 def test_format_1_has_neither(shared: Cluster, tmp_path: Path) -> None:
     assert probed(shared, tmp_path, "1") is None
 
@@ -39,7 +40,9 @@ def test_a_counter_that_is_wiped_behind_the_service_is_noticed(shared: Cluster, 
         wait_for("it starts anew", lambda: increments().count(0) == 2)
 
     found = probed(shared, tmp_path, "2", wipe)
-    assert found["increments_lost"] > 1 and found["violations"] > 0 and found["granted_twice"] == 0
+    assert found["increments_lost"] > 1
+    assert found["violations"] > 0
+    assert found["granted_twice"] == 0
 
 
 def grant(epoch: int, number: int, at: float) -> dict:

@@ -20,7 +20,6 @@ from pathlib import Path
 from typing import Any
 
 import yaml
-
 from holdfast.errors import SettingsError
 from holdfast.settings import ROLES, parse_tokens
 

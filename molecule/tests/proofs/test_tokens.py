@@ -59,5 +59,7 @@ def test_a_revoked_token_is_refused_in_both_regions(lab, token, tmp_path):
         succeeded(deploy("site", "--tags=app"))
     for address in (lab.hosts[name]["address"] for name in [*lab.serving, "lab-dr1"]):
         for port in (5001, 5002):
-            answer = lab.client(None).get(f"https://{address}:{port}/v1/kv/billing/own", headers={"Authorization": f"Bearer {token}"}, timeout=5)
+            answer = lab.client(None).get(
+                f"https://{address}:{port}/v1/kv/billing/own", headers={"Authorization": f"Bearer {token}"}, timeout=5
+            )
             assert answer.status_code == 401, (address, port, answer.text)

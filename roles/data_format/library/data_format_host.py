@@ -87,7 +87,9 @@ def survey(nodes: list[str]) -> dict[str, list[str]]:
     listed = docker("ps", "--all", *ours, f'--format={{{{.Names}}}} {{{{.Label "{LABEL}"}}}}') or ""
     supported = {name: int(label or 1) for name, _, label in (line.partition(" ") for line in listed.splitlines())}
     instances = sorted(name for name in supported if name.startswith("app_"))
-    obstacles = [f"{name} runs an older image" for name in sorted(supported) if name.startswith(("app_", "backup_")) and supported[name] < 2]
+    obstacles = [
+        f"{name} runs an older image" for name in sorted(supported) if name.startswith(("app_", "backup_")) and supported[name] < 2
+    ]
     if not instances:
         obstacles.append("no app instance was found")
     if not EDGE_FILE.exists() or "/v1/kv" not in EDGE_FILE.read_text():

@@ -118,7 +118,11 @@ class Deployment:
         return done.returncode, done.stdout + done.stderr
 
     def site(self, *options: str, detect: bool = True, **given) -> tuple[int, str]:
-        deploy = {"hosts": "zones", "gather_facts": False, "tasks": [{"ansible.builtin.import_role": {"name": "app", "rolespec_validate": False}}]}
+        deploy = {
+            "hosts": "zones",
+            "gather_facts": False,
+            "tasks": [{"ansible.builtin.import_role": {"name": "app", "rolespec_validate": False}}],
+        }
         return self.run("site", [DETECT] * detect + [deploy], *options, **given)
 
     def switch(self, *options: str, **given) -> tuple[int, str]:
@@ -164,7 +168,10 @@ def test_an_upgraded_deployment_switches_only_when_told_and_ready(tmp_path):
     code, said = old.switch()
     assert code != 0 and "app_replicate" in said
     containers.write_text(current)
-    reachable, old.hosts["c"] = old.hosts["c"], old.hosts["c"] | {"ansible_connection": "ssh", "ansible_host": "127.0.0.1", "ansible_port": 1}
+    reachable, old.hosts["c"] = (
+        old.hosts["c"],
+        old.hosts["c"] | {"ansible_connection": "ssh", "ansible_host": "127.0.0.1", "ansible_port": 1},
+    )
     code, said = old.switch()
     assert code != 0 and "replace_host" in said
     old.hosts["c"] = reachable
