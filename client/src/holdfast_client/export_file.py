@@ -70,9 +70,11 @@ def read(file: IO[bytes]) -> Iterator[Record]:
             for line, fields in _objects(text):
                 if HEADER in fields:
                     if fields[HEADER] != 1:
-                        raise BadFile(f"line {line}: the export is from a newer holdfast-client. Upgrade this one")
+                        raise BadFile(f"line {line}: {HEADER} is {fields[HEADER]!r}, not 1: the file was edited, or needs a newer client")
                     headers += 1
-                elif TRAILER in fields and isinstance(fields.get("keys"), int):
+                elif TRAILER in fields:
+                    if not isinstance(fields.get("keys"), int | float):
+                        raise BadFile(f'line {line}: "keys" must be the number of exported keys')
                     trailers, promised = trailers + 1, promised + fields["keys"]
                 else:
                     count += 1
