@@ -1,6 +1,7 @@
 """`holdfast-deploy token`, on vaults as `site` writes them and as people edited them."""
 
 import hashlib
+import json
 import os
 import subprocess
 
@@ -100,3 +101,14 @@ def test_a_revocation_that_the_inventory_overrides_is_not_reported_as_done(vault
 def test_lists_as_people_write_them(text):
     after = yaml_list.edited(text, "t", [0], [{"name": "c"}])
     assert yaml.safe_load(after) == {"t": [{"name": "b"}, {"name": "c"}], "after": 1} and "# kept" in after
+
+
+@pytest.mark.long
+def test_a_directory_of_secrets_as_the_lab_has(vault):
+    listed = vault.parents[3] / "secrets/api_tokens.json"
+    listed.parent.mkdir()
+    listed.write_text(json.dumps(yaml.safe_load(BY_HAND)["vault_app_api_tokens"]))
+    store = {"rotation_store": str(listed.parent), "rotation_names": {"app_api_tokens": listed.name}}
+    vault.write_text(json.dumps(store | {"app_api_tokens": f"{{{{ lookup('ansible.builtin.file', '{listed}') | from_json }}}}"}))
+    succeeded(token(vault, "revoke", "legacy"))
+    assert "legacy" not in listed.read_text() and len(json.loads(listed.read_text())) == 4

@@ -153,3 +153,12 @@ def test_its_numbers_say_which_replicas_are_ready_and_how_long_requests_take(edg
         if said == ["app_ap_1", "app_cp_1", "queue", "connect", "response", "total"]:
             return
         assert time.monotonic() < end and done.returncode == 0, done
+
+
+def test_only_the_clients_paths_are_forwarded(edge):
+    client = edge[0].client()
+    for path, status in {"/v1/kv/a/b": 200, "/v1/kv?prefix=a": 200, "/v1/kvx": 404, "/metrics": 404}.items():
+        client.request("GET", path)
+        answer = client.getresponse()
+        answer.read()
+        assert answer.status == status, path
