@@ -1,4 +1,5 @@
-"""For schemathesis: the two rules between parameters that OpenAPI cannot state. test_kv.py checks their refusals."""
+"""For schemathesis: keeps the requests that it takes for valid within two rules between parameters that OpenAPI cannot
+state. test_kv.py checks the refusals."""
 
 import schemathesis
 
@@ -7,6 +8,9 @@ import schemathesis
 def before_call(_context, case, **_options):
     if not case.meta.generation.mode.is_positive:
         return
+    for name in ("If-Match", "If-None-Match"):
+        if case.headers.get(name) == "0":  # the coverage phase's filler, although the header's pattern excludes it
+            case.headers[name] = "*"
     if case.method in ("PUT", "DELETE") and "If-Match" in case.headers:
         case.headers.pop("If-None-Match", None)
     if case.query.get("after") and case.query.get("prefix"):
