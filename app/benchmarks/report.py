@@ -23,7 +23,7 @@ def report(systems: Mapping[str, Sequence[Round]]) -> None:
         rounds = systems[system]
         label = f"{name} (source)" if system == SOURCE else name
         low, peak, half = ([getattr(one, load)[name] for one in rounds] for load in ("low", "peak", "half"))
-        baselines = {ETCD: peaks.get((ETCD, f"etcd {name.split()[1]}")), SOURCE: peaks.get((SOURCE, name))}
+        baselines = {ETCD: peaks.get((ETCD, f"etcd {name.split()[-1]}")), SOURCE: peaks.get((SOURCE, name))}
         ratios = [
             f"{median(rates) / median(baseline):.2f} x {other}"
             for other, baseline in baselines.items()

@@ -37,7 +37,7 @@ def main() -> int:
     given = _arguments()
     systems: dict[str, Callable[[Path], System]] = {}
     if {"cp", "ap"} & set(given.only):
-        systems[HOLDFAST] = partial(Holdfast, source=ROOT, workers=given.workers)
+        systems[HOLDFAST] = partial(Holdfast, source=ROOT, workers=given.workers, v1=given.v1)
         if given.source:
             systems[SOURCE] = partial(Holdfast, source=given.source, workers=given.workers)
     if "etcd" in given.only:
@@ -79,6 +79,7 @@ def _arguments() -> argparse.Namespace:
     parser.add_argument("--workers", type=int, help="per app instance (default: as the role deploys it)")
     parser.add_argument("--only", default=",".join(MODES), help="what to measure (default: %(default)s)")
     parser.add_argument("--source", type=Path, metavar="CHECKOUT", help="also measure this checkout's code and roles")
+    parser.add_argument("--v1", action="store_true", help="also measure plain writes and reads through /v1/kv")
     given = parser.parse_args()
     if given.quick:
         given.rounds, given.seconds = 1, 0.5

@@ -75,9 +75,9 @@ class System(ABC):
 class Holdfast(System):
     """One zone's edge and app instances, and the region's three nodes with their replicators."""
 
-    def __init__(self, directory: Path, source: Path, workers: int | None) -> None:
+    def __init__(self, directory: Path, source: Path, workers: int | None, v1: bool = False) -> None:
         super().__init__(directory, source)
-        self._workers = workers
+        self._workers, self._v1 = workers, v1
         self._instances: list[str] = []
 
     def start(self) -> dict[str, Operation]:
@@ -91,6 +91,11 @@ class Holdfast(System):
         for mode, port in ports.items():
             operations[f"{mode} write"] = Operation(port, writes)
             operations[f"{mode} read"] = Operation(port, reads, VALUE.encode())
+            if self._v1:
+                puts = [request("PUT", f"/v1/kv/{key}", headers, VALUE) for key in KEYS]
+                gets = [request("GET", f"/v1/kv/{key}", headers) for key in KEYS]
+                operations[f"{mode} v1 write"] = Operation(port, puts)
+                operations[f"{mode} v1 read"] = Operation(port, gets, VALUE.encode())
 
         def swap(number: int, response: bytes = b"") -> bytes:
             condition = {"If-Match": f'"{_field("version", response)}"'} if response else {"If-None-Match": "*"}
