@@ -141,6 +141,38 @@ def test_a_page_of_large_values_ends_at_its_size(cp):
     assert [len(page.items) for page in listed(cp, "large/")] == [5]
 
 
+def test_a_listing_that_runs_out_of_time_goes_on_with_the_next_page(cp, shared, monkeypatch):
+    names = [f"late/{number}" for number in range(3)]
+    for name in names:
+        cp.write(name, b"x")
+        for node in shared.nodes.values():
+            node.client().hset(f"cp:{name}", "p", soon())
+    time_left, read = [1.0], cp._read
+    monkeypatch.setattr(cp, "_time_left", lambda _deadline: time_left[0])
+    monkeypatch.setattr(cp, "_read", lambda *arguments: (read(*arguments), time_left.insert(0, 0.0))[0])
+    first = cp.list("late/", "", 200, False)
+    monkeypatch.undo()
+    assert (keys([first]), first.next) == (names[:1], names[0])
+    assert keys([cp.list("late/", first.next, 200, False)]) == names[1:]
+
+
+def test_keys_expire_and_conditional_deletes_work_on_full_nodes(cp, shared):
+    version, expiring = cp.write("full/a", b"x").version, cp.write("full/b", b"x", ttl_ms=1)
+    wait_for("all nodes have both", lambda: all(everywhere(shared, "cp:full/b", "t")))
+    wait_for("the deadline", lambda: time.time() * 1000 > expiring.expires_ms)
+    try:
+        for node in shared.nodes.values():
+            node.client().config_set("maxmemory", 1)
+        with pytest.raises(NoQuorum):
+            cp.write("full/a", b"y", condition=Condition(True, version))
+        cp.delete("full/a", Condition(True, version))
+        with pytest.raises(NotFound):
+            cp.read("full/b")
+    finally:
+        for node in shared.nodes.values():
+            node.client().config_set("maxmemory", 0)
+
+
 def test_from_format_1_through_the_switch_to_collection_and_repair(cluster):
     """One cluster, as the steps build on each other."""
     one, two, three = (node.client() for node in cluster.nodes.values())

@@ -43,6 +43,9 @@ ATTEMPTS, RAISE_PAUSE_SEC = 6, 0.01
 CONFIRMS = 3
 #: Pauses between ballots are measured in the duration of the last attempt, taken as at least this.
 LEAST_ATTEMPT_SEC = 0.002
+#: The last share of a request's time, in which it begins no further ballot or read. One that is cut off by the deadline
+#: would cost the connections to healthy nodes.
+CLOSING_SHARE = 0.2
 
 
 @dataclass(slots=True)
@@ -93,7 +96,7 @@ class CpService:
         items: list[Item] = []
         size, examined = 0, ""
         for key, listed in page.entries():
-            if size >= PAGE_BYTES:
+            if size >= PAGE_BYTES or (examined and listed is None and self._time_left(deadline) <= 0):
                 return Listing(items, examined)
             try:
                 register = listed or self._read(key, deadline, admit).register
@@ -149,6 +152,9 @@ class CpService:
 
     def _deadline(self) -> float:
         return time.monotonic() + self._timeout
+
+    def _time_left(self, deadline: float) -> float:
+        return deadline - self._timeout * CLOSING_SHARE - time.monotonic()
 
     def _read(self, key: str, deadline: float, admit: Admit | None) -> Decision:
         decision = self._decide(key, _new_read, deadline, admit)
@@ -207,9 +213,10 @@ class CpService:
         last = last or self._decide(key, begin, deadline, admit, reading)
         while (result := proposal.conclude(last)) is None:
             if pause := proposal.pause(random.random()) * took:  # noqa: S311
-                time.sleep(max(0.0, min(pause, (deadline - time.monotonic()) / 2)))
-            if (began := time.monotonic()) >= deadline:
+                time.sleep(max(0.0, min(pause, self._time_left(deadline) / 2)))
+            if self._time_left(deadline) <= 0:
                 return proposal.give_up(last)
+            began = time.monotonic()
             try:
                 last = self._decide(key, begin, deadline, admit, reading)
             except (Fenced, NoRoom):
