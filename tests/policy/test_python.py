@@ -9,7 +9,7 @@ from conftest import ROOT, Break, rule_tests
 ORDER = """
 locks ticks
 __init__ errors versions moments given_text escaping
-addresses keys telemetry
+addresses keys kinds listing telemetry
 settings
 probe nodes
 evidence cp ap
@@ -20,7 +20,7 @@ slow
 cli
 __main__
 """
-PURE = {"cp.registers", "ap.positions", "versions", "nodes.breaker", "nodes.guard", "keys"}
+PURE = {"cp.registers", "cp.ballot", "cp.listing", "ap.positions", "versions", "kinds", "nodes.breaker", "nodes.guard", "keys"}
 PURE_MAY_USE = PURE | {"cp.contract", "errors", "ap.sessions", "locks"}  # what an algorithm is told and what it answers with
 IMPURE = set("asyncio datetime flask http os pathlib queue random redis secrets select socket ssl subprocess time urllib uuid".split())
 FLASK = {"server.api", "server.fast_path", "server.worker"}
