@@ -1,4 +1,4 @@
-"""A write that raises anything but OutcomeUnknown was not applied, and never will be."""
+"""A write that raises anything but OutcomeUnknown was not applied."""
 
 
 class HoldfastError(Exception):
