@@ -31,7 +31,7 @@ from .nodes.guard import Guard
 from .nodes.pool import Nodes, Result
 from .region.settler import BackgroundSettle
 from .region.watch import RegionWatch
-from .settings import Address, Settings
+from .settings import Settings
 from .telemetry import logs
 from .telemetry.audit import Audit
 from .telemetry.logs import LOG, event
@@ -40,6 +40,7 @@ from .telemetry.metrics import CONTENT_TYPE, Metrics
 #: The rest after a round that has fetched all there was: what is written meanwhile comes as one batch.
 POLL_SEC = 0.05
 LEASE_MS = 5000
+INDEX_PAGE_KEYS = 500
 #: Is given a script's reply, or None if there was none.
 OnReply = Callable[[list[Any] | None], None]
 
@@ -56,7 +57,7 @@ class Replicator:
         self._owner = f"{settings.zone}-{secrets.token_hex(8)}"
         self._held, self._expires = threading.Event(), 0.0
         self._lease_lock = threading.Lock()
-        self._unparking = False
+        self._unparking = self._indexing = False
         self._stop = threading.Event()
         cp = TombstoneCollector(settings, nodes, metrics, self._held, self._stop)
         ap = ApTombstoneCollector(settings, nodes, metrics, cp.collected, self._owner, self._held, self._stop)
@@ -113,7 +114,7 @@ class Replicator:
                     outbox.wait(*puller.idle)
 
     def _keep_house(self) -> None:
-        """Each second: the lease, parked entries whose time has come, the trimming of our own outbox."""
+        """Each second: the lease, parked entries whose time has come, the trimming of our own outbox, the key index."""
         if self._stop.is_set():
             return
         self._take_lease(LEASE_MS, partial(self._renewed, time.monotonic()))
@@ -121,6 +122,8 @@ class Replicator:
             if not self._unparking:
                 self._unpark(b"0")
             self._trim()
+            if self._settings.data_format > 1 and not self._indexing:
+                self._index()
 
     def _renewed(self, asked: float, reply: list[Any] | None) -> None:
         if reply is not None and reply[0] == 1:
@@ -174,6 +177,20 @@ class Replicator:
         args = [self._settings.max_clock_drift_ms, cursor, 200]
         self._send(scripts.AP_UNPARK, [scripts.AP_STATE, scripts.PARKED], args, next_page)
 
+    def _index(self) -> None:
+        """One page, unless the node's key index is complete; its reply sends for the next."""
+
+        def next_page(reply: list[Any] | None) -> None:
+            if reply == [b"more"] and not self._stop.is_set():
+                self._index()
+                return
+            self._indexing = False
+            if reply == [b"built"]:
+                event(LOG, 20, "INDEX_BUILT", node=self._settings.local_node)
+
+        self._indexing = True
+        self._send(scripts.INDEX_BUILD, [scripts.CP_STATE], [INDEX_PAGE_KEYS], next_page)
+
     def _trim(self) -> None:
         guard = self._local_guard()
         if guard is not None:
@@ -182,7 +199,9 @@ class Replicator:
             self._send(scripts.AP_TRIM, [scripts.OUTBOX], [point, *caps], lambda _reply: None)
 
 
-def handler(metrics: Metrics) -> type[BaseHTTPRequestHandler]:
+def handler(metrics: Metrics, settings: Settings) -> type[BaseHTTPRequestHandler]:
+    live = json.dumps({"status": "LIVE", **settings.formats}, separators=(",", ":")).encode()
+
     class Handler(BaseHTTPRequestHandler):
         timeout = 10
         server_version = "holdfast"
@@ -192,7 +211,7 @@ def handler(metrics: Metrics) -> type[BaseHTTPRequestHandler]:
             if self.path == "/metrics":
                 self._answer(200, CONTENT_TYPE, metrics.exposition())
             elif self.path == "/health/live":
-                self._answer(200, "application/json", b'{"status":"LIVE"}')
+                self._answer(200, "application/json", live)
             else:
                 error = {"code": "not_found", "message": "no such path"}
                 body = json.dumps({"status": "FAILURE", "mode": "ap", "error": error}).encode()
@@ -220,10 +239,11 @@ class _Server(ThreadingHTTPServer):
         event(LOG, 10, "CLIENT_GONE")
 
 
-def serve_metrics(listen: Address, metrics: Metrics) -> None:
+def serve_metrics(settings: Settings, metrics: Metrics) -> None:
     """Serve /metrics and /health/live until the process ends."""
+    listen = settings.listen
     _Server.address_family = socket.AF_INET6 if ":" in listen.host else socket.AF_INET
-    server = _Server((listen.host, listen.port), handler(metrics))
+    server = _Server((listen.host, listen.port), handler(metrics, settings))
     # No poll interval: the thread ends with the process.
     threading.Thread(target=server.serve_forever, args=(None,), name="http", daemon=True).start()
 
@@ -233,6 +253,7 @@ def run(settings: Settings) -> int:
     logs.configure(settings.log_level, {"mode": "replicate", "zone": settings.zone})
     metrics = Metrics("ap", settings.node_names)
     metrics.version(settings.version)
+    metrics.formats(**settings.formats)
     audit = Audit(settings.secret_key, settings.audit_pseudonymise)
     nodes = Nodes(settings, lambda name, fields: audit.record(name, **fields))
     nodes.expose(metrics)
@@ -247,7 +268,7 @@ def run(settings: Settings) -> int:
     nodes.start()
     region.start()
     replicator.start()
-    serve_metrics(settings.listen, metrics)
+    serve_metrics(settings, metrics)
     event(LOG, 20, "REPLICATE_STARTED", local_node=settings.local_node)
     signal.sigwait(endings)
     event(LOG, 20, "REPLICATE_STOPPING")

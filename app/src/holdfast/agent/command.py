@@ -209,7 +209,7 @@ def run(settings: AgentSettings) -> int:
     )
     endings = {signal.SIGTERM, signal.SIGINT}
     signal.pthread_sigmask(signal.SIG_BLOCK, endings)
-    serve_metrics(settings.listen, metrics)
+    serve_metrics(settings, metrics)
     threading.Thread(target=agent.run, name="agent", daemon=True).start()
     while not signal.sigtimedwait(endings, 5) and settings.password_file.read_text().strip() == settings.redis.password:
         pass

@@ -22,15 +22,18 @@ class Script:
     each: int = 0
 
 
-def _read(name: str) -> str:
-    """An included script loses its shebang line, so the flags are those of the script that includes it."""
+def _read(name: str, included: set[str]) -> str:
+    """A part is included once. It loses its shebang line, so the flags are those of the script that includes it."""
+    if name in included:
+        return ""
+    included.add(name)
     text = (_DIRECTORY / f"{name}.lua").read_text(encoding="utf-8")
-    return _INCLUDE.sub(lambda m: _SHEBANG.sub("", _read(m[1])), text)
+    return _INCLUDE.sub(lambda m: _SHEBANG.sub("", _read(m[1], included)), text)
 
 
 def load(name: str, each: int = 0) -> Script:
     """The script ``lua/<name>.lua`` with each line ``-- include x`` replaced by ``lua/x.lua``."""
-    source = _read(name).encode()
+    source = _read(name, set()).encode()
     return Script(name, source, hashlib.sha1(source, usedforsecurity=False).hexdigest().encode(), each)
 
 
@@ -39,6 +42,8 @@ GUARD_RECORD = load("guard_record")
 CP_QUERY = load("cp_query", each=1)
 CP_STORE = load("cp_store", each=4)
 CP_STORE_RESERVE = load("cp_store_reserve")
+CP_PREPARE = load("cp_prepare")
+CP_LIST = load("cp_list")
 CP_COLLECT_SCAN = load("cp_collect_scan")
 CP_COLLECT_LOCK = load("cp_collect_lock")
 CP_COLLECT_HELD = load("cp_collect_held")
@@ -46,6 +51,7 @@ CP_COLLECT_DROP = load("cp_collect_drop")
 AP_WRITE = load("ap_write")
 AP_DELETE = load("ap_delete")
 AP_READ = load("ap_read")
+AP_LIST = load("ap_list")
 AP_STATUS = load("ap_status")
 AP_PULL = load("ap_pull")
 AP_SCAN = load("ap_scan")
@@ -66,6 +72,7 @@ AP_COLLECT_LOOK = load("ap_collect_look")
 AP_COLLECT_MARK = load("ap_collect_mark")
 AP_COLLECT_DROP = load("ap_collect_drop")
 CLOCK_READ = load("clock_read")
+INDEX_BUILD = load("index_build")
 LEASE = load("lease")
 LIMIT_COUNT = load("limit_count")
 SESSION_READ = load("session_read")
@@ -84,10 +91,11 @@ REPAIR_PAGE = load("repair_page")
 REPAIR_OLDER = load("repair_older")
 REPAIR_FETCH = load("repair_fetch")
 REPAIR_MERGE = load("repair_merge")
+REPAIR_PROMISES = load("repair_promises")
 REPAIR_AP_PURGE = load("repair_ap_purge")
 REPAIR_AP_MARKS = load("repair_ap_marks")
 
-# Every key Holdfast uses. The ACL of the user `service` allows these patterns and nothing else.
+# Every key Holdfast uses, but for the index (lua/_index.lua). The ACL of the user `service` allows nothing else.
 GUARD = "holdfast:guard"
 OUTBOX = "holdfast:outbox"
 AP_STATE = "holdfast:ap"
