@@ -32,7 +32,7 @@ RUN export PIP_DISABLE_PIP_VERSION_CHECK=1 PIP_NO_CACHE_DIR=1 PIP_NO_INDEX=1 \
  && /opt/build/bin/pip --python /opt/holdfast install --no-deps /wheel/*.whl
 
 FROM with_python
-ARG VERSION=0.1.0
+ARG VERSION=unknown
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="holdfast" \
       org.opencontainers.image.description="Key-value service with a CP and an AP face" \

@@ -8,7 +8,9 @@
          | map(attribute='inventory_hostname') | list }}
     images_list:
       - {name: redis_node, context: "{{ playbook_dir }}/../roles/redis_node/files/image"}
-      - {name: app, context: "{{ playbook_dir }}/../app"}
+      - name: app
+        context: "{{ playbook_dir }}/../app"
+        version: "{{ lookup('ansible.builtin.file', playbook_dir ~ '/../app/src/holdfast/__init__.py') | regex_search('[0-9]+[.][0-9][^\"]*') }}"
       - {name: edge, context: "{{ playbook_dir }}/../roles/edge/files/image"}
   pre_tasks:
     - name: Check the checkout

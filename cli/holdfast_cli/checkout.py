@@ -109,7 +109,10 @@ def is_older(ours: Mapping[str, Any], theirs: Mapping[str, Any]) -> bool:
         from packaging.version import InvalidVersion, Version  # a dependency of Ansible
 
         with contextlib.suppress(InvalidVersion):
-            return Version(Version(ours["version"]).public) < Version(Version(theirs["version"]).public)
+            mine, other = Version(ours["version"]), Version(theirs["version"])
+            if mine.public != other.public or not (mine.local and other.local):
+                return Version(mine.public) < Version(other.public)
+            return mine.local.partition(".")[0] < other.local.partition(".")[0]  # the times of the commits
     return bool(0 < ours.get("committed", 0) < theirs.get("committed", 0))
 
 

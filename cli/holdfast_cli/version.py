@@ -1,32 +1,56 @@
-"""Which Holdfast this is: the package's version where it is installed, else what Git says about the checkout."""
+"""Which Holdfast this is. The build backend runs this file by itself, so it imports nothing of the project."""
 
 import contextlib
+import os
+import runpy
 import subprocess
+from pathlib import Path
 
-from . import paths
+ROOT = Path(__file__).resolve().parents[2]
 
 
 def version() -> str:
-    """For --version: the nearest tag, or the short commit."""
-    return _describe("--tags")
+    """The installed package's version, or the one that a package built from this tree would get."""
+    if (ROOT / "pyproject.toml").exists():
+        return source_version()
+    from importlib import metadata  # slow to import
+
+    with contextlib.suppress(metadata.PackageNotFoundError):
+        return metadata.version("holdfast-deploy")
+    return "unknown"
+
+
+def source_version() -> str:
+    """The release, such as `0.2.0`. Any commit but the tagged one adds its time and hash: `0.2.0+20261226093000.g3f2a91c2`.
+
+    pip does not replace a package by one of the same version, and the time orders commits even in a shallow clone.
+    """
+    release: str = runpy.run_path(str(ROOT / "app/src/holdfast/__init__.py"))["__version__"]
+    head = _git("log", "-1", "--abbrev=8", "--date=format-local:%Y%m%d%H%M%S", "--format=%cd.g%h")
+    if not head:
+        return release
+    if _dirty():
+        return f"{release}+{head}.dirty"
+    return release if _git("tag", "--points-at", "HEAD", f"v{release}") else f"{release}+{head}"
 
 
 def commit() -> str:
-    """For a run's record: the full commit. A package's version contains the commit too."""
-    return _describe("--exclude=*", "--abbrev=40")
+    """For a run's record: the full commit of a checkout, otherwise the version."""
+    head = _git("rev-parse", "HEAD")
+    return head + ("-dirty" if _dirty() else "") if head else version()
 
 
-def _describe(*options: str) -> str:
-    if not (paths.ROOT / ".git").exists():  # Git would describe whatever repository surrounds the package
-        from importlib import metadata  # slow to import
+def _dirty() -> bool:
+    # Not `describe --dirty`: it rewrites the index, which under sudo would then belong to root.
+    return bool(_git("status", "--porcelain", "--untracked-files=no"))
 
-        with contextlib.suppress(metadata.PackageNotFoundError):
-            return metadata.version("holdfast-deploy")
-        return "unknown"
-    git = ["git", "-C", str(paths.ROOT), "--no-optional-locks"]
-    with contextlib.suppress(OSError, subprocess.SubprocessError):
-        name = subprocess.run([*git, "describe", "--always", *options], capture_output=True, text=True, check=True, timeout=10).stdout
-        # Not `describe --dirty`: it rewrites the index, which under sudo would then belong to root.
-        changed = subprocess.run([*git, "diff", "--quiet", "HEAD"], capture_output=True, check=False, timeout=10).returncode
-        return name.strip() + ("-dirty" if changed else "")
-    return "unknown"
+
+def _git(*arguments: str) -> str:
+    """The output, or nothing without Git or its metadata."""
+    if (ROOT / ".git").exists():  # otherwise Git would describe whatever repository surrounds this tree
+        command = ["git", "-C", str(ROOT), "--no-optional-locks", "-c", "log.showSignature=false", *arguments]
+        with contextlib.suppress(OSError, subprocess.SubprocessError):
+            return subprocess.check_output(
+                command, env=os.environ | {"TZ": "UTC"}, stderr=subprocess.DEVNULL, text=True, timeout=10
+            ).strip()
+    return ""

@@ -114,5 +114,19 @@ def test_an_ignored_ca_key_is_noticed(anna):
 def test_an_older_holdfast_is_stale(anna):
     deployed = checkout.describe(anna)
     assert checkout.staleness(anna, deployed | {"holdfast": {"committed": deployed["holdfast"]["committed"] + 1}})
-    old, new = {"version": "0.1.dev99+gffffff"}, {"version": "0.1.dev100+gaaaaaa"}
-    assert checkout.is_older(old, new) and not checkout.is_older(new, old) and not checkout.is_older(old, deployed["holdfast"])
+    assert not checkout.is_older({"version": "0.1.0"}, deployed["holdfast"])
+
+
+@pytest.mark.parametrize(
+    ("one", "other", "older"),
+    [
+        ("0.1.dev99+gffffff", "0.2.0", True),
+        ("0.2.0+20270101000000.gffffffff", "0.10.0", True),
+        ("0.2.0+20270101000000.gffffffff", "0.2.0+20270101000001.gaaaaaaaa", True),
+        ("0.2.0+20270101000000.gffffffff", "0.2.0+20270101000000.gffffffff.dirty", False),
+        ("0.2.0", "0.2.0+20270101000000.gffffffff", False),  # built without Git, from any commit
+    ],
+)
+def test_packages_are_ordered_by_release_and_then_by_commit(one, other, older):
+    one, other = {"version": one}, {"version": other}
+    assert (checkout.is_older(one, other), checkout.is_older(other, one)) == (older, False)

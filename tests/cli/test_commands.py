@@ -37,11 +37,6 @@ def test_help_and_unknown_commands(line, code, shown):
     assert done.returncode == code and shown in done.stdout, done
 
 
-def test_a_checkouts_version_comes_from_git():
-    described = subprocess.run(["git", "describe", "--tags", "--always"], cwd=ROOT, capture_output=True, text=True, check=True).stdout
-    assert typed("holdfast-deploy --version").stdout.startswith(f"holdfast-deploy {described.strip()}")
-
-
 @pytest.mark.parametrize(
     ("line", "runs"),
     [

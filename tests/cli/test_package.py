@@ -10,12 +10,13 @@ from pathlib import Path
 
 import pytest
 import yaml
+from holdfast import __version__
 from loaded_ansible import ROOT
 from plays import run
 
 #: What nobody needs who deploys. A new folder at the top belongs here or into the package.
 LEFT_OUT = re.compile(
-    r"(\.ci|\.config|molecule|tests|app/tests|app/benchmarks)/|cli/holdfast_cli/dev/|bin/(test|drills|holdfast-deploy)$"
+    r"(\.ci|\.config|\.github|molecule|tests|app/tests|app/benchmarks)/|cli/holdfast_cli/dev/|bin/(test|drills|holdfast-deploy)$"
     r"|(?!ansible\.cfg)[^/]+$"
 )
 #: What lies around in a used checkout.
@@ -93,12 +94,28 @@ def test_the_service_alone_is_whole_too(checkout, tmp_path):
     env = os.environ | {"PYTHONPATH": str(tmp_path / "packages")}
     said = subprocess.run([tmp_path / "packages/bin/holdfast", "--help"], cwd=tmp_path, env=env, capture_output=True, text=True, check=True)
     assert "usage: holdfast" in said.stdout
+    assert (tmp_path / f"packages/holdfast-{__version__}.dist-info").is_dir()
 
 
 def test_its_version_changes_with_each_commit(checkout, deploy):
     """Else `pip install --upgrade` leaves the old one where it is."""
-    commit = subprocess.run(["git", "rev-parse", "--short=7", "HEAD"], cwd=checkout, capture_output=True, text=True, check=True).stdout
-    assert f"+g{commit.strip()}" in next(deploy.place.glob("holdfast_deploy-*")).name
+    commit = subprocess.check_output(["git", "rev-parse", "--short=8", "HEAD"], cwd=checkout, text=True).strip()
+    assert list(deploy.place.glob(f"holdfast_deploy-{__version__}+*.g{commit}.dist-info"))
+
+
+def test_the_tagged_commit_and_a_tree_without_git_have_the_plain_version(checkout, tmp_path):
+    def versions():
+        commands = [tmp_path / "bin/holdfast-deploy", "--version"], ["-m", "hatchling", "version"]
+        return {subprocess.check_output([sys.executable, *command], cwd=tmp_path, text=True).split()[-1] for command in commands}
+
+    subprocess.run(["git", "clone", "-q", checkout, tmp_path], check=True)
+    subprocess.run(["git", "tag", f"v{__version__}"], cwd=tmp_path, check=True)
+    assert versions() == {__version__}
+    (tmp_path / "ansible.cfg").write_text("")
+    [edited] = versions()
+    assert edited.startswith(f"{__version__}+") and edited.endswith(".dirty")
+    shutil.rmtree(tmp_path / ".git")
+    assert versions() == {__version__}
 
 
 def test_records_of_runbooks_name_its_version(deploy):

@@ -16,6 +16,9 @@ argument_specs:
             type: path
             required: true
             description: Directory on the control machine with the Dockerfile.
+          version:
+            type: str
+            description: The build argument VERSION, for the image's label.
       images_registry_address:
         type: str
         required: true

@@ -44,6 +44,7 @@
     path: "{{ images_build_directory }}/{{ image.name }}-{{ __images_hashes[image.name][:12] }}"
     args:
       BASE_IMAGE: "{{ images_base }}"
+      VERSION: "{{ image.version | default(omit) }}"
     network: host
     rebuild: always
     nocache: true

@@ -1,0 +1,68 @@
+# Pull requests get the fast stages, main gets the gate, and the proofs run every week, one job per group.
+name: Test
+"on":
+  pull_request: {}
+  push:
+    branches: [main]
+  schedule:
+    - cron: 17 2 * * 6
+  workflow_dispatch: {}
+permissions:
+  contents: read
+concurrency:
+  group: ${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+jobs:
+  choose:
+    runs-on: ubuntu-24.04
+    outputs:
+      arguments: ${{ steps.choose.outputs.arguments }}
+    steps:
+      - uses: actions/checkout@v4
+        with: {persist-credentials: false}
+      - id: choose
+        name: Choose the arguments of bin/test
+        run: |
+          case $GITHUB_EVENT_NAME in
+            pull_request) arguments='["--fast"]' ;;
+            push) arguments='[""]' ;;
+            *) arguments=[$(python3 bin/test proofs --list | sed 's/ .*/"/; s/^/"proofs /' | paste -sd,)] ;;
+          esac
+          echo "arguments=$arguments" >> "$GITHUB_OUTPUT"
+
+  test:
+    name: bin/test ${{ matrix.arguments }}
+    needs: choose
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        arguments: ${{ fromJSON(needs.choose.outputs.arguments) }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0  # the tests read the released commits
+          persist-credentials: false
+
+      # The lab needs Debian, root and a Docker Engine of its own. A job container would be given the runner's engine.
+      - name: Run the tests on Debian
+        env:
+          ARGUMENTS: ${{ matrix.arguments }}
+        run: |
+          docker run --rm --init --privileged --cgroupns=host --volume /var/lib/docker --volume "$PWD:/srv/holdfast" --workdir /srv/holdfast \
+            --env ARGUMENTS --env CI debian:12 sh -ec '
+              apt-get update -q
+              apt-get install -qy ca-certificates git python3
+              git config --global safe.directory "*"
+              exec python3 bin/test $ARGUMENTS'
+
+      - name: Keep the logs
+        if: failure()
+        run: sudo tar -czf logs.tar.gz -C .lab log
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: logs-${{ strategy.job-index }}
+          path: logs.tar.gz
+          retention-days: 14
