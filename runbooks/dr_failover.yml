@@ -176,7 +176,7 @@
       ansible.builtin.import_role: {name: evidence, tasks_from: record}
 
     - name: Promote the replicas to primaries
-      ansible.builtin.import_role: {name: redis_node, tasks_from: promote}
+      ansible.builtin.include_role: {name: redis_node, tasks_from: promote}
       when: not failover_by_itself
 
     - name: Activate the region
