@@ -163,20 +163,23 @@ class Agent:
                 if time.time() - note["at"] > auto.REPORT_STALE_MS / 1000:
                     raise RegionRefused("not every node was detached. Run `docker logs failover` on each host")
                 return HURRY_SEC
-            if note["agent"] != self._name:
-                time.sleep(DEPUTY_SEC)
+            delay = 0.0 if note["agent"] == self._name else DEPUTY_SEC
+            time.sleep(delay)
             own = self._own.ask().wait()
             if len(lease.voters(own, self._region)) < len(own):
-                self._check_plan(own, asked)
+                self._check_plan(own, asked, lease.WAIT_SEC + delay)
                 self._promote(claim, waited)
         except RegionRefused as why:
             self._tell(REFUSED, f"the takeover stopped: {why}")
             return ticks.PERIOD_SEC
         return ticks.SLACK_SEC
 
-    def _check_plan(self, own: Statuses, asked: Asked | None) -> None:
-        """Again, because any time may have passed since the claim."""
-        plan = auto.plan(self._status(own, asked), self._settings.peer_region, self._settings.rpo_sec)
+    def _check_plan(self, own: Statuses, asked: Asked | None, detached_sec: float = 0) -> None:
+        """Again, because any time may have passed since the claim.
+
+        The lag also grows during ``detached_sec``, but the plan already allows for the last lease.
+        """
+        plan = auto.plan(self._status(own, asked), self._settings.peer_region, self._settings.rpo_sec + detached_sec)
         if plan["refusals"]:
             raise RegionRefused(". ".join(plan["refusals"]))
 
