@@ -100,11 +100,13 @@ class Agent:
             if self._report.state == REFUSED:
                 self._tell("", "")
             record.write(self._settings.records_directory, held, time.time())
-        # A node that was repaired has no switch, and the standby takes over only if its replicas show one.
-        if held.state == lease.ARMED and lease.switch(own) == Switch(held.term, False):
+        # A repaired or new node has no switch. Its replica needs "on" to take over, and its zone "off" to serve alone.
+        # The witness was read after the nodes and shows their term, so no later `auto on` had begun.
+        off = held.state == lease.OFF
+        if held.state != lease.CLAIMED and lease.switch(own) == Switch(held.term, off):
             for guard in lease.voters(own, self._region):
-                if parse(own[guard.node].failover) != Switch(held.term, False, guard.incarnation):
-                    self._own.set_switch(guard, False, held.term)
+                if parse(own[guard.node].failover) != Switch(held.term, off, guard.incarnation):
+                    self._own.set_switch(guard, off, held.term)
 
     def _stand_by(self, own: Statuses, view: View | None) -> float:
         now = time.monotonic()
