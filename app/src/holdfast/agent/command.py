@@ -49,7 +49,7 @@ DEPUTY_SEC = 3.0
 class Agent:
     def __init__(self, settings: AgentSettings) -> None:
         self._settings, self._region = settings, settings.region
-        self._name = f"{settings.region}/{settings.zone}"
+        self._name = f"{settings.region}/{settings.local_nodes[0]}"  # hosts may share a zone
         self._own = RegionNodes(settings.nodes, settings.redis, TIMEOUT_SEC)
         self._peers = RegionNodes(settings.peers, settings.redis, TIMEOUT_SEC)
         self._witness = Witness(settings, TIMEOUT_SEC)
@@ -68,7 +68,7 @@ class Agent:
                 period = self._round()
             except Exception as problem:
                 LOG.exception("FAILOVER_AGENT_ERROR")
-                self._tell(BLOCKED, f"the agent in {self._name} fails: {problem!r}")
+                self._tell(BLOCKED, f"the agent of {self._name} fails: {problem!r}")
             time.sleep(max(0.0, ticks.after(began, period) - time.monotonic()))
 
     def _round(self) -> float:
@@ -190,7 +190,7 @@ class Agent:
         command = RegionCommand(replace(self._settings, peers={}), Audit(secrets.token_hex(), False), 0, waited)
         arguments = Namespace(action="promote", epoch=claim.epoch, without=[], reason="automatic failover", claim=False)
         if command.run(arguments) != Exit.OK:
-            raise RegionRefused(f"the promotion failed. Run `docker logs failover` in {self._name}")
+            raise RegionRefused(f"the promotion failed. Run `docker logs failover` on the host of {self._name}")
 
     def _perform(self, steps: lease.Steps[lease.R]) -> lease.R:
         return perform(steps, self._own, self._peers, self._witness, self._host.perform)
