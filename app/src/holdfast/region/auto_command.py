@@ -6,7 +6,7 @@ import time
 from typing import Any
 
 from ..nodes.look import RegionNodes
-from ..nodes.switch import UNSET
+from ..nodes.switch import parse
 from ..settings import NodeSettings
 from . import auto, lease
 from .serving import RegionRefused
@@ -73,11 +73,12 @@ class Auto:
             time.sleep(0.25)
 
     def disarm(self, confirmed: bool, if_new: bool = False) -> list[str]:
-        """Returns the nodes that were switched off. ``if_new``: only if the switch was never set."""
+        """Returns the nodes that were switched off. ``if_new``: only if no voter has a switch of its own."""
         if self._settings.witness is None:
             raise RegionRefused(NOT_CONFIGURED)
         if if_new:
             own = self._own.ask().wait()
-            if lease.switch(own) != UNSET or not lease.voters(own, self._settings.region):
+            voters = lease.voters(own, self._settings.region)
+            if not voters or any(parse(own[g.node].failover).incarnation == g.incarnation for g in voters):
                 return []
         return self.run(lease.disarm(self._settings.region, confirmed))
