@@ -21,6 +21,8 @@ PLAY = """
 """
 NODES = [{"name": f"db_g{number}", "host": f"host{number}", "address": f"192.0.2.{number}", "port": 16379} for number in (1, 2, 3)]
 TOKENS = [{"name": role, "role": role, "sha256": digit * 64} for role, digit in (("read", "1"), ("write", "2"), ("admin", "3"))]
+STANDBY = [node | {"address": node["address"].replace("192.0.2", "198.51.100")} for node in NODES]
+WITNESS = {"app_witness": "203.0.113.1:6379", "app_peer_region": "west", "app_peer_nodes": STANDBY}
 GIVEN = {
     "app": {
         "app_image": "",
@@ -59,6 +61,8 @@ CASES = {
     "no-workers": ("app", {"app_workers": 0}, "^app_workers is 0: .* 1 to 32"),
     "workers-without-cores": ("app", {"app_workers": 2}, "app_cpus to 2 "),
     "workers-without-memory": ("app", {"app_workers": 4, "app_cpus": "4"}, "app_memory_limit to at least 512M"),
+    "detection": ("app", WITNESS | {"app_failover_detection_seconds": 2}, "^app_failover_detection_seconds is 2: .* from 4"),
+    "rpo": ("app", WITNESS | {"app_failover_detection_seconds": 300}, "^app_failover_rpo_seconds is 300, .* at least 309"),
     "token-twice": ("app", {"app_api_tokens": [*TOKENS, TOKENS[0]]}, r"^app_api_tokens, entry 4 \(read\) .* unique"),
     "not-filled-in": ("app", {"app_secret_key": "<write 32 random characters here>"}, "vault_app_secret_key"),
     "pass-phrases": (

@@ -30,6 +30,8 @@ DEFAULT_LISTEN = "0.0.0.0:8000"
 LEASED = "holdfast-leased"
 #: With a witness, a lease must outlast one poll of the standby that times out and one of the witness.
 MAX_LEASED_TIMEOUT_SEC = 2
+#: What a takeover can lose beyond the detection time: one lease, and the intervals of heartbeats and polls.
+TAKEOVER_LOSS_SEC = 9
 #: The newest data format that this release understands. It preserves that data whatever DATA_FORMAT says.
 MAX_DATA_FORMAT = 2
 
@@ -382,13 +384,20 @@ def load_agent(environ: Mapping[str, str]) -> AgentSettings:
         env.text(name, None, "the failover agent needs a witness and a standby region")
     local = tuple(env.text("LOCAL_NODES", None, "list the nodes on this host").split(","))
     of_nodes.refuse_unknown("LOCAL_NODES", local)
+    detection = env.number("FAILOVER_DETECTION_SEC", 6, 4, 3600)
+    rpo = env.number("FAILOVER_RPO_SEC", 300, 0, 31_536_000)
+    if rpo < detection + TAKEOVER_LOSS_SEC:
+        raise SettingsError(
+            f"FAILOVER_RPO_SEC is {rpo:g}, so every takeover would be refused: use at least "
+            f"{detection + TAKEOVER_LOSS_SEC:g}, or a shorter detection time"
+        )
     return AgentSettings(
         **{each.name: getattr(of_nodes, each.name) for each in fields(of_nodes)},
         listen=env.address("LISTEN", DEFAULT_LISTEN),
         zone=env.name("ZONE"),
         local_nodes=local,
-        detection_sec=env.number("FAILOVER_DETECTION_SEC", 6, 4, 3600),
-        rpo_sec=env.number("FAILOVER_RPO_SEC", 300, 0, 31_536_000),
+        detection_sec=detection,
+        rpo_sec=rpo,
         host_directory=Path(env.text("HOST_DIR", "/host")),
         records_directory=Path(env.text("RECORDS_DIR", "/records")),
         password_file=Path(

@@ -1,4 +1,4 @@
-"""Reads settings as the service does at its start, and says by the role's names what it refuses. Standard input: {settings, tokens}."""
+"""Loads settings as the service does at startup, and prints a refusal with the role's names. Standard input: {settings, agent, tokens}."""
 
 import json
 import re
@@ -7,7 +7,7 @@ import tempfile
 from pathlib import Path
 
 from holdfast.errors import SettingsError
-from holdfast.settings import load, parse_tokens
+from holdfast.settings import load, load_agent, parse_tokens
 
 given = json.load(sys.stdin)
 # The secrets themselves are looked at by preflight.yml: they are written to no disk here.
@@ -20,7 +20,10 @@ with tempfile.TemporaryDirectory() as place:
     for name, content in stand_ins.items():
         (Path(place) / name).write_text(content)
     try:
-        load(given["settings"] | {"APP_MODE": "ap", "REDIS_TLS": "off", "SECRETS_DIR": place})
+        environment = given["settings"] | {"APP_MODE": "ap", "REDIS_TLS": "off", "SECRETS_DIR": place}
+        load(environment)
+        if "WITNESS" in environment:
+            load_agent(environment | given["agent"] | {"LOCAL_NODES": environment["LOCAL_NODE"]})
         parse_tokens(json.dumps(given["tokens"]))
     except SettingsError as problem:
         said = str(problem).replace("LOCAL_NODE", "LOCAL_NODES").replace("secret api_tokens", "API_TOKENS")

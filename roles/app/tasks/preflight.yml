@@ -44,8 +44,11 @@
 - name: Validate the settings with the service's own code
   ansible.builtin.command:
     argv: [env, "PYTHONPATH={{ role_path }}/../../app/src", "{{ ansible_playbook_python }}", "{{ role_path }}/files/refused.py"]
-    stdin: "{{ {'settings': __app_settings | from_yaml, 'tokens': app_api_tokens} | to_json }}"
+    stdin: "{{ {'settings': __app_settings | from_yaml, 'agent': __app_agent_settings, 'tokens': app_api_tokens} | to_json }}"
   vars:
+    __app_agent_settings:
+      FAILOVER_DETECTION_SEC: "{{ app_failover_detection_seconds | int | string }}"
+      FAILOVER_RPO_SEC: "{{ app_failover_rpo_seconds | int | string }}"
     __app_settings: "{{ lookup('ansible.builtin.template', 'app.yaml.j2') | regex_search('(?s)(?<=&settings\n).*?(?=\nservices:)') }}"
   register: __app_refused
   changed_when: false
