@@ -35,8 +35,16 @@ witness_service_password: "{{ redis_node_service_password }}"
 witness_service_password_previous: "{{ redis_node_service_password_previous }}"
 witness_operator_password: "{{ redis_node_operator_password }}"
 witness_operator_password_previous: "{{ redis_node_operator_password_previous }}"
-witness_region: "{{ region | default('') }}"
+witness_region: "{{ region | default(group_names | select('match', 'region_') | first | default('') | regex_replace('^region_', '')) }}"
 witness_regions: "{{ regions | list }}"
 witness_clients_follow: >-
-  {{ hostvars[groups.name_servers | first].dns_failover_provider | default('gdnsd') == 'gdnsd' if public_domain and groups.name_servers | default([])
-     else load_balancer_names | length > 0 }}
+  {{ hostvars[groups.name_servers | first].dns_failover_provider | default('gdnsd') == 'gdnsd'
+     and not regions.values() | map(attribute='nodes') | map('map', attribute='host') | map('list') | select('superset', groups.name_servers) | list
+     if public_domain and groups.name_servers | default([]) else load_balancer_names | length > 0 }}
+# The first release's inventories define these lists themselves.
+witness_left_out_of: >-
+  {{ (['pki_certificates'] if 'redis_node' not in pki_certificates | map(attribute='name') else [])
+     + (['pki_roles'] if 'witness' not in pki_roles | map(attribute='role') else []) + (['rotation_roles'] if 'witness' not in rotation_roles else []) }}
+witness_logins_match: >-
+  {{ witness_service_password == hostvars[groups.zones | first].redis_node_service_password
+     and witness_operator_password == hostvars[groups.zones | first].redis_node_operator_password }}

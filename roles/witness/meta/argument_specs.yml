@@ -16,3 +16,5 @@ argument_specs:
       witness_region: {type: str, required: true, description: The region that this host is in; empty for none.}
       witness_regions: {type: list, elements: str, required: true, description: Names of the regions.}
       witness_clients_follow: {type: bool, required: true, description: Whether DNS or a load balancer moves clients without an operator.}
+      witness_left_out_of: {type: list, elements: str, required: true, description: Variables that the inventory overrides without the witness.}
+      witness_logins_match: {type: bool, required: true, description: Whether the witness's passwords are those of the nodes.}
