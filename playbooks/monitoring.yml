@@ -32,6 +32,10 @@
         preflight_passed: true  # noqa: var-naming[no-role-prefix] - shared by all roles
       when: inventory_hostname in monitors_there
 
+    - name: Download the records of automatic failovers
+      ansible.builtin.include_role: {name: evidence, tasks_from: collect}
+      when: witness_wanted | bool and inventory_hostname in groups.zones
+
     - name: Exchange run records with the monitors
       ansible.builtin.include_role: {name: evidence, tasks_from: share}
       when: inventory_hostname in monitors_there

@@ -1,4 +1,4 @@
-# They reach the monitors with this run's own record.
+# They reach the monitors with the next exchange of run records.
 - name: Download the records of automatic failovers
   share_records:
     local: "{{ evidence_directory }}"

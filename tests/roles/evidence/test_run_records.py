@@ -4,8 +4,14 @@ import json
 import subprocess
 import sys
 
+from holdfast.agent import record
+from holdfast.region.lease import AGENT, CLAIMED, Record
 from programs import succeeded
 from runs import ROOT
+
+sys.path.insert(0, str(ROOT / "plugins"))
+
+from runbook_support import runbook_record
 
 
 def exchange(directory, known, files):
@@ -22,3 +28,10 @@ def test_the_oldest_runs_are_deleted_and_not_requested_again(tmp_path):
     assert exchange(tmp_path, names, {})["missing"] == [new, "index.html"] and (tmp_path / old[0]).exists()
     assert exchange(tmp_path, names, {new: "{}", "index.html": ""})["missing"] == []
     assert sorted(str(path.relative_to(tmp_path)) for path in tmp_path.glob("*/*")) == names[1:]
+
+
+def test_an_automatic_failover_leaves_a_record_like_a_runbooks(tmp_path):
+    note = {"at": 1_800_000_000, "agent": "west/db_g1", "from": "east", "silence_seconds": 6, "plan": []}
+    record.write(tmp_path, Record(CLAIMED, "west", 2, 11, AGENT, json.dumps(note)), note["at"] + 8)
+    [written] = tmp_path.glob("*-dr_failover/record.json")
+    assert set(json.loads(written.read_text())) >= set(runbook_record.new("dr_failover", "", "", "", {}))

@@ -29,13 +29,17 @@ def write(root: Path, claim: Record, now: float) -> None:
         "drill": False,
         "reason": reason + (" during a drill" if claim.by == DRILL else ""),
         "operator": f"automatic@{note['agent']}",
+        "git_commit": "",
+        "inventory": "",
         "started": stamp(silent),
         "ended": stamp(now),
         "arguments": {"to": claim.region, "by": "itself"},
         "phases": [_phase(2, "Preflight", silent, claimed), _phase(5, "Switch", claimed, now)],
-        "fault": None,
         "verdict": "passed",
+        "failed_hosts": [],
         "facts": {"epoch": claim.epoch, "plan": note["plan"]},
+        **dict.fromkeys(("fault", "failed_phase", "failed_task", "stopped")),
+        **dict.fromkeys(("rto_seconds", "rpo_seconds", "lost_acked_writes")),
     }
     run = drill.parse(record, directory.name)
     judgement = judge(run, None)
