@@ -31,7 +31,7 @@ from .nodes.guard import Guard
 from .nodes.pool import Nodes, Result
 from .region.settler import BackgroundSettle
 from .region.watch import RegionWatch
-from .settings import Settings
+from .settings import AgentSettings, NodeSettings, Settings
 from .telemetry import logs
 from .telemetry.audit import Audit
 from .telemetry.logs import LOG, event
@@ -199,7 +199,7 @@ class Replicator:
             self._send(scripts.AP_TRIM, [scripts.OUTBOX], [point, *caps], lambda _reply: None)
 
 
-def handler(metrics: Metrics, settings: Settings) -> type[BaseHTTPRequestHandler]:
+def handler(metrics: Metrics, settings: NodeSettings) -> type[BaseHTTPRequestHandler]:
     live = json.dumps({"status": "LIVE", **settings.formats}, separators=(",", ":")).encode()
 
     class Handler(BaseHTTPRequestHandler):
@@ -239,7 +239,7 @@ class _Server(ThreadingHTTPServer):
         event(LOG, 10, "CLIENT_GONE")
 
 
-def serve_metrics(settings: Settings, metrics: Metrics) -> None:
+def serve_metrics(settings: Settings | AgentSettings, metrics: Metrics) -> None:
     """Serve /metrics and /health/live until the process ends."""
     listen = settings.listen
     _Server.address_family = socket.AF_INET6 if ":" in listen.host else socket.AF_INET
