@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
+import http.client
 import itertools
 import json
 import signal
 import threading
 import time
 from contextlib import contextmanager
+from functools import partial
 
 import pytest
-from cluster import wait_for
+from cluster import TOKENS, free_port, wait_for
 from comparing import compare
 from histories import Connection
 from two_regions import NAMES
@@ -65,6 +67,7 @@ def test_a_partitioned_region_stops_before_the_standby_starts(world, tmp_path, l
     launch = None if leased else (__file__.replace("test_auto_failover", "broken_lease"),)
     old, old_ap = world.west.run("serve", "cp", launch=launch), world.west.run("serve", "ap")
     new = world.east.run("serve", "cp")
+    world.set_rpo(19, *zip(NAMES))  # enough for the detection and one lease, but not for the wait as well
     world.arm()
     with client(old, "old") as stayed, client(new, "new") as followed:
         wait_for("west serves", lambda: acknowledged(stayed))
@@ -121,6 +124,11 @@ def test_losing_the_witness_or_the_standby_fails_no_request(world):
     assert len(acknowledged(answers)) == len(answers)
     assert world.held("state") == "armed"
 
+    for switch in ("on", "off"):
+        assert world.auto(switch)[0] == 0
+        world.west.nodes["db_g1"].client().hdel("holdfast:guard", "failover")  # as after a repair
+        wait_for("the agent sets the switch", lambda wanted=switch: world.switches() == [wanted] * 3)
+
 
 @pytest.mark.long
 def test_a_runbook_pauses_it_too_much_lag_is_refused_and_an_operator_can_claim(world):
@@ -129,12 +137,18 @@ def test_a_runbook_pauses_it_too_much_lag_is_refused_and_an_operator_can_claim(w
     lock = world.east.root / "runbook.lock"
     lock.write_text(json.dumps({"holder": "ann", "runbook": "deploy", "heartbeat": time.time()}))
     world.await_state("paused")
+    slow = http.client.HTTPConnection("127.0.0.1", old.port, timeout=30)
+    headers = {"Authorization": f"Bearer {TOKENS['boss']}", "If-None-Match": "*", "Transfer-Encoding": "chunked"}
+    wait_for("west serves", old.ready)
+    slow.putrequest("PUT", "/v1/kv/slow")
+    for header in headers.items():
+        slow.putheader(*header)
+    slow.endheaders()
     world.partition()
     wait_for("west closes", lambda: not old.ready())
-    for agent in world.agents:
-        agent.stop()
-    world.east.settings["FAILOVER_RPO_SEC"] = "10"
-    world.agents = [world.agent(world.east, *NAMES)]
+    slow.send(b"1\r\nv\r\n0\r\n\r\n")
+    assert json.load(slow.getresponse())["error"]["code"] == "outcome_unknown", "its lease ended while it ran"
+    world.set_rpo(15, NAMES)
     lock.unlink()
     world.await_state("refused")
     assert world.held("state") == "armed"
@@ -163,7 +177,13 @@ def test_a_takeover_survives_the_death_of_every_agent(world):
     assert time.monotonic() - began > WAIT_SEC
 
 
-def test_arming_is_refused_until_it_is_safe(world):
+def reactivate(world, fence, *command):
+    assert world.west.region("fence", "--epoch", str(fence), "--reason", "test")[0] == 0
+    code, _, words = world.west.region(*command)
+    assert (code, world.held("state"), world.switches()) == (0, "off", ["off"] * 3), words
+
+
+def test_arming_is_refused_until_it_is_safe_and_opening_or_restoring_disarms(world):
     def refused(cause, **extra):
         code, _, words = world.auto("on", **extra)
         assert (code, world.held("state")) in ((6, "off"), (6, "")), words
@@ -182,6 +202,21 @@ def test_arming_is_refused_until_it_is_safe(world):
     assert not world.auto("off", "--if-new")[1]["changed"]
     with pytest.raises(AssertionError, match="WITNESS is not set"):
         world.west.run("serve", "cp", WITNESS="")
+
+    nowhere = ",".join(f"{name}=127.0.0.1:{free_port()}" for name in NAMES)
+    alone = world.west.run("serve", "cp", WITNESS=f"127.0.0.1:{free_port()}", PEER_NODES=nowhere)
+    create = partial(alone.kv, "PUT", "k", b"v", headers={"If-None-Match": "*"})
+    assert [reply.code for reply in (alone.kv("GET", "k"), alone.request("GET", "/v1/kv"), create())] == ["fenced"] * 3
+    reactivate(world, 2, "open", "--confirm", "west")
+    wait_for("it needs no lease", alone.ready)
+    assert create().status == 200, "the refused write was not stored"
+    world.arm()
+    reactivate(world, 4, "adopt", "--epoch", "5", "--fenced-at", "4")
+
+    world.active_agent.stop()
+    for node in world.west.nodes.values():  # as after a promotion without a witness
+        node.client().hset("holdfast:guard", "failover", "off 1 earlier")
+    assert world.auto("off", "--if-new")[1]["changed"]
     world.witness.kill()
     assert world.auto("off")[0] == 6
     assert world.auto("off", "--confirm", "west")[0] == 0

@@ -20,6 +20,7 @@ class Witnessed(Regions):
         for region, other in ((self.west, "east"), (self.east, "west")):
             # By name, because a witness at the address of a node is refused.
             region.settings = {"WITNESS": f"localhost:{self.to_witness[region.name].port}", "PEER_REGION": other}
+            region.settings |= {"DATA_FORMAT": "2", "ZONE": "shared"}
 
     def start(self) -> None:
         self.start_witness()
@@ -28,7 +29,7 @@ class Witnessed(Regions):
             node.client().config_set("replica-serve-stale-data", "yes")  # as the role redis_node has it
         assert self.auto("off", "--if-new")[1]["changed"]
         self.west.run("replicate", "ap")
-        self.agent(self.west, *NAMES)
+        self.active_agent = self.agent(self.west, *NAMES)
         self.agents = [self.agent(self.east, name) for name in NAMES]
 
     def stop(self) -> None:
@@ -48,6 +49,13 @@ class Witnessed(Regions):
         host = {"HOST_DIR": str(region.root), "RECORDS_DIR": str(region.root / "records")}
         return region.run("agent", local=nodes[0], LOCAL_NODES=",".join(nodes), REDIS_USERNAME="tester", **host)
 
+    def set_rpo(self, seconds: int, *hosts: tuple[str, ...]) -> None:
+        """Replace the standby's agents with one for each host's nodes."""
+        for agent in self.agents:
+            agent.stop()
+        self.east.settings["FAILOVER_RPO_SEC"] = str(seconds)
+        self.agents = [self.agent(self.east, *nodes) for nodes in hosts]
+
     def auto(self, *arguments: str, **extra: str) -> tuple[int, dict[str, Any], str]:
         return self.west.region("auto", *arguments, **extra)
 
@@ -58,6 +66,11 @@ class Witnessed(Regions):
 
     def held(self, field: str) -> str:
         return (self.witness.client().hget("holdfast:witness", field) or b"").decode()
+
+    def switches(self) -> list[str]:
+        """Of west's nodes, those that count: written to the node's present incarnation."""
+        guards = [self.west.guard(name) for name in NAMES]
+        return [g["failover"].split()[0] for g in guards if g.get("failover", "").endswith(g["incarnation"])]
 
     def await_state(self, state: str) -> None:
         wait_for(state, lambda: self.agents[0].metric(f'failover_state{{state="{state}"}}'), pause=0.2)
