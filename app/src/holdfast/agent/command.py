@@ -49,7 +49,7 @@ DEPUTY_SEC = 3.0
 class Agent:
     def __init__(self, settings: AgentSettings) -> None:
         self._settings, self._region = settings, settings.region
-        self._name = f"{settings.region}/{settings.zone}"
+        self._name = f"{settings.region}/{settings.local_nodes[0]}"  # hosts may share a zone
         self._own = RegionNodes(settings.nodes, settings.redis, TIMEOUT_SEC)
         self._peers = RegionNodes(settings.peers, settings.redis, TIMEOUT_SEC)
         self._witness = Witness(settings, TIMEOUT_SEC)
@@ -68,7 +68,7 @@ class Agent:
                 period = self._round()
             except Exception as problem:
                 LOG.exception("FAILOVER_AGENT_ERROR")
-                self._tell(BLOCKED, f"the agent in {self._name} fails: {problem!r}")
+                self._tell(BLOCKED, f"the agent of {self._name} fails: {problem!r}")
             time.sleep(max(0.0, ticks.after(began, period) - time.monotonic()))
 
     def _round(self) -> float:
@@ -100,11 +100,13 @@ class Agent:
             if self._report.state == REFUSED:
                 self._tell("", "")
             record.write(self._settings.records_directory, held, time.time())
-        # A node that was repaired has no switch, and the standby takes over only if its replicas show one.
-        if held.state == lease.ARMED and lease.switch(own) == Switch(held.term, False):
+        # A repaired or new node has no switch. Its replica needs "on" to take over, and its zone "off" to serve alone.
+        # The witness was read after the nodes and shows their term, so no later `auto on` had begun.
+        off = held.state == lease.OFF
+        if held.state != lease.CLAIMED and lease.switch(own) == Switch(held.term, off):
             for guard in lease.voters(own, self._region):
-                if parse(own[guard.node].failover) != Switch(held.term, False, guard.incarnation):
-                    self._own.set_switch(guard, False, held.term)
+                if parse(own[guard.node].failover) != Switch(held.term, off, guard.incarnation):
+                    self._own.set_switch(guard, off, held.term)
 
     def _stand_by(self, own: Statuses, view: View | None) -> float:
         now = time.monotonic()
@@ -163,20 +165,23 @@ class Agent:
                 if time.time() - note["at"] > auto.REPORT_STALE_MS / 1000:
                     raise RegionRefused("not every node was detached. Run `docker logs failover` on each host")
                 return HURRY_SEC
-            if note["agent"] != self._name:
-                time.sleep(DEPUTY_SEC)
+            delay = 0.0 if note["agent"] == self._name else DEPUTY_SEC
+            time.sleep(delay)
             own = self._own.ask().wait()
             if len(lease.voters(own, self._region)) < len(own):
-                self._check_plan(own, asked)
+                self._check_plan(own, asked, lease.WAIT_SEC + delay)
                 self._promote(claim, waited)
         except RegionRefused as why:
             self._tell(REFUSED, f"the takeover stopped: {why}")
             return ticks.PERIOD_SEC
         return ticks.SLACK_SEC
 
-    def _check_plan(self, own: Statuses, asked: Asked | None) -> None:
-        """Again, because any time may have passed since the claim."""
-        plan = auto.plan(self._status(own, asked), self._settings.peer_region, self._settings.rpo_sec)
+    def _check_plan(self, own: Statuses, asked: Asked | None, detached_sec: float = 0) -> None:
+        """Again, because any time may have passed since the claim.
+
+        The lag also grows during ``detached_sec``, but the plan already allows for the last lease.
+        """
+        plan = auto.plan(self._status(own, asked), self._settings.peer_region, self._settings.rpo_sec + detached_sec)
         if plan["refusals"]:
             raise RegionRefused(". ".join(plan["refusals"]))
 
@@ -185,7 +190,7 @@ class Agent:
         command = RegionCommand(replace(self._settings, peers={}), Audit(secrets.token_hex(), False), 0, waited)
         arguments = Namespace(action="promote", epoch=claim.epoch, without=[], reason="automatic failover", claim=False)
         if command.run(arguments) != Exit.OK:
-            raise RegionRefused(f"the promotion failed. Run `docker logs failover` in {self._name}")
+            raise RegionRefused(f"the promotion failed. Run `docker logs failover` on the host of {self._name}")
 
     def _perform(self, steps: lease.Steps[lease.R]) -> lease.R:
         return perform(steps, self._own, self._peers, self._witness, self._host.perform)
