@@ -259,13 +259,13 @@ def parse_tokens(text: str) -> tuple[Token, ...]:
             check_rate_limits(where, rate)
         if any(t.name == name or t.sha256 == digest for t in tokens):
             raise SettingsError(f"{where} ({name}) has the same name or token as another entry: both must be unique")
-        tokens.append(Token(name, role, digest, rate, _prefixes(f"{where} ({name})", item.get("prefixes"))))
+        prefixes = _prefixes(f"{where} ({name})", item["prefixes"]) if "prefixes" in item else None
+        tokens.append(Token(name, role, digest, rate, prefixes))
     return tuple(tokens)
 
 
-def _prefixes(where: str, given: object) -> tuple[str, ...] | None:
-    if given is None:
-        return None
+def _prefixes(where: str, given: object) -> tuple[str, ...]:
+    """Null is refused too: YAML makes it of a list whose items were all removed, and that must not allow every key."""
     cure = 'write a list such as ["billing/"], or omit the field to allow every key'
     if not isinstance(given, list) or not given or not all(isinstance(prefix, str) for prefix in given):
         raise SettingsError(f"{where} has invalid prefixes: {cure}")

@@ -137,6 +137,7 @@ def test_a_mistake_in_the_tokens_is_named_by_its_line() -> None:
         json.dumps([TOKEN, TOKEN]),
         json.dumps([{**TOKEN, "rate_limit": "fast"}]),
         json.dumps([{**TOKEN, "tokne": 1}]),
+        json.dumps([{**TOKEN, "prefixes": None}]),
         *(json.dumps([{**TOKEN, "prefixes": bad}]) for bad in ("a/", [], [""], [1], ["a\n"], ["\ud800"], ["k" * 513])),
     ],
 )
