@@ -79,15 +79,22 @@ def only_on(cluster: Cluster, app: App, key: str, holders: tuple[str, ...], memb
 
 
 @contextmanager
-def clients(*apps: App) -> Iterator[None]:
-    """Each writes and reads its own key all the while: no request fails, and none gets an older value."""
+def clients(*apps: App, swapping: tuple[App, ...] = ()) -> Iterator[None]:
+    """Each writes and reads its own key all the while: no request fails, and none gets an older value.
+
+    Through the apps in ``swapping``, every write is conditional on the one before.
+    """
     over = threading.Event()
 
     def client(app: App) -> int:
-        count = 0
+        count, condition = 0, {"If-None-Match": "*"}
         while not over.wait(0.005):
             count += 1
-            written = app.write(f"of-{app.port}", str(count))
+            if app in swapping:
+                written = app.kv("PUT", f"of-{app.port}", b"%d" % count, headers=condition)
+                condition = {"If-Match": written.headers.get("ETag")}
+            else:
+                written = app.write(f"of-{app.port}", str(count))
             assert written.status == 200, written.body
             read = app.read(f"of-{app.port}", headers=session(written))
             assert read.json.get("value") == str(count), read.body
@@ -128,6 +135,37 @@ def test_from_three_to_five_and_back_and_no_request_fails(growing: Cluster) -> N
     remove_nodes(growing)
     growing.nodes["db_g3"].kill()
     assert serve(growing, CHANGING_NODES="").read("late").json["value"] == "late"
+
+
+@pytest.mark.long
+def test_format_2_data_goes_from_three_nodes_to_five_and_back(growing: Cluster) -> None:
+    for name in FIVE:
+        growing.run("replicate", "ap", name, DATA_FORMAT="2", **CHANGING)
+    apps = {mode: serve(growing, mode, DATA_FORMAT="2") for mode in ("cp", "ap")}
+    cp, binary, nodes = apps["cp"], bytes(range(256)), {name: node.client() for name, node in growing.nodes.items()}
+    written = {
+        mode: app.kv("PUT", "kept", binary, "?ttl=3600", headers={"If-None-Match": "*"} if app is cp else {}).json
+        for mode, app in apps.items()
+    }
+    promise = "00000001." + "f" * 16 + "." + "0" * 28
+    for name in THREE[1:]:
+        nodes[name].hset("cp:early", "p", promise)
+    with clients(cp, swapping=(cp,)):
+        holdfast(growing, "members", *FIVE)
+        for name in FIVE[3:]:
+            assert nodes[name].hgetall("cp:early") == {b"p": promise.encode()}
+            wait_for(f"{name} is indexed", lambda n=name: nodes[n].hget("holdfast:cp", "index") == b"complete")
+            for mode in apps:
+                assert nodes[name].hmget(f"{mode}:kept", "k", "v") == nodes["db_g1"].hmget(f"{mode}:kept", "k", "v")
+                assert nodes[name].zscore(f"holdfast:index:{mode}", "kept") == 0
+        for name in FIVE[2:]:
+            nodes[name].hset("cp:late", "p", promise)
+        holdfast(growing, "members", *THREE)
+    assert sum(nodes[name].hexists("cp:late", "p") for name in THREE) >= 2
+    for mode, app in apps.items():
+        [item] = app.request("GET", "/v1/kv?prefix=kept").json["items"]
+        assert item == {field: written[mode][field] for field in ("key", "version", "expires")}
+        assert app.kv("GET", "kept").body == binary
 
 
 def test_ap_writes_that_only_a_leaving_node_has_stay_with_their_session(five: Cluster) -> None:

@@ -5,7 +5,9 @@ from __future__ import annotations
 import signal
 import subprocess
 import sys
+import time
 
+import pytest
 from cluster import wait_for
 from test_repair import load
 from two_regions import NAMES, Regions
@@ -50,6 +52,48 @@ def test_settling_under_load(regions: Regions) -> None:
             assert app.read(key).json["value"] == str(value)
     finally:
         regions.east.nodes["db_g1"].signal(signal.SIGCONT)
+
+
+@pytest.mark.long
+def test_format_2_data_is_promoted_and_settled(regions: Regions) -> None:
+    west, east, binary = regions.west, regions.east, bytes(range(256))
+    indexers = [west.run("replicate", "ap", name, DATA_FORMAT="2") for name in NAMES]
+    old = west.run("serve", "cp", DATA_FORMAT="2")
+    marks = [node.client() for node in west.nodes.values()]
+    wait_for("indexed", lambda: all(client.hget("holdfast:cp", "index") == b"complete" for client in marks))
+    first = old.kv("PUT", "lock", b"first", headers={"If-None-Match": "*"}).headers["ETag"]
+    assert old.kv("PUT", "ended", b"older").status == 200
+    wait_for("every node has both", lambda: all(client.exists("cp:lock", "cp:ended") == 2 for client in marks))
+    regions.in_step()
+    for name in NAMES[:2]:  # only db_g3's replica gets what follows
+        regions.cables[name].cut = True
+    lock = old.kv("PUT", "lock", binary, "?ttl=3600", headers={"If-Match": first}).json
+    new = old.kv("PUT", "new", binary).json
+    assert old.kv("PUT", "ended", b"x", "?ttl=0.001").status == 200
+    promise = f"00000001.{time.time_ns() // 1_000_000 + 60_000:016x}.{0:028x}"
+    last = east.nodes["db_g3"].client()
+    wait_for("it has arrived", lambda: last.hget("cp:ended", "v") != b"older")
+    marks[2].hset("cp:promised", "p", promise)
+    wait_for("the promise has arrived", lambda: last.exists("cp:promised"))
+    for process in (*indexers, old):
+        process.stop()
+    west.kill_nodes()
+    regions.fail_over()
+    app = east.run("serve", "cp", DATA_FORMAT="2", NETWORK_TIMEOUT_SEC="5")
+    wait_for("serves", app.ready)
+
+    assert east.states() == ["promoted"] * 3
+    assert app.kv("PUT", "lock", b"stale", headers={"If-Match": first}).status == 412
+    assert app.kv("GET", "ended").status == 404
+    assert east.region("settle")[0] == 0
+    for name in NAMES:
+        assert registers(regions, name)[b"cp:promised"] == {b"p": promise.encode()}
+    east.nodes["db_g3"].kill()
+    items = [{field: written[field] for field in ("key", "version", "expires")} for written in (lock, new)]
+    assert app.request("GET", "/v1/kv").json["items"] == items, "no replicator ran here, so the index was replicated"
+    assert app.kv("GET", "new").body == binary
+    renewed = app.kv("PUT", "lock", b"again", headers={"If-Match": f'"{lock["version"]}"'})
+    assert renewed.status == 200
 
 
 def test_a_killed_settling_is_ended_by_the_next(regions: Regions) -> None:
