@@ -1,5 +1,5 @@
 """For schemathesis: keeps the requests that it takes for valid within two rules between parameters that OpenAPI cannot
-state. test_kv.py checks the refusals."""
+state. test_kv.py checks the refusals. Also limits the 412 that the configuration accepts to conditional requests."""
 
 import schemathesis
 
@@ -15,3 +15,9 @@ def before_call(_context, case, **_options):
         case.headers.pop("If-None-Match", None)
     if case.query.get("after") and case.query.get("prefix"):
         case.query["prefix"] = case.query["after"][:1]
+
+
+@schemathesis.check
+def only_a_condition_can_fail(_context, response, _case):
+    sent = {name.lower() for name in response.request.headers}
+    assert response.status_code != 412 or sent & {"if-match", "if-none-match"}, "412 without a condition"

@@ -54,14 +54,21 @@ def indexed(shared: Cluster) -> None:
 
 
 @pytest.mark.usefixtures("indexed")
-@pytest.mark.parametrize(("examples", "requests"), [(20, 100), pytest.param(60, 200, marks=pytest.mark.long)])
+@pytest.mark.parametrize(
+    ("examples", "requests", "data_format"),
+    [
+        (20, 100, "2"),
+        pytest.param(60, 200, "2", marks=pytest.mark.long),
+        pytest.param(20, 100, "1", marks=pytest.mark.long),
+    ],
+)
 @pytest.mark.parametrize("mode", ["cp", "ap"])
 def test_a_healthy_service_keeps_its_contract(
-    shared: Cluster, tmp_path: Path, mode: str, examples: int, requests: int
+    shared: Cluster, tmp_path: Path, mode: str, examples: int, requests: int, data_format: str
 ) -> None:
     # A deadline that a busy machine does not break: here any 5xx is a failure.
-    app = shared.run("serve", mode, RATE_LIMITS="unlimited", NETWORK_TIMEOUT_SEC="10", DATA_FORMAT="2")
-    wait_for("the index is built", lambda: app.request("GET", "/v1/kv").status == 200)
+    app = shared.run("serve", mode, RATE_LIMITS="unlimited", NETWORK_TIMEOUT_SEC="10", DATA_FORMAT=data_format)
+    wait_for("the index is built", lambda: data_format == "1" or app.request("GET", "/v1/kv").status == 200)
     code, made, said = schemathesis(f"http://127.0.0.1:{app.port}/openapi.json", tmp_path, examples)
     assert code == 0, said
     assert made > requests, said
@@ -101,6 +108,7 @@ def test_negative_control_a_contract_that_is_not_kept_is_noticed(shared: Cluster
     else:
         told["paths"]["/read/{key}"]["get"]["parameters"][0]["schema"] = {"type": "string", "pattern": "^\\u0007+$"}
     (tmp_path / "lie.json").write_text(json.dumps(told))
-    code, _made, said = schemathesis("lie.json", tmp_path, 5, "--url", f"http://127.0.0.1:{app.port}")
+    lied_about = ("--include-path-regex", "^/(read|write)/")
+    code, _made, said = schemathesis("lie.json", tmp_path, 5, "--url", f"http://127.0.0.1:{app.port}", *lied_about)
     assert code == 1, said
     assert "FAILURES" in said
