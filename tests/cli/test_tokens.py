@@ -44,6 +44,7 @@ def token(vault, *words: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(command, cwd=home, env=env, stdin=subprocess.DEVNULL, capture_output=True, text=True)
 
 
+@pytest.mark.long
 def test_a_token_is_added_and_the_rest_of_the_vault_stays(vault):
     new = succeeded(token(vault, "add", "billing", "--role", "write", "--prefix", "billing/", "--prefix", "é: #")).stdout.strip()
     text = VAULT.decrypt(vault.read_bytes()).decode()
@@ -59,22 +60,20 @@ def test_list_and_revoke(vault):
     assert b"# ticket 4711" in VAULT.decrypt(vault.read_bytes())
 
 
-@pytest.mark.long
-@pytest.mark.parametrize(
-    "words",
-    [
-        "add legacy --role read",
-        "add a/b --role read",
-        "add new.old --role read",
-        "add new --role read --prefix=",
-        "add new --role read --prefix=billing/*",
-        "add new --role read --prefix={{1}}",
-        "add new --role read --rate-limit fast",
-        "revoke nobody",
-        "revoke admin",
-        "revoke runbooks",
-    ],
-)
+REFUSED = [
+    "add legacy --role read",
+    "add a/b --role read",
+    "add new.old --role read",
+    "add new --role read --prefix=",
+    "add new --role read --prefix=billing/*",
+    "add new --role read --prefix={{1}}",
+    "add new --role read --rate-limit fast",
+    "revoke nobody",
+    "revoke admin",
+]
+
+
+@pytest.mark.parametrize("words", ["revoke runbooks", *(pytest.param(words, marks=pytest.mark.long) for words in REFUSED)])
 def test_a_refusal_changes_nothing(vault, words):
     before = vault.read_bytes()
     done = token(vault, *words.split())

@@ -87,9 +87,10 @@ def test_strings_come_from_redis_with_their_ttls_and_the_rest_is_reported(servic
     assert session.expires / 1000 == pytest.approx(time.time() + 600, abs=30)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("count", "size"),
-    [(600, 60_000), pytest.param(int(os.environ.get("CLIENT_KEYS", "1000000")), 20, marks=pytest.mark.long)],
+    [(600, 60_000), (int(os.environ.get("CLIENT_KEYS", "1000000")), 20)],
     ids=["large values", "many keys"],
 )
 def test_a_round_trip_takes_constant_memory(service, tmp_path, count, size):

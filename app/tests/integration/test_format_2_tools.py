@@ -40,6 +40,7 @@ def assert_holds(app: App, key: str, value: bytes, expires_ms: int) -> None:
     assert abs(int(got.headers["Holdfast-Expires"]) - expires_ms) < SAME_DEADLINE_MS
 
 
+@pytest.mark.long
 def test_heal_spreads_values_with_their_deadlines(cluster: Cluster) -> None:
     later, written = int(time.time() * 1000) + HOUR_MS, tag(ms=2 * HOUR_MS)
     kinds = {"cp": f"v e={later} l={written}", "ap": f"v e={later}"}
@@ -58,6 +59,7 @@ def test_heal_spreads_values_with_their_deadlines(cluster: Cluster) -> None:
         assert cluster.nodes["db_g3"].client().hget(f"{mode}:missed", "k") == kind.encode()
 
 
+@pytest.mark.long
 def test_unreplicated_writes_are_replayed_with_their_deadlines(regions: Regions, tmp_path: Path) -> None:
     later, west = int(time.time() * 1000) + HOUR_MS, regions.west
     older, kept = {"cp": tag(1), "ap": version("db_g1", 1)}, tag(2)

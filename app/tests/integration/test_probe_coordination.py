@@ -28,6 +28,7 @@ def test_format_1_has_neither(shared: Cluster, tmp_path: Path) -> None:
     assert probed(shared, tmp_path, "1") is None
 
 
+@pytest.mark.long
 def test_a_counter_that_is_wiped_behind_the_service_is_noticed(shared: Cluster, tmp_path: Path) -> None:
     def wipe(out: Path) -> None:
         def increments() -> list[int]:

@@ -143,6 +143,18 @@ def passes(result: tuple[int, str]) -> str:
     return result[1]
 
 
+@pytest.mark.parametrize(
+    ("image", "data_format", "limited", "cure"),
+    [("old", 1, [], ""), ("old", 2, [], "holdfast-deploy images"), ("old", 1, ["billing"], "token revoke"), ("new", 2, ["billing"], "")],
+)
+def test_which_images_are_refused(tmp_path, monkeypatch, image, data_format, limited, cure):
+    write_program(tmp_path / "docker", DOCKER)
+    monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
+    refusal = load("data_format", "data_format_host").refusal(IMAGES[image], data_format, limited)
+    assert cure in refusal and bool(refusal) == bool(cure)
+
+
+@pytest.mark.long
 def test_a_new_deployment_gets_format_2_and_refuses_an_older_image(tmp_path):
     new = Deployment(tmp_path)
     passes(new.site())
