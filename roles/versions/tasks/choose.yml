@@ -13,5 +13,6 @@
     fail_msg: >-
       {{ 'No version is recorded before ' ~ __versions_from.version if versions_to == 'previous' else "No version is called '" ~ versions_to ~ "'" }}.
       {{ versions_file }} lists {{ versions_known | map(attribute='version') | join(', ') or 'none' }}. Give one of them as -e to=<version>.
+      {{ 'To undo an upgrade from 0.1.0, see Upgrading in CHANGELOG.md.' if versions_data_format | int == 1 else '' }}
     quiet: true
   run_once: true
