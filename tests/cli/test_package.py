@@ -97,6 +97,15 @@ def test_the_service_alone_is_whole_too(checkout, tmp_path):
     assert (tmp_path / f"packages/holdfast-{__version__}.dist-info").is_dir()
 
 
+@pytest.mark.parametrize("source", ["{}/client", pytest.param("git+file://{}#subdirectory=client", marks=pytest.mark.long)])
+def test_the_client_has_the_services_version(checkout, tmp_path, source):
+    pip = [sys.executable, "-m", "pip", "install", "-q", "--no-deps", "--no-build-isolation", "--target", tmp_path]
+    subprocess.run([*pip, source.format(checkout)], check=True)
+    env = os.environ | {"PYTHONPATH": str(tmp_path)}
+    output = subprocess.check_output([tmp_path / "bin/holdfast-client", "--version"], env=env, text=True)
+    assert output.split() == ["holdfast-client", __version__]
+
+
 def test_its_version_changes_with_each_commit(checkout, deploy):
     """Else `pip install --upgrade` leaves the old one where it is."""
     commit = subprocess.check_output(["git", "rev-parse", "--short=8", "HEAD"], cwd=checkout, text=True).strip()
