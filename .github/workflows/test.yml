@@ -45,13 +45,21 @@ jobs:
           fetch-depth: 0  # the tests read the released commits
           persist-credentials: false
 
+      # The proof groups tooling and newest install actionlint, OpenTofu and the newest Python with it.
+      - uses: mamba-org/setup-micromamba@v2
+        if: startsWith(matrix.arguments, 'proofs')
+        with:
+          micromamba-binary-path: ${{ runner.temp }}/tools/micromamba
+          init-shell: none
+
       # The lab needs Debian, root and a Docker Engine of its own. A job container would be given the runner's engine.
       - name: Run the tests on Debian
         env:
           ARGUMENTS: ${{ matrix.arguments }}
         run: |
           docker run --rm --init --privileged --cgroupns=host --volume /var/lib/docker --volume "$PWD:/srv/holdfast" --workdir /srv/holdfast \
-            --env ARGUMENTS --env CI debian:12 sh -ec '
+            --volume "$RUNNER_TEMP/tools:/opt/tools:ro" --env ARGUMENTS --env CI debian:12 sh -ec '
+              export PATH=$PATH:/opt/tools
               apt-get update -q
               apt-get install -qy ca-certificates git python3
               git config --global safe.directory "*"
