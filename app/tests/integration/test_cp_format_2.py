@@ -15,6 +15,7 @@ from holdfast.cp.contract import Condition
 from holdfast.cp.service import CpService
 from holdfast.errors import NoQuorum, NotFound, PreconditionFailed
 from holdfast.listing import PAGE_BYTES
+from holdfast.nodes import scripts
 from holdfast.nodes.pool import Nodes
 
 ABSENT, PRESENT = Condition(False), Condition(True)
@@ -42,6 +43,12 @@ def cp(shared):
 
 def everywhere(cluster, key, field):
     return [node.client().hget(key, field) for node in cluster.nodes.values()]
+
+
+def guarded(cluster, name, script, key, *args):
+    client = cluster.nodes[name].client()
+    guard = client.hmget(scripts.GUARD, "region", "node", "region_epoch", "membership_epoch", "incarnation", "state")
+    return client.eval(script.source, 3, *scripts.cp_keys(key), *guard, *args)
 
 
 def tag(counter):
@@ -134,6 +141,20 @@ def test_a_listing_has_each_existing_key_once_in_byte_order(cp, shared, limit):
     assert {item.value for page in listed(cp, prefix) for item in page.items} == {None}
 
 
+def test_a_listing_closes_an_open_promise_before_it_omits_the_key(cp, shared):
+    """Whether the key had no register when it was promised, or its tombstone was collected since."""
+    deleted, promise = cp.delete("promised/collected").version, soon()
+    wait_for("all nodes have the tombstone", lambda: all(everywhere(shared, "cp:promised/collected", "t")))
+    both = ("promised/collected", "promised/new")
+    for name in shared.nodes:
+        for key in both:
+            guarded(shared, name, scripts.CP_PREPARE, key, promise)
+        assert guarded(shared, name, scripts.CP_COLLECT_DROP, both[0], "batch", deleted) == [b"OK", 1]
+    assert keys(listed(cp, "promised/")) == []
+    for key in both:
+        assert sum((held or b"").decode() > promise for held in everywhere(shared, f"cp:{key}", "t")) >= 2
+
+
 def test_a_page_of_large_values_ends_at_its_size(cp):
     for number in range(5):
         cp.write(f"large/{number}", bytes(PAGE_BYTES // 2))
@@ -218,4 +239,4 @@ def test_from_format_1_through_the_switch_to_collection_and_repair(cluster):
         assert three.hgetall("cp:promised") == {b"p": promise.encode()}
         assert three.hgetall("cp:kept") in (one.hgetall("cp:kept"), two.hgetall("cp:kept"))
         wait_for("the repaired node is indexed", lambda: three.hget("holdfast:cp", "index") == b"complete")
-        assert three.zcard("holdfast:index:cp") == len(expected)
+        assert three.zcard("holdfast:index:cp") == len([*expected, "promised"])

@@ -5,11 +5,12 @@ from __future__ import annotations
 from dataclasses import replace
 
 from changing_world import SimChange
+from conditional_request import Listing
 from conditional_world import ConditionalWorld
 from cp_world import REGION
 
 from holdfast.cp.collect import collect
-from holdfast.cp.contract import Ask, Prepare, Query, Store
+from holdfast.cp.contract import Ask, Prepare, Query, Range, Store
 from holdfast.nodes.guard import recorded
 from holdfast.nodes.links import drive
 from holdfast.repair.heal import heal, readmit
@@ -42,7 +43,7 @@ class Scene(ConditionalWorld):
 
     def _carry(self, _process, node, action, *args) -> None:
         request = args[0].request if isinstance(args[0], Ask) else None
-        if request is None or node[1] in self.reach[type(request)]:
+        if request is None or isinstance(request, Range) or node[1] in self.reach[type(request)]:
             self.events.at(0.01, action, *args)
         elif isinstance(request, Store):
             self.held.append((node, action, args))
@@ -141,6 +142,19 @@ def tombstone_is_collected_under_a_ballot(scene: Scene) -> None:
     scene.op("r", "012")
 
 
+def listed_under_a_ballot(scene: Scene) -> None:
+    """A delete that a ballot did not see is collected, and the key is listed before that ballot's stores arrive."""
+    scene.op("w", "012")
+    delete = scene.op("d", "012 - -")
+    swap = scene.op("c", "012 012 -")
+    scene.deliver(delete, "012", then="-")
+    scene.collect()
+    Listing(scene.instance, Range("", 1, True), lambda listing: scene._listed(listing, lambda: None))
+    scene.events.run(scene.events.now + 1)
+    scene.deliver(swap, "012")
+    scene.op("r", "012")
+
+
 #: By the control that takes the rule away: the schedule and its number of nodes.
 SCENES = {
     "412 without a store": (rejected_on_a_minority_write, 3),
@@ -148,6 +162,7 @@ SCENES = {
     "level without promises": (promiser_leaves, 4),
     "no floor for collected promises": (promise_is_collected, 3),
     "open promise collected": (tombstone_is_collected_under_a_ballot, 3),
+    "promises not listed": (listed_under_a_ballot, 3),
 }
 
 

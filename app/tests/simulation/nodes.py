@@ -238,9 +238,10 @@ class SimNode:
                 self._promise(ask.key, ask.request.tag)
             return Reply(held, top, floor, self.clock())
         if isinstance(ask.request, Range):
-            keys = sorted(key for key in self.registers if key > ask.request.after)
+            indexed = {*self.registers, *(() if "promises not listed" in self._controls else self.promises)}
+            keys = sorted(key for key in indexed if key > ask.request.after)
             page = keys[: self._events.random.randint(1, ask.request.limit)]  # values may be large
-            rows = {key: Reply(self.registers[key], self.promises.get(key, ""), "", self.clock()) for key in page}
+            rows = {k: Reply(self.registers.get(k, EMPTY), self.promises.get(k, ""), "", self.clock()) for k in page}
             return Listed(EMPTY, rows=rows, more=page != keys)
         new = ask.request.register
         if held is EMPTY and new.tag <= floor and "no floor" not in self._controls:

@@ -10,6 +10,7 @@ local function index_state()
 end
 
 -- Call these with the Redis key ('cp:...' or 'ap:...') when its version field is created, and when it is removed.
+-- A CP key is also indexed while it has only a promise: a listing must not call it absent under an open ballot.
 local function index_add(key)
   if index_state() then redis.call('ZADD', 'holdfast:index:' .. string.sub(key, 1, 2), 0, string.sub(key, 4)) end
 end

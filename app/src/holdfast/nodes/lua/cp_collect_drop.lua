@@ -10,11 +10,13 @@ local removed = 0
 for i = 3, #KEYS do
   local r, tag = redis.call('HMGET', KEYS[i], 't', 'p'), ARGV[5 + i]
   if r[1] == tag then
-    index_remove(KEYS[i])
     redis.call('HDEL', KEYS[i], 't', 'k', 'v')
     removed = removed + 1
   end
-  if r[2] and r[2] <= tag and (r[1] == tag or not r[1]) then redis.call('HDEL', KEYS[i], 'p') end
+  if (r[1] == tag or not r[1]) and (r[2] or '') <= tag then
+    if r[2] then redis.call('HDEL', KEYS[i], 'p') end
+    index_remove(KEYS[i])
+  end
 end
 if redis.call('HGET', KEYS[2], 'batch') == ARGV[7] then redis.call('HDEL', KEYS[2], 'locked') end
 return {'OK', removed}

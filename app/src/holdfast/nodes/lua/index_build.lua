@@ -16,7 +16,7 @@ local cursor = string.sub(mark, 1, #pass) == pass and string.sub(mark, #pass + 1
 local page = redis.call('SCAN', cursor, 'MATCH', '[ac]p:*', 'COUNT', ARGV[7], 'TYPE', 'hash')
 index_mark = page[1] == '0' and 'complete' or pass .. page[1]
 for _, key in ipairs(page[2]) do
-  if redis.call('HGET', key, string.sub(key, 1, 2) == 'cp' and 't' or 'ver') then index_add(key) end
+  if string.sub(key, 1, 2) == 'cp' or redis.call('HGET', key, 'ver') then index_add(key) end
 end
 -- Fails under an ACL without the index. A mark would then make every script fail that creates a key.
 redis.call('ZRANGE', 'holdfast:index:cp', 0, 0)
