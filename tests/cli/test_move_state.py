@@ -98,7 +98,7 @@ def test_a_clone_has_what_the_state_directory_had(tmp_path, release, example):
 
 
 def test_an_interrupted_copy_is_not_used_and_is_redone(tmp_path, monkeypatch):
-    files, write = {"ca.pem": b"certificate", "ca.key": b"key", "rotation/new.key": b"next"}, move_state._write
+    files, write = {"ca.pem": b"certificate", "ca.key": b"key", "rotation/new.key": b"next"}, move_state.write_atomically
 
     def interrupted(path, *rest):
         if path.name == "new.key":
@@ -106,7 +106,7 @@ def test_an_interrupted_copy_is_not_used_and_is_redone(tmp_path, monkeypatch):
         write(path, *rest)
 
     with monkeypatch.context() as patch, pytest.raises(KeyboardInterrupt):
-        patch.setattr(move_state, "_write", interrupted)
+        patch.setattr(move_state, "write_atomically", interrupted)
         move_state._copy(files, tmp_path / "pki")
     assert not (tmp_path / "pki").exists()
     move_state._copy(files, tmp_path / "pki")

@@ -47,6 +47,8 @@ FOUND: dict[str, Any] = {
     "verify_monitors": [],
     "verify_node_zones": ["a", "b", "c"],
     "verify_runbooks_directory": str(ROOT / "runbooks"),
+    "witness_clients_follow": True,
+    "witness_logins_match": True,
 }
 
 

@@ -88,7 +88,7 @@ class NameServers:
         shutil.copy(ROOT / "roles/dns_failover/tasks/reach.yml", role / "tasks")
         plays = yaml.safe_load((ROOT / "runbooks/dr_failover.yml").read_text())
         [self.play] = [play for play in plays if play["hosts"] == "name_servers"]
-        self.play["vars"] = {}
+        self.play["vars"] = {"failover_by_itself": False}
         shutil.copytree(ROOT / "roles/region", place / "roles/region")
 
     def run(self, **servers):

@@ -12,6 +12,6 @@ digest=$(printf '%s' "$password" | sha256sum | cut -d' ' -f1)
 umask 077
 cat > /run/holdfast/users.acl <<ACL
 user default off resetpass ~* &* +@all
-user service on #$digest resetkeys resetchannels -@all ~cp:* ~ap:* ~holdfast:guard ~holdfast:outbox ~holdfast:ap ~holdfast:peers ~holdfast:parked ~holdfast:digest ~holdfast:lease ~holdfast:collector ~holdfast:cp ~holdfast:heartbeat ~holdfast:limit:* ~holdfast:session:* ~holdfast:index:* +evalsha +script|load +hget +hmget +hset +hgetall +hlen +hdel +hscan +pexpire +pttl +exists +get +set +scan +xadd +xrange +xread +xlen +xtrim +zadd +zrem +zrange +time +info +dbsize +memory|usage
+user service on #$digest resetkeys resetchannels -@all ~cp:* ~ap:* ~holdfast:guard ~holdfast:outbox ~holdfast:ap ~holdfast:peers ~holdfast:parked ~holdfast:digest ~holdfast:lease ~holdfast:collector ~holdfast:cp ~holdfast:heartbeat ~holdfast:limit:* ~holdfast:session:* ~holdfast:index:* +evalsha +script|load +hget +hmget +hset +hgetall +hlen +hdel +hscan +pexpire +pttl +exists +get +set +scan +xadd +xrange +xread +xlen +xtrim +zadd +zrem +zrange +time +info +dbsize +memory|usage +client|list
 ACL
 exec redis-node

@@ -34,7 +34,7 @@ def test_clients_delete_their_way_out_of_a_full_store(cluster: Cluster, mode: st
     app = cluster.run("serve", mode, **PATIENT)
     for zone in ZONES:
         cluster.run("replicate", "ap", zone, TOMBSTONE_GRACE_SEC="0.5")
-    assert set(health(app).json) == {"status", "mode", "zone", "version"}
+    assert set(health(app).json) == {"status", "mode", "zone", "version", "data_format", "max_data_format"}
     limit(cluster, ZONES, 2_000_000)
     count = next(n for n in range(500) if app.write(f"k{n}", VALUE).status != 200)
     assert count > 5

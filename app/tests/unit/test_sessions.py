@@ -83,7 +83,7 @@ class FakeAp:
     def __init__(self) -> None:
         self.shown: list[Shown | None] = []
 
-    def write(self, key: str, value: str, session: Session, shown: Shown | None) -> Any:
+    def write(self, key: str, value: bytes, session: Session, shown: Shown | None, ttl_ms: int | None) -> Any:
         self.shown.append(shown)
         return ApWritten("v", ("a",), session, ("a~x", 60) if shown == Shown() else None)
 

@@ -136,7 +136,7 @@ def unknown(queries: list[str]) -> set[str]:
     service = " ".join(path.read_text() for path in (ROOT / "app/src/holdfast").rglob("*.py"))
     found = set()
     for query in queries:
-        bare = re.sub(r"\{.*?\}|\[.*?\]|\b(by|on) \(.*?\)", " ", query)
+        bare = re.sub(r"\{.*?\}|\[.*?\]|\".*?\"|\b(by|on) \(.*?\)", " ", query)
         found |= set(re.findall(r"[a-z][\w:]*\b(?! *\()", bare)) - {"or", "and", "by"}
     return {name for name in found - known if f'"{re.sub("_bucket$", "", name)}"' not in service}
 
