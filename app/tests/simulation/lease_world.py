@@ -70,7 +70,7 @@ class World:
 
     def run(self) -> World:
         rate = 0.5 if self.control == "clock beyond its bound" else lease.LEASE_SEC / lease.WAIT_SEC
-        self.start(self.worker(rate), self.faults(), *(self.agent(name) for name in NAMES))
+        self.start(self.worker(rate), self.faults(), self.active_agent(), *(self.agent(name) for name in NAMES))
         self.start(*(self.operator() for _ in range(self.random.randrange(3))))
         if self.random.random() < 0.4:
             self.start(self.manual_failover())
@@ -207,10 +207,21 @@ class World:
             if waited := (yield from lease.outwait(claim)):
                 yield PROMOTE, waited
 
-        yield self.random.uniform(0, 25)
+        yield self.random.uniform(0, 1 if self.dying else 25)  # those that die have only one attempt
         while True:
             yield from self.perform("west", take_over(), host)
             yield 1
+
+    def active_agent(self):
+        def spread():
+            own = yield Step.POLL_OWN
+            if record := (yield Step.READ_WITNESS):
+                for step in lease.spread("east", own, record):
+                    self.seen["switch spread"] += yield step
+
+        while True:
+            yield from self.perform("east", spread())
+            yield 2
 
     def manual_failover(self):
         """dr_failover.yml without one node: it detaches the others first, and then claims."""

@@ -16,8 +16,9 @@ def test_the_old_region_stops_before_the_new_one_starts() -> None:
     for seed in range(SEEDS):
         world = World(seed).run()
         assert not world.problem, f"seed {seed}: {world.problem}"
-        seen.update(set(world.seen))
-    for event in ("acknowledged", "opened", "off", "armed", "witness wiped", "node restore", "dr_follow"):
+        seen.update(set(+world.seen))
+    faults = ("witness wiped", "node restore", "dr_follow")
+    for event in ("acknowledged", "opened", "off", "armed", "switch spread", *faults):
         assert seen[event] > SEEDS / 10, f"too quiet: {seen}"
 
 

@@ -21,7 +21,6 @@ from .. import ticks
 from ..nodes.guard import MEMBER
 from ..nodes.look import Asked, RegionNodes
 from ..nodes.status import Status, Statuses, majority, with_last_heartbeat
-from ..nodes.switch import Switch, parse
 from ..region import auto, lease, status_json
 from ..region.auto import BLOCKED, PAUSED, REFUSED, Report, View
 from ..region.command import Exit, RegionCommand
@@ -94,19 +93,11 @@ class Agent:
         return ACTIVE_SEC
 
     def _keep_house(self, own: Statuses, held: lease.Record) -> None:
-        if held.region != self._region:
-            return
-        if held.state == lease.CLAIMED and held.by != lease.OPERATOR:
+        if (held.region, held.state) == (self._region, lease.CLAIMED) and held.by != lease.OPERATOR:
             if self._report.state == REFUSED:
                 self._tell("", "")
             record.write(self._settings.records_directory, held, time.time())
-        # A repaired or new node has no switch. Its replica needs "on" to take over, and its zone "off" to serve alone.
-        # The witness was read after the nodes and shows their term, so no later `auto on` had begun.
-        off = held.state == lease.OFF
-        if held.state != lease.CLAIMED and lease.switch(own) == Switch(held.term, off):
-            for guard in lease.voters(own, self._region):
-                if parse(own[guard.node].failover) != Switch(held.term, off, guard.incarnation):
-                    self._own.set_switch(guard, off, held.term)
+        self._perform(lease.spread(self._region, own, held))
 
     def _stand_by(self, own: Statuses, view: View | None) -> float:
         now = time.monotonic()

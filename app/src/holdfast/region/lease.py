@@ -31,7 +31,7 @@ from typing import Any, TypeVar
 
 from ..nodes.guard import FENCED, MEMBER, VOTING, Guard
 from ..nodes.status import Status, Statuses, majority, served_by
-from ..nodes.switch import Switch, latest
+from ..nodes.switch import Switch, latest, parse
 from .serving import RegionRefused
 
 LEASE_SEC = 6.0
@@ -177,6 +177,18 @@ def disarm(region: str, confirmed: bool) -> Steps[list[str]]:
     if not done:
         raise RegionRefused(RACE)
     return done
+
+
+def spread(region: str, own: Statuses, record: Record) -> Steps[None]:
+    """Give a repaired or new node the others' switch: its replica needs on to take over, its zone off to serve alone.
+
+    ``record`` must be read after ``own``. If it shows the nodes' term, no later ``arm`` had begun.
+    """
+    off = record.state == OFF
+    if record.region == region and record.state != CLAIMED and switch(own) == Switch(record.term, off):
+        for guard in voters(own, region):
+            if parse(own[guard.node].failover) != Switch(record.term, off, guard.incarnation):
+                yield SetSwitch(guard, off, record.term)
 
 
 def _check_standby(region: str, epoch: int, confirmed: bool) -> Steps[None]:
