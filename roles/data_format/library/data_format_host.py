@@ -39,6 +39,8 @@ pending: {type: list, returned: survey, description: What has not finished switc
 
 FORMAT_FILE = Path("/etc/holdfast/data_format")
 COMPOSE_FILE = Path("/opt/holdfast/app.yaml")
+#: What role docker_engine puts there on a new host.
+PLACEHOLDER = b"services: {}\n"
 RECOVERY_FILE = Path("/etc/holdfast/recovery.json")
 EDGE_FILE = Path("/etc/holdfast/edge/haproxy.cfg")
 LABEL = "io.holdfast.data-format"
@@ -132,7 +134,7 @@ def main() -> None:
         changed=current > int(text),
         format=current,
         stored=2 if current == 1 and any(map(index_mark, given["nodes"])) else current,
-        deployed=COMPOSE_FILE.exists(),
+        deployed=COMPOSE_FILE.exists() and COMPOSE_FILE.read_bytes() != PLACEHOLDER,
         recovering=RECOVERY_FILE.exists(),
         **(survey(given["nodes"]) if given["survey"] else {}),
     )

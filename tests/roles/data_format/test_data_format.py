@@ -74,6 +74,11 @@ CONFIGURE = [
     {"ansible.builtin.template": {"src": "app.yaml.j2", "dest": "{{ host_root }}/opt/holdfast/app.yaml"}},
 ]
 [DETECT] = [play for play in yaml.safe_load((ROOT / "playbooks/zones.yml").read_text()) if play["name"] == "Detect the data format"]
+[PLACEHOLDER] = [
+    task["ansible.builtin.copy"]["content"]
+    for task in yaml.safe_load((ROOT / "roles/docker_engine/tasks/compose_project.yml").read_text())
+    if task["name"] == "Create placeholder Compose files"
+]
 
 
 class Deployment:
@@ -95,6 +100,7 @@ class Deployment:
         for name in self.hosts:
             for directory in ("opt/holdfast", "etc/holdfast/edge"):
                 (place / name / directory).mkdir(parents=True)
+            (place / name / "opt/holdfast/app.yaml").write_text(PLACEHOLDER)
             shutil.copy(ROOT / "roles/edge/templates/haproxy.cfg.j2", place / name / "etc/holdfast/edge/haproxy.cfg")
             (place / name / "containers").write_text("app_cp_1 2\napp_replicate 2\nbackup_db_g1 2\nedge \n")
         self.lock.parent.mkdir()
