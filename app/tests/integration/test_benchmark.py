@@ -117,7 +117,8 @@ def test_a_checkout_that_acknowledges_writes_without_auditing_them_fails(tmp_pat
     for part in ("app/src", "roles"):
         shutil.copytree(ROOT / part, tmp_path / part)
     template = tmp_path / "roles/edge/templates/haproxy.cfg.j2"
-    shortcut = f"    http-request return status 200 content-type text/plain string {'v' * 100} if {{ path_end 0007 }}\n"
+    one_key = "{ path_end 0007 } !{ path_beg /v1/ }"
+    shortcut = f"    http-request return status 200 content-type text/plain string {'v' * 100} if {one_key}\n"
     template.write_text(template.read_text().replace("\nfrontend {{ mode }}\n", "\nfrontend {{ mode }}\n" + shortcut))
     done = benchmark("--only", "cp", "--rounds", "1", "--seconds", "0.1", "--source", str(tmp_path))
     assert (done.returncode, done.stdout) == (1, "")
