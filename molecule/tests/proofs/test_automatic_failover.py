@@ -86,12 +86,6 @@ def test_a_saturated_machine(lab):
             process.wait()
 
 
-def test_a_rollout_without_a_lock(lab):
-    with no_failover(lab), rotations.load(lab):
-        done = play("playbooks/zones.yml", "--tags", "app", variables={"app_log_level": "WARNING"})
-        assert done.returncode == 0, done.stdout[-4000:]
-
-
 @pytest.mark.parametrize(
     ("name", "arguments"),
     [
@@ -104,6 +98,13 @@ def test_a_rollout_without_a_lock(lab):
 def test_maintenance(lab, name, arguments):
     with no_failover(lab):
         rotations.runbook(name, **arguments)
+
+
+# After the maintenance runbooks, because it leaves a running version that the inventory does not describe.
+def test_a_rollout_without_a_lock(lab):
+    with no_failover(lab), rotations.load(lab):
+        done = play("playbooks/zones.yml", "--tags", "app", variables={"app_log_level": "WARNING"})
+        assert done.returncode == 0, done.stdout[-4000:]
 
 
 def test_a_manual_failover_claims_instead_of_asking_for_accept_unfenced(lab):
