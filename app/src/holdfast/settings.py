@@ -268,13 +268,13 @@ def parse_tokens(text: str) -> tuple[Token, ...]:
 
 def _prefixes(where: str, given: object) -> tuple[str, ...]:
     """Null is refused too: YAML makes it of a list whose items were all removed, and that must not allow every key."""
-    cure = 'write a list such as ["billing/"], or omit the field to allow every key'
+    hint = 'write a list such as ["billing/"], or omit the field to allow every key'
     if not isinstance(given, list) or not given or not all(isinstance(prefix, str) for prefix in given):
-        raise SettingsError(f"{where} has invalid prefixes: {cure}")
+        raise SettingsError(f"{where} has invalid prefixes: {hint}")
     try:
         return tuple(check_key(prefix, what="a prefix") for prefix in given)
     except (BadKey, UnicodeEncodeError) as problem:
-        raise SettingsError(f"{where} has invalid prefixes ({problem}): {cure}") from None
+        raise SettingsError(f"{where} has invalid prefixes ({problem}): {hint}") from None
 
 
 def check_rate_limits(where: str, text: object) -> str:

@@ -150,14 +150,14 @@ def passes(result: tuple[int, str]) -> str:
 
 
 @pytest.mark.parametrize(
-    ("image", "data_format", "limited", "cure"),
+    ("image", "data_format", "limited", "hint"),
     [("old", 1, [], ""), ("old", 2, [], "holdfast-deploy images"), ("old", 1, ["billing"], "token revoke"), ("new", 2, ["billing"], "")],
 )
-def test_which_images_are_refused(tmp_path, monkeypatch, image, data_format, limited, cure):
+def test_which_images_are_refused(tmp_path, monkeypatch, image, data_format, limited, hint):
     write_program(tmp_path / "docker", DOCKER)
     monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
     refusal = load("data_format", "data_format_host").refusal(IMAGES[image], data_format, limited)
-    assert cure in refusal and bool(refusal) == bool(cure)
+    assert hint in refusal and bool(refusal) == bool(hint)
 
 
 @pytest.mark.long
