@@ -1,6 +1,8 @@
 """Backups on the lab's hosts: deployed, with data and a backup of every node after it, and taken away again."""
 
-from collections.abc import Iterator
+import datetime
+import time
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 
 from clients import play, wait_until_ready
@@ -18,6 +20,21 @@ def with_nodes(lab) -> list[str]:
     return [name for name, host in lab.hosts.items() if host["zone"]]
 
 
+def back_up(lab, hosts: Iterable[str]) -> None:
+    for name in hosts:
+        for node in nodes(lab.host(name)):
+            lab.host(name).check_output(f"systemctl start holdfast-backup@{node}")
+
+
+def backed_up_moment(lab, hosts: Iterable[str]) -> str:
+    """Takes backups, and returns a time between them and any later write."""
+    back_up(lab, hosts)
+    time.sleep(1)  # moments are whole seconds
+    moment = datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+    time.sleep(1)
+    return moment
+
+
 @contextmanager
 def deployed(lab) -> Iterator[None]:
     wait_until_ready(lab)
@@ -27,9 +44,7 @@ def deployed(lab) -> Iterator[None]:
         client.post(f"{lab.edges[0]['ap']}/write/backed-up-{number}", data=str(number), timeout=5).raise_for_status()
     made = play("playbooks/site.yml", variables=WANTED)
     assert made.returncode == 0, made.stdout[-4000:]
-    for name in with_nodes(lab):
-        for node in nodes(lab.host(name)):
-            lab.host(name).check_output(f"systemctl start holdfast-backup@{node}")
+    back_up(lab, with_nodes(lab))
     yield
     for name in with_nodes(lab):
         for node in nodes(lab.host(name)):

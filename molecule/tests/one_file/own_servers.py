@@ -68,10 +68,11 @@ class Own(Lab):
         east = first["hosts"].values()
         return [{"zone": one["zone"]} | {face: f"https://{one['ansible_host']}:{port}" for face, port in PORTS.items()} for one in east]
 
-    def installs(self) -> None:
-        """The last commit, from its git URL, with an Ansible of its own."""
+    def installs(self, commit: str = "HEAD") -> None:
+        """From the Git URL, with an Ansible of its own."""
         subprocess.run([sys.executable, "-m", "venv", self.deploy.parents[1]], check=True)
-        subprocess.run([self.deploy.with_name("pip"), "install", "--quiet", "--no-compile", f"git+{ROOT.as_uri()}"], check=True)
+        source = f"git+{ROOT.as_uri()}@" + subprocess.check_output(["git", "rev-parse", commit], cwd=ROOT, text=True).strip()
+        subprocess.run([self.deploy.with_name("pip"), "install", "--upgrade", "--quiet", "--no-compile", source], check=True)
 
     def types(self, *arguments: str, fails: bool = False) -> str:
         started = time.monotonic()
@@ -85,9 +86,9 @@ class Own(Lab):
     def says(self, name: str, **variables: object) -> None:
         (self.place / f"mine/group_vars/all/{name}.yml").write_text(yaml.safe_dump(variables))
 
-    def says_that_hosts_are_containers(self) -> None:
-        (self.place / "mine/group_vars/all").mkdir(parents=True)
-        shutil.copy(ROOT / "inventories/lab/group_vars/all/baseline.yml", self.place / "mine/group_vars/all")
+    def says_that_hosts_are_containers(self, checkout: Path = ROOT) -> None:
+        (self.place / "mine/group_vars/all").mkdir(parents=True, exist_ok=True)
+        shutil.copy(checkout / "inventories/lab/group_vars/all/baseline.yml", self.place / "mine/group_vars/all/kernel.yml")
         self.says(
             "containers",
             ansible_ssh_common_args=f"-o UserKnownHostsFile={self.home}/known_hosts -o IdentitiesOnly=yes",

@@ -1,27 +1,24 @@
-"""Hosts of the first released version are upgraded to this tree with their old inventory, while clients write and read.
+"""The lab of the first release is upgraded to this tree with its old inventory, and then switched to data format 2.
 
-One test steps back afterwards; TestSwitch switches to data format 2 instead. To keep the hosts and rerun single steps on them, set
-RELEASED_LAB to a directory.
+To keep the hosts and rerun single steps on them, set RELEASED_LAB to a directory.
 """
 
-import datetime
 import json
 import os
 import signal
 import subprocess
 import sys
-import time
 from pathlib import Path
 
 import pytest
 import yaml
-from backed_up import WANTED, nodes, with_nodes
+from backed_up import WANTED, backed_up_moment, with_nodes
 from clients import ROOT, USERS_ENVIRONMENT, kv_client, play, wait_until_ready
 from conftest import Lab
 from holdfast_client import Refused
 from measured import measured
 from programs import succeeded
-from regions import region_status, until
+from regions import until
 from stored import Stored
 
 #: Inventories, data, backups, sessions and tokens made by this commit open in every later version.
@@ -35,9 +32,9 @@ class Released(Lab):
         super().__init__(root=root)
         self.root, self.inventory = root, root / "inventories/lab"
 
-    def old_play(self, playbook: str, variables: dict[str, object], *options: str) -> None:
+    def old_play(self, playbook: str, variables: dict[str, object]) -> None:
         """Run a playbook of the released version with its own Ansible."""
-        command = [self.root / ".venv/bin/ansible-playbook", playbook, "-i", "inventories/lab", "-e", json.dumps(variables), *options]
+        command = [self.root / ".venv/bin/ansible-playbook", playbook, "-i", "inventories/lab", "-e", json.dumps(variables)]
         succeeded(subprocess.run(command, cwd=self.root, env=USERS_ENVIRONMENT, capture_output=True, text=True))
 
     def new_play(self, playbook: str, **variables: object) -> str:
@@ -62,46 +59,6 @@ def released(tmp_path_factory):
     yield Released(root)
     if not kept:
         subprocess.run([root / "bin/lab", "down"], env=USERS_ENVIRONMENT, check=True, capture_output=True)
-
-
-def backed_up_moment(lab: Released) -> str:
-    """A time that a backup by the released version covers."""
-    lab.old_play("playbooks/site.yml", WANTED)
-    for name in with_nodes(lab):
-        for node in nodes(lab.host(name)):
-            lab.host(name).check_output(f"systemctl start holdfast-backup@{node}")
-    time.sleep(1)  # moments are whole seconds
-    moment = datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
-    time.sleep(1)
-    return moment
-
-
-def test_all_that_was_stored_is_there_after_an_upgrade_and_after_a_step_back(released, tmp_path):
-    wait_until_ready(released)
-    before = Stored(released, "before")
-    before.write()
-    moment = backed_up_moment(released)
-    lost = f"{released.edges[0]['cp']}/write/before-1"
-    released.client().post(lost, data="overwritten by mistake", timeout=10).raise_for_status()
-    before.expected["cp", "before-1"] = "overwritten by mistake"
-
-    with measured(released, tmp_path):
-        released.new_play("playbooks/site.yml")
-    assert before.missing() == []
-    after = Stored(released, "after")
-    after.write()
-    assert after.missing() == []
-    until("the standby follows", 120, lambda: {one["link"] for one in region_status(released, "lab-dr1")["nodes"].values()} == {"up"})
-
-    said = released.new_play("runbooks/restore_key.yml", face="cp", key="before-1", to=moment, reason="a backup of the released version")
-    assert "before 1" in said, "its backups open"
-
-    # Not measured: the released playbooks close an edge's ports while they replace it.
-    released.old_play("playbooks/hosts.yml", WANTED, "--tags", "docker_engine")
-    released.old_play("playbooks/site.yml", WANTED)
-    wait_until_ready(released)
-    assert before.missing() == []
-    assert after.missing() == [], "the released version reads what this one stored"
 
 
 class TestSwitch:
@@ -138,7 +95,8 @@ class TestSwitch:
         wait_until_ready(lab)
         self.refused(lab, self.SWITCH, "app_replicate runs an older image", **self.ARGUMENTS)
         lab.client().post(f"{lab.edges[0]['cp']}/write/old", data="format 1", timeout=10).raise_for_status()
-        (lab.state / "moment").write_text(backed_up_moment(lab))
+        lab.old_play("playbooks/site.yml", WANTED)
+        (lab.state / "moment").write_text(backed_up_moment(lab, with_nodes(lab)))
         (lab.state / "old_image").write_text(yaml.safe_load((lab.state / "images.lock.yml").read_text())["app"])
 
     def test_an_upgrade_stays_on_format_1_and_could_roll_back(self, lab):

@@ -1,0 +1,134 @@
+"""Each release deploys as its manual said, with a vault and a state directory. It is upgraded to this tree under load, then downgraded."""
+
+import re
+import shutil
+import subprocess
+import sys
+
+import pytest
+from backed_up import backed_up_moment
+from clients import ROOT, USERS_ENVIRONMENT, wait_until_ready
+from holdfast_cli import paths
+from holdfast_cli.lab import hosts
+from measured import measured
+from own_servers import SITE, UNCHANGED, Own, make_hosts
+from programs import succeeded
+from regions import region_status, until
+from stored import Stored
+
+ZONES = {"lab-a1": "east,a", "lab-b1": "east,b", "lab-c1": "east,c", "lab-dr1": "west,d"}
+REASON = "reason='a test of the upgrade'"
+
+
+class Checkout(Own):
+    """f06a5c5 ran from a checkout, on an edited copy of its example inventory."""
+
+    watchers = ("lab-ops1", "lab-dr1")
+
+    def deploys_the_release(self) -> None:
+        self.checkout, self.kept = self.place / "release", self.home / "holdfast-production"
+        self.checkout.mkdir()
+        subprocess.run(["tar", "-xC", self.checkout], input=subprocess.check_output(["git", "archive", "f06a5c5"], cwd=ROOT), check=True)
+        self.in_checkout(sys.executable, "-m", "venv", ".venv")
+        self.in_checkout(".venv/bin/pip", "install", "--quiet", "--require-hashes", "-r", "requirements.txt")
+        self.adapts_the_example()
+        self.says_that_hosts_are_containers(self.checkout)
+        shutil.copy(paths.KNOWN_HOSTS, self.home / "known_hosts")
+        (self.home / ".holdfast-vault-password").write_text("the vault password\n")
+        self.plays("secrets")
+        self.plays("site", "-e", "rollout_hosts_at_once=100%")
+
+    def adapts_the_example(self) -> None:
+        """To the lab's hosts, where one host has all three nodes of the standby."""
+        prefix = hosts.address_prefix()
+        edits = {
+            r"^ +(- \{zone: [ef],|[ef]1\.west).*\n": "",
+            r"e1\.west.*6379": f"lab-dr1, address: {prefix}.14, port: 6380",
+            r"f1\.west.*6379": f"lab-dr1, address: {prefix}.14, port: 6381",
+            r"ops1\.example\.net(?=:\{\{)": f"{prefix}.15",
+            r"d1\.west\.example\.net": "lab-dr1",
+            r"(\w+1)(\.east)?\.example\.net": r"lab-\1",
+            r"kv\.example\.net": "holdfast.test",
+            r"192\.0\.2\.20": f"{prefix}.15",
+            r"198\.51\.100\.11": f"{prefix}.14",
+            r", 198\.51\.100\.0/24": "",
+            r"192\.0\.2\.": f"{prefix}.",
+            r"203\.0\.113\.0/24": f"{prefix}.1/32",
+            r"^ansible_user: admin": f"ansible_user: admin\nansible_ssh_private_key_file: {paths.SSH_KEY}",
+            r"^app_rate_limits: .*": "app_rate_limits: unlimited",
+            r"^app_replicas: .*": "app_replicas: 1",
+            r"^redis_node_maxmemory_bytes: .*": "redis_node_maxmemory_bytes: 536870912",
+        }
+        shutil.copytree(self.checkout / "inventories/production", self.file.parent)
+        for file in self.file.parent.rglob("*.yml"):
+            text = file.read_text()
+            for pattern, new in edits.items():
+                text = re.sub(pattern, new, text, flags=re.M)
+            file.write_text(text)
+
+    def in_checkout(self, *command) -> None:
+        password = {"ANSIBLE_VAULT_PASSWORD_FILE": str(self.home / ".holdfast-vault-password")}
+        env = self.where["env"] | password | {"PATH": f"{self.checkout}/.venv/bin:{self.where['env']['PATH']}"}
+        succeeded(subprocess.run(command, cwd=self.checkout, env=env, stdin=subprocess.DEVNULL, capture_output=True, text=True))
+
+    def plays(self, playbook: str, *options: str) -> None:
+        self.in_checkout("ansible-playbook", f"playbooks/{playbook}.yml", "-i", self.file.parent, *options)
+
+    def downgrades(self) -> None:
+        self.plays("hosts", "--tags", "docker_engine")
+        self.plays("site")
+
+
+class Installed(Own):
+    """78c018f was installed with pip, and had `init`."""
+
+    def deploys_the_release(self) -> None:
+        self.installs("78c018f")
+        given = [f"--host={name},{self.hosts[name]['address']},{zone}" for name, zone in ZONES.items()]
+        given += ["--user=admin", f"--key={paths.SSH_KEY}", f"--admins={hosts.address_prefix()}.1"]
+        self.types("init", "mine", *given, "--domain=holdfast.test", "--clients=any", "--backups=operations")
+        self.says_that_hosts_are_containers()
+        self.says("small", app_replicas=1)
+        self.types(*SITE)
+
+    def downgrades(self) -> None:
+        self.installs("78c018f")
+        self.types("hosts", "-i", "mine", "--tags", "docker_engine")
+        self.types(*SITE)
+
+
+@pytest.fixture(params=[Checkout, Installed], ids=["f06a5c5", "78c018f"])
+def user(request, tmp_path):
+    make_hosts()
+    own = request.param(tmp_path)
+    own.deploys_the_release()
+    own.ca_file, own.data["token_files"]["write"] = str(own.kept / "pki/ca.pem"), str(own.kept / "tokens/write")
+    failed_before = request.session.testsfailed
+    yield own
+    if request.session.testsfailed == failed_before:  # otherwise the hosts stay, for debugging
+        subprocess.run([ROOT / "bin/lab", "down"], env=USERS_ENVIRONMENT, check=True, capture_output=True)
+
+
+def test_no_request_fails_and_everything_stored_opens(user, tmp_path):
+    wait_until_ready(user)
+    before = Stored(user, "before")
+    before.write()
+    moment = backed_up_moment(user, ZONES)
+    user.client().post(f"{user.edges[0]['cp']}/write/before-1", data="overwritten by mistake", timeout=10).raise_for_status()
+
+    user.installs()
+    with measured(user, tmp_path):
+        user.types(*SITE)
+    user.types("run", "restore_key", "-i", "mine", "-e", f"{REASON} mode=cp key=before-1 to={moment} write=true confirm=before-1")
+    assert before.missing() == []
+    after = Stored(user, "after")
+    after.write()
+    assert after.missing() == []
+    until("the standby follows", 120, lambda: {one["link"] for one in region_status(user, "lab-dr1")["nodes"].values()} == {"up"})
+    assert UNCHANGED.search(user.types(*SITE))
+    user.types("health", "-i", "mine")
+
+    user.downgrades()  # not measured: the releases close an edge's ports while they replace it
+    wait_until_ready(user)
+    assert before.missing() == []
+    assert after.missing() == [], "the release reads what this tree stored"
