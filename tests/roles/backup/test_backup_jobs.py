@@ -9,7 +9,7 @@ import os
 import time
 from datetime import UTC, datetime
 from pathlib import Path
-from types import ModuleType
+from types import ModuleType, SimpleNamespace
 from typing import Any
 
 import pytest
@@ -134,6 +134,15 @@ def test_a_node_that_does_not_answer_is_no_success_and_what_was_collected_is_cop
     assert machine.did() == ["collect", "backup"]
     assert number(machine, "last_run_success") == 0 and number(machine, "last_success_timestamp_seconds") == before
     assert "db_g1 does not answer" in capsys.readouterr().out.splitlines()[-1]
+
+
+@pytest.mark.parametrize("failure", [(137, ""), (1, "Error response from daemon: No such container: backup_db_g1")])
+def test_a_backup_outlasts_the_replacement_of_its_container(host, machine, monkeypatch, failure):
+    monkeypatch.setattr(host, "REPLACEMENT_SECONDS", 0)
+    machine.answer(("collect", *failure))
+    assert host.main("db_g1") == 1 and machine.did() == ["collect", "collect", "backup"], "a container that stays away is a failure"
+    monkeypatch.setattr(host, "time", SimpleNamespace(**vars(time) | {"sleep": lambda _: machine.answer(("collect", 0, COLLECTED))}))
+    assert host.main("db_g1") == 0
 
 
 def test_a_failed_upload_is_no_success_and_repeats_no_census(host, machine):
