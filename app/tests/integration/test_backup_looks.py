@@ -170,6 +170,8 @@ def test_what_a_majority_had_is_taken_from_whoever_has_it_and_a_deleted_key_stay
         east.root / "token",
     )
     assert store.run("beside", one, *about).refused("not a complete extract")
+    unresolved = ("--url=http://kv.test:1", "--resolver=127.0.0.1:1", "--timeout=0.2")
+    assert store.run("beside", *files, *about, *unresolved).refused("DNS name does not resolve")
     other = extracts(east, aside(east, between - 1, ("db_g1",)), "--face", "cp", "--prefix", "")
     assert store.run("beside", *files, *other, *about).refused("different times")
 

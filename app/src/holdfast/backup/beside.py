@@ -145,4 +145,6 @@ async def _read(store: EdgeStore, key: str) -> Reply:
             return reply
         if why in ("unauthorized", "forbidden"):
             raise SettingsError(f"--token-file: the service returned {why}; give a token that may read these keys")
-    raise Refused(f"cannot read the current values ({why})", "check that it is serving and run this again")
+    if why == "name":
+        raise Refused("the service's DNS name does not resolve here", "fix its delegation, or set drill_resolvers")
+    raise Refused(f"cannot read the current values ({why})", "check that the service is up and run this again")
