@@ -33,6 +33,7 @@ class Checkout(Own):
         self.in_checkout(".venv/bin/pip", "install", "--quiet", "--require-hashes", "-r", "requirements.txt")
         self.adapts_the_example()
         self.says_that_hosts_are_containers(self.checkout)
+        self.says("undelegated", drill_resolvers=[self.hosts[name]["address"] for name in self.watchers])
         shutil.copy(paths.KNOWN_HOSTS, self.home / "known_hosts")
         (self.home / ".holdfast-vault-password").write_text("the vault password\n")
         self.plays("secrets")
