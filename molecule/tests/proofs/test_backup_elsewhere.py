@@ -5,7 +5,7 @@ import re
 import sys
 
 import pytest
-from backed_up import WANTED, deployed, nodes, with_nodes
+from backed_up import WANTED, back_up, deployed, nodes, with_nodes
 from clients import ROOT, play
 from regions import runbook
 
@@ -34,9 +34,7 @@ def elsewhere(request, lab, backed_up, tmp_path_factory):
             variables["backup_ca_file"] = server.ca
         made = play("playbooks/backup.yml", variables=variables)
         assert made.returncode == 0, made.stdout[-4000:]
-        for name in with_nodes(lab):
-            for node in nodes(lab.host(name)):
-                lab.host(name).check_output(f"systemctl start holdfast-backup@{node}")
+        back_up(lab, with_nodes(lab))
         yield server, variables
 
 

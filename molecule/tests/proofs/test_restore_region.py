@@ -9,7 +9,7 @@ import uuid
 from datetime import UTC, datetime
 
 import pytest
-from backed_up import deployed, nodes
+from backed_up import back_up, deployed
 from clients import wait_until_ready
 from regions import region_status, runbook, until
 from rotations import killed
@@ -20,12 +20,6 @@ EAST = ["lab-a1", "lab-b1", "lab-c1"]
 
 def shown(moment: float) -> str:
     return datetime.fromtimestamp(int(moment), UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
-
-
-def back_up(lab) -> None:
-    for name in EAST:
-        for node in nodes(lab.host(name)):
-            lab.host(name).check_output(f"systemctl start holdfast-backup@{node}")
 
 
 def write(lab, key: str, value: str) -> dict[str, str]:
@@ -62,7 +56,7 @@ def moments(lab):
         write(lab, key, "second")
         write(lab, f"{key}-new", "second")
         until("every edge has it", 30, lambda: read(lab, key) == {"second"} and read(lab, f"{key}-new") == {"second"})
-        back_up(lab)
+        back_up(lab, EAST)
         yield key, shown(between)
         for name in EAST:
             lab.host(name).check_output(f"rm -rf {DATA}/*.before-*")
