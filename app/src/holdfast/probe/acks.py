@@ -29,9 +29,6 @@ class WriterLog:
             self.state.extend(bytes(missing))
             self.acked_at.extend([0.0] * missing)
 
-    def is_acked(self, seq: int) -> bool:
-        return 0 < seq < len(self.outcome) and self.outcome[seq] == _ACKED
-
     def is_indefinite(self, seq: int) -> bool:
         """True also for a write whose line is missing: a killed probe does not know."""
         return seq >= len(self.outcome) or self.outcome[seq] in (_INDEFINITE, _NONE)
