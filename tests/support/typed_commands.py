@@ -50,6 +50,8 @@ def problem(command: str) -> str:
     paths = re.findall(r"(?:runbooks|playbooks)/[\w.]+", command)
     for run, name in re.findall(r"holdfast-deploy (run )?([a-z_]+) -i ", command):
         paths += [f"{'runbooks' if run else 'playbooks'}/{name}.yml"] if run or name not in COMMANDS else []
+    if paths and re.search(r'reason="?\w[\w ]{0,6}("| -|$)', command):
+        return "the reason needs at least 8 characters"
     missing = [path for path in paths if not (ROOT / path).exists()]
     known = "".join(told(ROOT / path) for path in paths if (ROOT / path).is_file()) + VARIABLES
     unknown = [name for name in re.findall(r" -e '?(\w+)=", command) if paths and not re.search(rf"\b{name}\b", known)]
