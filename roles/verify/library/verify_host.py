@@ -208,7 +208,8 @@ class Host:
         return (True, "default user off, every other has a password") if nodes else (None, "no node")
 
     def votes(self) -> tuple[bool | None, str]:
-        nodes = self._nodes()
+        # The witness runs the nodes' image, but has no vote.
+        nodes = [node for node in self._nodes() if "REDIS_NODE_ID=witness" not in node["Config"]["Env"]]
         states = {}
         for node in nodes:
             name = node["Name"].lstrip("/")

@@ -1,0 +1,14 @@
+"""The checklist requires a vote of every node, but not of the witness, which runs the same image."""
+
+import pytest
+from role_modules import load
+
+MODULE = load("verify", "verify_host")
+
+
+@pytest.mark.parametrize(("name", "passed"), [("db_g1", False), ("witness", None)])
+def test_a_primary_without_a_guard(monkeypatch, name, passed):
+    host = MODULE.Host.__new__(MODULE.Host)
+    host.containers = [{"Name": f"/{name}", "Config": {"Cmd": None, "Env": [f"REDIS_NODE_ID={name}"]}}]
+    monkeypatch.setattr(MODULE, "output", lambda *command: "master\n0\n" if command[-1] == "role" else "\n")
+    assert host.votes()[0] is passed
