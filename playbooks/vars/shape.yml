@@ -3,7 +3,8 @@ shape_backup_minutes: "{{ lookup('ansible.builtin.vars', 'backup_aof_minutes', d
 shape_endpoints: >-
   {{ load_balancer_names or (['cp.' ~ public_domain, 'ap.' ~ public_domain] if public_domain else drill_edge_addresses) }}
 shape_summary: >-
-  {{ lookup('topology', 'table', regions=regions, monitors=monitors_there, backup_server=backup_server_wanted | bool)
+  {{ lookup('topology', 'table', regions=regions, monitors=monitors_there, backup_server=backup_server_wanted | bool,
+            witness=witness_host if witness_wanted | bool else '')
      + ['', 'Clients connect to ' ~ shape_endpoints | join(', ') ~ ' on ports 5001 (CP) and 5002 (AP).']
      + lookup('topology', 'risks', regions=regions, active=region_active_at_first, backup_minutes=shape_backup_minutes,
               backup_risk=lookup('recovery_kit', 'site').risk)

@@ -331,11 +331,12 @@ class Topology:
         unset = [f"vault_backup_{key}" for key in BACKUP_KEYS.get(kind, []) if key in access and get(access, key) is None]
         return [name for name in unset if name not in vault]
 
-    def table(self, regions: Mapping[str, Variables], monitors: Sequence[str], backup_server: bool) -> list[str]:
+    def table(self, regions: Mapping[str, Variables], monitors: Sequence[str], backup_server: bool, witness: str) -> list[str]:
         services = {
             "app, edge": self._members("zones"),
             "registry": self._members("operations"),
             "backup server": self._members("operations") if backup_server else [],
+            "witness": [witness],
             "monitor": monitors,
             "name server": self._members("name_servers"),
         }

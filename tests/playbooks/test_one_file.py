@@ -212,6 +212,10 @@ def test_preflight_shows_what_it_comes_to_before_it_asks_a_host(shapes, shape, s
     assert f"holdfast-deploy site -i {shapes / shape}" in shown
 
 
+def test_the_layout_shows_the_witness(shapes, tmp_path):
+    assert "backup server, witness, monitor" in without_hosts(shapes / "example", tmp_path, "-e", "witness_wanted=true").stdout
+
+
 def test_the_minutes_lost_are_those_of_the_backups(shapes, tmp_path):
     assert "2 minutes" in without_hosts(shapes / "three", tmp_path, "-e", "backup_aof_minutes=2").stdout
 
