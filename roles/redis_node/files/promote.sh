@@ -1,9 +1,9 @@
 #!/bin/sh
 # Run in a node's container: make it a primary. $1 and $2, if given: its namesake, closed, which shall follow it without a copy.
-# Until it does, for ten seconds at most, the namesake writes nothing, not even that a key has expired; and this node must have
-# all that it wrote before.
+# The old primary must write nothing until then, not even an expiry, and this node must have all its earlier writes.
+# swap.sh ends the pause, which can take 20 s on busy machines. The timeout only frees the old primary after a failed run.
 offset() { timeout 2 redis-cli "$@" --raw info replication | tr -d '\r' | sed -n 's/^master_repl_offset://p'; }
-if [ $# = 2 ] && timeout 2 redis-cli -e -h "$1" -p "$2" client pause 10000 write > /dev/null; then
+if [ $# = 2 ] && timeout 2 redis-cli -e -h "$1" -p "$2" client pause 60000 write > /dev/null; then
   for _ in 1 2 3 4 5; do
     end=$(offset -h "$1" -p "$2")
     if [ -z "$end" ] || [ "$end" = "$(offset)" ]; then break; fi

@@ -10,8 +10,6 @@ from redis_tasks import port_of, run, running_node, task
 
 KEYS = 300
 PROMOTE, SWAP = task("promote", "Promote the nodes"), task("swap", "Demote the old primaries")
-#: As while the region's new guards are written; keys expire meanwhile.
-BETWEEN = {"ansible.builtin.pause": {"seconds": 1}}
 
 
 @pytest.fixture
@@ -54,10 +52,12 @@ def in_step(follower: redis.Redis, primary: redis.Redis) -> bool:
     return False
 
 
-def test_a_node_that_served_follows_and_copies_nothing(pair, tmp_path):
+@pytest.mark.parametrize("activation_seconds", [1, pytest.param(20, marks=pytest.mark.long)])
+def test_a_node_that_served_follows_and_copies_nothing(pair, tmp_path, activation_seconds):
+    """Keys reach their expiry while the new region is activated, which is slow on busy machines."""
     served, serves = pair
     wait_for_an_expiry(served)
-    out = play(pair, tmp_path, PROMOTE, BETWEEN, SWAP)
+    out = play(pair, tmp_path, PROMOTE, {"ansible.builtin.pause": {"seconds": activation_seconds}}, SWAP)
     assert out.count("changed: [one]") == 2, out
     with pytest.raises(redis.ReadOnlyError):  # and is not held back any more
         redis.Redis(port=port_of(served), socket_timeout=5).incr("n")
