@@ -333,7 +333,7 @@ groups:
         annotations:
           summary: "The nodes of {{ $labels.region }} have not converged 30 minutes after its promotion."
           notice: "Reads of keys not written since the promotion need every node, and fail while one is down."
-          first: "docker logs --tail 20 app_replicate | grep SETTLE_PROGRESS"
+          first: "docker logs app_replicate | grep SETTLE | tail -20"
           runbook_url: docs/alerts/RegionNotSettled.md
       - alert: StandbyBehind
         expr: |
