@@ -176,7 +176,7 @@ def test_the_checklist_sees_that_backups_are_recent_and_proven(backed_up):
     ("arguments", "said", "verdict"),
     [
         ({"host": "nobody"}, "There is no backup of node all of host nobody", "failed"),
-        ({"to": "yesterday"}, "to is 'yesterday'", None),  # no moment at all: there was no run
+        ({"to": "yesterday"}, "-e to='yesterday'", None),  # no moment at all: there was no run
         ({"to": "2020-01-01T00:00:00Z", "host": "lab-a1"}, "is before the first", "failed"),
         ({"to": "2090-01-01T00:00:00Z", "host": "lab-a1"}, "is after the newest backup", "failed"),
     ],

@@ -43,7 +43,8 @@ def test_every_node_is_in_the_repository_and_a_second_run_changes_nothing(lab, e
     expected = {(name, node) for name in with_nodes(lab) for node in nodes(lab.host(name))}
     held = [json.loads(line) for line in lab.host("lab-ops1").check_output(f"{KEEP} list").splitlines()]
     assert {(one["host"], one["node"]) for one in held} == expected and len(expected) == 6
-    assert sorted(path.name for path in server.repositories.iterdir()) == sorted(with_nodes(lab))
+    assert sorted(path.name for path in server.repositories.iterdir()) == sorted(lab.hosts)
+    assert [path.name for path in (server.repositories / "lab-ops1").iterdir()] == ["logs"], "it has an audit log, but no node"
     again = play("playbooks/backup.yml", variables=variables)
     assert again.returncode == 0 and not re.search(r"changed=[1-9]", again.stdout), again.stdout[-4000:]
 
