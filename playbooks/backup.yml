@@ -10,9 +10,7 @@
   tasks:
     - name: Check and record the checkout
       ansible.builtin.include_role: {name: evidence, tasks_from: deployed}
-      when:
-        - backup_wanted | bool or logs_archive_wanted | bool
-        - not preflight_passed | default(false) | bool
+      when: backup_wanted | bool and not preflight_passed | default(false) | bool
 
     - name: Set up repository storage and maintenance
       ansible.builtin.include_role:
