@@ -45,7 +45,7 @@ def released(place: Path, release: str, example: bool) -> Path:
     if example:
         shutil.copytree(old / "inventories/production", inventory)
     else:
-        succeeded(run(home, old / "bin/holdfast-deploy", "init", *arguments(inventory, ZONES, **{"state-directory": ""})))
+        succeeded(run(home, old / "bin/holdfast-deploy", "init", *arguments(inventory, ZONES, alerts="", **{"state-directory": ""})))
     (old / "playbooks/ca.yml").write_text(CREATE_CA)
     for playbook in ("secrets", "ca"):
         command = [ROOT / ".venv/bin/ansible-playbook", f"playbooks/{playbook}.yml", "-i", inventory, "-e", LOCAL]

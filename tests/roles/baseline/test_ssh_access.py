@@ -39,6 +39,8 @@ class Server(OwnHost):
         write_program(self.etc / "own/systemctl", SYSTEMCTL)
         self.env = {name: value for name, value in os.environ.items() if not name.startswith(("ANSIBLE_", "SUDO_", "SSH_"))}
         self.env["PATH"] = f"/etc/own:{PATH}"
+        # Every test's host has the same address, so the default directory would reuse a connection to another test's.
+        self.env["ANSIBLE_SSH_CONTROL_PATH_DIR"] = "/run/ansible-control"
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", place / "key"], check=True)
         for old in self.etc.glob("ssh/sshd_config.d/*"):
             old.unlink()
