@@ -107,7 +107,7 @@ def keeper(host, server, tmp_path_factory):
 
 @pytest.fixture
 def program(keeper, server, monkeypatch):
-    settings = {"repository": server.url, "directory": "/nowhere", "hosts": ["a1", "b1"], "keep_days": 35, "check_parts": 1}
+    settings = {"repository": server.url, "directory": "/nowhere", "hosts": ["a1", "b1"], "keep_days": 3, "check_parts": 1}
     return keeper.program("holdfast-backup-keep", monkeypatch, **settings, image="restore:1", drill_max_age_minutes=30)
 
 
@@ -119,8 +119,9 @@ def lines(capsys) -> list[dict]:
 def test_the_operations_host_prunes_and_checks_what_the_hosts_have_copied(host, program, server, capsys):
     """A host that never had a repository is no trouble in a list, and is one for retention."""
     paths = [str(host.place / "store/db_g1" / part) for part in ("sets", "files")]
-    old = host.restic("backup", "--time", "2026-01-01 00:00:00", "--host", "a1", "--tag", "db_g1", *paths)
-    assert old.returncode == 0, old.stderr
+    for day in ("2026-01-01", "2026-02-01"):  # a gap counts as two days, so these are four and two days old
+        old = host.restic("backup", "--time", f"{day} 00:00:00", "--host", "a1", "--tag", "db_g1", *paths)
+        assert old.returncode == 0, old.stderr
     before = host.snapshots()
     capsys.readouterr()
     assert program.main(["list"]) == 0
@@ -129,7 +130,7 @@ def test_the_operations_host_prunes_and_checks_what_the_hosts_have_copied(host, 
     kept, trouble = lines(capsys)
     assert kept["event"] == "REPOSITORY_KEPT" and kept["host"] == "a1"
     assert trouble["host"] == "b1" and "b1 has no repository at s" in trouble["why"]
-    assert len(host.snapshots()) == len(before) - 1, "the old one is gone, the young ones are there"
+    assert host.snapshots() == before[1:], "only the oldest is gone"
     [pack, *_] = [path for path in (server.repositories / "a1/data").rglob("*") if path.is_file() and path.stat().st_size > 100_000]
     whole = pack.read_bytes()
     pack.chmod(0o600)
