@@ -16,7 +16,7 @@
 
     - name: Check and record the checkout
       ansible.builtin.include_role: {name: evidence, tasks_from: deployed}
-      when: not preflight_passed | default(false) | bool
+      when: exporters_monitors | length > 0 and not preflight_passed | default(false) | bool
 
     - name: Deploy the exporters
       ansible.builtin.include_role:

@@ -135,6 +135,11 @@ def test_the_playbook_explains_a_go_template_without_unsafe(host):
     assert code == 2 and "!unsafe" in output and "changed=0" in output, output
 
 
+def test_with_monitoring_off_the_playbook_touches_no_host(host):
+    code, output, _ = host.ansible(ROOT / "playbooks/monitoring.yml", monitoring_wanted=False)
+    assert code == 0 and " ok=0 " in output, output
+
+
 def test_the_error_of_htpasswd_is_shown(host):
     code, output, _ = host.ansible("role.yml", monitoring_username="a:b")
     assert code == 2 and "illegal character" in output, output
