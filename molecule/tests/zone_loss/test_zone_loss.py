@@ -74,7 +74,8 @@ def test_lab_command_makes_a_lost_host_anew_and_heals_its_node(lab):
     done = subprocess.run([ROOT / "bin" / "lab"], cwd=ROOT, env=USERS_ENVIRONMENT, capture_output=True, text=True)
     assert done.returncode == 0, done.stdout[-3000:]
     assert "18 reads ok" in done.stdout
-    assert re.search(r"db_g\d healed", done.stdout), done.stdout[-3000:]
+    # Before any read of the key, which would repair it.
+    assert lab.host(lost).check_output(f"docker exec db_g3 redis-cli --raw hget cp:{key} v") == value
     shown = subprocess.run([ROOT / "bin" / "lab", "status"], env=USERS_ENVIRONMENT, capture_output=True, text=True).stdout
     assert re.search(rf"^{lost} .* member$", shown, re.M), shown
     edge = next(edge for edge in lab.edges if edge["zone"] == lab.hosts[lost]["zone"])
