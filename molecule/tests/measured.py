@@ -8,6 +8,7 @@ import os
 import signal
 import subprocess
 import sys
+import threading
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
@@ -32,8 +33,30 @@ def hosts_first() -> Iterator[None]:
 
 
 @contextmanager
+def steady_writeback() -> Iterator[None]:
+    """Flushes the disk that all hosts share, a little at a time.
+
+    Setting up a host leaves hundreds of MB of dirty pages. Flushed at once, they delay every node's fsync by up to a request's timeout.
+    """
+    over = threading.Event()
+
+    def flush() -> None:
+        while not over.wait(0.25):
+            os.sync()
+
+    thread = threading.Thread(target=flush)
+    thread.start()
+    try:
+        yield
+    finally:
+        over.set()
+        thread.join()
+
+
+@contextmanager
 def measured(lab, place: Path) -> Iterator[None]:
     """No request fails meanwhile, and of a hundred 99 are answered within SLOWEST_MS."""
+    os.sync()
     wait_until_ready(lab)
     record = place / "probe.jsonl"
     holdfast = [sys.executable, "-m", "holdfast", "probe"]
@@ -46,7 +69,7 @@ def measured(lab, place: Path) -> Iterator[None]:
     ]
     client = subprocess.Popen([*holdfast, "run", *targets, *given, "--out", record, *how], env=env, stdout=subprocess.DEVNULL)
     try:
-        with hosts_first():
+        with hosts_first(), steady_writeback():
             yield
     finally:
         client.send_signal(signal.SIGTERM)
