@@ -1,5 +1,6 @@
 """What the monitors say of the lab."""
 
+import re
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -22,11 +23,14 @@ def alerts(lab, monitor: str, *which: str) -> str:
     return lab.host(monitor).check_output(f"amtool --alertmanager.url={url} --http.config.file={ACCESS} alert query {' '.join(which)}")
 
 
-def fired(lab, since: float) -> set[str]:
-    """The alerts that would have told somebody. DrillOverdue is true of each lab that is an hour old."""
+def fired(lab, since: float) -> dict[str, list[str]]:
+    """The series of each alert that would have notified somebody. DrillOverdue fires on any lab that is an hour old."""
     raised = f'ALERTS{{alertstate="firing", alertname!~"Watchdog|DrillOverdue"}}[{time.time() - since:.0f}s]'
-    rule = f"max by (alertname) (max_over_time({raised}))"
-    return {line.split('"')[1] for monitor in lab.watchers for line in query(lab, monitor, rule)}
+    found = {}
+    for monitor in lab.watchers:
+        for series in query(lab, monitor, f"max_over_time({raised})"):
+            found.setdefault(re.search('alertname="(.*?)"', series)[1], []).append(series)
+    return found
 
 
 @contextmanager
@@ -35,4 +39,5 @@ def nobody_woken(lab) -> Iterator[None]:
     began = time.time()
     before = fired(lab, began - 60)
     yield
-    assert fired(lab, began) <= before, f"raised: {fired(lab, began) - before}"
+    raised = [series for name, series in fired(lab, began).items() if name not in before]
+    assert not raised, f"raised: {raised}"
