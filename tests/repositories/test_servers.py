@@ -126,6 +126,7 @@ def test_the_operations_host_prunes_and_checks_what_the_hosts_have_copied(host, 
     capsys.readouterr()
     assert program.main(["list"]) == 0
     assert [(line["event"], line["host"], line["node"]) for line in lines(capsys)] == [("BACKUP_NEWEST", "a1", "db_g1")]
+    os.utime(program.SETTINGS, (0, 0))  # b1 is not a host that was just added
     assert program.main(["retain"]) == 1
     kept, trouble = lines(capsys)
     assert kept["event"] == "REPOSITORY_KEPT" and kept["host"] == "a1"

@@ -232,6 +232,17 @@ def test_only_before_the_first_backups_a_missing_repository_is_no_trouble(keep, 
     assert "REPOSITORY_TROUBLE" in capsys.readouterr().out
 
 
+@pytest.mark.parametrize("added", [{"hosts": ["a1", "b1"]}, {"log_hosts": ["a1"], "log_days": 365}])
+def test_retention_gives_a_deployment_time_to_create_new_repositories(keep, capsys, added):
+    def events():
+        return [json.loads(line)["event"] for line in capsys.readouterr().out.splitlines()]
+
+    keep.SETTINGS.write_text(json.dumps(json.loads(keep.SETTINGS.read_text()) | added))
+    assert (keep.main(["retain"]), events()) == (0, ["REPOSITORY_KEPT", "REPOSITORY_AWAITED"])
+    os.utime(keep.SETTINGS, (0, time.time() - 2 * 3600))
+    assert (keep.main(["retain"]), events()) == (1, ["REPOSITORY_KEPT", "REPOSITORY_TROUBLE"])
+
+
 def test_a_repository_that_does_not_answer_is_named(keep, machine, monkeypatch, capsys):
     (machine.programs / "restic").write_text("#!/bin/sh\necho 'dial tcp: no route to host' >&2\nexec sleep 60\n")
     monkeypatch.setattr(keep, "ANSWER_SEC", 1)
