@@ -66,9 +66,9 @@ def load(lab, without: str = "", lost: int = 0) -> Iterator[None]:
         for client in clients:
             client.join(timeout=30)
     seconds = time.monotonic() - started
-    requests, slowest = sum(client.done for client in clients), max(client.slowest for client in clients)
+    pairs, slowest = sum(client.done for client in clients), max(client.slowest for client in clients)
     failed = sum(len(client.failed) for client in clients)
-    print(f"{requests} requests in {seconds:.0f} s, {failed} failed, the slowest took {slowest:.1f} s")
+    print(f"{pairs} writes and as many reads in {seconds:.0f} s, {failed} failed, the slowest took {slowest:.1f} s")
     for client in clients:
         assert client.done > seconds, "the client did not get through enough requests"
         assert len(client.failed) <= lost, (client.edge["zone"], client.mode, len(client.failed), client.failed[:3])
