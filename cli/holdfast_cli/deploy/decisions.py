@@ -110,7 +110,7 @@ def _address(text: str, name: str) -> str:
     try:
         address = ipaddress.IPv4Interface(text).ip  # `ip address` prints the prefix length too
     except ValueError:
-        raise Problem(f"{name}: {text!r} is not an IPv4 address", "use the host's own address, such as 192.0.2.11") from None
+        raise Problem(f"{name}: {text!r} is not an IPv4 address", "use the form 192.0.2.11") from None
     if address.is_loopback or address.is_unspecified or address.is_multicast or address.is_link_local or address.is_reserved:
         raise Problem(f"{name}: {address} is not a routable address", "use an address that the other hosts can reach")
     return str(address)
