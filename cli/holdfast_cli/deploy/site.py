@@ -31,7 +31,7 @@ That is expected behind a jump host. Otherwise, check each host's public_address
 """
 NEXT = """
 Try next:
-  curl --cacert {ca} -H "Authorization: Bearer $(cat {token})" -d hello {edge}/write/greeting
+  curl --cacert {ca} -H "Authorization: Bearer $(cat {token})" -X PUT -d hello {edge}/v1/kv/greeting
   {name} health{where}    # check the health of every zone
   {name} verify{where}    # run the production checklist"""
 

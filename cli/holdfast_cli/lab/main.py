@@ -183,7 +183,7 @@ Try next:
   {"docker kill lab-b1; " + LAB + " status":<{WIDE}} lose a zone; the others keep serving
   {LAB:<{WIDE}} bring it back
   curl --cacert {paths.shown(paths.CA_FILE)} -H "Authorization: Bearer $(cat {paths.shown(paths.TOKENS)}/write)" \\
-       -X POST -d hello {{edge}}/write/greeting
+       -X PUT -d hello {{edge}}/v1/kv/greeting
   {LAB + " drill":<{WIDE}} lose a region, fail over and fail back
   {LAB + " down":<{WIDE}} remove the lab"""
 
