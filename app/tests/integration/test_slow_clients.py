@@ -58,12 +58,18 @@ def connect() -> Iterator[Connect]:
 
 @pytest.mark.parametrize(("mode", "version"), [("cp", "1.1"), ("ap", "1.0")], ids=["fast path", "flask"])
 def test_readers_that_stall(shared: Cluster, connect: Connect, mode: str, version: str) -> None:
-    app = serve(shared, mode)
+    # On a busy machine, the nodes need more than the default second to send 120 MiB.
+    app = serve(shared, mode, NETWORK_TIMEOUT_SEC="3")
+    if mode == "ap":  # a read falls back to another node if its own is slow, and nothing replicates here
+        for node in ("db_g2", "db_g3"):
+            other = shared.run("serve", mode, node, NETWORK_TIMEOUT_SEC="20")
+            assert other.write("large", CYRILLIC).status == 200
+            other.stop()
     wait_for("stored", lambda: app.write("large", CYRILLIC).status == 200)
     readers = [connect(app, f"GET /read/large HTTP/{version}\r\n{HEADERS}\r\n") for _ in range(120)]
     statuses = Counter(reader.recv(12)[9:] for reader in readers)
     assert peak_bytes(app) < WORKER_MAY_USE
-    assert set(statuses) - {b"404"} == {b"200", b"503"}  # AP asks another node if its own is slow; nothing replicates
+    assert set(statuses) == {b"200", b"503"}
     assert app.write("small", "v").status == app.read("small").status == 200
     got = wait_for("stalled clients make way", lambda: app.read("large").json.get("value"), REQUEST_SEC / 2)
     assert got == CYRILLIC
