@@ -175,6 +175,9 @@ def test_a_partition_drill_isolates_the_old_region_after_the_probe_has_started(t
     steps = ["drill/preflight", "monitoring/silence", "drill/start", "firewall/isolate", "drill/end", "monitoring/unsilence"]
     for step in steps:
         stage._role(*step.split("/"))
+    isolated_at = "2026-03-01T10:00:00.123Z"
+    stage._role("firewall", "isolate", {"ansible.builtin.set_fact": {"__firewall_isolated_at": isolated_at}})
     done = stage.run("dr_failover", drill=True, fault="partition", evidence_drills_allowed=True)
+    assert done.records[0]["fault"] == {"kind": "partition", "at": isolated_at}, done.said
     assert list(dict.fromkeys(entry for _, entry, _ in done.called if entry in steps)) == steps, done.said
     assert {host for _, entry, host in done.called if entry == "firewall/isolate"} == {"a1", "b1"}

@@ -2,11 +2,13 @@
 
 import json
 import re
+from datetime import datetime
+from itertools import pairwise
 
 import pytest
 from clients import play, wait_until_ready
 from programs import succeeded
-from regions import health, judge, region_status, runbook, west
+from regions import EVIDENCE, health, judge, region_status, runbook, west
 
 STATE = "/etc/holdfast/dns_failover/state.json"
 EAST = {"lab-a1": "db_g1", "lab-b1": "db_g2", "lab-c1": "db_g3"}
@@ -32,6 +34,14 @@ def test_west_takes_over_from_a_region_that_is_cut_off(lab, cut_off):
     if measured:
         assert 0 < record["rto_seconds"] < 120 and record["rpo_seconds"] < 5
     assert lab.client("read").get(f"{west(lab, 'cp')}/read/parted", timeout=5).json()["value"] == "before"
+
+
+def test_the_recorded_time_of_the_fault_is_when_writes_stopped(cut_off):
+    _, record = cut_off
+    log = map(json.loads, max(EVIDENCE.glob("*-dr_failover/probe.jsonl")).read_text().splitlines())
+    acknowledged = sorted(datetime.fromisoformat(one["end"]) for one in log if (one.get("op"), one.get("outcome")) == ("write", "ok"))
+    stopped, _ = max(pairwise(acknowledged), key=lambda gap: gap[1] - gap[0])
+    assert -1 < (stopped - datetime.fromisoformat(record["fault"]["at"])).total_seconds() < 5
 
 
 def test_the_region_that_is_cut_off_is_closed(lab, cut_off):

@@ -16,3 +16,8 @@
 
     - name: Isolate the region
       ansible.builtin.include_role: {name: firewall, tasks_from: isolate}
+
+    # Connecting and writing the rules can take many seconds, and the RPO would be too low by as much.
+    - name: Record when the partition began
+      ansible.builtin.set_stats:
+        data: {holdfast_evidence: {fault: {kind: partition, at: "{{ __firewall_isolated_at }}"}}}

@@ -11,6 +11,10 @@
     mode: "0600"
     validate: nft --check --file %s
 
+- name: Note the time of the isolation for drills
+  ansible.builtin.set_fact:
+    __firewall_isolated_at: "{{ now(utc=true).isoformat(timespec='milliseconds') }}Z"
+
 - name: Isolate the host
   ansible.builtin.command: nft --file /etc/holdfast/firewall/isolation.nft
   changed_when: true
