@@ -168,7 +168,6 @@ def test_without_a_route_a_failback_warns_first_and_skips_the_client_test(tmp_pa
     assert done.records[0]["facts"]["outcome"] == "not verified as a client"
 
 
-@pytest.mark.long
 def test_a_partition_drill_isolates_the_old_region_after_the_probe_has_started(tmp_path):
     stage = Stage(tmp_path)
     real(stage, "drill", "setup", "finish")
