@@ -267,6 +267,8 @@ class Stage:
             known = {"region": region, "region_other": "west" if region == "east" else "east", "ansible_connection": "local"}
             known["__restore_region_side"] = "restored" if region == "east" else "standing_by"
             known["__redis_node_roles"] = {"db_g1": "primary" if region == "east" else "replica"}
+            # These hosts are this machine. Only a host variable overrides the system paths in the runbooks' group_vars.
+            known |= {"evidence_records_directory": f"{place}/records", "evidence_metrics_directory": f"{place}/metrics"}
             return known | {"ansible_host": "127.0.0.1", "ansible_port": 1}
 
         regions = {f"region_{region}": {"hosts": {n: host(n) for n, r in HOSTS.items() if r == region}} for region in ("east", "west")}
