@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import itertools
 import threading
-import time
 from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -121,11 +120,19 @@ def early(out: Path) -> list[dict[str, Any]]:
 
 
 @pytest.mark.long
-def test_the_probe_takes_an_honest_not_found_after_a_promotion_for_one(regions: Regions, tmp_path: Path) -> None:
-    west, east, out = west_serves(regions), east_waits(regions), tmp_path / "probe.jsonl"
+def test_the_probe_takes_an_honest_not_found_after_a_promotion_for_one(
+    regions: Regions, tmp_path: Path, request: pytest.FixtureRequest
+) -> None:
+    west, east, out = west_serves(regions), {}, tmp_path / "probe.jsonl"
+    links = {n: regions.proxies.path(node.port) for n, node in regions.east.nodes.items()}
+    for zone, own in regions.east.nodes.items():
+        nodes = ",".join(f"{n}=127.0.0.1:{own.port if n == zone else link.port}" for n, link in links.items())
+        regions.east.run("replicate", "ap", local=zone, NODES=nodes)
+        east[zone] = regions.east.run("serve", "ap", local=zone, NODES=nodes)
     names = {n: regions.proxies.path(west[n].port) for n in NAMES}
     targets = [f"--target={n}/ap=http://127.0.0.1:{name.port}" for n, name in names.items()]
     probe = start(out, *targets, *token(tmp_path), "--rate=15", "--read-rate=60", "--duration=0")
+    request.addfinalizer(probe.kill)
     wait_for("it reads", lambda: out.exists() and out.read_text().count('"session_read"') > 20)
     close_west(regions)
     for node, name in names.items():
@@ -133,8 +140,9 @@ def test_the_probe_takes_an_honest_not_found_after_a_promotion_for_one(regions: 
         west[node].stop()
     regions.fail_over()
     wait_for("settled", lambda: regions.east.states() == ["member"] * 3)
-    wait_for("somebody reads a write before it is there", lambda: early(out), pause=0.5)
-    time.sleep(2)
+    for link in links.values():  # otherwise a zone fetches a missing write from its origin
+        link.cut = True
+    wait_for("reads that miss their session's write", lambda: len(early(out)) > 20, pause=0.5)
     probe.terminate()
     assert probe.wait(60) == 0
     ap = report(out)["modes"]["ap"]
