@@ -336,3 +336,5 @@ def test_pruning_leaves_what_the_last_hours_need(backups: Backups, tmp_path: Pat
         write(client, 10)
         assert backups.collect().code == 0
     assert "cp:key10" in backups.keys_at("newest", tmp_path / "n")
+    assert backups.run(*prune, 1e-9).code == 0  # every backup is older than that
+    assert backups.keys_at("newest", tmp_path / "last") == {f"cp:key{n}" for n in (0, 1, 2, 9, 10)}

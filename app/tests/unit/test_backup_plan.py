@@ -269,6 +269,23 @@ def test_pruning_keeps_what_the_last_hours_need(seed):
         assert node.holds(backup_plan.choose(node.sets, to)) == held
 
 
+@pytest.mark.parametrize("watched", [1.0, 0.3])
+@pytest.mark.parametrize("after", [-5, -0.001, 0.001, 1, 86_400])
+def test_the_newest_backup_restores_whatever_the_limit(watched, after):
+    for seed in range(20):
+        node = lived(seed, watched)
+        staying = prune.left(node.sets, node.now + after)
+        assert node.holds(backup_plan.choose(staying, None)) == set(range(len(node.ran))), seed
+        assert len(staying) < len(node.sets), seed
+
+
+def test_pruning_keeps_the_last_complete_backup_if_the_newest_is_incomplete():
+    complete = _line(START, START, ((START + 1, 0),), START + 20)
+    incomplete = replace(_line(START + 30, START + 30, ((START + 35, 0),), START + 40), bases=())
+    staying = prune.left([complete, incomplete], START + 1000)
+    assert backup_plan.choose(staying, START + 20).base == complete.bases[0]
+
+
 def test_pruning_keeps_the_word_that_a_file_ended():
     """A set with nothing but that: a rewrite began, and failed long after the limit."""
     node = Node(random.Random(1), 1.0)

@@ -1,11 +1,13 @@
 """`holdfast backup prune`: forgets what no moment of the last hours needs.
 
 Of before the limit the newest usable base stays, with the files that lead from it to the limit. Sets are rewritten
-nowhere and go whole: a set goes when nothing it brought is needed any more. The newest set always stays.
+nowhere and go whole: a set goes when nothing it brought is needed any more. The newest set always stays, and so
+does the last restore point, however old it is.
 """
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
@@ -15,6 +17,12 @@ from . import sets as backup_sets
 from .census import Census
 from .refusals import Damaged
 from .sets import Set
+
+
+def _clamped(sets: Sequence[Set], limit: float) -> float:
+    """``limit``, but no later than the newest set or the last restore point: no chain covers a time after those."""
+    last = max((c.last for c in backup_plan.chains(sets)), default=math.inf)
+    return min(limit, last, math.floor(sets[-1].moment))
 
 
 def needed(sets: Sequence[Set], limit: float) -> set[str]:
@@ -33,11 +41,12 @@ def needed(sets: Sequence[Set], limit: float) -> set[str]:
 
 def left(sets: Sequence[Set], limit: float) -> list[Set]:
     """The sets that stay. Pure."""
+    limit = _clamped(sets, limit)
     kept = needed(sets, limit)
     staying = []
     for made in sets:
         brought = {p.path for p in made.pieces} | {b.path for b in made.bases}
-        wanted = made.moment >= limit or (made.doubt is not None and made.doubt[1] >= limit) or made is sets[-1]
+        wanted = made.moment >= limit or (made.doubt is not None and made.doubt[1] >= limit)
         if wanted or brought & kept or _tells(made, sets, kept):
             staying.append(made)
     return staying
@@ -58,9 +67,10 @@ def prune(store: Path, limit: float, tell: Callable[[Damaged], None]) -> tuple[i
     named = backup_sets.load_named(store, note, brief=True)
     if not named:
         backup_sets.load(store, tell)  # says why
+    sets = [made for _, made in named]
+    limit = _clamped(sets, limit)
     if any(moments.from_stamp(path.name) >= limit for path in damaged):
         return 0, 0
-    sets = [made for _, made in named]
     staying = left(sets, limit)
     stays = {id(made) for made in staying}
     for path in [path for path, made in named if id(made) not in stays] + damaged:
