@@ -56,16 +56,17 @@ def test_a_stage_beside_the_others_fails_the_run_and_ends_before_what_measures(t
     assert re.search(r"^passed: integration \d+ s; failed: lint", said, re.M) and "SCHED_IDLE" in said, said
 
 
-def test_in_a_whole_run_lint_is_beside_integration_and_simulation_beside_molecule(tmp_path, monkeypatch, capsys):
+def test_in_a_whole_run_lint_and_simulation_are_beside_molecule(tmp_path, monkeypatch, capsys):
     meet = "touch {}; timeout 60 sh -c 'until [ -e {} ]; do sleep 0.1; done'"
-    pairs = [("integration", "lint"), ("lint", "integration"), ("molecule", "simulation"), ("simulation", "molecule")]
-    said = {name: meet.format(name, other) for name, other in pairs} | {"unit": "test ! -e lint"}
+    pairs = [("molecule", "lint"), ("lint", "simulation"), ("simulation", "molecule")]
+    said = {name: meet.format(name, other) for name, other in pairs} | dict.fromkeys(("unit", "integration"), "test ! -e lint")
+    said["molecule"] += f" && ({meet.format('molecule', 'simulation')})"
     monkeypatch.setattr(tests, "Report", lambda name, total: progress.Report(name, total, tmp_path))
     monkeypatch.setattr(programs, "prepare", lambda _report: "there")
     monkeypatch.setattr(tests, "_images_ahead", lambda: None)
     monkeypatch.setattr(tests, "STAGES", {name: [["sh", "-c", f"cd {tmp_path}; {said.get(name, 'true')}"]] for name in tests.ALL})
     assert tests.main([], "") == 0
-    assert re.search(r"lint beside them, molecule \d+ s, simulation beside them; failed: nothing", capsys.readouterr().out)
+    assert re.search(r"molecule \d+ s, simulation beside them, lint beside them; failed: nothing", capsys.readouterr().out)
 
 
 def test_proof_groups_are_chosen_by_name():

@@ -2,9 +2,11 @@
 
 import os
 import shutil
+import sys
 from pathlib import Path
 
 import pytest
+from loaded_python import python
 from programs import write_program
 from runbook_stage import ROOT, Run, Stage
 
@@ -44,10 +46,10 @@ class Zones:
         self.states = place / "states"
         self.states.mkdir()
         self.stage = Stage(place / "stage", STATES=str(self.states), PATH=f"{place}:{os.environ['PATH']}")
-        for name, text in {"holdfast": HOLDFAST.format(python=shutil.which("python3")), "docker": DOCKER}.items():
+        for name, text in {"holdfast": HOLDFAST.format(python=sys.executable), "docker": DOCKER}.items():
             write_program(place / name, text)
         for host in ("a1", "b1", "d1", "o1"):
-            write_program(place / host, f'#!/bin/sh\nexport HOST={host}\nexec {ROOT}/.venv/bin/python "$@"\n')
+            write_program(place / host, f'#!/bin/sh\nexport HOST={host}\nexec {python()} "$@"\n')
         for role, files in {
             "slow": ("look", "tell", "plan", "verify"),
             "app": ("drain", "start"),

@@ -43,15 +43,15 @@ STAGES: dict[str, list[list[str]]] = {
         pytest("-m", "not long", "tests/client"),
     ],
     "simulation": [["env", "SIMULATION_SEEDS=2000", *pytest("app/tests/simulation")]],
-    "integration": [pytest(*processes(5), "-m", "not (alone or long)", "app/tests/integration"), ALONE],
+    "integration": [pytest(*processes(6), "-m", "not (alone or long)", "app/tests/integration"), ALONE],
     # Molecule remembers, outside the checkout, that it has made hosts which may be gone since.
     "molecule": [tool("molecule", "reset"), molecule(without=("firewall", "quick_try", "zone_loss"))],
     **{f"proofs {name}": group.commands for name, group in proofs.GROUPS.items()},
 }
 FAST = ["policy", "unit", "integration", "lint", "simulation"]
-ALL = ["policy", "unit", "integration", "lint", "molecule", "simulation"]
+ALL = ["policy", "unit", "integration", "molecule", "simulation", "lint"]
 #: Two of their commands run at a time. The longest stands first.
-IN_PAIRS = ("lint", "unit")
+IN_PAIRS = ("lint", "unit", "proofs tooling")
 #: These only compute, and have no limit of time. Right after one of WAITING they run beside it, on what it leaves of the processors.
 PATIENT = ("lint", "simulation")
 #: Each leaves about a fifth: tests wait for what the service does in its own time, and molecule for one image after the other.
