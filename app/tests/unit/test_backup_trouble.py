@@ -132,6 +132,26 @@ def test_one_damaged_set_costs_its_own_time_only(node: FakeNode):
     node.keys_at(seconds[2])
 
 
+def test_an_old_store_is_not_pruned_while_its_newest_set_is_damaged(tmp_path: Path):
+    node = FakeNode(tmp_path, int(time.time()) - 7 * 86_400)
+    for number in range(4):
+        node.begin_rewrite()
+        node.end_rewrite()
+        node.write(f"k{number}")
+        node.clock += 10
+        node.collect()
+    paths, keys = backup_sets.paths(node.store), node.keys_at(None)
+    whole = paths[-1].read_bytes()
+    prune = ("prune", "--store", node.store, "--keep-hours", 72)
+    paths[-1].write_bytes(b"")
+    assert run(*prune)[1][-1]["sets"] == 0
+    assert backup_sets.paths(node.store) == paths
+    paths[-1].write_bytes(whole)
+    assert run(*prune)[1][-1]["sets"] > 0
+    assert "k3" in keys
+    assert node.keys_at(None) == keys
+
+
 def test_a_damaged_set_may_have_said_that_moments_are_in_doubt(node: FakeNode):
     node.write("a")
     node.collect()
