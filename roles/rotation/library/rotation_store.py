@@ -153,12 +153,13 @@ class Vault:
 
     def __init__(self, path: Path, names: dict[str, str], password_file: str, program: str) -> None:
         self.path, self.names = path, names | {ROTATION: "vault_rotation", DRILL_TOKEN: DRILL_TOKEN}
-        self.command = [program, "{}", *(["--vault-password-file", password_file] if password_file else [])]
+        self.program = program
+        # Not --vault-password-file: it would add a second identity to the inherited one, and ansible-vault then refuses to encrypt.
+        self.environment = os.environ | ({"ANSIBLE_VAULT_PASSWORD_FILE": password_file} if password_file else {})
         self.all: Store = {}
 
     def _run(self, verb: str, *arguments: str, text: str | None = None) -> str:
-        command = [verb if part == "{}" else part for part in self.command] + list(arguments)
-        done = subprocess.run(command, input=text, capture_output=True, text=True, check=False)
+        done = subprocess.run([self.program, verb, *arguments], env=self.environment, input=text, capture_output=True, text=True)
         if done.returncode:
             raise OSError(f"ansible-vault {verb} failed: {done.stderr.strip()[-300:]}")
         return done.stdout

@@ -128,6 +128,13 @@ def test_what_others_keep_in_the_vault_stays(place):
     assert store.path.stat().st_mode & 0o077 == 0
 
 
+@pytest.mark.parametrize("place", ["vault"], indirect=True)
+def test_the_vault_is_written_when_the_environment_also_names_the_password_file(place, tmp_path, monkeypatch):
+    monkeypatch.setenv("ANSIBLE_VAULT_PASSWORD_FILE", str(tmp_path / "password"))
+    go(place, "accept")
+    assert go(place, "read", "use")["stage"] == "accept"
+
+
 KILLS = [("directory", count) for count in range(14)] + [("vault", count) for count in range(3)]
 
 
