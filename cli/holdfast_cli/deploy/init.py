@@ -35,6 +35,8 @@ WORDS = re.compile("true|false|yes|no|on|off|null|y|n", re.I)
 NEXT = """{about} Keep it in Git. Logs and the clients' tokens will be stored in {state}.
 To deploy it (you will be prompted for anything missing):
   {name} site -i {folder}"""
+#: In the inventory and not a role default, so that existing deployments keep their limits.
+TOKEN_LIMIT = "app_token_rate_limits: 60000 per minute  # for each token without a limit of its own"  # noqa: S105
 ACCESS = {
     "s3": '{s3_key_id: "{{ vault_backup_s3_key_id }}", s3_secret_key: "{{ vault_backup_s3_secret_key }}"}',
     "sftp": '{ssh_key: "{{ vault_backup_ssh_key }}", host_keys: []}  # add the server\'s /etc/ssh/ssh_host_ed25519_key.pub',
@@ -52,11 +54,11 @@ def main(arguments: list[str], name: str) -> int:
         folder.mkdir(parents=True, exist_ok=True)
         state = given.state_directory or _claim_state_directory(folder, "production" if given.example else folder.resolve().name)
         if decided:
-            (folder / "hosts.yml").write_text(text(decided, state))
+            (folder / "hosts.yml").write_text(text(decided, state, team.command(folder, str(folder), name)))
             team.add_first_operator(folder, decided.key)
         else:
             _copy_example(folder, state)
-        team.pin_command(folder, str(folder), name)
+            team.pin_command(folder, str(folder), name)
     except OSError as problem:
         raise Problem(f"cannot write to {folder}: {problem.strerror or problem}", "choose a writable directory") from None
     except (KeyboardInterrupt, EOFError):
@@ -90,6 +92,8 @@ def _copy_example(folder: Path, state: str) -> None:
     shutil.copytree(paths.ROOT / "inventories" / "production", folder, dirs_exist_ok=True)
     settings = folder / "group_vars/all/production.yml"
     settings.write_text(re.sub("(?m)^production_state_dir: .*", lambda _: _state_variable(state), settings.read_text()))
+    service = folder / "group_vars/zones/app.yml"
+    service.write_text(service.read_text().replace(f"# {TOKEN_LIMIT}", TOKEN_LIMIT))
 
 
 def _parser(name: str) -> argparse.ArgumentParser:
@@ -162,7 +166,7 @@ def _ask_hosts() -> list[Host]:
     return decisions.hosts(found)
 
 
-def text(decided: Decisions, state: str) -> str:
+def text(decided: Decisions, state: str, playbook_command: str) -> str:
     """The inventory. Nothing follows from the order of its keys or the name of its folder: tools rewrite the one, and people the other."""
     zones = [host for host in decided.hosts if host.zone]
     regions = list(dict.fromkeys(host.region for host in zones))
@@ -202,9 +206,11 @@ def text(decided: Decisions, state: str) -> str:
         "  vars:",
         f"    main_region: {_yaml(regions[0])}  # one node per host, active at first; do not change it after a failover",
         f"    {_state_variable(state)}  # logs, tokens to hand out",
+        f"    {team.command_setting(playbook_command)}",
         f"    public_domain: {_yaml(decided.domain)}",
         f"    firewall_admin_networks: {json.dumps(decided.admins)}  # allowed to use SSH",
         f"    served_networks: {json.dumps(decided.clients)}  # allowed to use the API",
+        f"    {TOKEN_LIMIT}",
         f"    backup_repository: {_yaml(decided.backups or '{{ operations_repository }}')}",
     ]
     if decided.backups:

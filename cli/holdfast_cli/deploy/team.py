@@ -15,19 +15,22 @@ def variable_files(inventory: Path) -> list[Path]:
     return sorted(path for path in found if path.is_file() and path.suffix in ("", ".yml", ".yaml", ".ini"))
 
 
-def pin_command(inventory: Path, typed: str, name: str) -> None:
-    """Set playbook_command, whose default has this machine's paths and is written to the hosts. `typed` is the argument of -i."""
-    files = {file: file.read_text(errors="replace") for file in variable_files(inventory)}
-    if any(re.search(r"(?m)^[^#]*\bplaybook_command\b", line) for text in files.values() for line in text.splitlines()):
-        return
+def command(inventory: Path, typed: str, name: str) -> str:
+    """A playbook_command without this machine's paths. `typed` is the argument of -i."""
     path = os.path.normpath(typed)
-    command = f"{name} <playbook> -i {shlex.quote(inventory.resolve().name if path.startswith(('/', '.')) else path)}"
-    setting = f"playbook_command: {json.dumps(command, ensure_ascii=False)}  # as alerts show it\n"
-    if (one_file := inventory / "hosts.yml") in files and not (inventory / "group_vars").exists():  # new, from init
-        one_file.write_text(re.sub(r"(?m)^( *)production_state_dir: .*\n", lambda line: line[0] + line[1] + setting, files[one_file]))
-    else:
+    return f"{name} <playbook> -i {shlex.quote(inventory.resolve().name if path.startswith(('/', '.')) else path)}"
+
+
+def command_setting(playbook_command: str) -> str:
+    return f"playbook_command: {json.dumps(playbook_command, ensure_ascii=False)}  # as alerts show it"
+
+
+def pin_command(inventory: Path, typed: str, name: str) -> None:
+    """Set playbook_command, whose default has this machine's paths and is written to the hosts."""
+    lines = [line for file in variable_files(inventory) for line in file.read_text(errors="replace").splitlines()]
+    if not any(re.match(r"[^#]*\bplaybook_command\b", line) for line in lines):
         with (inventory / "group_vars/all/team.yml").open("a") as file:
-            file.write(setting)
+            print(command_setting(command(inventory, typed, name)), file=file)
 
 
 def add_first_operator(inventory: Path, key: str) -> None:

@@ -87,7 +87,7 @@ def _parser(command: str) -> argparse.ArgumentParser:
         each.add_argument("-i", "--inventory", required=True)
     add.add_argument("--role", required=True, choices=ROLES, help="write includes read, and admin includes both")
     add.add_argument("--prefix", action="append", help="allow only keys that start with this; may be repeated. Default: all keys")
-    add.add_argument("--rate-limit", help="such as '10000 per minute' or unlimited. Default: app_rate_limits")
+    add.add_argument("--rate-limit", help="such as '10000 per minute' or unlimited. Default: app_token_rate_limits, else app_rate_limits")
     return parser
 
 

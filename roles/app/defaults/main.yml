@@ -11,6 +11,7 @@ app_outbox_max_bytes: 268435456
 app_max_clock_drift_ms: 500
 app_log_level: INFO
 app_rate_limits: 1000 per hour;100 per minute
+app_token_rate_limits: ""
 app_drain_seconds: 5
 app_circuit_breaker_threshold: 5
 app_circuit_breaker_window_seconds: 10

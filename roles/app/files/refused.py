@@ -1,4 +1,7 @@
-"""Loads settings as the service does at startup, and prints a refusal with the role's names. Standard input: {settings, agent, tokens}."""
+"""Loads settings as the service does at startup, and prints a refusal with the role's names.
+
+Standard input: {settings, agent, tokens, token_limits}.
+"""
 
 import json
 import re
@@ -7,7 +10,7 @@ import tempfile
 from pathlib import Path
 
 from holdfast.errors import SettingsError
-from holdfast.settings import load, load_agent, parse_tokens
+from holdfast.settings import check_rate_limits, load, load_agent, parse_tokens
 
 given = json.load(sys.stdin)
 # The secrets themselves are looked at by preflight.yml: they are written to no disk here.
@@ -25,6 +28,8 @@ with tempfile.TemporaryDirectory() as place:
         if "WITNESS" in environment:
             load_agent(environment | given["agent"] | {"LOCAL_NODES": environment["LOCAL_NODE"]})
         parse_tokens(json.dumps(given["tokens"]))
+        if given["token_limits"] not in ("", None):
+            check_rate_limits("app_token_rate_limits", given["token_limits"])
     except SettingsError as problem:
         said = str(problem).replace("LOCAL_NODE", "LOCAL_NODES").replace("secret api_tokens", "API_TOKENS")
         named = re.compile(r"\b[A-Z]+(_[A-Z]+)*\b(?= (is|contains|lists|gives|has)\b|,)")

@@ -79,7 +79,7 @@ argument_specs:
           role: {type: str, required: true, choices: [read, write, admin], description: What the token may do.}
           sha256: {type: str, required: true, description: "SHA-256 of the token, in hexadecimal."}
           prefixes: {type: list, elements: str, description: "Key prefixes to which the token is limited; omit it to allow every key."}
-          rate_limit: {type: str, description: Overrides app_rate_limits for this token; may be `unlimited`.}
+          rate_limit: {type: str, description: Overrides app_token_rate_limits and app_rate_limits for this token; may be `unlimited`.}
       app_network_timeout_seconds:
         type: float
         default: 1.0
@@ -108,7 +108,11 @@ argument_specs:
       app_rate_limits:
         type: str
         default: 1000 per hour;100 per minute
-        description: Default rate limits per client.
+        description: Rate limits for each address without a valid token, and for tokens that have no other limit.
+      app_token_rate_limits:
+        type: str
+        default: ""
+        description: Rate limits for each token without a rate_limit of its own; empty for app_rate_limits.
       app_drain_seconds:
         type: int
         default: 5

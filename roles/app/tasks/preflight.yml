@@ -44,7 +44,8 @@
 - name: Validate the settings with the service's own code
   ansible.builtin.command:
     argv: [env, "PYTHONPATH={{ role_path }}/../../app/src", "{{ ansible_playbook_python }}", "{{ role_path }}/files/refused.py"]
-    stdin: "{{ {'settings': __app_settings | from_yaml, 'agent': __app_agent_settings, 'tokens': app_api_tokens} | to_json }}"
+    stdin: >-
+      {{ {'settings': __app_settings | from_yaml, 'agent': __app_agent_settings, 'tokens': app_api_tokens, 'token_limits': app_token_rate_limits} | to_json }}
   vars:
     __app_agent_settings:
       FAILOVER_DETECTION_SEC: "{{ app_failover_detection_seconds | int | string }}"

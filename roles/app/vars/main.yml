@@ -16,11 +16,14 @@ __app_steps: >-
 # One for each of the zone's nodes; the first has the short name.
 __app_replicators: "{{ ['app_replicate'] + app_local_nodes[1:] | map('regex_replace', '^', 'app_replicate_') | list }}"
 
+__app_tokens: >-
+  {{ [{'rate_limit': app_token_rate_limits}] | product(app_api_tokens) | map('combine') | list if app_token_rate_limits else app_api_tokens }}
+
 __app_secrets:
   - {name: secret_key, content: "{{ app_secret_key }}"}
   - {name: secret_key_previous, content: "{{ app_secret_key_previous }}"}
   - {name: redis_password, content: "{{ app_redis_password }}"}
-  - {name: api_tokens, content: "{{ app_api_tokens | to_nice_json }}"}
+  - {name: api_tokens, content: "{{ __app_tokens | to_nice_json }}"}
 
 # For `holdfast health`, which reads it anew each time: no container is replaced for it.
 __app_monitors: {name: monitors.json, content: "{{ app_monitors | to_json if app_monitors else '' }}"}

@@ -28,7 +28,9 @@ app_log_level: WARNING
 # simplifies investigations, but makes the log personal data.
 app_audit_pseudonymise: true
 
-# Default rate limits per client, for tokens without a rate_limit. Too low: clients get 429 in normal use. Too high: one client can overload the zone.
+# Too low: clients get 429 in normal use. Too high: one client can overload the zone.
+# app_token_rate_limits: 60000 per minute  # for each token without a limit of its own
+# For each address without a valid token, and for tokens that have no other limit.
 app_rate_limits: 1000 per hour;100 per minute
 
 # How long a stopping instance keeps serving after it reports not ready, in seconds. It must exceed the 2 s that the edge needs to notice, or requests fail
