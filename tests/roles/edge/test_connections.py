@@ -1,0 +1,193 @@
+"""An edge that cannot serve ends its clients' connections: a real HAProxy and real HTTP libraries, with a stand-in for the service."""
+
+import socket
+import ssl
+import subprocess
+import threading
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+import h2.connection
+import h2.events
+import httpx
+import jinja2
+import pytest
+import requests
+from authority import Authority, pem
+from edge_config import on_loopback
+from local_servers import free_port, listens, until
+from redis_tasks import ROOT
+
+GIVEN = {
+    "edge_zone": "a",
+    "edge_cpus": "1.0",
+    "edge_maxconn": 100,
+    "edge_server_timeout_seconds": 60,
+    "edge_replicas": 1,
+    "edge_peers": [],
+    "__edge_ciphers": ["ECDHE-ECDSA-AES128-GCM-SHA256"],
+}
+
+
+class Service(BaseHTTPRequestHandler):
+    """/read/<status> answers with that status, /read/slow after `server.release`, and /read/broken not at all."""
+
+    def do_GET(self):
+        key = self.path.rpartition("/")[2]
+        if key == "broken":
+            return
+        if key == "slow":
+            self.server.release.wait()
+        self.send_response(int(key) if key.isdigit() else 200)
+        self.send_header("Content-Length", "0")
+        self.end_headers()
+
+    def log_message(self, *_):
+        pass
+
+
+class Edge:
+    def __init__(self, place, port, release):
+        self.place, self.port, self.release = place, port, release
+        self.url, self.ca_file = f"https://127.0.0.1:{port}", str(place / "ca.pem")
+
+    def command(self, line):
+        with socket.socket(socket.AF_UNIX) as admin:
+            admin.connect(str(self.place / "admin.sock"))
+            admin.sendall(f"{line}\n".encode())
+            return admin.makefile().read()
+
+    def set_health(self, state, backend="cp_zone"):
+        """Has the effect of a health check, without the wait."""
+        assert not self.command(f"disable health {backend}/app_cp_1; set server {backend}/app_cp_1 health {state}").strip()
+
+    def connections(self):
+        """How many it has accepted so far."""
+        return int(self.command("show stat cp 1 -1 typed").partition(".conn_tot.")[2].split()[0].rpartition(":")[2])
+
+
+@pytest.fixture(scope="module")
+def running_edge(tmp_path_factory):
+    place, authority = tmp_path_factory.mktemp("edge"), Authority("Test root")
+    (place / "tls").mkdir()
+    (place / "tls/tls.crt").write_text("".join(map(pem, authority.issue(["127.0.0.1"]))))
+    (place / "ca.pem").write_text(pem(authority.certificate))
+    service = ThreadingHTTPServer(("127.0.0.1", 0), Service)
+    service.socket.listen(100)
+    service.release = threading.Event()
+    threading.Thread(target=service.serve_forever, args=[0.01], daemon=True).start()
+    template = jinja2.Environment(trim_blocks=True).from_string((ROOT / "roles/edge/templates/haproxy.cfg.j2").read_text())
+    backends = {f"app_{mode}_1:8000": f"127.0.0.1:{service.server_port}" for mode in ("cp", "ap")}
+    config, ports = on_loopback(template.render(GIVEN), place, backends, free_port)
+    (place / "edge.cfg").write_text(config)
+    command = [ROOT / ".venv/bin/haproxy", "-db", "-f", place / "edge.cfg"]
+    with (place / "edge.log").open("w") as log, subprocess.Popen(command, stdout=log, stderr=log) as process:
+        try:
+            until(lambda: listens(ports[5002]) and (place / "admin.sock").exists(), place / "edge.log", seconds=30)
+            yield Edge(place, ports[5001], service.release)
+        finally:
+            process.kill()
+            service.shutdown()
+
+
+@pytest.fixture
+def edge(running_edge):
+    for backend in ("cp_zone", "cp_live"):
+        running_edge.set_health("up", backend)
+    return running_edge
+
+
+@pytest.fixture
+def http1(edge):
+    with requests.Session() as session:
+        session.trust_env, session.verify = False, edge.ca_file
+        yield lambda key: session.get(f"{edge.url}/read/{key}", timeout=30).status_code
+
+
+@pytest.fixture
+def http2(edge):
+    tls = ssl.create_default_context(cafile=edge.ca_file)
+    with httpx.Client(http1=False, http2=True, verify=tls, trust_env=False, timeout=30) as client:
+        yield lambda key: client.get(f"{edge.url}/read/{key}").status_code
+
+
+class Streams:
+    """One HTTP/2 connection, with control over which requests are in flight together."""
+
+    def __init__(self, edge):
+        tls = ssl.create_default_context(cafile=edge.ca_file)
+        tls.set_alpn_protocols(["h2"])
+        self.socket = tls.wrap_socket(socket.create_connection(("127.0.0.1", edge.port), 30), server_hostname="127.0.0.1")
+        self.protocol, self.statuses, self.ended = h2.connection.H2Connection(), {}, False
+        self.protocol.initiate_connection()
+
+    def send(self, *keys):
+        streams = []
+        for key in keys:
+            streams.append(self.protocol.get_next_available_stream_id())
+            headers = {":method": "GET", ":scheme": "https", ":authority": "edge", ":path": f"/read/{key}"}
+            self.protocol.send_headers(streams[-1], list(headers.items()), end_stream=True)
+        self.socket.sendall(self.protocol.data_to_send())
+        return streams
+
+    def receive(self, streams):
+        """Their statuses, with None for each that had no response when the connection ended."""
+        while not self.ended and not self.statuses.keys() >= set(streams):
+            data = self.socket.recv(65536)
+            self.ended = not data
+            for event in self.protocol.receive_data(data):
+                if isinstance(event, h2.events.ResponseReceived):
+                    self.statuses[event.stream_id] = int(dict(event.headers)[b":status"])
+        return [self.statuses.get(stream) for stream in streams]
+
+
+@pytest.mark.parametrize(
+    ("down", "key", "status"),
+    [([], 503, 503), ([], 504, 504), ([], "broken", 502), (["cp_zone"], 429, 429), (["cp_zone", "cp_live"], 200, 503)],
+)
+def test_http1_reconnects_after_the_error(edge, http1, down, key, status):
+    assert http1(200) == 200
+    before = edge.connections()
+    for backend in down:
+        edge.set_health("down", backend)
+    assert [http1(key), http1(key)] == [status, status]
+    assert edge.connections() == before + 1
+
+
+@pytest.mark.parametrize(("down", "status"), [(["cp_zone"], 503), (["cp_zone"], 429), (["cp_zone", "cp_live"], 503)])
+def test_http2_gets_the_error_and_then_reconnects(edge, http2, down, status):
+    assert http2(200) == 200
+    before = edge.connections()
+    for backend in down:
+        edge.set_health("down", backend)
+    assert http2(status) == status
+    with pytest.raises(httpx.TransportError):
+        http2(status)
+    assert http2(status) == status
+    assert edge.connections() == before + 1
+
+
+def test_a_serving_edge_keeps_connections(edge, http1, http2):
+    before = edge.connections()
+    for get, statuses in ((http1, [200, 404, 412, 429, 200]), (http2, [200, 429, 503, 504, 200])):
+        assert [get(status) for status in statuses] == statuses
+    assert edge.connections() == before + 2
+
+
+def test_a_stream_in_flight_gets_its_response_before_the_connection_ends(edge):
+    client = Streams(edge)
+    with client.socket:
+        slow = client.send("slow")
+        edge.set_health("down")
+        for _ in range(3):
+            assert client.receive(client.send(503)) == [503]
+        edge.release.set()
+        assert client.receive(slow) == [200]
+        assert client.receive(client.send(503)) == [None]
+
+
+def test_a_connection_whose_requests_always_overlap_ends_too(edge):
+    client = Streams(edge)
+    with client.socket:
+        edge.set_health("down")
+        assert client.receive(client.send(*[503] * 10)) == [503] * 10
+        assert client.receive(client.send(*[503] * 10)) == [503] * 9 + [None]
