@@ -13,7 +13,7 @@ from urllib.parse import quote, urlencode
 
 from .errors import ConditionFailed, OutcomeUnknown, Refused
 from .lock import Lock
-from .transport import Transport, backoff
+from .transport import DEFAULT_TIMEOUT_SECONDS, Transport, backoff
 
 SESSION_HEADER = "X-Session-Token"
 
@@ -36,7 +36,13 @@ class Client:
     `edges` may include the standby region's. `timeout` is how many seconds a request is retried for.
     """
 
-    def __init__(self, edges: str | Sequence[str], token: str, ca_file: str | os.PathLike[str] | None = None, timeout: float = 15) -> None:
+    def __init__(
+        self,
+        edges: str | Sequence[str],
+        token: str,
+        ca_file: str | os.PathLike[str] | None = None,
+        timeout: float = DEFAULT_TIMEOUT_SECONDS,
+    ) -> None:
         urls = edges.replace(",", " ").split() if isinstance(edges, str) else edges
         self._transport = Transport(list(dict.fromkeys(urls)), token, ca_file, timeout)
         #: Empty outside a session, which tells the service not to create a cookie session.

@@ -19,6 +19,7 @@ from .client import Client
 from .errors import ConditionFailed, HoldfastError, OutcomeUnknown, Refused
 from .export_file import BadFile, Incomplete, Record
 from .progress import Progress, say
+from .transport import DEFAULT_TIMEOUT_SECONDS
 
 ABSENT, BAD_INPUT, REFUSED, UNAVAILABLE, UNKNOWN, SKIPPED, INTERRUPTED = 1, 2, 3, 4, 5, 6, 130
 EXIT_CODES = """exit codes: 1 no such key, or the condition failed; 2 invalid arguments or file; 3 refused by the service;
@@ -85,7 +86,13 @@ def _parser() -> argparse.ArgumentParser:
         group.add_argument("--url", default=setting("HOLDFAST_URL"), help="edges, separated by commas; default: HOLDFAST_URL")
         group.add_argument("--token-file", metavar="FILE", help="default: the token in HOLDFAST_TOKEN")
         group.add_argument("--ca-file", metavar="FILE", default=setting("HOLDFAST_CA_FILE"), help="default: HOLDFAST_CA_FILE")
-        group.add_argument("--timeout", type=float, default=15, metavar="SECONDS", help="how long to retry a request; default: 15")
+        group.add_argument(
+            "--timeout",
+            type=float,
+            default=DEFAULT_TIMEOUT_SECONDS,
+            metavar="SECONDS",
+            help="how long to retry a request; default: %(default)s",
+        )
     return parser
 
 

@@ -1,0 +1,166 @@
+"""Sends one request to one URL, over a pool of connections.
+
+Built on http.client because that separates connecting from sending: only a request that was never sent is certain to have had no effect.
+"""
+
+import contextlib
+import errno
+import http.client
+import json
+import os
+import select
+import socket
+import ssl
+import time
+from collections import deque
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Any
+from urllib.parse import urlsplit
+
+from .addresses import Address, Addresses
+from .errors import OutcomeUnknown, Unavailable
+
+CP_PORT = 5001
+#: So that an edge that went silent leaves time to try the others.
+CONNECT_SECONDS, RESPONSE_SECONDS = 2.0, 5.0
+#: Well below the edge's keep-alive timeout of 60 s, so that no write is sent just as the edge closes the connection.
+IDLE_SECONDS = 20.0
+NO_ROUTE = (errno.ENETUNREACH, errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT)
+
+
+@dataclass(frozen=True)
+class Response:
+    status: int
+    headers: http.client.HTTPMessage
+    body: bytes
+
+    def json(self) -> dict[str, Any]:
+        """Empty unless the body is a JSON object, as from a load balancer's error page."""
+        with contextlib.suppress(ValueError):
+            if isinstance(found := json.loads(self.body), dict):
+                return found
+        return {}
+
+    @property
+    def edge_failed(self) -> bool:
+        """The address could not serve, or is not Holdfast's."""
+        foreign = self.headers.get_content_type() not in ("application/json", "application/octet-stream")
+        return self.status >= 500 or self.status == 408 or foreign
+
+
+@dataclass
+class _Connection:
+    http: http.client.HTTPConnection
+    address: Address
+    generation: object
+    idle_since: float = 0.0
+
+
+class Endpoint:
+    """One edge, or a DNS name for several. Thread-safe without a lock, which a fork could leave held."""
+
+    def __init__(self, url: str, tls: ssl.SSLContext) -> None:
+        parts = urlsplit(url if "://" in url else f"https://{url}")
+        if parts.scheme not in ("http", "https") or not parts.hostname or parts.path.strip("/") or parts.query or parts.username:
+            raise ValueError(f"{url!r} is not an edge's address, such as https://kv.example.net:{CP_PORT}")
+        default_port = {"http": 80, "https": 443}[parts.scheme] if "://" in url else CP_PORT
+        self.url, self._host, self._port = url, parts.hostname, parts.port or default_port
+        self._tls = tls if parts.scheme == "https" else None
+        self._addresses = Addresses(self._host, self._port)
+        self._idle: deque[_Connection] = deque()
+        #: Replaced at each failure. Connections of an earlier generation are not used again.
+        self._generation = object()
+        self._pid = os.getpid()
+
+    def send(self, method: str, target: str, body: bytes | None, headers: Mapping[str, str], seconds: float) -> Response:
+        """Raises Unavailable if the request was not sent, and OutcomeUnknown if it got no complete response."""
+        connection = self._reuse() or self._connect(seconds)
+        try:
+            connection.http.sock.settimeout(min(seconds, RESPONSE_SECONDS))
+            with contextlib.suppress(ConnectionError, ssl.SSLEOFError):  # a refusal may arrive before a large body has been sent
+                connection.http.request(method, target, body, headers)
+            received = connection.http.getresponse()
+            response = Response(received.status, received.headers, received.read())
+        except (OSError, http.client.HTTPException) as error:
+            connection.http.close()
+            self._abandon(connection.address)
+            raise OutcomeUnknown(f"{self.url} did not answer at {connection.address.sockaddr[0]}: {error!r}") from None
+        if response.edge_failed:
+            self._abandon(connection.address)
+        if received.will_close or connection.generation is not self._generation:
+            connection.http.close()
+        else:
+            connection.idle_since = time.monotonic()
+            self._idle.append(connection)
+        return response
+
+    def close(self) -> None:
+        with contextlib.suppress(IndexError):
+            while True:
+                self._idle.pop().http.close()
+
+    def _abandon(self, address: Address) -> None:
+        """Also drops the connections to the name's other addresses: if the whole region is lost, each would cost another write."""
+        self._addresses.mark_failed(address)
+        self._generation = object()
+        self.close()
+
+    def _reuse(self) -> _Connection | None:
+        if self._pid != os.getpid():  # after a fork, parent and child would read each other's responses
+            self._idle, self._pid = deque(), os.getpid()
+        with contextlib.suppress(IndexError):
+            while True:
+                connection = self._idle.pop()
+                expired = time.monotonic() - connection.idle_since >= IDLE_SECONDS
+                if connection.generation is self._generation and not expired and not _was_closed(connection.http):
+                    return connection
+                connection.http.close()
+        return None
+
+    def _connect(self, seconds: float) -> _Connection:
+        """A connection to the first address that completes the handshake."""
+        deadline = time.monotonic() + seconds
+        errors: dict[str, OSError] = {}
+        try:
+            for address in self._addresses.candidates():
+                generation = self._generation
+                try:
+                    return _Connection(self._open(address, min(seconds, CONNECT_SECONDS)), address, generation)
+                except OSError as error:
+                    self._abandon(address)
+                    errors[address.sockaddr[0]] = error
+                if time.monotonic() >= deadline:
+                    break
+        except OSError as error:
+            raise Unavailable(f"cannot resolve {self.url}: {error}") from None
+        # An address without a route, such as IPv6 on an IPv4 network, must not hide a wrong CA.
+        routable = [error for error in errors.values() if error.errno not in NO_ROUTE]
+        code = "certificate" if routable and all(isinstance(error, ssl.SSLCertVerificationError) for error in routable) else ""
+        raise Unavailable(f"cannot connect to {self.url}: " + ", ".join(f"{error} at {ip}" for ip, error in errors.items()), code)
+
+    def _open(self, address: Address, seconds: float) -> http.client.HTTPConnection:
+        """The certificate is verified against the name, not the address."""
+        with contextlib.ExitStack() as on_error:
+            plain = on_error.enter_context(socket.socket(address.family))
+            plain.settimeout(seconds)
+            plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            plain.connect(address.sockaddr)
+            connection: http.client.HTTPConnection
+            if self._tls:
+                connection = http.client.HTTPSConnection(self._host, self._port, context=self._tls)
+                connection.sock = self._tls.wrap_socket(plain, server_hostname=self._host)
+            else:
+                connection = http.client.HTTPConnection(self._host, self._port)
+                connection.sock = plain
+            on_error.pop_all()
+        return connection
+
+
+def _was_closed(connection: http.client.HTTPConnection) -> bool:
+    """An idle connection is readable only if its peer has closed it."""
+    if not hasattr(select, "poll"):  # Windows. Elsewhere select fails on descriptors above 1023
+        return bool(select.select([connection.sock], [], [], 0)[0])
+    poll = select.poll()
+    poll.register(connection.sock, select.POLLIN)
+    return bool(poll.poll(0))
