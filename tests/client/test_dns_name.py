@@ -185,12 +185,13 @@ def test_a_connection_is_reused_until_it_has_been_idle_too_long(network, clock):
 
 
 def test_known_addresses_are_used_while_the_resolver_times_out(network, clock):
-    edges, client = [network.add() for _ in range(3)], network.client(timeout=15)
+    edges, client = [network.add() for _ in range(3)], network.client()
     client.get("k")
     edges[0].state = edges[1].state = "fenced"
     network.records, resolve = [], network.resolve
     network.resolve = lambda *_: clock.sleep(10) or resolve()
     client.put("k", "v")
+    assert clock.skipped < 20, "it waited for the resolver more than once"
     with pytest.raises(Unavailable):
         network.client().put("k", "v")
 
