@@ -252,7 +252,7 @@ monitoring_silence_reason: "{{ reason | default('planned work') }}"
 monitoring_fault: "{{ (lookup('ansible.builtin.file', drill_directory ~ '/record.json') | from_json).fault }}"
 monitoring_since: "{{ monitoring_fault.at }}"
 monitoring_outage_seconds: "{{ (__drill_report.stdout | from_json).rto_seconds | default(0, true) }}"
-monitoring_away: "{{ region_other if monitoring_fault.kind in ['power', 'partition'] else '' }}"
+monitoring_away: "{{ region_other if monitoring_fault.kind in ['power', 'partition', 'link'] else '' }}"
 # What only a returned region holds, exported before it is overwritten.
 region_export_file: "{{ drill_directory }}/only-there.jsonl"
 drill_replay_file: "{{ region_export_file }}"

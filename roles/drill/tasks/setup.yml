@@ -8,7 +8,7 @@
   ansible.builtin.import_tasks: start.yml
 
 - name: Inject a network partition
-  when: drill_fault == 'partition' and inventory_hostname in drill_hosts
+  when: drill_fault in ['partition', 'link'] and inventory_hostname in drill_hosts
   block:
     - name: Register the rollback of the partition
       ansible.builtin.set_stats:
@@ -16,8 +16,9 @@
 
     - name: Isolate the region
       ansible.builtin.include_role: {name: firewall, tasks_from: isolate}
+      vars: {firewall_isolated_from: "{{ drill_link_peers if drill_fault == 'link' else [] }}"}
 
     # Connecting and writing the rules can take many seconds, and the RPO would be too low by as much.
     - name: Record when the partition began
       ansible.builtin.set_stats:
-        data: {holdfast_evidence: {fault: {kind: partition, at: "{{ __firewall_isolated_at }}"}}}
+        data: {holdfast_evidence: {fault: {kind: "{{ drill_fault }}", at: "{{ __firewall_isolated_at }}"}}}

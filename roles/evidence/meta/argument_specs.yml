@@ -71,7 +71,7 @@ argument_specs:
       evidence_fault:
         type: dict
         default: {}
-        description: The injected fault, with `kind` (power, partition, none) and `at` (UTC, ISO 8601).
+        description: The injected fault, with `kind` (power, partition, link, none) and `at` (UTC, ISO 8601).
       evidence_measured:
         type: dict
         default: {}

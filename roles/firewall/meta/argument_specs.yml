@@ -37,6 +37,11 @@ argument_specs:
           address: {type: str, required: true, description: The IPv4 address that programs connect to.}
           port: {type: int, required: true, description: Its port.}
           to: {type: str, required: true, description: The IPv4 address to connect to instead.}
+      firewall_isolated_from:
+        type: list
+        elements: str
+        default: []
+        description: For `isolate`, the peers to cut off, each an IPv4 ADDRESS or ADDRESS:PORT; empty for all.
       firewall_revert_seconds:
         type: int
         default: 120

@@ -1,5 +1,6 @@
 """The firewall's rules in a network of their own, with a neighbour on the same link."""
 
+import json
 import re
 import subprocess
 
@@ -14,6 +15,7 @@ GIVEN = {
     "firewall_admin_networks": ["192.0.2.0/24"],
     "firewall_openings": [],
     "firewall_builtin_openings": [],
+    "firewall_isolated_from": [],
     "ansible_managed": "a test",
 }
 GIVEN["__firewall_reached_port"] = 22
@@ -39,6 +41,19 @@ query = socket.socket(socket.AF_INET6, socket.SOCK_RAW, socket.IPPROTO_ICMPV6)
 query.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_MULTICAST_HOPS, 1)
 query.sendto(struct.pack("!BBHHH16s", 130, 0, 0, 1000, 0, bytes(16)), ("ff02::1", 0, 0, index))
 link.sendto(b"ADVERTISE", client)
+"""
+#: Connects from each (address, port) to a closed port of the host. Once the last attempt is refused, it prints which ones were.
+REACHED = """
+import json, os, select, socket, sys
+os.sched_setaffinity(0, [min(os.sched_getaffinity(0))])  # keeps the packets in order
+links = []
+for address, port, target in json.loads(sys.argv[1]):
+    links.append(link := socket.socket())
+    link.bind((address, port))
+    link.setblocking(False)
+    link.connect_ex(("192.0.2.1", target))
+select.select([], [link], [], 30)
+print(*("yes" if select.select([], [link], [], 0)[1] else "no" for link in links))
 """
 
 
@@ -89,3 +104,13 @@ def test_a_redirect_replaces_hairpinning(neighbours, private):
     server.stdout.readline()
     succeeded(host.run("python3", "-c", "import socket; socket.create_connection(('192.0.2.1', 5000), 10)"))
     assert server.communicate()[0] == "10.0.0.1\n"
+
+
+def test_a_link_cut_blocks_only_the_named_peers_and_never_ssh(neighbours):
+    host, other = neighbours
+    standby, witness, client = "192.0.2.2", "192.0.2.3", "192.0.2.4"
+    for machine, address in ((host, "192.0.2.1"), (other, standby), (other, witness), (other, client)):
+        succeeded(machine.run("ip", "address", "add", f"{address}/24", "dev", "up0"))
+    succeeded(host.run("nft", "--file", "-", input=rules("isolation", firewall_isolated_from=[standby, f"{witness}:6379"])))
+    attempts = [(standby, 7000, 5001), (witness, 6379, 5001), (standby, 7001, 22), (witness, 7000, 5001), (client, 7000, 5001)]
+    assert succeeded(other.run("python3", "-c", REACHED, json.dumps(attempts))).stdout.split() == ["no", "no", "yes", "yes", "yes"]
