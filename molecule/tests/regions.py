@@ -8,8 +8,9 @@ from clients import ROOT, play
 
 EVIDENCE = ROOT / ".lab" / "evidence"
 STALLED = "not measured: the probe itself stalled"
-#: Excused only where the client stalled.
-KNOWN = ("the runbook failed in the task: Check RTO and RPO", STALLED)
+#: The runbook's own failure, which accompanies any failed measurement.
+EVALUATION = "the runbook failed in the task: Check RTO and RPO"
+ATTEMPTS = 3
 REGION = ["docker", "exec", "app_cp_1", "holdfast", "region"]
 
 
@@ -21,19 +22,35 @@ def runbook(name: str, *arguments: str, evidence=EVIDENCE, machine=None, **varia
     return done, json.loads((made[-1] / "record.json").read_text()) if made else {}
 
 
-def judge(done: subprocess.CompletedProcess[str], record: dict) -> bool:
-    """Whether the drill was measured. It passed, but for a client that stood still on a busy machine, which the drill's page shows."""
-    print({name: record.get(name) for name in ("verdict", "reasons", "rto_seconds", "rpo_seconds", "lost_acked_writes", "refused_seconds")})
-    held = done.returncode == 0 and record["verdict"] == "passed"
-    assert not unexcused(record["reasons"], held), f"{record['reasons']}\n{done.stdout[-4000:]}"
-    return record["rto_seconds"] is not None
+def assert_passed(done: subprocess.CompletedProcess[str], record: dict) -> None:
+    """The drill was measured and passed."""
+    print({name: record.get(name) for name in ("verdict", "reasons", "rto_seconds", "loss_window_seconds", "lost_acked_total")})
+    assert done.returncode == 0 and record["verdict"] == "passed", f"{record.get('reasons')}\n{done.stdout[-4000:]}"
+    assert record["rto_seconds"] is not None
 
 
-def unexcused(reasons: list[str], held: bool) -> list[str]:
-    """What speaks against a drill. Nothing does if it held, or if its client stood still and nothing else is named."""
-    others = [reason for reason in reasons if not reason.startswith(KNOWN)]
-    stalled = any(reason.startswith(STALLED) for reason in reasons)
-    return others or ([] if held or stalled else [*reasons, "it did not hold, and no stall of the client says why"])
+def only_stalled(record: dict) -> bool:
+    """Whether a stall of the probe, as on a busy machine, is the only reason why the drill failed."""
+    reasons = [reason for reason in record.get("reasons", []) if not reason.startswith(EVALUATION)]
+    return bool(reasons) and all(reason.startswith(STALLED) for reason in reasons)
+
+
+def measured_drill(drill, undo) -> tuple[subprocess.CompletedProcess[str], dict]:
+    """Runs a drill that must pass. One that only stalled is undone and repeated."""
+    done, record = drill()
+    for _ in range(ATTEMPTS - 1):
+        if only_stalled(record):
+            undo()
+            done, record = drill()
+    assert_passed(done, record)
+    return done, record
+
+
+def switch_to(lab, region: str) -> None:
+    """Makes a region active again after a drill, whatever the fault was."""
+    start_hosts(lab)
+    done, _ = runbook("dr_failback", to=region, confirm=region, replay="none")
+    assert done.returncode == 0, done.stdout[-4000:]
 
 
 def start_hosts(lab) -> None:

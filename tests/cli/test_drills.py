@@ -1,6 +1,7 @@
 """bin/drills: its arithmetic, what it refuses, and what it calls a drill that does not hold. Touches no lab."""
 
 import argparse
+import contextlib
 import json
 import os
 import re
@@ -297,21 +298,29 @@ def test_which_nodes_are_in_step(lab, monkeypatch, role, node, holds):
     assert lab_drill.in_sync(hosts.read_inventory(), "east", role, 5) is holds
 
 
-VERIFY = regions.KNOWN[0] + " against the targets"
-STALL = regions.STALLED + " for 3 s"
+EVALUATION = regions.EVALUATION + " against the targets"
+STALL = [EVALUATION, regions.STALLED + " for 3 s"]
 
 
 @pytest.mark.parametrize(
-    ("reasons", "held", "excused"),
+    ("attempts", "passes"),
     [
-        ([], True, True),
-        ([VERIFY, STALL], False, True),
-        ([STALL], False, True),
-        ([VERIFY], False, False),
-        ([], False, False),
-        (["RTO: 99 s", VERIFY, STALL], False, False),
-        (["the runbook failed in the task: Wait", STALL], False, False),
+        ([[]], True),
+        ([STALL, []], True),
+        ([STALL, STALL, STALL], False),
+        ([[EVALUATION]], False),
+        ([["RTO: 99 s", *STALL]], False),
+        ([STALL, ["the runbook failed in the task: Wait", *STALL]], False),
     ],
 )
-def test_only_a_client_that_stalled_excuses_a_drill_in_the_lab_s_tests(reasons, held, excused):
-    assert (regions.unexcused(reasons, held) == []) is excused
+def test_the_gate_repeats_a_stalled_drill_and_never_passes_an_unmeasured_one(attempts, passes):
+    remaining, undone = list(attempts), []
+
+    def drill():
+        reasons = remaining.pop(0)
+        record = {"verdict": "failed" if reasons else "passed", "reasons": reasons, "rto_seconds": None if reasons else 9.0}
+        return subprocess.CompletedProcess([], 2 if reasons else 0, ""), record
+
+    with contextlib.nullcontext() if passes else pytest.raises(AssertionError):
+        regions.measured_drill(drill, lambda: undone.append(True))
+    assert not remaining and len(undone) == len(attempts) - 1

@@ -14,7 +14,7 @@ from clients import ROOT, play, wait_until_ready
 from colleague import Colleague
 from measured import hosts_first
 from programs import succeeded
-from regions import REGION, health, judge, region_status, runbook, start_hosts, until, west
+from regions import REGION, health, measured_drill, region_status, runbook, start_hosts, switch_to, until, west
 
 #: Two processors may do the work of all hosts: a client that asks more often would measure them.
 CLIENT = {"drill": True, "drill_writes_per_second": 20, "drill_reads_per_second": 5}
@@ -38,20 +38,17 @@ def failed_over(lab, colleague):
     wait_until_ready(lab)
     edges = {edge["zone"]: edge for edge in lab.edges}
     lab.client().post(f"{edges['a']['cp']}/write/before", data="the fault", timeout=5).raise_for_status()
-    done, record = colleague.runbook("dr_failover", to="west", fault="power", **CLIENT)
-    return done, record
+    return measured_drill(lambda: colleague.runbook("dr_failover", to="west", fault="power", **CLIENT), lambda: switch_to(lab, "east"))
 
 
 def test_west_takes_over_from_a_region_without_power(lab, failed_over):
-    done, record = failed_over
-    measured = judge(done, record)
+    _, record = failed_over
     print({phase["title"]: (phase["seconds"], phase["ansible_seconds"]) for phase in record["phases"]})
     assert record["drill"] is True and record["fault"]["kind"] == "power"
     assert [phase["title"] for phase in record["phases"]] == ["Open", "Preflight", "Confirm", "Prepare", "Switch", "Verify", "Close"]
-    if measured:
-        assert 0 < record["rto_seconds"] < 120, "the client saw an outage, and its end"
-        assert record["rpo_seconds"] < 5
-        assert record["measurement"]["lock_and_counter"]["grants"] > 0
+    assert 0 < record["rto_seconds"] < 120, "the client saw an outage, and its end"
+    assert record["loss_window_seconds"] < 5
+    assert record["measurement"]["lock_and_counter"]["grants"] > 0
     assert lab.client("read").get(f"{west(lab, 'cp')}/read/before", timeout=5).json()["value"] == "the fault"
 
 
@@ -123,11 +120,10 @@ def test_a_deploy_keeps_west_primary_and_removes_a_replica_too_many(lab, failed_
 
 def test_east_comes_back_without_losing_a_write(lab, colleague, failed_over):
     lab.client().post(f"{west(lab, 'cp')}/write/meanwhile", data="in west", timeout=5).raise_for_status()
-    done, record = colleague.runbook("dr_failback", to="east", replay="none", **CLIENT)
-    if judge(done, record):
-        assert record["lost_acked_writes"] == 0 and record["rto_seconds"] < 60
-        both = record["measurement"]["lock_and_counter"]
-        assert both["increments"] > 0 and both["increments_lost"] == both["granted_twice"] == 0, both
+    _, record = measured_drill(lambda: colleague.runbook("dr_failback", to="east", replay="none", **CLIENT), lambda: switch_to(lab, "west"))
+    assert record["lost_acked_total"] == 0 and record["rto_seconds"] < 60
+    both = record["measurement"]["lock_and_counter"]
+    assert both["increments"] > 0 and both["increments_lost"] == both["granted_twice"] == 0, both
     wait_until_ready(lab)
     for key, value in (("before", "the fault"), ("meanwhile", "in west")):
         assert lab.client("read").get(f"{lab.edges[-1]['cp']}/read/{key}", timeout=5).json()["value"] == value

@@ -10,7 +10,7 @@ from contextlib import contextmanager
 import pytest
 import rotations
 from clients import ROOT, play, wait_until_ready
-from regions import EVIDENCE, judge, region_status, runbook, start_hosts, until
+from regions import EVIDENCE, assert_passed, region_status, runbook, start_hosts, until
 
 HOST = {"east": "lab-a1", "west": "lab-dr1"}
 TARGET_SECONDS = 30
@@ -43,10 +43,10 @@ def test_timed_drill(lab, number, fault):
     active, standby = arm(lab)
     done, record = runbook("dr_failover", to=standby, drill=True, fault=fault, by="itself")
     assert record, done.stdout[-4000:]
-    print(f"drill {number}: {fault} in {active}: RTO {record['rto_seconds']} s, RPO {record['rpo_seconds']} s")
-    measured = judge(done, record)
+    print(f"drill {number}: {fault} in {active}: RTO {record['rto_seconds']} s, RPO {record['loss_window_seconds']} s")
+    assert_passed(done, record)
     follow(lab, active)
-    assert measured and record["rto_seconds"] < TARGET_SECONDS
+    assert record["rto_seconds"] < TARGET_SECONDS
     records = [json.loads(path.read_text()) for path in EVIDENCE.glob("*-dr_failover/record.json")]
     assert any(one["operator"].startswith("automatic@") and one["ended"] > record["started"] for one in records)
     assert auto(lab, standby)["state"] == "off"
@@ -103,7 +103,7 @@ def test_maintenance(lab, name, arguments):
 # After the maintenance runbooks, because it leaves a running version that the inventory does not describe.
 def test_a_rollout_without_a_lock(lab):
     with no_failover(lab), rotations.load(lab):
-        done = play("playbooks/zones.yml", "--tags", "app", variables={"app_log_level": "WARNING"})
+        done = play("playbooks/zones.yml", "--tags", "app", variables={"app_log_level": "INFO"})
         assert done.returncode == 0, done.stdout[-4000:]
 
 

@@ -6,7 +6,7 @@ from datetime import datetime
 
 import pytest
 from clients import ROOT, USERS_ENVIRONMENT, wait_until_ready
-from regions import EVIDENCE, region_status, unexcused
+from regions import EVIDENCE, region_status
 
 KEYS = 3000
 
@@ -29,12 +29,12 @@ def test_one_round_of_drills(lab, drills):
     assert done.returncode == (0 if said["held"] else 1)
     assert said["held"] == (not any(drill["broken"] for drill in said["drills"]))
     for drill in said["drills"]:
-        assert not unexcused(drill["reasons"], held=not drill["broken"]), drill
+        assert not drill["reasons"] and not drill["broken"], drill
         assert set(drill["phases"]) >= {"Open", "Preflight", "Confirm", "Prepare", "Switch", "Verify", "Close"}
         assert all(0 <= own <= seconds for seconds, own in drill["phases"].values())
     away, back = (drill["measured"] for drill in said["drills"])
-    assert away["rto_seconds"] is None or 0 < away["rto_seconds"] < 120
-    assert back["lost"] in (0, None)
+    assert 0 < away["rto_seconds"] < 120
+    assert back["lost"] == 0
     for of in ("nodes", "peers"):
         assert min(node["keys"] for node in region_status(lab, "lab-a1")[of].values()) >= KEYS, of
     assert lab.client("read").get(f"{lab.edges[0]['cp']}/read/__drill:key:00000007", timeout=5).json()["value"].endswith("00000007")

@@ -8,7 +8,7 @@ from itertools import pairwise
 import pytest
 from clients import play, wait_until_ready
 from programs import succeeded
-from regions import EVIDENCE, health, judge, region_status, runbook, west
+from regions import EVIDENCE, health, measured_drill, region_status, runbook, switch_to, west
 
 STATE = "/etc/holdfast/dns_failover/state.json"
 EAST = {"lab-a1": "db_g1", "lab-b1": "db_g2", "lab-c1": "db_g3"}
@@ -21,18 +21,16 @@ def cut_off(lab):
     """The region east reaches nobody but who administers it; west has taken over."""
     wait_until_ready(lab)
     lab.client().post(f"{lab.edges[0]['cp']}/write/parted", data="before", timeout=5).raise_for_status()
-    return runbook("dr_failover", to="west", drill=True, fault="partition")
+    return measured_drill(lambda: runbook("dr_failover", to="west", drill=True, fault="partition"), lambda: switch_to(lab, "east"))
 
 
 def test_west_takes_over_from_a_region_that_is_cut_off(lab, cut_off):
-    done, record = cut_off
-    measured = judge(done, record)
+    _, record = cut_off
     assert record["fault"]["kind"] == "partition"
     assert "accept_unfenced" not in record["arguments"], "no override was needed"
     fences = {name: record["facts"][f"fence by {name}"]["fenced"] for name in EAST}
     assert fences == {name: [node] for name, node in EAST.items()}, "each host reached its own node, and no other"
-    if measured:
-        assert 0 < record["rto_seconds"] < 120 and record["rpo_seconds"] < 5
+    assert 0 < record["rto_seconds"] < 120 and record["loss_window_seconds"] < 5
     assert lab.client("read").get(f"{west(lab, 'cp')}/read/parted", timeout=5).json()["value"] == "before"
 
 
