@@ -21,11 +21,14 @@ LOGS = STATE / "log"
 #: Ansible's output under `holdfast-deploy run`. Not beside the records, which get passed around: it can contain users' keys.
 RUN_LOGS = Path(os.environ.get("XDG_STATE_HOME") or os.path.expanduser("~/.local/state")).absolute() / "holdfast/log"
 SECRETS = STATE / "secrets"
+VAULT_PASSWORD = SECRETS / "vault_password"
 TOKENS = STATE / "tokens"
 PKI = STATE / "pki"
 SSH_KEY = STATE / "ssh" / "id_ed25519"
 KNOWN_HOSTS = STATE / "ssh" / "known_hosts"
 CA_FILE = PKI / "ca.pem"
+#: The lab's generated inventory, and its alias.
+DEPLOYMENT = STATE / "deployment"
 INVENTORY = ROOT / "inventories" / "lab"
 HOST_IMAGE = ROOT / "cli/holdfast_cli/lab/host"
 

@@ -1,14 +1,12 @@
-"""Backups on the lab's hosts: deployed, with data and a backup of every node after it, and taken away again."""
+"""Takes backups on the lab's hosts, without waiting for their timers."""
 
 import datetime
 import time
-from collections.abc import Iterable, Iterator
-from contextlib import contextmanager
+from collections.abc import Iterable
 
-from clients import play, wait_until_ready
+from clients import wait_until_ready
 
 ACCESS = "/etc/holdfast/backup/restic"
-WANTED = {"backup_wanted": True}
 
 
 def nodes(host) -> list[str]:
@@ -35,24 +33,10 @@ def backed_up_moment(lab, hosts: Iterable[str]) -> str:
     return moment
 
 
-@contextmanager
-def deployed(lab) -> Iterator[None]:
+def write_and_back_up(lab) -> None:
     wait_until_ready(lab)
     client = lab.client()
     for number in range(50):
         client.post(f"{lab.edges[0]['cp']}/write/backed-up-{number}", data=str(number), timeout=5).raise_for_status()
         client.post(f"{lab.edges[0]['ap']}/write/backed-up-{number}", data=str(number), timeout=5).raise_for_status()
-    made = play("playbooks/site.yml", variables=WANTED)
-    assert made.returncode == 0, made.stdout[-4000:]
     back_up(lab, with_nodes(lab))
-    yield
-    for name in with_nodes(lab):
-        for node in nodes(lab.host(name)):
-            unit = f"holdfast-backup@{node}"
-            lab.host(name).check_output(
-                f"systemctl disable --now {unit}.timer && systemctl stop {unit} && systemctl reset-failed && docker rm -f backup_{node}"
-            )
-    for name in lab.hosts:
-        lab.host(name).check_output("systemctl disable --now holdfast-logs-archive.timer")
-    lab.host("lab-ops1").check_output("systemctl disable --now restic-rest-server holdfast-backup-keep.timer holdfast-restore-drill.timer")
-    play("playbooks/hosts.yml", "--tags", "firewall,docker_engine")

@@ -8,6 +8,10 @@ import time
 import uuid
 from pathlib import Path
 
+import yaml
+from ansible.parsing.vault import VaultLib, VaultSecret
+from holdfast_cli import paths
+from holdfast_cli.lab.inventory import VAULT
 from holdfast_client import Client as KvClient
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -29,8 +33,13 @@ def play(
     return subprocess.run(command, cwd=ROOT, env=USERS_ENVIRONMENT | environment, capture_output=True, text=True)
 
 
+def vault() -> dict:
+    """The lab's secrets as they are now."""
+    return yaml.safe_load(VaultLib([("default", VaultSecret(paths.VAULT_PASSWORD.read_bytes()))]).decrypt(VAULT.read_bytes()))
+
+
 def kv_client(lab, url: str, token: str = "") -> KvClient:
-    return KvClient(url, token or lab.token("write"), lab.ca_file, timeout=60)
+    return KvClient(url, token or lab.token("write"), lab.ca_file)
 
 
 def wait_until_ready(lab) -> None:

@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 
 from authority import Authority, pem
-from clients import ROOT, USERS_ENVIRONMENT
+from clients import ROOT, USERS_ENVIRONMENT, vault
 from cryptography import x509
 from cryptography.hazmat.primitives import serialization
 from regions import start_hosts, until
@@ -51,7 +51,7 @@ def on(host: str, command: str) -> Act:
 
 def _expire(lab) -> None:
     """The node shows a certificate of the lab's own authority that ended yesterday."""
-    authority, secret = Authority("any"), (ROOT / ".lab/secrets/pki_ca_passphrase").read_bytes().strip()
+    authority, secret = Authority("any"), vault()["vault_pki_ca_passphrase"].encode()
     key = serialization.load_pem_private_key((ROOT / ".lab/pki/ca.key").read_bytes(), secret)
     authority.key, authority.name = key, x509.load_pem_x509_certificate((ROOT / ".lab/pki/ca.pem").read_bytes()).subject
     host = lab.host("lab-b1")
@@ -222,7 +222,7 @@ def cure(lab, fault: Fault, finding: dict) -> None:
     """What it says, where it says. Playbooks are run from the control machine."""
     place, command = re.fullmatch(r"(?:on (\S+): )?(.*)", finding["next"]).groups()
     by_address = {host["address"]: name for name, host in lab.hosts.items()}
-    if command.startswith("ansible-playbook "):
+    if command.startswith("bin/holdfast-deploy "):
         _type(f"{command} {fault.typed}")
     elif not fault.outside:
         lab.host(by_address[place] if place else fault.host).check_output(command)

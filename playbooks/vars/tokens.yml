@@ -4,3 +4,4 @@ tokens_found:
   store: "{{ rotation_store | expanduser }}"
   name: "{{ rotation_names.app_api_tokens }}"
   runbooks_token: "{{ lookup('ansible.builtin.file', drill_authorization_file, errors='ignore') | default('', true) }}"
+  password_file: "{{ lookup('ansible.builtin.config', 'DEFAULT_VAULT_PASSWORD_FILE') | default('', true) }}"

@@ -9,7 +9,7 @@ from pathlib import Path
 import loaded_ansible
 import pytest
 from holdfast_cli import paths, playbook, progress, smoke_test
-from holdfast_cli.lab import edges, hosts, machine, main, rollout, secrets_files
+from holdfast_cli.lab import delay, edges, hosts, machine, main, rollout
 from loaded_ansible import ROOT
 
 
@@ -160,35 +160,16 @@ def test_a_reader_that_has_had_enough_is_no_error(command):
     assert (done.returncode, done.stderr) == (141, b"")
 
 
-def test_secrets_are_made_once_strong_and_private(state):
-    assert secrets_files.make() == "14 created"
-    first = {place: place.read_text() for place in state.rglob("*") if place.is_file()}
-    assert secrets_files.make() == "unchanged"
-    assert first == {place: place.read_text() for place in state.rglob("*") if place.is_file()}
-    values = [(state / "secrets" / name).read_text() for name in secrets_files.PASSWORDS]
-    assert len(set(values)) == len(values) and all(len(value) == 64 for value in values)
-    assert all(place.stat().st_mode & 0o077 == 0 for place in first)
-    assert not any(
-        token in first[state / "secrets/api_tokens.json"] for token in [(state / "tokens" / r).read_text() for r in secrets_files.ROLES]
-    )
+@pytest.mark.parametrize(("regions_ms", "zones_ms"), [(80, 0), (80, 30), (40, 40)])
+def test_the_links_delays_add_up_to_the_requested_round_trips(regions_ms, zones_ms):
+    lab = hosts.Lab("", "", [hosts.Host("", "", "", region, bool(region)) for region in ("east", "east", "west", "")], "east")
+    a, b, standby, operations = (delay.Delay(regions_ms, zones_ms).one_way_ms(lab, host) for host in lab.hosts)
+    assert (2 * (a + standby), 2 * (a + b), operations) == (regions_ms, zones_ms, 0)
 
 
-def test_address_prefix_is_chosen_once(state, monkeypatch):
-    monkeypatch.setenv("HOLDFAST_LAB_PREFIX", "172.30.99")
-    assert hosts.address_prefix() == "172.30.99"
-    monkeypatch.delenv("HOLDFAST_LAB_PREFIX")
-    assert hosts.address_prefix() == "172.30.99"
-
-
-def test_address_prefix_that_is_taken_gives_way_to_another(state, monkeypatch):
-    monkeypatch.setattr(hosts, "docker", lambda *_: subprocess.CompletedProcess([], 1, "", ""))
-    monkeypatch.setattr(progress.subprocess, "run", lambda *_, **__: subprocess.CompletedProcess([], 1, "", "Pool overlaps"))
-    monkeypatch.delenv("HOLDFAST_LAB_PREFIX", raising=False)
-    lab = hosts.Lab(f"{hosts.address_prefix()}.0/24", "admin", [])
-    with pytest.raises(progress.Problem, match="in use"):
-        hosts._make_network(progress.Report("try", 1, state / "log"), lab)
-    monkeypatch.setenv("HOLDFAST_LAB_PREFIX", "172.30.99")
-    assert hosts.address_prefix() == "172.30.99"
+@pytest.mark.parametrize("arguments", ["", "80", "--regions=-1", "--regions=1001", "--zones=far", "--regions=10 --zones=40ms"])
+def test_an_impossible_delay_is_a_usage_error(arguments):
+    assert subprocess.run([ROOT / "bin/lab", "delay", *arguments.split()], capture_output=True).returncode == 2
 
 
 PLAYBOOK_OUTPUT = """

@@ -40,7 +40,7 @@ SHOW = """
           {%- endfor -%}
           {{ all }}
 """
-#: What the example and the lab have decided otherwise since then.
+#: What the example has decided otherwise since then.
 DECIDED_SINCE = {"baseline_sysctl", "logs_service_events", "pki_renew_before_days"}
 Found = dict[str, dict[str, Any]]
 
@@ -117,8 +117,9 @@ def test_hosts_resolve_to_what_they_did_when_released(place, environment):
     alone = resolve(then, names, wired=False)
     assert len(alone) > 4 and sum(map(len, alone.values())) > 500
     assert differing(alone, resolve(then, names)) == {}
-    now = place.add("now", environment, released=False)
-    assert differing(alone, resolve(now, names, monitoring_wanted=False)) == {}  # nobody watched then
+    if environment == "production":  # today's lab comes from init
+        now = place.add("now", environment, released=False)
+        assert differing(alone, resolve(now, names, monitoring_wanted=False)) == {}  # nobody watched then
 
 
 def test_whatever_an_inventory_says_wins(place):

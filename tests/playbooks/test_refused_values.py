@@ -53,6 +53,7 @@ CASES = {
     "zone-with-a-quote": ("app", {"app_zone": 'a"b: {$c'}, "^app_zone is .* use letters, digits"),
     "region-is-a-number": ("app", {"app_region": 1}, r"region \(1\) .* in quotes"),
     "limits": ("app", {"app_rate_limits": "ten a day"}, "^app_rate_limits .* 'ten a day': use"),
+    "token-limits": ("app", {"app_token_rate_limits": 5000}, "^app_token_rate_limits .* 5000: use"),
     "too-long": ("app", {"app_drain_seconds": 700}, "^app_drain_seconds is 700: set it to a number from 0 to 600"),
     "no-number": ("app", {"app_replicas": "some"}, "app_replicas"),
     "nothing": ("app", {"app_replicas": None}, "app_replicas"),

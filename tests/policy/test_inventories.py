@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Iterator
+from itertools import pairwise
 from pathlib import Path
 from typing import Any
 
@@ -10,7 +11,7 @@ from role_sources import load
 
 REFERENCE = re.compile(r"\{\{ (\w+)(?: if \w+ else '')? \}\}")  # none where what would use it is not there
 LOOKS_SECRET = re.compile(r"[0-9a-fA-F]{16,}|(?=\S*\d)(?=\S*[a-z])(?=\S*[A-Z])[A-Za-z0-9+/_=-]{20,}|-----BEGIN .*", re.S)
-LAB_ONLY = {"lab/connection.yml"}
+CONTAINERS = "inventories/lab/group_vars/all/containers.yml"
 FOR_EXAMPLES = re.compile(r"192\.0\.2\.\d+|198\.51\.100\.\d+|203\.0\.113\.\d+|127\.0\.0\.1")
 
 
@@ -36,10 +37,9 @@ def values(held: Any, name: str = "") -> Iterator[tuple[str, Any]]:
         yield name, held
 
 
-def has_the_labs_files(root: Path) -> list[str]:
-    lab, ours = root / "inventories/lab/group_vars", production(root) / "group_vars"
-    wanted = {str(path.relative_to(lab)) for path in lab.glob("**/*.yml")} - LAB_ONLY
-    return [f"group_vars/{name} is missing" for name in sorted(wanted) if not (ours / name).is_file()]
+def lab_settings_have_reasons(root: Path) -> list[str]:
+    lines = (root / CONTAINERS).read_text().splitlines()
+    return [f"no comment explains {line}" for above, line in pairwise(["", *lines]) if line[:1].isalpha() and not above.startswith("#")]
 
 
 def main_options(spec: Path) -> dict[str, dict[str, Any]]:
@@ -123,7 +123,7 @@ def nothing_is_latest(root: Path) -> list[str]:
 
 
 RULES = [
-    has_the_labs_files,
+    lab_settings_have_reasons,
     sets_what_roles_require,
     preflight_knows_switches_and_lists,
     secrets_come_from_the_vault,
@@ -136,8 +136,7 @@ RULES = [
 GROUP_VARS = "inventories/production/group_vars"
 LAMP = f"{GROUP_VARS}/all/lamp.yml"
 GOOD = {
-    "inventories/lab/group_vars/all/lamp.yml": "",
-    "inventories/lab/group_vars/lab/connection.yml": "",
+    CONTAINERS: "# Containers have no bulb.\nlamp_is_on: false\n",
     "inventories/production/hosts.yml": "all: {hosts: {a.example.net: {ansible_host: 192.0.2.1}}}\n",
     "inventories/production/README.md": "| `vault_lamp_password` | x |\n",
     LAMP: 'lamp_password: "{{ vault_lamp_password }}"\nlamp_user: bob\nlamp_image: "{{ lamp_images.a }}"\n',
@@ -150,7 +149,7 @@ GOOD = {
     "{lamp_user: {required: true}, lamp_list: {required: true}, lamp_rooms: {elements: str}}}}\n",
 }
 BREAKS: list[Break] = [
-    (has_the_labs_files, LAMP, "", ""),
+    (lab_settings_have_reasons, CONTAINERS, "false\n", "false\nlamp_rooms: []\n"),
     (sets_what_roles_require, LAMP, "lamp_user: bob\n", ""),
     (preflight_knows_switches_and_lists, "playbooks/preflight.yml", "lamp_is_on", "lamp_burns"),
     (preflight_knows_switches_and_lists, "playbooks/preflight.yml", "lamp_rooms", "lamp_halls"),

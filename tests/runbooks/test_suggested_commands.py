@@ -210,7 +210,7 @@ def test_a_given_certificate_is_replaced_and_not_rotated(annotations, alert):
 def test_the_package_is_run_by_its_own_command(tmp_path):
     """An installed package has no pyproject.toml beside its ansible.cfg."""
     (tmp_path / "ansible.cfg").touch()
-    show = ["lab-a1", "-i", "inventories/lab", "--playbook-dir", "playbooks", "-m", "debug", "-a", "var=playbook_command"]
+    show = ["zones[0]", "-i", "inventories/production", "--playbook-dir", "playbooks", "-m", "debug", "-a", "var=playbook_command"]
     env = os.environ | {"ANSIBLE_CONFIG": str(tmp_path / "ansible.cfg")}
     done = subprocess.run([ROOT / ".venv/bin/ansible", *show], cwd=ROOT, env=env, stdin=subprocess.DEVNULL, capture_output=True, text=True)
-    assert f'"holdfast-deploy <playbook> -i {shlex.quote(str(ROOT / "inventories/lab"))}"' in done.stdout, done.stdout + done.stderr
+    assert f'"holdfast-deploy <playbook> -i {shlex.quote(str(ROOT / "inventories/production"))}"' in done.stdout, done.stdout + done.stderr

@@ -43,6 +43,7 @@ class Tokens:
     store: Path
     name: str
     runbooks_token: str
+    password_file: str
 
     @property
     def file(self) -> Path:
@@ -186,15 +187,16 @@ def _edited_vault(tokens: Tokens, removed: Collection[int], added: list[Entry]) 
     text = tokens.file.read_bytes().decode("utf-8-sig")
     encrypted = text.startswith(VAULT_HEADER)
     try:
-        after = yaml_list.edited(_vault("decrypt", text) if encrypted else text, tokens.name, removed, added)
+        after = yaml_list.edited(_vault(tokens, "decrypt", text) if encrypted else text, tokens.name, removed, added)
     except yaml.YAMLError:
         return None
-    return _vault("encrypt", after) if after and encrypted else after
+    return _vault(tokens, "encrypt", after) if after and encrypted else after
 
 
-def _vault(verb: str, text: str) -> str:
+def _vault(tokens: Tokens, verb: str, text: str) -> str:
     """Through pipes, so that the secrets never reach a disk."""
-    done = subprocess.run([ansible("ansible-vault"), verb, "--output=-"], input=text.encode(), capture_output=True)
+    environment = os.environ | ({"ANSIBLE_VAULT_PASSWORD_FILE": tokens.password_file} if tokens.password_file else {})
+    done = subprocess.run([ansible("ansible-vault"), verb, "--output=-"], input=text.encode(), env=environment, capture_output=True)
     if done.returncode != 0:
         cause = f"ansible-vault {verb} failed, and nothing was changed: {done.stderr.decode(errors='replace').strip()[-300:]}"
         raise Problem(cause, "set ANSIBLE_VAULT_PASSWORD_FILE to this inventory's password file")

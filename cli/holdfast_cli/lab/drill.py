@@ -16,11 +16,9 @@ from typing import Any
 from .. import paths, playbook, smoke_test, summary
 from ..paths import DEPLOY, LAB
 from ..progress import Problem, Report, last_lines
-from . import edges, hosts
+from . import edges, hosts, inventory
 
 EVIDENCE = paths.STATE / "evidence"
-#: While this file exists, the lab's inventory has a witness.
-WITNESS = paths.STATE / "witness"
 #: Timeouts: for a busy edge to report ready, for a region to boot, and for a full resync of two million keys.
 READY_SECONDS, BOOT_SECONDS, SYNC_SECONDS = 10.0, 180, 1800
 #: A replica with less lag counts as in sync.
@@ -74,7 +72,7 @@ def main(automatic: bool = False) -> int:
 
 def arm(lab: hosts.Lab, region: str) -> None:
     """Arm automatic failover in the active region."""
-    if not WITNESS.exists():
+    if not inventory.WITNESS.exists():
         raise Problem("the lab has no witness", f"{LAB} up --witness adds one")
     command = [*hosts.ssh_command(lab, host_in(lab, region)), "sudo", "holdfast", "region", "auto", "on"]
     done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60)
@@ -89,7 +87,9 @@ def regions() -> tuple[hosts.Lab, str, str]:
     lab = hosts.existing()
     names = {host.region for host in lab.hosts if host.serves}
     if len(names) != 2:
-        raise Problem(f"a drill needs two regions, and the lab has {len(names)}", "restore inventories/lab; git diff shows the changes")
+        raise Problem(
+            f"a drill needs two regions, and the lab has {len(names)}", f"undo your changes to {paths.shown(inventory.HOSTS_FILE)}"
+        )
     if (active := serving(lab)) not in names:
         health = f"{LAB} ssh {host_in(lab, lab.active_at_first).name} sudo holdfast health"
         fix = f"{LAB} create starts stopped hosts; then {health} shows the next command"

@@ -2,7 +2,6 @@
 
 import concurrent.futures
 import json
-import os
 import subprocess
 import time
 from dataclasses import dataclass
@@ -10,9 +9,9 @@ from pathlib import Path
 
 from .. import paths
 from ..paths import LAB
-from ..playbook import ansible
+from ..playbook import ansible, playbook_environment
 from ..progress import Problem, Report
-from . import machine
+from . import inventory, machine
 
 LABEL = "io.holdfast.lab"
 NETWORK = "holdfast-lab"
@@ -46,22 +45,22 @@ class Lab:
 def read_inventory() -> Lab:
     """The inventory is the only list of hosts; Ansible reads it for us."""
     command = [str(ansible("ansible-inventory")), "-i", str(paths.INVENTORY), "--list"]
-    done = subprocess.run(command, capture_output=True, text=True, cwd=paths.ROOT)
+    done = subprocess.run(command, capture_output=True, text=True, cwd=paths.ROOT, env=playbook_environment())
     if done.returncode != 0:
-        raise Problem("the lab's inventory cannot be read", "restore inventories/lab; git diff shows the changes", done.stderr.strip())
+        fix = f"undo your changes to inventories/lab or {paths.shown(paths.DEPLOYMENT)}, or start over with {LAB} down"
+        raise Problem("the lab's inventory cannot be read", fix, done.stderr.strip())
     data = json.loads(done.stdout)
     variables = data["_meta"]["hostvars"]
     zones = _members(data, "zones")
-    prefix = address_prefix()
+    regions = {name: group.removeprefix("region_") for group in data if group.startswith("region_") for name in _members(data, group)}
     hosts = [
-        Host(name, f"{prefix}.{v['lab_host_number']}", v.get("zone", ""), v.get("region", ""), name in zones)
-        for name, v in sorted(variables.items())
+        Host(name, v["ansible_host"], v.get("zone", ""), regions.get(name, ""), name in zones) for name, v in sorted(variables.items())
     ]
     decided = next(iter(variables.values()))
     watching = _members(data, "monitors") if decided.get("monitoring_wanted", True) else set()
     monitors = tuple(host for host in hosts if host.name in watching)
     builders = tuple(sorted(_members(data, "operations")))
-    return Lab(f"{prefix}.0/24", "admin", hosts, str(decided.get("region_active_at_first", "")), monitors, builders)
+    return Lab(f"{inventory.address_prefix()}.0/24", inventory.USER, hosts, decided["main_region"], monitors, builders)
 
 
 def existing() -> Lab:
@@ -70,14 +69,6 @@ def existing() -> Lab:
         raise Problem("there is no lab on this machine", f"sudo {LAB} creates one")
     check_owner()
     return read_inventory()
-
-
-def address_prefix() -> str:
-    """The first three numbers of every address: chosen when the lab is made, then kept for every later command."""
-    kept = paths.STATE / "address_prefix"
-    if not kept.exists():
-        kept.write_text(os.environ.get("HOLDFAST_LAB_PREFIX", "172.30.77"))
-    return kept.read_text().strip()
 
 
 def _members(data: dict[str, dict[str, list[str]]], group: str) -> set[str]:
@@ -133,7 +124,7 @@ def make(report: Report, lab: Lab, image: str) -> str:
 
 def _make_key(report: Report) -> None:
     paths.SSH_KEY.parent.mkdir(mode=0o700, exist_ok=True)
-    (operators := paths.SSH_KEY.with_name("operators")).mkdir(exist_ok=True)
+    (operators := paths.DEPLOYMENT / "operators").mkdir(exist_ok=True)
     for name, key in (("lab", paths.SSH_KEY), ("colleague", paths.SSH_KEY.with_name("colleague"))):  # a team of two
         if not key.exists():
             report.command(
@@ -156,7 +147,7 @@ def _make_network(report: Report, lab: Lab) -> None:
             cure=f"choose another range: sudo HOLDFAST_LAB_PREFIX=172.30.99 {LAB}",
         )
     except Problem:
-        (paths.STATE / "address_prefix").unlink(missing_ok=True)  # kept, it would win over the one that the cure names
+        inventory.forget_addresses()
         raise
 
 

@@ -12,11 +12,10 @@ from .. import paths
 from ..paths import LAB
 from ..progress import Problem, Report, answered
 from ..version import version
+from . import delay as delays
 from . import drill as drills
-from . import edges, hosts, machine, nodes, rollout, secrets_files
-
-#: For the dashboards.
-PASSWORD = paths.SECRETS / "monitoring_password"
+from . import edges, hosts, inventory, machine, migration, nodes, rollout, secrets_files
+from .secrets_files import MONITORING_PASSWORD
 
 
 def main(arguments: list[str], description: str) -> int:
@@ -38,11 +37,14 @@ def _run(words: list[str], description: str) -> int:
         status: "show the hosts, their state and their addresses",
         ssh: "open a shell on a host, or run a command there",
         drill: "cut power to the active region, fail over, fail back, and show both reports",
+        delay: "delay packets between the regions or the zones",
         down: "remove the hosts, network, volumes and secrets, and stop Docker if the lab started it",
     }.items():
         commands.add_parser(command.__name__, help=text, description=text, allow_abbrev=False).set_defaults(command=command)
     commands.choices["up"].add_argument("--witness", action="store_true", help="add a witness for automatic failover, until down")
     commands.choices["drill"].add_argument("--automatic", action="store_true", help="let the standby take over by itself")
+    for option, text in (("regions", "the regions (default: as between zones)"), ("zones", "the zones of east (default: 0)")):
+        commands.choices["delay"].add_argument(f"--{option}", type=_milliseconds, metavar="MS", help=f"round-trip time between {text}")
     commands.choices["status"].add_argument("--json", action="store_true", help="print addresses and credential paths as JSON")
     commands.choices["down"].add_argument("--any", action="store_true", help="also remove a lab that another checkout created")
     commands.choices["ssh"].add_argument("host", nargs="?", metavar="HOST", help="for example lab-a1")
@@ -60,17 +62,26 @@ def _run(words: list[str], description: str) -> int:
     given.remote = words[2:]  # argparse would take the remote command's options for ours
     if unknown and given.command is drill:
         parser.error(f"drill takes no arguments but --automatic: {' '.join(unknown)}")
+    if given.command is delay and (unknown or given.regions is given.zones is None):
+        commands.choices["delay"].error("give --regions MS, --zones MS or both; --regions 0 removes all delay")
     if unknown:
         print(f"Warning: ignoring {' '.join(unknown)}; see {LAB} {words[0]} --help", file=sys.stderr)
     return int(given.command(given))
 
 
+def _milliseconds(text: str) -> int:
+    number = text.lower().removesuffix("ms").strip()
+    if not number.isdecimal() or int(number) > delays.MAX_MS:
+        raise argparse.ArgumentTypeError(f"{text!r} is not a whole number of milliseconds from 0 to {delays.MAX_MS}")
+    return int(number)
+
+
 def up(given: argparse.Namespace) -> int:
     report = _checked_report("up", 10)
-    if given.witness:
-        drills.WITNESS.touch()
     try:
         lab = _create(report)
+        if given.witness:
+            inventory.add_witness()
         serving = any(edges.health(edge, "cp") == "ready" for edge in edges.active(lab)) if paths.CA_FILE.exists() else False
         with report.step("Run playbooks/site.yml") as step:
             step.note = rollout.converge(report, step, lab, first_time=not serving)
@@ -122,14 +133,17 @@ def _create(report: Report) -> hosts.Lab:
         image, step.note = machine.host_image(report)
     with report.step(f"Create the Python environment ({paths.shown(paths.VENV)})") as step:
         step.note = environment.result()
-    with report.step(f"Generate secrets and tokens ({paths.shown(paths.STATE)})") as step:
-        step.note = secrets_files.make()
+    with report.step(f"Generate the inventory and secrets ({paths.shown(paths.STATE)})") as step:
+        migration.migrate()
+        inventory.write()
+        step.note = secrets_files.make(report)
     with report.step("Read inventories/lab") as step:
         lab = hosts.read_inventory()
         step.note = f"{len(lab.hosts)} hosts"
     with report.step("Start the hosts") as step:
         machine.keep_overcommit()
         step.note = hosts.make(report, lab, image)
+        delays.apply(report, lab)
         for name in lab.builders:
             machine.share_base_image(report, name)
     return lab
@@ -150,7 +164,7 @@ def _as_json(lab: hosts.Lab) -> dict[str, object]:
         "edges": [{"zone": e.zone, "region": e.region, "cp": e.url("cp"), "ap": e.url("ap")} for e in edges.active(lab)],
         "ca_file": str(paths.CA_FILE),
         "token_files": {role: str(paths.TOKENS / role) for role in secrets_files.ROLES},
-        "monitors": [{"name": m.name, "url": _start_page(m), "password_file": str(PASSWORD)} for m in lab.monitors],
+        "monitors": [{"name": m.name, "url": _start_page(m), "password_file": str(MONITORING_PASSWORD)} for m in lab.monitors],
         "ssh": {"user": lab.user, "key_file": str(paths.SSH_KEY), "known_hosts_file": str(paths.KNOWN_HOSTS)},
     }
 
@@ -165,9 +179,10 @@ def _show(lab: hosts.Lab) -> None:
         cp, ap = (edges.health(edge, "cp"), edges.health(edge, "ap")) if edge and state == "running" else ("-", "-")
         node = states.get(host.name, "-")
         print(f"{host.name:<9} {host.address:<14} {host.region:<7} {host.zone:<5} {state:<8} {cp:<12} {ap:<12} {node}")
+    _show_delay(lab)
     if lab.monitors:
         print(f"\nDashboards: {'  or  '.join(map(_start_page, lab.monitors))}")
-        print(f"            user holdfast, password in {paths.shown(PASSWORD)}")
+        print(f"            user holdfast, password in {paths.shown(MONITORING_PASSWORD)}")
 
 
 def _start_page(monitor: hosts.Host) -> str:
@@ -206,6 +221,30 @@ def drill(given: argparse.Namespace) -> int:
     return drills.main(given.automatic)
 
 
+def delay(given: argparse.Namespace) -> int:
+    wanted = delays.Delay(given.zones if given.regions is None else given.regions, given.zones or 0)
+    if wanted.regions_ms < wanted.zones_ms:
+        raise Problem("the regions cannot be closer than the zones", f"give --regions {wanted.zones_ms} or more, or leave it out", code=2)
+    report = _checked_report("delay", 1)
+    try:
+        lab = hosts.existing()
+        with report.step("Set the packet delay"):
+            delays.configure(wanted)
+            delays.apply(report, lab)
+    except Problem as problem:
+        report.fail(problem)
+        return 1
+    _show_delay(lab)
+    return 0
+
+
+def _show_delay(lab: hosts.Lab) -> None:
+    if (configured := delays.configured()) != delays.Delay():
+        print(f"\nRound trips: {configured.regions_ms} ms between the regions, {configured.zones_ms} ms between the zones")
+    if names := delays.missing(lab):
+        print(f"Not in effect on {', '.join(names)}; {LAB} create restores it")
+
+
 def down(given: argparse.Namespace) -> int:
     if os.geteuid() != 0:
         raise Problem(f"{LAB} down removes containers, which needs root", f"sudo {LAB} down")
@@ -214,6 +253,7 @@ def down(given: argparse.Namespace) -> int:
     try:
         with report.step("Remove hosts, volumes and network") as step:
             step.note = hosts.remove(report, given.any) if machine.engine_answers() else "no engine"
+            delays.remove()
             machine.restore_overcommit()
         with report.step("Stop the Docker Engine if the lab started it") as step:
             step.note = machine.stop_own_engine(report)

@@ -1,78 +1,46 @@
-"""The lab's secrets: made once, kept in `.lab` with mode 0600, never in the repository."""
+"""The lab's secrets. As in any deployment, playbooks/secrets.yml generates the vault and the tokens."""
 
-import hashlib
-import json
-import os
-import secrets
 import shutil
 from pathlib import Path
 
 from .. import paths
+from ..deploy.inventory import evaluate
+from ..playbook import COLLECTIONS, ansible, playbook_environment
+from ..progress import Problem, Report
+from . import inventory
 
-PASSWORDS = (
-    "secret_key",
-    "redis_service_password",
-    "redis_operator_password",
-    "redis_replica_password",
-    "registry_password",
-    "pki_ca_passphrase",
-    "redis_backup_password",
-    "redis_metrics_password",
-    "monitoring_password",
-    "backup_repository_password",
-    "backup_server_secret",
-)
 ROLES = ("read", "write", "admin")
+#: A copy from the vault, for logging in to the dashboards.
+MONITORING_PASSWORD = paths.SECRETS / "monitoring_password"
 
 
-def make() -> str:
-    """Make what is missing; never replaces one. Returns a note for the step's line."""
-    for folder in (paths.SECRETS, paths.TOKENS, paths.PKI):
-        folder.mkdir(mode=0o700, parents=True, exist_ok=True)
-    made = sum(_keep(paths.SECRETS / name) for name in PASSWORDS)
-    made += sum(_keep(paths.TOKENS / role) for role in ROLES)
-    hashed = [
-        {
-            "name": role,
-            "role": role,
-            "sha256": hashlib.sha256((paths.TOKENS / role).read_bytes()).hexdigest(),
-            "rate_limit": "unlimited",
-        }
-        for role in ROLES
-    ]
-    _keep_extra_ca()
-    # While runbooks/rotate_secrets.yml is at work the list holds the old tokens as well.
-    if not (paths.SECRETS / "rotation.json").exists():
-        listed = paths.SECRETS / "api_tokens.json"
-        added = [entry for entry in json.loads(listed.read_text()) if entry["name"] not in ROLES] if listed.exists() else []
-        _write(listed, json.dumps(hashed + added, indent=1))
-    return f"{made} created" if made else "unchanged"
+def make(report: Report) -> str:
+    """Generate what is missing, and never replace a secret. Returns a note for the step's line."""
+    _copy_extra_ca()
+    if inventory.VAULT.exists() and MONITORING_PASSWORD.exists():
+        return "unchanged"
+    environment = playbook_environment() | COLLECTIONS | {"ANSIBLE_CONFIG": f"{paths.ROOT}/ansible.cfg"}
+    options, fix = ["-i", str(paths.INVENTORY)], f"{paths.LAB} down, then {paths.LAB}"
+    command = [str(ansible("ansible-playbook")), f"{paths.ROOT}/playbooks/secrets.yml", *options]
+    report.command(command, cause="the lab's secrets could not be generated", cure=fix, env=environment)
+    if not (password := evaluate("vault_monitoring_password", [], options, environment)):
+        raise Problem(f"{paths.shown(inventory.VAULT)} cannot be read", fix)
+    inventory.write_private(MONITORING_PASSWORD, password)
+    return "created"
 
 
-def _keep_extra_ca() -> None:
-    """The private CAs an administrator added to this machine, handed on to hosts and image builds."""
+def _copy_extra_ca() -> None:
+    """The private CAs that an administrator added to this machine, for the hosts and image builds."""
     pems = [place.read_text().strip() for place in sorted(Path("/usr/local/share/ca-certificates").rglob("*.crt"))]
     place = paths.STATE / "extra_ca.pem"
     place.unlink(missing_ok=True)
     if pems:
-        _write(place, "\n".join(pems) + "\n")
-
-
-def _keep(place: Path) -> bool:
-    if place.exists():
-        return False
-    _write(place, secrets.token_hex(32))
-    return True
-
-
-def _write(place: Path, text: str) -> None:
-    with os.fdopen(os.open(place, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "w") as file:
-        file.write(text)
+        inventory.write_private(place, "\n".join(pems) + "\n")
 
 
 def remove() -> str:
     """Remove the lab's state but its logs."""
     for place in paths.STATE.iterdir():
         if place != paths.LOGS:
-            shutil.rmtree(place) if place.is_dir() else place.unlink()
+            shutil.rmtree(place) if place.is_dir() and not place.is_symlink() else place.unlink()
     return "removed"

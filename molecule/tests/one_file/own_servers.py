@@ -14,7 +14,7 @@ import yaml
 from clients import ROOT, USERS_ENVIRONMENT
 from conftest import PORTS, Lab
 from holdfast_cli import paths
-from holdfast_cli.lab import hosts, machine
+from holdfast_cli.lab import hosts, inventory, machine
 from holdfast_cli.progress import Report
 from regions import region_status
 
@@ -40,7 +40,7 @@ def _have_all() -> None:
 
 def with_one_more() -> hosts.Lab:
     lab = hosts.read_inventory()
-    return replace(lab, hosts=[*lab.hosts, hosts.Host("lab-e1", f"{hosts.address_prefix()}.16", "", "", False)])
+    return replace(lab, hosts=[*lab.hosts, hosts.Host("lab-e1", f"{inventory.address_prefix()}.16", "", "", False)])
 
 
 class Own(Lab):
@@ -86,18 +86,14 @@ class Own(Lab):
     def says(self, name: str, **variables: object) -> None:
         (self.place / f"mine/group_vars/all/{name}.yml").write_text(yaml.safe_dump(variables))
 
-    def says_that_hosts_are_containers(self, checkout: Path = ROOT) -> None:
+    def says_that_hosts_are_containers(self, **more: object) -> None:
         (self.place / "mine/group_vars/all").mkdir(parents=True, exist_ok=True)
-        shutil.copy(checkout / "inventories/lab/group_vars/all/baseline.yml", self.place / "mine/group_vars/all/kernel.yml")
-        self.says(
-            "containers",
-            ansible_ssh_common_args=f"-o UserKnownHostsFile={self.home}/known_hosts -o IdentitiesOnly=yes",
-            app_rate_limits="unlimited",
-            audit_owns_kernel=False,
-            verify_accepted={"The kernel records changes of rights and settings": "containers share one kernel"},
-            redis_node_maxmemory_bytes=536870912,
-            lab_state_dir=str(paths.STATE),
-        )
+        settings = yaml.safe_load(inventory.CONTAINERS.read_text())
+        for name in ("drills_allowed", "drill_power_off_command", "accept_stale_checkout"):  # this user decides these
+            del settings[name]
+        settings["ansible_ssh_common_args"] = f"-o UserKnownHostsFile={self.home}/known_hosts -o IdentitiesOnly=yes"
+        settings["extra_ca_certificates"] = str(next(paths.STATE.glob("extra_ca.pem"), ""))
+        self.says("containers", **settings, **more)
 
     def gets_empty(self, name: str) -> None:
         """Another machine at that host's address, whose key is known."""
@@ -115,7 +111,7 @@ class Own(Lab):
 
     def inits(self) -> None:
         given = [f"--host={name},{self.hosts[name]['address']},{REGION},{zone}" for name, zone in SERVERS.items()]
-        given += ["--user=root", f"--key={paths.SSH_KEY}", f"--admins={hosts.address_prefix()}.1"]
+        given += ["--user=root", f"--key={paths.SSH_KEY}", f"--admins={inventory.address_prefix()}.1"]
         self.types("init", "mine", *given, "--domain=none", "--clients=any", "--backups=operations")
         assert len(self.file.read_text().splitlines()) <= 30
         self.says_that_hosts_are_containers()

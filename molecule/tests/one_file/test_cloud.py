@@ -20,9 +20,10 @@ from cloud import NETWORKS, Cloud
 from conftest import PORTS
 from holdfast_cli import paths
 from holdfast_cli.lab import hosts
+from holdfast_cli.lab.inventory import address_prefix
 from measured import hosts_first
 from own_servers import SITE, UNCHANGED, Own, has_nodes, make_hosts
-from regions import health, unexcused, until
+from regions import health, until
 
 PLACES = {"lab-a1": "east,a", "lab-b1": "east,b", "lab-c1": "east,c", "lab-dr1": "west,d"}
 EAST = ["lab-a1", "lab-b1", "lab-c1"]
@@ -52,7 +53,7 @@ WITHOUT_TOKEN = (
 class Operator(Own):
     def __init__(self, place: Path) -> None:
         super().__init__(place)
-        self.deploy, self.address = ROOT / "bin/holdfast-deploy", f"{hosts.address_prefix()}.1"
+        self.deploy, self.address = ROOT / "bin/holdfast-deploy", f"{address_prefix()}.1"
         pids = {name: hosts.inspect(name)["State"]["Pid"] for name in self.hosts}
         self.cloud = Cloud(pids, {name: host["address"] for name, host in self.hosts.items()})
 
@@ -79,13 +80,13 @@ class Operator(Own):
             shutil.rmtree(directory)
 
     def runs(self, runbook: str, *variables: str) -> tuple[str, dict]:
-        """Output and record of a runbook that passed. A drill is excused only if its client stalled on this busy machine."""
+        """Output and record of a runbook that passed."""
         command = [self.deploy, "run", runbook, "-i", "mine", "-e", " ".join(["reason='a test of the lab'", *variables])]
         with hosts_first():
             done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, **self.where)
         print(done.stdout, done.stderr)
         record = json.loads(max(self.kept.glob(f"evidence/*-{runbook}/record.json")).read_text())
-        assert not unexcused(record.get("reasons", []), done.returncode == 0)
+        assert done.returncode == 0, record.get("reasons")
         return done.stdout + done.stderr, record
 
 

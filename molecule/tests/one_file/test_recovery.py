@@ -17,7 +17,7 @@ from pathlib import Path
 import pytest
 from clients import ROOT, USERS_ENVIRONMENT
 from conftest import PORTS
-from holdfast_cli.lab import hosts
+from holdfast_cli.lab.inventory import address_prefix
 from own_servers import SITE, UNCHANGED, Own, _have_all, make_hosts
 from regions import region_status, until
 from stored import Stored
@@ -106,7 +106,7 @@ def test_there_are_empty_servers_and_an_sftp_server():
     shutil.rmtree(PLACE, ignore_errors=True)
     PLACE.mkdir(mode=0o700)
     make_hosts()
-    remember("server", Sshd(f"{hosts.address_prefix()}.1"))
+    remember("server", Sshd(f"{address_prefix()}.1"))
     Survivor().installs()
 
 

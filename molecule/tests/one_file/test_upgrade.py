@@ -9,7 +9,7 @@ import pytest
 from backed_up import backed_up_moment
 from clients import ROOT, USERS_ENVIRONMENT, wait_until_ready
 from holdfast_cli import paths
-from holdfast_cli.lab import hosts
+from holdfast_cli.lab.inventory import address_prefix
 from measured import measured
 from own_servers import SITE, UNCHANGED, Own, make_hosts
 from programs import succeeded
@@ -32,7 +32,7 @@ class Checkout(Own):
         self.in_checkout(sys.executable, "-m", "venv", ".venv")
         self.in_checkout(".venv/bin/pip", "install", "--quiet", "--require-hashes", "-r", "requirements.txt")
         self.adapts_the_example()
-        self.says_that_hosts_are_containers(self.checkout)
+        self.says_that_hosts_are_containers(app_rate_limits="unlimited")
         self.says("undelegated", drill_resolvers=[self.hosts[name]["address"] for name in self.watchers])
         shutil.copy(paths.KNOWN_HOSTS, self.home / "known_hosts")
         (self.home / ".holdfast-vault-password").write_text("the vault password\n")
@@ -41,7 +41,7 @@ class Checkout(Own):
 
     def adapts_the_example(self) -> None:
         """To the lab's hosts, where one host has all three nodes of the standby."""
-        prefix = hosts.address_prefix()
+        prefix = address_prefix()
         edits = {
             r"^ +(- \{zone: [ef],|[ef]1\.west).*\n": "",
             r"e1\.west.*6379": f"lab-dr1, address: {prefix}.14, port: 6380",
@@ -86,9 +86,9 @@ class Installed(Own):
     def deploys_the_release(self) -> None:
         self.installs("78c018f")
         given = [f"--host={name},{self.hosts[name]['address']},{zone}" for name, zone in ZONES.items()]
-        given += ["--user=admin", f"--key={paths.SSH_KEY}", f"--admins={hosts.address_prefix()}.1"]
+        given += ["--user=admin", f"--key={paths.SSH_KEY}", f"--admins={address_prefix()}.1"]
         self.types("init", "mine", *given, "--domain=holdfast.test", "--clients=any", "--backups=operations")
-        self.says_that_hosts_are_containers()
+        self.says_that_hosts_are_containers(app_rate_limits="unlimited")
         self.says("small", app_replicas=1)
         self.types(*SITE)
 

@@ -10,7 +10,7 @@ import time
 import uuid
 
 import pytest
-from backed_up import ACCESS, WANTED, deployed, nodes, with_nodes
+from backed_up import ACCESS, nodes, with_nodes, write_and_back_up
 from clients import ROOT, play
 from regions import runbook
 
@@ -68,19 +68,18 @@ def ops(lab):
 
 @pytest.fixture(scope="module")
 def backed_up(lab):
-    with deployed(lab):
-        yield
+    write_and_back_up(lab)
 
 
 def test_a_second_run_changes_nothing_and_check_mode_works(backed_up):
     for arguments in ([], ["--check"]):
-        again = play("playbooks/backup.yml", *arguments, variables=WANTED)
+        again = play("playbooks/backup.yml", *arguments)
         assert again.returncode == 0, again.stdout[-4000:]
         assert not re.search(r"changed=[1-9]", again.stdout), again.stdout[-4000:]
 
 
 def test_without_being_wanted_nothing_is_touched(lab):
-    done = play("playbooks/backup.yml")
+    done = play("playbooks/backup.yml", variables={"backup_wanted": False})
     assert done.returncode == 0 and not re.search(r"(ok|changed)=[1-9]", done.stdout), done.stdout[-2000:]
 
 
@@ -166,7 +165,7 @@ def test_the_audit_log_of_every_host_comes_back_from_the_archive(lab, ops, backe
 
 def test_the_checklist_sees_that_backups_are_recent_and_proven(backed_up):
     """As it sees that there are none in a lab without them: molecule/tests/serving/test_verify.py."""
-    done = play("playbooks/verify.yml", variables=WANTED)
+    done = play("playbooks/verify.yml")
     verdicts = {item["item"]: item for item in json.loads((ROOT / ".lab/evidence/verify.json").read_text())["items"]}
     for item in ("Backups are made and recent", "A restore was proven within a week", "Open ports are the declared ones"):
         assert verdicts[item]["verdict"] == "PASS", (verdicts[item], done.stdout[-2000:])

@@ -5,7 +5,7 @@ import re
 import sys
 
 import pytest
-from backed_up import WANTED, back_up, deployed, nodes, with_nodes
+from backed_up import back_up, nodes, with_nodes, write_and_back_up
 from clients import ROOT, play
 from regions import runbook
 
@@ -19,8 +19,7 @@ METRICS = "/var/lib/prometheus/node-exporter"
 
 @pytest.fixture(scope="module")
 def backed_up(lab):
-    with deployed(lab):
-        yield
+    write_and_back_up(lab)
 
 
 @pytest.fixture(scope="module", params=KINDS)
@@ -29,7 +28,7 @@ def elsewhere(request, lab, backed_up, tmp_path_factory):
     gateway = re.sub(r"\.\d+$", ".1", lab.hosts["lab-ops1"]["address"])
     with served(request.param, gateway) as server:
         access = {name: server.let_in(tmp_path_factory.mktemp(name)) for name in [*with_nodes(lab), "lab-ops1"]}
-        variables = WANTED | {"backup_repository": server.url, "keys_of": access, "backup_access": "{{ keys_of[inventory_hostname] }}"}
+        variables = {"backup_repository": server.url, "keys_of": access, "backup_access": "{{ keys_of[inventory_hostname] }}"}
         if server.ca:
             variables["backup_ca_file"] = server.ca
         made = play("playbooks/backup.yml", variables=variables)
@@ -43,7 +42,7 @@ def test_every_node_is_in_the_repository_and_a_second_run_changes_nothing(lab, e
     expected = {(name, node) for name in with_nodes(lab) for node in nodes(lab.host(name))}
     held = [json.loads(line) for line in lab.host("lab-ops1").check_output(f"{KEEP} list").splitlines()]
     assert {(one["host"], one["node"]) for one in held} == expected and len(expected) == 6
-    assert sorted(path.name for path in server.repositories.iterdir()) == sorted(lab.hosts)
+    assert sorted(path.name for path in server.repositories.iterdir()) == ["_inventory", *sorted(lab.hosts)]
     assert [path.name for path in (server.repositories / "lab-ops1").iterdir()] == ["logs"], "it has an audit log, but no node"
     again = play("playbooks/backup.yml", variables=variables)
     assert again.returncode == 0 and not re.search(r"changed=[1-9]", again.stdout), again.stdout[-4000:]

@@ -12,7 +12,7 @@ import uuid
 from collections.abc import Iterator
 
 import pytest
-from backed_up import ACCESS, deployed
+from backed_up import ACCESS, write_and_back_up
 from clients import play, wait_until_ready
 from regions import EVIDENCE, region_status, runbook, until
 from rotations import killed
@@ -118,8 +118,7 @@ def state(lab) -> str:
 
 @pytest.fixture(scope="module")
 def backed_up(lab):
-    with deployed(lab):
-        yield
+    write_and_back_up(lab)
 
 
 @pytest.fixture

@@ -9,7 +9,7 @@ import uuid
 from datetime import UTC, datetime
 
 import pytest
-from backed_up import back_up, deployed
+from backed_up import back_up, write_and_back_up
 from clients import wait_until_ready
 from regions import region_status, runbook, until
 from rotations import killed
@@ -46,20 +46,20 @@ def read(lab, key: str) -> set[str]:
 @pytest.fixture(scope="module")
 def moments(lab):
     """(first key's name, a moment between two writes of it). Every node was backed up before and after."""
-    with deployed(lab):
-        key = f"restored-{uuid.uuid4()}"
-        write(lab, key, "first")
-        until("every edge has it", 30, lambda: read(lab, key) == {"first"})
-        time.sleep(2)
-        between = int(time.time())
-        time.sleep(2)
-        write(lab, key, "second")
-        write(lab, f"{key}-new", "second")
-        until("every edge has it", 30, lambda: read(lab, key) == {"second"} and read(lab, f"{key}-new") == {"second"})
-        back_up(lab, EAST)
-        yield key, shown(between)
-        for name in EAST:
-            lab.host(name).check_output(f"rm -rf {DATA}/*.before-*")
+    write_and_back_up(lab)
+    key = f"restored-{uuid.uuid4()}"
+    write(lab, key, "first")
+    until("every edge has it", 30, lambda: read(lab, key) == {"first"})
+    time.sleep(2)
+    between = int(time.time())
+    time.sleep(2)
+    write(lab, key, "second")
+    write(lab, f"{key}-new", "second")
+    until("every edge has it", 30, lambda: read(lab, key) == {"second"} and read(lab, f"{key}-new") == {"second"})
+    back_up(lab, EAST)
+    yield key, shown(between)
+    for name in EAST:
+        lab.host(name).check_output(f"rm -rf {DATA}/*.before-*")
 
 
 def everything(lab) -> dict[str, str]:

@@ -1,15 +1,15 @@
 """Every secret of the lab gets a new value under load. The old one works until it is dropped and is refused then."""
 
 import hashlib
-import json
-from pathlib import Path
 
 import pytest
 import requests
+from clients import vault
+from holdfast_cli import paths
 from rotations import killed, load, refused, runbook
 from watched import nobody_woken
 
-USERS = {"service": "redis_service_password", "operator": "redis_operator_password", "replica": "redis_replica_password"}
+USERS = {user: f"redis_node_{user}_password" for user in ("service", "operator", "replica")}
 
 
 class Old:
@@ -18,13 +18,13 @@ class Old:
     def __init__(self, lab) -> None:
         self.lab = lab
         self.tokens = {role: lab.token(role) for role in ("read", "write", "admin")}
-        self.secrets = {name: self.now(name) for name in [*USERS.values(), "registry_password", "secret_key"]}
+        self.secrets = {name: self.now(name) for name in [*USERS.values(), "registry_password", "app_secret_key"]}
         lab.client().post(f"{lab.edges[0]['cp']}/write/rotation", data="before", timeout=5).raise_for_status()
         written = lab.client().post(f"{lab.edges[0]['ap']}/write/rotation", data="before", timeout=5)
         self.session = written.headers["X-Session-Token"]
 
     def now(self, name: str) -> str:
-        return (Path(self.lab.data["token_files"]["read"]).parents[1] / "secrets" / name).read_text().strip()
+        return vault()[f"vault_{name}"]
 
     def redis(self, host_name: str, user: str, password: str) -> str:
         """What each node of a host says to a password, asked from the node itself; the password is in no argument."""
@@ -81,12 +81,12 @@ def test_new_secrets_are_used_and_old_ones_accepted(lab, old):
     """The first run is killed while it rolls out, the second one goes on with the same values."""
     with load(lab):
         killed("rotate_secrets", at="Start one container per mode at a time", stage="use", confirm="use")
-        begun = json.loads((Path(lab.data["token_files"]["read"]).parents[1] / "secrets/rotation.json").read_text())
-        assert begun["rotation"]["stage"] == "accept" and old.said() == BOTH
+        begun = vault()
+        assert begun["vault_rotation"]["stage"] == "accept" and old.said() == BOTH
         runbook("rotate_secrets", stage="use", confirm="use")
-    for name in [*USERS.values(), "registry_password", "secret_key"]:
+    for name in [*USERS.values(), "registry_password", "app_secret_key"]:
         assert old.now(name) != old.secrets[name]
-    assert old.now("secret_key") == begun["app_secret_key_previous"], "the values of the run that was killed"
+    assert old.now("app_secret_key") == begun["vault_app_secret_key_previous"], "the values of the run that was killed"
     assert {lab.token(role) for role in old.tokens}.isdisjoint(old.tokens.values())
     assert old.said() == BOTH | {"registry": {401}}
 
@@ -98,13 +98,13 @@ def test_the_stage_that_is_behind_us_is_refused(old):
 def test_old_secrets_are_refused(lab, old):
     with load(lab), nobody_woken(lab):
         said = runbook("rotate_secrets", stage="drop", confirm="drop")
-    assert not [secret for secret in [*old.secrets.values(), *old.tokens.values(), old.now("secret_key")] if secret in said]
+    assert not [secret for secret in [*old.secrets.values(), *old.tokens.values(), old.now("app_secret_key")] if secret in said]
     assert old.said() == {"token": {401}, "registry": {401}, "session": {False}, "service": {"WRONGPASS"}} | {
         user: {"WRONGPASS"} for user in ("operator", "replica")
     }
     for user, name in USERS.items():
         assert old.redis("lab-a1", user, old.now(name)) == "OK"
-    listed = json.loads(old.now("api_tokens.json"))
+    listed = vault()["vault_app_api_tokens"]
     assert {entry["name"]: entry["sha256"] for entry in listed} == {
-        role: hashlib.sha256(lab.token(role).encode()).hexdigest() for role in old.tokens
+        name: hashlib.sha256((paths.TOKENS / name).read_bytes()).hexdigest() for name in (*old.tokens, "runbooks")
     }

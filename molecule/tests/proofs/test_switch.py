@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 import yaml
-from backed_up import WANTED, backed_up_moment, with_nodes
+from backed_up import backed_up_moment, with_nodes
 from clients import ROOT, USERS_ENVIRONMENT, kv_client, play, wait_until_ready
 from conftest import Lab
 from holdfast_client import Refused
@@ -23,6 +23,7 @@ from stored import Stored
 
 #: Inventories, data, backups, sessions and tokens made by this commit open in every later version.
 RELEASED = "f06a5c5"
+WANTED = {"backup_wanted": True}  # off in that release's lab
 
 
 class Released(Lab):

@@ -23,7 +23,7 @@ def deploy(*words: str) -> subprocess.CompletedProcess[str]:
 def token(lab, tmp_path_factory):
     if "billing" in succeeded(deploy("token", "list")).stdout:
         succeeded(deploy("token", "revoke", "billing"))
-    made = succeeded(deploy("token", "add", "billing", "--role=write", "--prefix=billing/", "--rate-limit=unlimited")).stdout.strip()
+    made = succeeded(deploy("token", "add", "billing", "--role=write", "--prefix=billing/")).stdout.strip()
     with measured(lab, tmp_path_factory.mktemp("add")):
         succeeded(deploy("site", "--tags=app"))
     return made

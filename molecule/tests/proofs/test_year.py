@@ -20,7 +20,7 @@ from test_messages import Pager
 from watched import ACCESS, query
 
 LIFETIME, RENEW_BEFORE = 240, 150
-BACKUPS = {"backup_wanted": True, "backup_aof_minutes": 2}
+BACKUPS = {"backup_aof_minutes": 2}
 SHORT = {"pki_certificate_days": LIFETIME / 86400, "pki_renew_before_days": RENEW_BEFORE / 86400}
 #: Hosts that stay up, a zone that is off past the end of its certificates, and the first monitor, which is also a distributor.
 STEADY, REBOOTED, LOST, SURVIVOR = ("lab-a1", "lab-b1", "lab-dr1"), "lab-c1", "lab-ops1", "lab-dr1"

@@ -1,5 +1,6 @@
 """/v1/kv through the edges of a new deployment, with the Python client."""
 
+import json
 import uuid
 
 import pytest
@@ -27,3 +28,11 @@ def test_a_counter_and_a_lock_are_shared_by_all_zones(lab):
     assert counted == [b"%d" % (number + 1) for number in range(len(clients))]
     with clients[0].lock(f"{key}/lock", ttl=60), pytest.raises(ConditionFailed):
         clients[-1].put(f"{key}/lock", "mine", if_absent=True)
+
+
+def test_client_tokens_have_the_limit_from_init_and_not_the_services_default(lab):
+    tokens = json.loads(lab.host("lab-a1").check_output("cat /etc/holdfast/app/secrets/api_tokens"))
+    limits = {token["name"]: token["rate_limit"] for token in tokens}
+    assert (limits["write"], limits["runbooks"]) == ("60000 per minute", "unlimited")
+    client = lab.client()
+    assert {client.get(f"{lab.edges[0]['ap']}/v1/kv/no-such-key", timeout=5).status_code for _ in range(250)} == {404}

@@ -7,15 +7,11 @@ import pytest
 from clients import ROOT, play, wait_until_ready
 
 REPORT = ROOT / ".lab" / "evidence" / "verify.json"
-#: What inventories/lab accepts (group_vars/all/verify.yml), but for what depends on whether somebody has made a drill in this lab.
-ACCEPTED = {
-    "Alerts are defined and delivered",
-    "Backups are made and recent",
-    "A restore was proven within a week",
-    "Health is watched from outside",
-    "LOG_LEVEL is WARNING or ERROR",
-    "The kernel records changes of rights and settings",
-}
+ACCEPTED = {"The kernel records changes of rights and settings"}
+#: Nobody is on call for a lab.
+NOT_SET_UP = {"Alerts are defined and delivered", "Health is watched from outside"}
+#: These depend on the lab's age.
+NOT_DUE = {"Backups are made and recent", "A restore was proven within a week", "A failover was proven within 90 days"}
 
 
 def verify() -> tuple[subprocess.CompletedProcess, dict[str, dict]]:
@@ -31,7 +27,7 @@ def test_a_sound_lab_passes(lab):
     wait_until_ready(lab)
     done, items = verify()
     assert done.returncode == 0 and those("FAIL", items) == set(), done.stdout[-3000:]
-    assert those("ACCEPTED", items) - {"A failover was proven within 90 days"} == ACCEPTED
+    assert those("ACCEPTED", items) == ACCEPTED and those("WARN", items) - NOT_DUE == NOT_SET_UP
     assert set(items["Open ports are the declared ones"]["evidence"]) == set(lab.hosts)
     assert set(items["Prometheus scrapes every instance"]["evidence"]) == {"lab-ops1", "lab-dr1"}
     assert "changed=0" in done.stdout.split("PLAY RECAP")[1]

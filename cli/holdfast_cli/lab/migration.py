@@ -1,0 +1,56 @@
+"""Gives a lab from before 0.3.0, which has one file per secret, a generated inventory and a vault. Its hosts need no change."""
+
+import json
+import os
+import subprocess
+from typing import Any
+
+from .. import paths
+from ..playbook import ansible, playbook_environment
+from ..progress import Problem
+from . import inventory
+
+TOKEN_LIST = paths.SECRETS / "api_tokens.json"
+ROTATED = ("secret_key", "redis_service_password", "redis_operator_password", "redis_replica_password")
+SETTINGS = """\
+# This lab keeps the settings that it was created with. To get today's defaults, delete this file and run bin/lab.
+backup_wanted: "{{ (production_state_dir ~ '/backups') is exists }}"
+app_log_level: INFO
+app_token_rate_limits: ""
+verify_pending: [LOG_LEVEL is WARNING or ERROR, Backups are made and recent, A restore was proven within a week,
+                 Alerts are defined and delivered, Health is watched from outside, A failover was proven within 90 days]
+"""
+
+
+def migrate() -> None:
+    """Does nothing for a newer lab. The vault is written last, so an interrupted migration resumes. The old secret files stay."""
+    if not os.access(TOKEN_LIST, os.R_OK) or inventory.VAULT.exists():
+        return
+    paths.DEPLOYMENT.mkdir(mode=0o700, exist_ok=True)
+    for old in (paths.STATE / name for name in (*inventory.LINKED, "ssh/operators")):
+        if old.exists() and not (new := paths.DEPLOYMENT / old.name).exists():
+            old.rename(new)
+    inventory.write()
+    inventory.write_private(inventory.VARIABLES / "migrated.yml", SETTINGS)
+    if (paths.STATE / "witness").exists():
+        inventory.add_witness()
+    text = "".join(f"vault_{name}: {json.dumps(value)}\n" for name, value in _secrets().items())
+    environment = playbook_environment() | {"ANSIBLE_VAULT_PASSWORD_FILE": str(paths.VAULT_PASSWORD)}
+    command = [str(ansible("ansible-vault")), "encrypt", "--output=-"]
+    done = subprocess.run(command, input=text, env=environment, cwd=paths.ROOT, capture_output=True, text=True)
+    if done.returncode != 0:
+        raise Problem("the lab's secrets cannot be encrypted", f"fix the error above, then run {paths.LAB}", done.stderr.strip())
+    inventory.write_private(inventory.VAULT, done.stdout)
+
+
+def _secrets() -> dict[str, Any]:
+    """By variable name, without the prefix vault_."""
+    files = {f"{name}_previous": "" for name in ROTATED}
+    files |= {file.name: file.read_text().strip() for file in paths.SECRETS.iterdir() if not file.suffix and file != paths.VAULT_PASSWORD}
+    journal = paths.SECRETS / "rotation.json"  # of an unfinished rotation; it is newer than the files
+    return {
+        **{name.replace("redis_", "redis_node_").replace("secret_key", "app_secret_key"): value for name, value in files.items()},
+        "app_api_tokens": json.loads(TOKEN_LIST.read_text()),
+        "drill_token": (paths.TOKENS / "write").read_text().strip(),
+        **(json.loads(journal.read_text()) if journal.exists() else {}),
+    }

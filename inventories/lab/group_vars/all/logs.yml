@@ -1,2 +1,0 @@
-# Audit log retention on each host, in days.
-logs_audit_days: 90

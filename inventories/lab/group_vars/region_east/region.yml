@@ -1,2 +1,0 @@
-region: east
-region_other: west

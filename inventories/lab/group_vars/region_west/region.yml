@@ -1,2 +1,0 @@
-region: west
-region_other: east
