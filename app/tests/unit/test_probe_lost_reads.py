@@ -59,3 +59,13 @@ def test_where_nothing_was_acknowledged_after_the_loss_it_is_not_over() -> None:
     lines.read(8, 0, 11.0)
     lines.verified(present=[1, 2, 3, 4, 5, 6], lost=[7, 9], superseded=[8])
     assert lines.report()["modes"]["cp"]["reads"]["stale_of_lost_writes"] == 1
+
+
+@pytest.mark.parametrize(("epoch", "explained"), [(1, 1), (2, 0)])
+def test_a_slow_last_write_is_part_of_the_loss_if_the_old_region_acknowledged_it(epoch: int, explained: int) -> None:
+    lines = healthy(7)
+    lines.write(8, 8.0, seconds=2.5, version=f"{epoch:08x}.01")
+    lines.read(8, 0, 11.0)
+    lines.write(12, 12.0, version="00000002.02")
+    lines.verified(present=[1, 2, 3, 4, 5, 12], lost=[6, 7], superseded=[8])
+    assert lines.report()["modes"]["cp"]["reads"]["stale_of_lost_writes"] == explained

@@ -27,6 +27,8 @@ def test_a_healthy_run() -> None:
     cp = result["modes"]["cp"]
     assert cp["operations"]["write"]["availability"] == 1.0
     assert cp["recovery"] == {
+        "lost_acked_total": 0,
+        "loss_window_seconds": 0.0,
         "acknowledged": 20,
         "outcome_unknown": 0,
         "unrecorded": 0,

@@ -17,6 +17,7 @@ class WriterLog:
     """One writer. ``acked_at`` is monotonic seconds of the acknowledgement, 0 where there was none."""
 
     mode: str
+    keep_alive: bool = False
     outcome: bytearray = field(default_factory=lambda: bytearray(1))
     acked_at: array[float] = field(default_factory=lambda: array("d", [0.0]))
     state: bytearray = field(default_factory=lambda: bytearray(1))
@@ -35,6 +36,10 @@ class WriterLog:
 
     def acked(self) -> Iterator[int]:
         return (s for s in range(1, len(self.outcome)) if self.outcome[s] == _ACKED)
+
+    def ack_times(self, state: str) -> list[float]:
+        """Of the writes that ``verify`` found in this state."""
+        return [self.acked_at[seq] for seq in self.acked() if state_name(self.state[seq]) == state]
 
     def count(self, code: int) -> int:
         return self.outcome[1:].count(code)
@@ -62,7 +67,7 @@ class Acks:
         if kind == "run":
             self.layout = Layout(record["prefix"], record["run"], record["registers"])
             for target in record["targets"]:
-                self.writers[target["writer"]] = WriterLog(target["mode"])
+                self.writers[target["writer"]] = WriterLog(target["mode"], target.get("keep_alive", False))
         elif kind == "request" and record["op"] == "write":
             self._write(record)
         elif kind == "final" and record["writer"] in self.writers:

@@ -59,7 +59,7 @@ class Url:
         return f"[{self.host}]:{self.port}" if ":" in self.host else f"{self.host}:{self.port}"
 
 
-class _Connection(asyncio.Protocol):
+class Connection(asyncio.Protocol):
     """One connection, one request at a time. Callbacks throughout: a task and a future for each request would cost more
     than all the rest of it."""
 
@@ -149,7 +149,7 @@ class Client:
 
     def __init__(self, url: Url, token: str | None, tls: ssl.SSLContext | None, lookup: Lookup = system_lookup) -> None:
         self._url, self._tls = url, tls
-        self._idle: deque[_Connection] = deque()
+        self._idle: deque[Connection] = deque()
         self._connecting: set[asyncio.Task[None]] = set()
         self._names = Names(url.host, url.port, self._addresses_moved, lookup)
         common = f"Host: {url.authority}\r\nUser-Agent: holdfast-probe\r\nAccept: application/json\r\n"
@@ -215,7 +215,7 @@ class Client:
         else:
             self._send(connection, request, deadline, done)
 
-    def _send(self, connection: _Connection, request: bytes, deadline: float, done: Done) -> None:
+    def _send(self, connection: Connection, request: bytes, deadline: float, done: Done) -> None:
         def ended(result: Result) -> None:
             if isinstance(result, Answer) and connection.usable and self._is_current(connection):
                 connection.idle_since = time.monotonic()
@@ -226,10 +226,10 @@ class Client:
 
         connection.send(request, deadline, ended)
 
-    def _is_current(self, connection: _Connection) -> bool:
+    def _is_current(self, connection: Connection) -> bool:
         return not self._names.current or connection.address in self._names.current
 
-    def _reusable(self) -> _Connection | None:
+    def _reusable(self) -> Connection | None:
         oldest = time.monotonic() - IDLE_SEC
         while self._idle and self._idle[0].idle_since < oldest:
             self._idle.popleft().close()
@@ -239,7 +239,7 @@ class Client:
                 return connection
         return None
 
-    async def _connect(self, deadline: float) -> _Connection:
+    async def _connect(self, deadline: float) -> Connection:
         """To the first address that answers, all within the deadline; a silent one gets its share of the time."""
         loop = asyncio.get_running_loop()
         reason = "name"
@@ -253,7 +253,7 @@ class Client:
             try:
                 async with asyncio.timeout_at(until):
                     _transport, connection = await loop.create_connection(
-                        _Connection,
+                        Connection,
                         address,
                         self._url.port,
                         ssl=self._tls if self._url.tls else None,

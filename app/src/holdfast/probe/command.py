@@ -52,6 +52,7 @@ def _run(arguments: argparse.Namespace) -> int:
             arguments.out,
             arguments.realtime,
             arguments.lock_and_counter,
+            arguments.keep_alive,
         )
     )
     try:
@@ -157,7 +158,8 @@ def _load(file: Path) -> tuple[Acks, list[Target]]:
                 if record is not None and record["type"] != "final":
                     acks.add(record)
                     if record["type"] == "run":
-                        targets = [checked(t["zone"], t["mode"], t["url"], str(file)) for t in record["targets"]]
+                        given = [t for t in record["targets"] if not t.get("keep_alive")]
+                        targets = [checked(t["zone"], t["mode"], t["url"], str(file)) for t in given]
     except OSError as problem:
         raise SettingsError(f"{file}: cannot be read ({problem.strerror})") from None
     if acks.layout is None:

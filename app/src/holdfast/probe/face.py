@@ -7,7 +7,7 @@ from random import Random
 from typing import Any, Protocol
 
 from .answers import outcome, parse, seen_fields, text
-from .client import Client, NoAnswer, Refused, Result, Url
+from .client import Client, NoAnswer, Refused, Result
 from .http1 import Answer
 from .ledger import Choice, Reader, Written
 from .options import RunOptions, Target
@@ -27,15 +27,21 @@ class Face:
     """One target with its writer and its reader. ``in_flight``: requests sent and not yet recorded."""
 
     def __init__(
-        self, options: RunOptions, target: Target, layout: Layout, written: dict[str, Written], sink: Sink
+        self,
+        options: RunOptions,
+        target: Target,
+        layout: Layout,
+        written: dict[str, Written],
+        sink: Sink,
+        client: Client,
     ) -> None:
+        """``written``: by writer, the writes that the reader chooses from, including this target's own."""
         self._target, self._layout, self._sink = target, layout, sink
         self._value_bytes = options.value_bytes
         self._timeout = options.access.timeout_sec
-        self.client = Client(Url.parse(target.url), options.access.token, options.access.tls, options.access.lookup())
+        self.client = client
         self._mine = written[target.writer]
-        same_mode = [written[t.writer] for t in options.targets if t.mode == target.mode]
-        self._reader = Reader(same_mode, Random(f"{layout.run} {target.writer}"))  # noqa: S311  not a secret
+        self._reader = Reader([*written.values()], Random(f"{layout.run} {target.writer}"))  # noqa: S311  not a secret
         self._limit = max(MIN_IN_FLIGHT, int((options.rate + options.read_rate) * self._timeout * 2))
         self.in_flight = self._seq = 0
 

@@ -1,4 +1,4 @@
-"""The addresses behind a host name, looked up again every second, as a client of a public name must."""
+"""The addresses behind a host name, looked up every second or on demand."""
 
 from __future__ import annotations
 
@@ -30,6 +30,7 @@ class Names:
         self._addresses: list[str] = []
         self._stop = threading.Event()
         self._known: asyncio.Event = asyncio.Event()
+        self._pause = 0.0
         self._fixed = _is_address(host)
 
     def start(self) -> None:
@@ -54,7 +55,7 @@ class Names:
         return self._addresses
 
     def _run(self, loop: asyncio.AbstractEventLoop) -> None:
-        while not self._stop.is_set():
+        while self._next_lookup():
             try:
                 found = self._lookup(self._host, self._port)
             except OSError:
@@ -63,13 +64,40 @@ class Names:
                 loop.call_soon_threadsafe(self._learn, found)
             except RuntimeError:  # the loop has ended
                 return
-            self._stop.wait(PERIOD_SEC)
+
+    def _next_lookup(self) -> bool:
+        """Blocks until a lookup is due; False once stopped."""
+        pause, self._pause = self._pause, PERIOD_SEC
+        return not self._stop.wait(pause)
 
     def _learn(self, found: list[str]) -> None:
         before, self._addresses = self._addresses, found
         self._known.set()
         if found and set(found) != set(before):
             self._moved()
+
+
+class OnDemandNames(Names):
+    """Looks the name up only for a new connection, as HTTP libraries do. Any caching is up to ``lookup``."""
+
+    def __init__(self, host: str, port: int, lookup: Lookup) -> None:
+        super().__init__(host, port, lambda: None, lookup)
+        self._wanted = threading.Event()
+
+    def stop(self) -> None:
+        super().stop()
+        self._wanted.set()
+
+    async def addresses(self) -> list[str]:
+        if not self._fixed:
+            self._known.clear()
+            self._wanted.set()
+        return await super().addresses()
+
+    def _next_lookup(self) -> bool:
+        self._wanted.wait()
+        self._wanted.clear()
+        return not self._stop.is_set()
 
 
 def _is_address(host: str) -> bool:

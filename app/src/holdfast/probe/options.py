@@ -6,7 +6,7 @@ import json
 import re
 import ssl
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
@@ -30,13 +30,15 @@ class Target:
     zone: str
     mode: str
     url: str
+    keep_alive: bool = False
 
     @property
     def writer(self) -> str:
-        return f"{self.zone}-{self.mode}"
+        return f"{self.zone}-{self.mode}" + ("-keepalive" if self.keep_alive else "")
 
-    def as_json(self) -> dict[str, str]:
-        return {"zone": self.zone, "mode": self.mode, "url": self.url, "writer": self.writer}
+    def as_json(self) -> dict[str, Any]:
+        fields: dict[str, Any] = {"zone": self.zone, "mode": self.mode, "url": self.url, "writer": self.writer}
+        return fields | ({"keep_alive": True} if self.keep_alive else {})
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,6 +71,7 @@ class RunOptions:
     out: Path
     realtime: bool = False
     lock_and_counter: bool = False
+    keep_alive: bool = False
 
 
 def parse_target(text: str, default_mode: str) -> Target:
@@ -161,7 +164,7 @@ def check_run(options: RunOptions) -> RunOptions:
         raise SettingsError(f"--value-bytes is {options.value_bytes}: it must be 0 to 1048576")
     if options.lock_and_counter and all(t.mode != "cp" for t in options.targets):
         raise SettingsError("--lock-and-counter needs conditional writes: give a CP target")
-    longest = max(len(t.writer) for t in options.targets) + 32
+    longest = max(len(replace(t, keep_alive=options.keep_alive).writer) for t in options.targets) + 32
     if not options.prefix or len(options.prefix.encode()) + longest > MAX_KEY_BYTES or not options.prefix.isprintable():
         raise SettingsError("--prefix must be 1 to about 400 printable characters; the default is " + DEFAULT_PREFIX)
     if options.out.exists():

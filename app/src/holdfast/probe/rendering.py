@@ -45,8 +45,8 @@ def _recovery(of: dict[str, Any]) -> list[str]:
             f"{_gap(of['rto_gap'])}"
         )
         lines.append(
-            f"  RPO {of['rpo_seconds']} s{bound}: {of['lost_acked_writes']} acknowledged write(s) lost; "
-            f"acknowledged after the fault and lost: {of['lost_acked_after_fault']}"
+            f"  RPO {of['loss_window_seconds']} s{bound}: {of['lost_acked_total']} acknowledged write(s) lost, "
+            f"{of['lost_acked_after_fault']} of them acknowledged after the fault"
         )
     return lines
 

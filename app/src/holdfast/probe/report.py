@@ -11,6 +11,7 @@ so a step of the wall clock during the run moves nothing.
   *Recovered*: the last surviving write lies within a timeout and five intervals of the run's last write.
 - *RPO*: the age, at the fault, of the oldest write that was acknowledged before the fault and is lost. 0 if none is.
   Writes acknowledged after the fault and lost are counted apart. Never-read writes make the RPO a lower bound.
+- *loss window*: from the oldest lost write to the fault or the newest lost write, whichever is later.
 - *gaps* end with the run's last write; ``open`` says that one was still going on then: it is a lower bound.
 - *outcome unknown*: writes that may or may not have happened; they are neither accepted nor lost.
 - *stalls*: times in which the probe itself did not run. Requests that failed while it stalled are counted, because
@@ -24,11 +25,12 @@ from dataclasses import dataclass, field
 from itertools import chain
 from typing import Any
 
+from ..versions import epoch_of
 from . import coordination_check
 from .acks import Acks, WriterLog, state_name
 from .reads import Miss, ReadCheck
 from .records import LOST, NEVER_READ, NOT_FOUND, OK, PRESENT, STATES, SUPERSEDED, UNSENT, parse_time, stamp
-from .series import Covered, Gap, Latencies, PerSecond, longest_gap
+from .series import Covered, Gap, Latencies, PerSecond, longest_gap, loss_window
 
 
 class NoRun(Exception):
@@ -243,6 +245,8 @@ class Report:
                 "lost_acked_writes": len(before),
                 "lost_acked_after_fault": len(lost) - len(before),
                 "rpo_seconds": round(fault - min(before), 3) if before else 0.0,
+                "lost_acked_total": len(lost),
+                "loss_window_seconds": loss_window(lost, fault),
                 "rto_seconds": round(gap.seconds, 3) if gap else 0.0,
                 "rto_gap": self._gap(gap, offset),
                 "recovered": max(surviving, default=0.0) > fault and tail <= self.patience,
@@ -280,7 +284,8 @@ def _of_lost_writes(
     missed: dict[tuple[str, int], list[Miss]], logs: dict[str, WriterLog], slack: float, until: float
 ) -> int:
     """How many stale reads a loss explains: those of writes that are gone; and those of registers that were written
-    again since, if acknowledged among those gone (within ``slack`` seconds) and read after the last of them.
+    again since, if acknowledged among those gone (within ``slack`` seconds, or later but still by the old region) and
+    read after the last of them.
 
     None of a write that an earlier read still showed which began when the loss was over: after the longest time without
     a surviving write between the last lost one and ``until``, the run's end. The first surviving write after the last
@@ -290,14 +295,17 @@ def _of_lost_writes(
     first, last = min(lost, default=0.0), max(lost, default=0.0)
     gap = longest_gap((at for at, state in acked if state == PRESENT), last, until)
     over = math.inf if gap is None or gap.open else gap.end
+    newest = max((version for log in logs.values() for version in log.versions.values()), default="")
     explained = 0
     for (writer, seq), misses in missed.items():
         state = _state(logs[writer], seq)
         unseen = [miss.at for miss in misses if miss.seen_at < over]
         if state == LOST:
             explained += len(unseen)
-        elif state == SUPERSEDED and lost and first - slack <= logs[writer].acked_at[seq] <= last + slack:
-            explained += sum(at > last for at in unseen)
+        elif state == SUPERSEDED and lost and first - slack <= logs[writer].acked_at[seq]:
+            version = logs[writer].versions.get(seq)
+            if logs[writer].acked_at[seq] <= last + slack or (version and epoch_of(version) < epoch_of(newest)):
+                explained += sum(at > last for at in unseen)
     return explained
 
 

@@ -8,10 +8,12 @@ import resource
 import secrets
 import signal
 import time
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any, TextIO
 
 from .. import __version__
+from . import keep_alive
 from .client import Client, Url
 from .coordination import Coordination
 from .face import Face
@@ -30,25 +32,34 @@ class Probe:
         self._layout = Layout(options.prefix, secrets.token_hex(6), Layout.registers_for(options.rate, self._timeout))
         self._requests = self._stalls = 0
         self._reason = "duration"
+        kept = options.targets if options.keep_alive else ()
+        self._keep_alive = [keep_alive.KeepAliveWriter(options, target, self._layout, self) for target in kept]
 
     async def run(self) -> dict[str, Any]:
-        """Returns the ``end`` record: after the duration, or after SIGINT or SIGTERM and the answers still due."""
+        """Returns the ``end`` record: after the duration, or after a signal and the answers still due."""
         options = self._options
-        written = {t.writer: Written(self._layout, t.writer) for t in options.targets}
-        faces = [Face(options, t, self._layout, written, self) for t in options.targets]
+        written: dict[str, dict[str, Written]] = {}
+        for target in options.targets:
+            written.setdefault(target.mode, {})[target.writer] = Written(self._layout, target.writer)
+        faces = [Face(options, t, self._layout, written[t.mode], self, self._client(t.url)) for t in options.targets]
         self._begin(precedence() if options.realtime else NORMAL)
         for face in faces:
             face.client.start()
+        for writer in self._keep_alive:
+            writer.start()
         watch = StallWatch(self._stalled)
         watch.start()
         schedule = Schedule(self._streams(faces))
         loop = asyncio.get_running_loop()
         for number in (signal.SIGINT, signal.SIGTERM):
             loop.add_signal_handler(number, self._interrupted, schedule, number)
+        loop.add_signal_handler(signal.SIGUSR1, lambda: self._stop_once_served(schedule, time.monotonic()))
         coordination = self._coordination() if options.lock_and_counter else None
         contending = loop.create_task(coordination.run()) if coordination else None
         try:
             await schedule.run()
+            for writer in self._keep_alive:
+                writer.stop()
             if coordination:
                 coordination.stop()
             last = time.monotonic() + self._timeout + 1
@@ -62,12 +73,15 @@ class Probe:
                 face.client.close()
         return self._end()
 
+    def _client(self, url: str) -> Client:
+        access = self._options.access
+        return Client(Url.parse(url), access.token, access.tls, access.lookup())
+
     def _coordination(self) -> Coordination:
         def log(record: dict[str, Any]) -> None:
             self._out.write(encode(record))
 
-        access, url = self._options.access, next(t.url for t in self._options.targets if t.mode == "cp")
-        client = Client(Url.parse(url), access.token, access.tls, access.lookup())
+        client = self._client(next(t.url for t in self._options.targets if t.mode == "cp"))
         return Coordination(client, f"{self._layout.prefix}{self._layout.run}:", self._timeout, log)
 
     def _streams(self, faces: list[Face]) -> list[Stream]:
@@ -76,7 +90,11 @@ class Probe:
         first = time.monotonic() + 0.05
         for number, face in enumerate(faces):
             share = number / len(faces)
-            for rate, phase, start in ((options.rate, 0.0, face.due_write), (options.read_rate, 0.5, face.due_read)):
+            paced: list[tuple[float, float, Callable[[float, bool], None]]]
+            paced = [(options.rate, 0.0, face.due_write), (options.read_rate, 0.5, face.due_read)]
+            if self._keep_alive:
+                paced.append((min(options.rate, keep_alive.RATE), 0.25, self._keep_alive[number].due_write))
+            for rate, phase, start in paced:
                 if rate > 0:
                     count = max(1, int(options.duration_sec * rate + 0.5)) if options.duration_sec else None
                     streams.append(Stream(first + (share + phase) % 1 / rate, rate, count, start))
@@ -106,7 +124,7 @@ class Probe:
                     "value_bytes": options.value_bytes,
                     "scheduling": scheduling,
                     "cpu_seconds": _cpu_seconds(),
-                    "targets": [t.as_json() for t in options.targets],
+                    "targets": [t.as_json() for t in (*options.targets, *(w.target for w in self._keep_alive))],
                 }
             )
         )
@@ -141,6 +159,14 @@ class Probe:
                 }
             )
         )
+
+    def _stop_once_served(self, schedule: Schedule, since: float) -> None:
+        """All clients continue until each keep-alive client has a new write acknowledged, or the grace period ends."""
+        served = all(writer.served_at >= since for writer in self._keep_alive)
+        if served or time.monotonic() >= since + keep_alive.GRACE_TIMEOUTS * self._timeout:
+            self._interrupted(schedule, signal.SIGUSR1)
+        else:
+            asyncio.get_running_loop().call_later(0.05, self._stop_once_served, schedule, since)
 
     def _interrupted(self, schedule: Schedule, number: int) -> None:
         self._reason = signal.Signals(number).name

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from array import array
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 
 _STEP = math.log(1.01)
@@ -99,6 +99,11 @@ def longest_gap(times: Iterable[float], start: float, end: float) -> Gap | None:
             longest = Gap(previous, at, False)
         previous = at
     return Gap(previous, end, True) if end - previous > longest.seconds else longest
+
+
+def loss_window(lost: Sequence[float], fault: float) -> float:
+    """Seconds from the oldest lost write to the fault or the newest lost write, whichever is later."""
+    return round(max(fault, max(lost)) - min(lost), 3) if lost else 0.0
 
 
 @dataclass(slots=True)

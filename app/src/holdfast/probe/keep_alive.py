@@ -1,0 +1,92 @@
+"""A writer that behaves like an application's HTTP library in a loop: one connection, one request at a time.
+
+It keeps the connection through errors and DNS changes, until the server closes it, it breaks, or a request times out.
+The probe's other clients follow DNS by themselves, so they cannot show that applications are stuck on a fenced edge.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from typing import Any
+
+from .client import Client, Connection, Done, Refused, Url
+from .face import Face, Sink
+from .ledger import Written
+from .names import OnDemandNames
+from .options import Access, RunOptions, Target
+from .records import OK, Layout
+
+#: Writes per second, at most. During an outage each costs a TLS handshake.
+RATE = 5.0
+#: The response timeout, as a multiple of --timeout. A client that gave up on one slow response would reconnect, and so
+#: leave an edge on which a more patient application stays. It is also the least RTO after a silent power loss.
+RESPONSE_TIMEOUTS = 3
+#: Time to follow a failover, in the same unit. By default it covers a response timeout, a failed connect and the TTL.
+GRACE_TIMEOUTS = 6
+
+
+class KeepAliveClient(Client):
+    """The caller must wait for each request to end. ``connections`` counts those opened so far."""
+
+    def __init__(self, url: Url, access: Access) -> None:
+        super().__init__(url, access.token, access.tls)
+        self._names = OnDemandNames(url.host, url.port, access.lookup())
+        self._task: asyncio.Task[None] | None = None
+        self.connection: Connection | None = None
+        self.connections = 0
+
+    def close(self) -> None:
+        super().close()
+        if self._task is not None:
+            self._task.cancel()
+        if self.connection is not None:
+            self.connection.close()
+
+    def _request(self, request: bytes, timeout: float, done: Done) -> None:
+        self._task = asyncio.create_task(self._exchange(request, timeout, done))
+
+    async def _exchange(self, request: bytes, timeout: float, done: Done) -> None:
+        if self.connection is not None and not self.connection.usable:
+            self.connection.close()
+            self.connection = None
+        if self.connection is None:
+            try:
+                self.connection = await self._connect(time.monotonic() + timeout)
+            except Refused as refused:
+                done(refused)
+                return
+            self.connections += 1
+        self.connection.send(request, time.monotonic() + RESPONSE_TIMEOUTS * timeout, done)
+
+
+class KeepAliveWriter:
+    """``served_at``: when the latest completed write began (monotonic) if it was acknowledged, else 0."""
+
+    def __init__(self, options: RunOptions, target: Target, layout: Layout, sink: Sink) -> None:
+        self.target = Target(target.zone, target.mode, target.url, keep_alive=True)
+        self.served_at = 0.0
+        self._sink: Sink | None = sink
+        self._client = KeepAliveClient(Url.parse(target.url), options.access)
+        written = {self.target.writer: Written(layout, self.target.writer)}
+        self._face = Face(options, self.target, layout, written, self, self._client)
+
+    def start(self) -> None:
+        self._client.start()
+
+    def stop(self) -> None:
+        """Abandons a write in flight without logging it: it was neither acknowledged nor failed by the service."""
+        self._sink = None
+        self._client.close()
+
+    def due_write(self, _due: float, _late: bool) -> None:
+        """Time spent blocked is the service's outage, so it does not count as writes that the probe skipped."""
+        if not self._face.in_flight:
+            self._face.due_write(time.monotonic(), late=False)
+
+    def record(self, record: dict[str, Any]) -> None:
+        self.served_at = record["m0"] if record["outcome"] == OK else 0.0
+        if self._client.connection is not None:
+            record |= {"address": self._client.connection.address, "connection": self._client.connections}
+        if self._sink is not None:
+            self._sink.record(record)
