@@ -13,15 +13,20 @@ def rows(record: Mapping[str, Any], directory: Path) -> list[Row]:
     """The verdict, what was measured, and what the run wrote into `directory`."""
     facts = record["facts"]
     found = [("Verdict", "\n".join(filter(None, [record["verdict"], facts.get("outcome"), *record.get("reasons", [])])))]
-    for label, name in (("RTO", "rto_seconds"), ("RPO", "rpo_seconds")):
-        if record[name] is not None:
+    # Older records have no loss window, and their rpo_seconds leaves out writes lost after the fault.
+    window, after = record.get("loss_window_seconds"), record.get("lost_acked_after_fault") or 0
+    for label, name, seconds, bound in (
+        ("RTO", "rto_seconds", record["rto_seconds"], ""),
+        ("RPO", "rpo_seconds", window or record["rpo_seconds"], "at least " if window is None and after else ""),
+    ):
+        if seconds is not None:
             target = f" (target {float(record['targets'][name]):g} s)" if name in record["targets"] else ""
-            found.append((label, f"{float(record[name]):.1f} s{target}"))
+            found.append((label, f"{bound}{float(seconds):.1f} s{target}"))
     if record["lost_acked_writes"] is not None:
-        after = record.get("lost_acked_after_fault")
-        found.append(
-            ("Lost writes", f"{record['lost_acked_writes']}" + (f" from before the fault, {after} from after it" if after else ""))
-        )
+        total = int(record["lost_acked_writes"]) + after
+        found.append(("Lost writes", f"{total} ({after} acknowledged after the fault)" if after else str(total)))
+    if counts := facts.get("unreplicated_writes"):
+        found.append(("Recovered", _recovered(counts)))
     if hosts := facts.get("unreachable_hosts"):
         found.append(("Unreachable", ", ".join(hosts)))
     if (directory / "report.html").exists():
@@ -30,6 +35,14 @@ def rows(record: Mapping[str, Any], directory: Path) -> list[Row]:
     if others := [path.name for path in sorted(directory.iterdir()) if not any(map(path.match, UNLISTED))]:
         found.append(("Other files", ", ".join(others)))
     return found
+
+
+def _recovered(counts: Mapping[str, int]) -> str:
+    if not counts["found"]:
+        return "no unreplicated writes found"
+    drills = f" ({counts['drill']} from drills)" if counts["drill"] else ""
+    left = f"; {counts['left']} left, {counts['conflict']} of them in conflict with newer writes" if counts["left"] else ""
+    return f"{counts['recovered']} of {counts['found']} unreplicated writes{drills}{left}"
 
 
 def text(table: list[Row]) -> str:

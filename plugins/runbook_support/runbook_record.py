@@ -103,5 +103,7 @@ def new(runbook: str, operator: str, commit: str, inventory: str, given: dict[st
         "targets": {},
         "rto_seconds": None,
         "rpo_seconds": None,
+        "loss_window_seconds": None,
+        "lost_acked_total": None,
         "lost_acked_writes": None,
     }

@@ -47,6 +47,7 @@ def test_a_good_drill_holds(runbook):
     [
         ("dr_failover", {"rto_seconds": 30.0}, "RTO"),
         ("dr_failover", {"rpo_seconds": 2.0}, "RPO"),
+        ("dr_failover", {"loss_window_seconds": 2.0}, "RPO"),
         ("dr_failover", {"rto_seconds": None}, "RTO, in seconds: not measured"),
         ("dr_failover", {"verdict": "failed", "reasons": ["the runbook failed in the task: Wait"]}, "failed in the task: Wait"),
         ("dr_failback", {"lost_acked_writes": 1}, "lost: 1, limit 0"),

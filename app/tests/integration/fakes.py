@@ -21,6 +21,7 @@ class FakeService:
         self.extra: dict[str, Any] = {}
         self.refuse: tuple[int, bytes] | None = None
         self.hang = False
+        self.close_after_error = False
         self.written = 0
         self.requests = 0
         self.connections = self.most_connections = 0
@@ -71,6 +72,8 @@ class FakeService:
                     await asyncio.sleep(0.02)
                 status, answer = self._answer(first.split(" ")[0], unquote(first.split(" ")[1]), body.decode())
                 head_out = f"HTTP/1.1 {status} X\r\nContent-Length: {len(answer)}\r\nX-Session-Token: t{self.requests}"
+                if status >= 500 and self.close_after_error:
+                    head_out += "\r\nConnection: close"
                 writer.write(f"{head_out}\r\n\r\n".encode() + answer)
         except (asyncio.IncompleteReadError, ConnectionError):
             pass

@@ -70,7 +70,7 @@ def test_the_report_of_a_drill_that_passed(browser: Browser, root: Path, width: 
     assert len(names) == 1
     assert names[0].startswith("Writes per second, 10:00:00 to 10:00:31 UTC")
     text = browser.ask("document.body.innerText")
-    for words in ("dr_failover", "RTO", "6 s", "RPO", "2 s", "15 min", "✗ missed", "<b>html</b>", "<img src=http"):
+    for words in ("dr_failover", "RTO", "6 s", "RPO", "9 s", "15 min", "✗ missed", "<b>html</b>", "<img src=http"):
         assert words in text
     back = browser.ask("getComputedStyle(document.body).backgroundColor")
     assert (int(back[4:].split(",")[0]) < 64) == dark

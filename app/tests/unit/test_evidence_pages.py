@@ -129,7 +129,7 @@ def test_what_a_report_shows(tmp_path: Path) -> None:
     page = Page(source)
     page.check()
     command = "holdfast-deploy run dr_failover -i inventories/lab"
-    expected = ["✓ Passed", "Why we did it", "RTO", "6 s", "RPO", "2 s", "15 min", "5 min", "30 s", "5 Switch"]
+    expected = ["✓ Passed", "Why we did it", "RTO", "6 s", "RPO", "9 s", "15 min", "5 min", "30 s", "5 Switch"]
     expected += ["fencing", "lag.db_s1", command, "fault 10:00:10", "Wait for Switch", "no_quorum 6"]
     for shown in expected:
         assert shown in page.shown, shown
@@ -202,7 +202,9 @@ def test_metrics_are_of_the_newest_success_and_show_a_newer_failure(tmp_path: Pa
         'holdfast_drill_rto_seconds{runbook="dr_failover"}': pytest.approx(6.01),
         'holdfast_drill_rto_seconds{runbook="dr_failback"}': pytest.approx(6.01),
         'holdfast_drill_rpo_seconds{runbook="dr_failover"}': pytest.approx(1.99),
+        'holdfast_drill_loss_window_seconds{runbook="dr_failover"}': 9,
         'holdfast_drill_rpo_seconds{runbook="dr_failback"}': pytest.approx(1.99),
+        'holdfast_drill_loss_window_seconds{runbook="dr_failback"}': 9,
         'holdfast_drill_last_run_success{runbook="dr_failover"}': 0,
         'holdfast_drill_last_run_success{runbook="dr_failback"}': 0,
         'holdfast_drill_last_run_timestamp_seconds{runbook="dr_failover"}': first - 25 + 86500,

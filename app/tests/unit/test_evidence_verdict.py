@@ -55,8 +55,8 @@ def test_a_write_that_was_lost_ends_no_outage(tmp_path: Path) -> None:
     ("targets", "reason"),
     [
         ({"rto_seconds": 6}, "RTO 6 s exceeds the target of 6 s"),
-        ({"rpo_seconds": 3.9}, "RPO 4 s exceeds the target of 3.9 s"),
-        ({"lost_acked_writes": 0}, "lost writes: 2 exceeds the target of 0"),
+        ({"rpo_seconds": 10}, "RPO 11 s exceeds the target of 10 s"),
+        ({"lost_acked_writes": 0}, "lost before the fault: 2 exceeds the target of 0"),
         ({"lost_acked_after_fault": 0}, "lost after the fault: 1 exceeds the target of 0"),
         ({"refused_seconds": 5}, "longest write outage 7 s exceeds the target of 5 s"),
     ],

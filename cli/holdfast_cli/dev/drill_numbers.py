@@ -6,12 +6,12 @@ from dataclasses import asdict, dataclass, field
 
 #: What each drill must stay under; none may be lost.
 LIMITS: dict[str, dict[str, float]] = {
-    "dr_failover": {"rto_seconds": 30.0, "rpo_seconds": 2.0},
+    "dr_failover": {"rto_seconds": 30.0, "loss_window_seconds": 2.0},
     "dr_failback": {"lost": 0.0, "refused_seconds": 10.0},
 }
 WORDS = {
     "rto_seconds": "RTO, in seconds",
-    "rpo_seconds": "RPO, in seconds",
+    "loss_window_seconds": "RPO, in seconds",
     "lost": "acknowledged writes lost",
     "refused_seconds": "writes refused for, in seconds",
 }
@@ -35,7 +35,9 @@ def read(record: Mapping[str, object], evidence: str) -> Drill:
     if not isinstance(phases, list) or record.get("runbook") not in LIMITS:
         raise ValueError("not the record of a failover or failback drill")
     before, after = _number(record.get("lost_acked_writes")), _number(record.get("lost_acked_after_fault"))
-    measured = {name: _number(record.get(name)) for name in WORDS}
+    measured = {name: _number(record.get(name)) for name in (*WORDS, "rpo_seconds")}
+    if "loss_window_seconds" not in record:  # written by an earlier release
+        measured["loss_window_seconds"] = measured["rpo_seconds"]
     measured["lost"] = None if before is None or after is None else before + after
     return Drill(
         str(record["runbook"]),

@@ -3,12 +3,13 @@
   become: false
   run_once: true
   block:
+    # On SIGUSR1 the probe first gives its keep-alive clients up to 18 s to be served again.
     - name: Stop the probe
       ansible.builtin.shell:
         cmd: |
           pid=$(cat {{ (drill_directory ~ '/probe.pid') | quote }})
-          kill -TERM "$pid" 2>/dev/null || true
-          for _ in $(seq 100); do kill -0 "$pid" 2>/dev/null || break; sleep 0.1; done
+          kill -USR1 "$pid" 2>/dev/null || true
+          for _ in $(seq 400); do kill -0 "$pid" 2>/dev/null || break; sleep 0.1; done
           ! kill -0 "$pid" 2>/dev/null
           rm {{ (drill_directory ~ '/probe.pid') | quote }}
         executable: /bin/bash
@@ -26,8 +27,15 @@
       delay: 2
 
     # 3: a target was missed; 4: it was not measured. The page beside the record says why in full.
-    - name: Check RTO and RPO against the targets
+    - name: Evaluate the drill
       ansible.builtin.command:
         argv: "{{ __drill_python + ['evidence', 'report', '--running', drill_directory] }}"
       register: __drill_report
       changed_when: false
+      failed_when: __drill_report.rc not in [0, 3, 4]
+
+    - name: Check RTO and RPO against the targets
+      ansible.builtin.assert:
+        that: __drill_report.rc == 0
+        fail_msg: "The drill failed: {{ (__drill_report.stdout | from_json).reasons | join('. ') }}."
+        quiet: true

@@ -19,6 +19,7 @@
           - --duration={{ drill_seconds | int }}
           - --realtime
           - --lock-and-counter
+          - --keep-alive
           - --out={{ __drill_file }}
       changed_when: true
 

@@ -31,7 +31,11 @@ FILE = "holdfast_drills.prom"
 SERIES = re.compile(r'(holdfast_drill_\w+)\{runbook="((?:[^"\\]|\\.)*)"\} ([0-9.]+)')
 #: What belongs together: the moment that decides, and the numbers of that drill.
 GROUPS = {
-    "holdfast_drill_last_success_timestamp_seconds": ("holdfast_drill_rto_seconds", "holdfast_drill_rpo_seconds"),
+    "holdfast_drill_last_success_timestamp_seconds": (
+        "holdfast_drill_rto_seconds",
+        "holdfast_drill_rpo_seconds",
+        "holdfast_drill_loss_window_seconds",
+    ),
     "holdfast_drill_last_run_timestamp_seconds": ("holdfast_drill_last_run_success",),
 }
 #: A moment further ahead is a wrong clock's, and would stand for ever.

@@ -92,7 +92,7 @@
       unit: s
       queries:
         "RTO of [[runbook]]": max by (runbook) (holdfast_drill_rto_seconds{part_of="holdfast"})
-        "RPO of [[runbook]]": max by (runbook) (holdfast_drill_rpo_seconds{part_of="holdfast"})
+        "RPO of [[runbook]]": max by (runbook) (holdfast_drill_loss_window_seconds{part_of="holdfast"} or holdfast_drill_rpo_seconds{part_of="holdfast"})
     - title: "Time since last drill, backup and restore test"
       unit: s
       queries:

@@ -156,7 +156,8 @@ def drill_item(evidence: str, now: float, has_standby: bool, days: int = 90) -> 
     newest = max(passed, key=lambda record: record["started"], default=None)
     age = (now - datetime.fromisoformat(newest["started"]).timestamp()) / 86400 if newest else None
     said = (
-        f"{newest['started']}: RTO {newest['rto_seconds']} s, RPO {newest['rpo_seconds']} s, {newest['lost_acked_writes']} writes lost"
+        f"{newest['started']}: RTO {newest['rto_seconds']} s, RPO {newest.get('loss_window_seconds') or newest['rpo_seconds']} s, "
+        f"{(newest['lost_acked_writes'] or 0) + (newest.get('lost_acked_after_fault') or 0)} writes lost"
         if newest
         else "no drill has passed: see docs/drills.md to run one"
         if has_standby

@@ -15,7 +15,7 @@ METRICS = load_file("roles/evidence/library/drill_metrics.py")
 DRILL = load_file("plugins/runbook_support/drill_evidence.py")
 NOW = 2_000_000_000.0
 SHORT = {"at": "last_run_timestamp_seconds", "ok": "last_run_success", "success": "last_success_timestamp_seconds"}
-SHORT |= {"rto": "rto_seconds", "rpo": "rpo_seconds"}
+SHORT |= {"rto": "rto_seconds", "rpo": "rpo_seconds", "window": "loss_window_seconds"}
 
 
 def text(**of):
@@ -38,7 +38,7 @@ def numbers(merged):
 
 
 OLD = {"at": 100, "ok": 1, "success": 100, "rto": 12.5, "rpo": 0.2}
-NEW = {"at": 200, "ok": 1, "success": 200, "rto": 9, "rpo": 0.1}
+NEW = {"at": 200, "ok": 1, "success": 200, "rto": 9, "rpo": 0.1, "window": 6}
 FAILED = {"at": 300, "ok": 0}
 
 

@@ -26,6 +26,7 @@ OTHERS = {
     "holdfast_backup_last_success_timestamp_seconds",
     "holdfast_backup_verified_restore_last_success_timestamp_seconds",
     "holdfast_drill_last_success_timestamp_seconds",
+    "holdfast_drill_loss_window_seconds",
     "holdfast_drill_rpo_seconds",
     "holdfast_drill_rto_seconds",
     "node_cpu_seconds_total",

@@ -39,7 +39,7 @@ def write(root: Path, claim: Record, now: float) -> None:
         "failed_hosts": [],
         "facts": {"epoch": claim.epoch, "plan": note["plan"]},
         **dict.fromkeys(("fault", "failed_phase", "failed_task", "stopped")),
-        **dict.fromkeys(("rto_seconds", "rpo_seconds", "lost_acked_writes")),
+        **dict.fromkeys(("rto_seconds", "rpo_seconds", "loss_window_seconds", "lost_acked_total", "lost_acked_writes")),
     }
     run = drill.parse(record, directory.name)
     judgement = judge(run, None)

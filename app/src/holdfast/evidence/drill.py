@@ -15,8 +15,16 @@ FORMAT = 1
 RECORD, PROBE, PAGE = "record.json", "probe.jsonl", "report.html"
 VERDICTS = ("passed", "failed", "interrupted")
 DEFAULT_TARGETS = {"rto_seconds": 900.0, "rpo_seconds": 300.0}
-#: What may have a target (missing it fails the drill) and an aim (shown only).
-MEASURED = ("rto_seconds", "rpo_seconds", "lost_acked_writes", "lost_acked_after_fault", "refused_seconds")
+#: Name of a target (missing it fails the drill) or an aim (shown only) -> the figure that it limits.
+LIMITS = {
+    "rto_seconds": "rto_seconds",
+    "rpo_seconds": "loss_window_seconds",
+    "lost_acked_total": "lost_acked_total",
+    "lost_acked_writes": "lost_acked_writes",
+    "lost_acked_after_fault": "lost_acked_after_fault",
+    "refused_seconds": "refused_seconds",
+}
+FIGURES = (*LIMITS, "loss_window_seconds")
 MAX_BYTES = 8 << 20
 
 
@@ -76,6 +84,25 @@ class Drill:
 
     def number(self, key: str) -> float | None:
         return number(self.raw.get(key))
+
+    @property
+    def lost_total(self) -> float | None:
+        """Added up, because older records lack ``lost_acked_total``."""
+        before = self.number("lost_acked_writes")
+        return None if before is None else before + (self.number("lost_acked_after_fault") or 0)
+
+    @property
+    def loss_window(self) -> float | None:
+        """Older records have only ``rpo_seconds``, which is the same unless writes were lost after the fault."""
+        window = self.number("loss_window_seconds")
+        return self.number("rpo_seconds") if window is None and not self.number("lost_acked_after_fault") else window
+
+    @property
+    def unreplicated(self) -> dict[str, float | None]:
+        """The counts of a failback's export and replay; empty for other runs."""
+        facts = self.raw.get("facts")
+        counts = facts.get("unreplicated_writes") if isinstance(facts, dict) else None
+        return {name: number(value) for name, value in counts.items()} if isinstance(counts, dict) else {}
 
     @property
     def switch(self) -> tuple[float | None, float | None]:
@@ -155,7 +182,7 @@ def _limits(raw: dict[str, Any], key: str) -> dict[str, float]:
     if not isinstance(given, dict):
         raise BrokenRecord(f"{key} in {RECORD} is not an object")
     limits: dict[str, float] = {}
-    for name in MEASURED:
+    for name in LIMITS:
         if given.get(name) is not None:
             limit = number(given[name])
             if limit is None:

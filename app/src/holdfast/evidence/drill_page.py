@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from .drill import Drill
-from .drill_tables import about, faces, facts, instrument, lock_and_counter, phases, repeat
+from .drill import LIMITS, Drill
+from .drill_tables import about, clients, faces, facts, instrument, lock_and_counter, phases, repeat
 from .judge import NAMES, Judgement, met
 from .markup import Child, Html, join, page, tag
 from .measure import Measurement
@@ -15,9 +15,10 @@ from .words import count, day, duration
 
 MEANING = {
     "rto_seconds": "Recovery time: the longest any client went without a durable write after the fault.",
-    "rpo_seconds": "Recovery point: the age of the oldest lost write at the time of the fault.",
+    "rpo_seconds": "Recovery point: from the oldest lost write to the fault or, if later, the newest lost write.",
+    "lost_acked_total": "Acknowledged before or after the fault, and missing after recovery.",
     "lost_acked_writes": "Acknowledged before the fault and missing after recovery.",
-    "lost_acked_after_fault": "Acknowledged by the old side after the fault, then lost. Not counted in the RPO.",
+    "lost_acked_after_fault": "Acknowledged by the old region after the fault, then lost.",
     "refused_seconds": "The longest gap between a client's acknowledged writes during which a write failed.",
 }
 VERDICTS = {
@@ -38,7 +39,7 @@ def drill_page(drill: Drill, measurement: Measurement | None, judgement: Judgeme
         _verdict(drill, measurement, judgement),
     ]
     if measurement is not None:
-        body += [_cards(drill, measurement), _timeline(drill, measurement), faces(measurement)]
+        body += [_cards(drill, measurement), _timeline(drill, measurement), faces(measurement), clients(measurement)]
         body.append(lock_and_counter(measurement))
     body += [phases(drill), facts(drill), about(drill), repeat(drill)]
     if measurement is not None:
@@ -56,6 +57,8 @@ def _verdict(drill: Drill, measurement: Measurement | None, judgement: Judgement
         tag("strong", words, id="verdict"),
         tag("ul", [tag("li", reason) for reason in judgement.reasons]) if judgement.reasons else None,
         tag("p", _summary(measurement)),
+        _link_note(drill, measurement),
+        _recovered(drill),
         class_=f"verdict {class_}",
         aria_labelledby="verdict",
     )
@@ -70,25 +73,53 @@ def _summary(measurement: Measurement | None) -> str:
     said = f"Writes recovered in {duration(numbers['rto_seconds'])}"
     if not all(face.recovered for face in measurement.faces):
         said = f"Writes were unavailable for at least {duration(numbers['rto_seconds'])}"
-    lost = int(numbers["lost_acked_writes"] or 0) + int(numbers["lost_acked_after_fault"] or 0)
+    lost = int(numbers["lost_acked_total"] or 0)
     written = sum(face.acknowledged for face in measurement.faces)
     loss = "none were lost" if not lost else f"{count(lost)} {'was' if lost == 1 else 'were'} lost"
     after = int(numbers["lost_acked_after_fault"] or 0)
     if after:
-        loss += f", including {count(after)} acknowledged by the old side after the fault"
+        loss += f", including {count(after)} acknowledged by the old region after the fault"
+    overwritten = sum(face.overwritten for face in measurement.faces)
+    if lost and overwritten:
+        loss += f". Another {count(overwritten)} cannot be checked, because the probe overwrote them"
     return f"{said}. Of {count(written)} acknowledged writes, {loss}."
+
+
+def _link_note(drill: Drill, measurement: Measurement | None) -> Html | None:
+    numbers = measurement.numbers() if measurement else {}
+    if drill.fault_kind != "link" or not numbers.get("lost_acked_after_fault"):
+        return None
+    return tag(
+        "p",
+        "Clients still reached the old region after the link was cut, and it acknowledged writes that it could not "
+        f"replicate. The RTO includes that time; writes failed for {duration(numbers['refused_seconds'])}.",
+        id="link",
+    )
+
+
+def _recovered(drill: Drill) -> Html | None:
+    counts = drill.unreplicated
+    if not counts:
+        return None
+    text = "The returning region had no unreplicated writes."
+    if counts.get("found"):
+        text = (
+            f"Unreplicated writes in the returning region: {count(counts['found'])} found "
+            f"({count(counts.get('drill'))} from drills), {count(counts.get('recovered'))} recovered, "
+            f"{count(counts.get('left'))} left ({count(counts.get('conflict'))} in conflict with newer writes)."
+        )
+    return tag("p", text, id="unreplicated")
 
 
 def _cards(drill: Drill, measurement: Measurement) -> Html | None:
     if not measurement.measured:
         return None
-    shown = ["rto_seconds", "rpo_seconds", "lost_acked_writes", "lost_acked_after_fault"]
-    if measurement.moment_is != "fault" or drill.fault_kind == "none" or "refused_seconds" in drill.targets:
-        shown.append("refused_seconds")
+    shown = ["rto_seconds", "rpo_seconds", "lost_acked_total", "refused_seconds"]
+    shown += [key for key in drill.targets | drill.aims if key not in shown]
     numbers = measurement.numbers()
     return join(
         tag("h2", "Results"),
-        tag("div", [_card(drill, measurement, key, numbers[key]) for key in shown], class_="cards"),
+        tag("div", [_card(drill, measurement, key, numbers[LIMITS[key]]) for key in shown], class_="cards"),
     )
 
 
@@ -165,7 +196,7 @@ def _legend(measurement: Measurement) -> Html:
     if measurement.measured:
         items += [
             swatch("RTO: no durable writes", box("gap")),
-            swatch("RPO: oldest lost write to fault", box("behind")),
+            swatch("RPO: the loss window", box("behind")),
             swatch("lost writes (below the axis)", tag("rect", x="5", y="2", width="4", height="10",
                                                                         class_="lost")),
         ]  # fmt: skip

@@ -25,9 +25,9 @@ def faces(measurement: Measurement) -> Html | None:
     if measurement.measured:
         rows += [
             ["RTO", *(_rto(f) for f in shown)],
-            ["RPO", *(duration(f.rpo_seconds) for f in shown)],
-            ["Lost writes", *(count(f.lost_before) for f in shown)],
-            ["Lost after the fault", *(count(f.lost_after) for f in shown)],
+            ["RPO", *(duration(f.loss_window_seconds) for f in shown)],
+            ["Lost writes", *(count(f.lost) for f in shown)],
+            ["Of those, after the fault", *(count(f.lost_after) for f in shown)],
         ]
     rows += [
         ["Longest write outage", *(duration(f.refused_seconds) for f in shown)],
@@ -40,6 +40,22 @@ def faces(measurement: Measurement) -> Html | None:
     ]
     listed = table(head, rows, "facts" if len(shown) == 1 else "")
     return join(tag("h2", "Results by mode"), tag("div", listed, class_="panel pad"))
+
+
+def clients(measurement: Measurement) -> Html | None:
+    if not measurement.measured:
+        return None
+    rows: list[list[Child]] = [
+        [
+            client.name,
+            "keep-alive, like an application" if client.keep_alive else "reconnects when DNS changes",
+            duration(client.rto_seconds) + ("" if client.recovered else ", not recovered"),
+        ]
+        for face in measurement.faces
+        for client in face.clients
+    ]
+    listed = table(["Client", "Connection", "RTO"], rows)
+    return join(tag("h2", "Results by client"), tag("div", listed, class_="panel pad"))
 
 
 def lock_and_counter(measurement: Measurement) -> Html | None:
@@ -83,10 +99,9 @@ def _latency(face: Face) -> str:
 
 
 def _violations(face: Face) -> str:
-    if not face.violations:
-        return "none"
     explained = face.violations - face.unexplained_violations
-    return f"{face.violations}" + (f", {explained} caused by lost writes" if explained else "")
+    unexplained = str(face.unexplained_violations or "none")
+    return unexplained + (f", besides {explained} due to lost writes" if explained else "")
 
 
 def _outcomes(face: Face) -> str:

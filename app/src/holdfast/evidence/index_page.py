@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from urllib.parse import quote
 
-from .drill import PAGE, Drill
+from .drill import LIMITS, PAGE, Drill
 from .history import Run
 from .markup import Child, Html, join, page, table, tag
 from .style import STYLE
@@ -57,15 +57,16 @@ def _row(run: Run) -> list[Child]:
         day(drill.started),
         badge,
         duration(drill.number("rto_seconds")),
-        duration(drill.number("rpo_seconds")),
-        _lost(drill),
+        _rpo(drill),
+        count(drill.lost_total),
         "drill" if drill.drill else "not a drill",
     ]
 
 
-def _lost(drill: Drill) -> str:
-    before, after = drill.number("lost_acked_writes"), drill.number("lost_acked_after_fault")
-    return count(before) + (f" + {count(after)} after the fault" if after else "")
+def _rpo(drill: Drill) -> str:
+    if drill.loss_window is None and drill.number("rpo_seconds") is not None:
+        return f"at least {duration(drill.number('rpo_seconds'))}"
+    return duration(drill.loss_window)
 
 
 def _badge(class_: str, words: str) -> Html:
@@ -90,7 +91,7 @@ def _trends(drills: list[Drill]) -> Html | None:
 
 def _trend(drills: list[Drill], key: str, name: str) -> Html:
     points = [
-        Point(d.started, d.number(key) or 0.0, d.shown_verdict == "passed", moment(d.started))
+        Point(d.started, d.number(LIMITS[key]) or d.number(key) or 0.0, d.shown_verdict == "passed", moment(d.started))
         for d in drills[-MAX_POINTS:]
     ]
     return tag("div", trend(name, points, drills[-1].targets.get(key), drills[-1].aims.get(key)), class_="panel")

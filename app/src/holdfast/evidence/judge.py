@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 from typing import Any
 
 from ..probe.records import stamp
-from .drill import Drill
+from .clients import Client
+from .drill import LIMITS, Drill
 from .measure import Face, Measurement
 from .words import duration
 
@@ -14,7 +15,8 @@ PASSED, FAILED, NOT_MEASURED = 0, 3, 4
 NAMES = {
     "rto_seconds": "RTO",
     "rpo_seconds": "RPO",
-    "lost_acked_writes": "lost writes",
+    "lost_acked_total": "lost writes",
+    "lost_acked_writes": "lost before the fault",
     "lost_acked_after_fault": "lost after the fault",
     "refused_seconds": "longest write outage",
 }
@@ -82,6 +84,8 @@ def _face(face: Face) -> dict[str, Any]:
         "rto_client": face.rto_client,
         "recovered": face.recovered,
         "rpo_seconds": face.rpo_seconds,
+        "loss_window_seconds": face.loss_window_seconds,
+        "lost_acked_total": face.lost,
         "lost_acked_writes": face.lost_before,
         "lost_acked_after_fault": face.lost_after,
         "refused_seconds": face.refused_seconds,
@@ -89,7 +93,30 @@ def _face(face: Face) -> dict[str, Any]:
         "outcome_unknown": face.outcome_unknown,
         "availability": face.availability,
         "violations": face.violations,
+        "clients": {client.name: _client(client) for client in face.clients},
     }
+
+
+def _client(client: Client) -> dict[str, Any]:
+    return {
+        "keep_alive": client.keep_alive,
+        "rto_seconds": client.rto_seconds,
+        "recovered": client.recovered,
+        "stuck": client.stuck and asdict(client.stuck),
+    }
+
+
+def _not_recovered(face: Face) -> str:
+    waiting = [client for client in face.clients if not client.recovered]
+    if not all(client.keep_alive for client in waiting):
+        return "some clients had not recovered when the probe ended"
+    if stuck := waiting[0].stuck:
+        return (
+            f"the keep-alive client was not served again: {stuck.address} rejected its last {stuck.errors} writes "
+            f"({stuck.outcome}) without closing the connection, so running applications stay down too. Update the "
+            "edges with `holdfast-deploy site`, and check that any load balancer closes connections after a 503"
+        )
+    return "the keep-alive client had not recovered when the probe ended"
 
 
 def _missed(drill: Drill, measurement: Measurement) -> list[str]:
@@ -97,11 +124,12 @@ def _missed(drill: Drill, measurement: Measurement) -> list[str]:
     for face in measurement.faces:
         name = face.mode.upper()
         if not face.recovered:
-            reasons.append(f"{name}: some clients had not recovered when the probe ended")
+            reasons.append(f"{name}: {_not_recovered(face)}")
         if face.unexplained_violations:
             reasons.append(f"{name}: {face.unexplained_violations} responses violated the consistency guarantee")
-    for key, value in measurement.numbers().items():
-        limit = drill.targets.get(key)
+    numbers = measurement.numbers()
+    for key, figure in LIMITS.items():
+        value, limit = numbers[figure], drill.targets.get(key)
         if limit is not None and value is not None and not met(value, limit):
             if key.endswith("_seconds"):
                 reasons.append(f"{NAMES[key]} {duration(value)} exceeds the target of {duration(limit)}")
@@ -119,7 +147,7 @@ def _coordination(drill: Drill, found: dict[str, int] | None) -> list[str]:
         reasons.append("the lock was never granted, or the counter never incremented")
     if found["violations"]:
         reasons.append(f"the lock and the counter show {found['violations']} violations that no failover explains")
-    if drill.runbook != "dr_failover" and drill.fault_kind not in ("power", "partition"):
+    if drill.runbook != "dr_failover" and drill.fault_kind not in ("power", "partition", "link"):
         if found["granted_twice"]:
             reasons.append(f"the lock had two holders {found['granted_twice']} times in a planned operation")
         if found["increments_lost"]:

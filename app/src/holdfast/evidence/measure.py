@@ -9,17 +9,18 @@
 
 from __future__ import annotations
 
-from array import array
-from bisect import bisect_left, bisect_right
+from bisect import bisect_right
+from collections import defaultdict
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from ..probe.acks import WriterLog, state_name
-from ..probe.records import LOST, NEVER_READ, OK, PRESENT, UNSENT, decode, parse_time
+from ..probe.keep_alive import RESPONSE_TIMEOUTS
+from ..probe.records import LOST, NEVER_READ, SUPERSEDED, decode, parse_time
 from ..probe.report import NoRun, Report
-from ..probe.series import Gap, longest_gap
-from .drill import Drill
+from ..probe.series import Gap, loss_window
+from .clients import Client, Failures, measure_client, refused_seconds
+from .drill import FIGURES, Drill
 
 #: A probe that itself did not run for so long, or for this share of the time, has not measured the service.
 MAX_STALL_SEC = 5.0
@@ -43,14 +44,30 @@ class Face:
     refused_seconds: float
     violations: int
     unexplained_violations: int
-    rto: Gap | None = None
-    rto_client: str = ""
-    recovered: bool = False
+    overwritten: int
+    clients: list[Client] = field(default_factory=list)
     rpo_seconds: float = 0.0
+    loss_window_seconds: float = 0.0
     lost_before: int = 0
     lost_after: int = 0
     lost_at: dict[int, int] = field(default_factory=dict)
-    oldest_lost_at: float | None = None
+    loss_span: tuple[float, float] | None = None  # start and end of the loss window
+
+    @property
+    def lost(self) -> int:
+        return self.lost_before + self.lost_after
+
+    @property
+    def recovered(self) -> bool:
+        return bool(self.clients) and all(client.recovered for client in self.clients)
+
+    @property
+    def rto(self) -> Gap | None:
+        return max((client.rto for client in self.clients if client.rto), key=lambda gap: gap.seconds, default=None)
+
+    @property
+    def rto_client(self) -> str:
+        return next((client.name for client in self.clients if client.rto and client.rto == self.rto), "")
 
     @property
     def rto_seconds(self) -> float:
@@ -75,14 +92,15 @@ class Measurement:
         return not self.problems and bool(self.faces)
 
     def numbers(self) -> dict[str, float | int | None]:
-        """The worst face counts for times; losses of all faces add up. None: not measured."""
+        """The worst face counts for times; losses and the loss window cover all faces. None: not measured."""
         if not self.measured:
-            return dict.fromkeys(
-                ("rto_seconds", "rpo_seconds", "lost_acked_writes", "lost_acked_after_fault", "refused_seconds")
-            )
+            return dict.fromkeys(FIGURES)
+        span_ends = [at for face in self.faces for at in face.loss_span or ()]
         return {
             "rto_seconds": max(f.rto_seconds for f in self.faces),
             "rpo_seconds": max(f.rpo_seconds for f in self.faces),
+            "loss_window_seconds": loss_window(span_ends, self.moment or 0.0),
+            "lost_acked_total": sum(f.lost for f in self.faces),
             "lost_acked_writes": sum(f.lost_before for f in self.faces),
             "lost_acked_after_fault": sum(f.lost_after for f in self.faces),
             "refused_seconds": max(f.refused_seconds for f in self.faces),
@@ -91,14 +109,14 @@ class Measurement:
 
 def measure(path: Path, drill: Drill) -> Measurement:
     """Memory: some 30 bytes a write. Never raises for what is in the file."""
-    failures: dict[str, array[float]] = {}
+    failures: dict[str, Failures] = defaultdict(Failures)
     report, number = Report(), 0
     try:
         with path.open(encoding="utf-8", errors="replace") as lines:
             for number, record in enumerate(decode(lines), start=1):  # noqa: B007
                 report.add(record)
                 if record is not None and record["type"] == "request" and record["op"] == "write":
-                    _note(record, failures)
+                    failures[record["writer"]].add(record)
         if number == 0:
             return Measurement(["probe.jsonl is empty"], [])
         return _measure(report, failures, drill)
@@ -112,12 +130,7 @@ def measure(path: Path, drill: Drill) -> Measurement:
         return Measurement([f"probe.jsonl is corrupt at line {number}"], [])
 
 
-def _note(record: dict[str, Any], failures: dict[str, array[float]]) -> None:
-    if record["outcome"] not in (OK, UNSENT):
-        failures.setdefault(record["writer"], array("d")).append(record["m0"])
-
-
-def _measure(report: Report, failures: dict[str, array[float]], drill: Drill) -> Measurement:
+def _measure(report: Report, failures: dict[str, Failures], drill: Drill) -> Measurement:
     result = report.result()
     wall = parse_time(result["start"])
     at, kind = _moment(drill)
@@ -184,8 +197,9 @@ def _coverage(report: Report, drill: Drill, moment: float, wall: float, kind: st
     """The probe must have been served right before the moment, and gone on until the switch was done."""
     problems = []
     for writer, log in report.acks.writers.items():
-        if not any(moment - report.patience <= log.acked_at[seq] <= moment for seq in log.acked()):
-            problems.append(f"{writer}: no write was acknowledged in the {report.patience:.1f} s before the {kind}")
+        patience = report.patience * (RESPONSE_TIMEOUTS if log.keep_alive else 1)
+        if not any(moment - patience <= log.acked_at[seq] <= moment for seq in log.acked()):
+            problems.append(f"{writer}: no write was acknowledged in the {patience:.1f} s before the {kind}")
     _, ended = drill.switch
     needed = moment + report.patience if ended is None else max(moment, ended - wall + report.began)
     if report.written_until < needed:
@@ -193,9 +207,7 @@ def _coverage(report: Report, drill: Drill, moment: float, wall: float, kind: st
     return problems
 
 
-def _face(
-    mode: str, of: dict[str, Any], report: Report, failures: dict[str, array[float]], moment: float | None
-) -> Face:
+def _face(mode: str, of: dict[str, Any], report: Report, failures: dict[str, Failures], moment: float | None) -> Face:
     """``moment``: on the probe's clock; None: there are no RTO and RPO."""
     logs = {w: log for w, log in report.acks.writers.items() if log.mode == mode}
     write = of["operations"].get("write", {})
@@ -210,13 +222,14 @@ def _face(
         "outcomes": write.get("outcomes", {}),
         "acknowledged": of["recovery"]["acknowledged"],
         "outcome_unknown": of["recovery"]["outcome_unknown"],
-        "refused_seconds": max((_refused(log, failures.get(w), report) for w, log in logs.items()), default=0.0),
+        "refused_seconds": max((refused_seconds(log, failures[w], report) for w, log in logs.items()), default=0.0),
         "violations": of["violations"],
         "unexplained_violations": max(0, unexplained),
+        "overwritten": of["recovery"].get(SUPERSEDED, 0),
     }
     if moment is None:
         return Face(**face)
-    lost = sorted(log.acked_at[seq] for log in logs.values() for seq in log.acked() if _state(log, seq) == LOST)
+    lost = sorted(at for log in logs.values() for at in log.ack_times(LOST))
     before = bisect_right(lost, moment)
     seconds: dict[int, int] = {}
     for at in lost:
@@ -224,40 +237,11 @@ def _face(
         seconds[second] = seconds.get(second, 0) + 1
     return Face(
         **face,
-        **_rto(logs, report, moment),
+        clients=[measure_client(writer, failures[writer], report, moment) for writer in logs],
         rpo_seconds=round(moment - lost[0], 3) if before else 0.0,
+        loss_window_seconds=loss_window(lost, moment),
         lost_before=before,
         lost_after=len(lost) - before,
         lost_at=seconds,
-        oldest_lost_at=lost[0] - report.began if before else None,
+        loss_span=(lost[0] - report.began, max(moment, lost[-1]) - report.began) if lost else None,
     )
-
-
-def _rto(logs: dict[str, WriterLog], report: Report, moment: float) -> dict[str, Any]:
-    """Of the client that was without a surviving write for longest."""
-    worst, client, recovered = Gap(0.0, 0.0, False), "", True
-    for writer, log in logs.items():
-        surviving = [log.acked_at[seq] for seq in log.acked() if _state(log, seq) == PRESENT]
-        last = max(surviving, default=0.0)
-        recovered = recovered and last > moment and report.written_until - last <= report.patience
-        gap = longest_gap(surviving, moment, report.written_until)
-        if gap is not None and gap.seconds > worst.seconds:
-            worst, client = Gap(gap.start - report.began, gap.end - report.began, gap.open), writer
-    return {"rto": worst if client else None, "rto_client": client, "recovered": recovered}
-
-
-def _refused(log: WriterLog, failures: array[float] | None, report: Report) -> float:
-    if not failures:
-        return 0.0
-    acked = sorted(log.acked_at[seq] for seq in log.acked())
-    longest = 0.0
-    for at in failures:
-        place = bisect_left(acked, at)
-        start = acked[place - 1] if place else report.began
-        end = acked[place] if place < len(acked) else max(report.written_until, at)
-        longest = max(longest, end - start)
-    return round(longest, 3)
-
-
-def _state(log: WriterLog, seq: int) -> str:
-    return state_name(log.state[seq]) if 0 < seq < len(log.state) else NEVER_READ

@@ -8,7 +8,8 @@ from .history import Run
 _METRICS = {
     "holdfast_drill_last_success_timestamp_seconds": "End time of the latest passed drill.",
     "holdfast_drill_rto_seconds": "RTO measured in the latest passed drill.",
-    "holdfast_drill_rpo_seconds": "RPO measured in the latest passed drill.",
+    "holdfast_drill_rpo_seconds": "Age, at the fault, of the oldest write lost in the latest passed drill.",
+    "holdfast_drill_loss_window_seconds": "Loss window of the latest passed drill, to which the RPO target applies.",
     "holdfast_drill_last_run_success": "1 if the latest drill passed; 0 if it failed, was interrupted or not measured.",
     "holdfast_drill_last_run_timestamp_seconds": "End time of the latest drill.",
 }
@@ -29,6 +30,7 @@ def textfile(runs: list[Run]) -> str:
         "holdfast_drill_last_success_timestamp_seconds": {n: d.last_at for n, d in passed.items()},
         "holdfast_drill_rto_seconds": {n: d.number("rto_seconds") for n, d in passed.items()},
         "holdfast_drill_rpo_seconds": {n: d.number("rpo_seconds") for n, d in passed.items()},
+        "holdfast_drill_loss_window_seconds": {n: d.loss_window for n, d in passed.items()},
         "holdfast_drill_last_run_success": {n: float(d.shown_verdict == "passed") for n, d in newest.items()},
         "holdfast_drill_last_run_timestamp_seconds": {n: d.last_at for n, d in newest.items()},
     }

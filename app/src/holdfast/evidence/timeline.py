@@ -54,8 +54,8 @@ def summary(drill: Drill, measurement: Measurement) -> str:
     for face in measurement.faces:
         if measurement.measured:
             said.append(
-                f"{face.mode.upper()}: RTO {duration(face.rto_seconds)}, {face.lost_before} acknowledged writes lost, "
-                f"{face.lost_after} more lost after the fault."
+                f"{face.mode.upper()}: RTO {duration(face.rto_seconds)}, {face.lost} acknowledged writes lost, "
+                f"{face.lost_after} of them after the fault."
             )
     phases = ", ".join(f"{p.number} {p.title} {duration(p.seconds)}" for p in drill.phases if p.seconds is not None)
     return " ".join(said) + (f" Phases: {phases}." if phases else "")
@@ -65,7 +65,7 @@ def _near(measurement: Measurement) -> tuple[float, float] | None:
     if measurement.moment is None:
         return None
     ends = [f.rto.end for f in measurement.faces if f.rto] or [measurement.moment + 10]
-    starts = [measurement.moment, *(f.oldest_lost_at for f in measurement.faces if f.oldest_lost_at is not None)]
+    starts = [measurement.moment, *(f.loss_span[0] for f in measurement.faces if f.loss_span)]
     margin = max(8.0, 0.4 * (max(ends) - min(starts)))
     return float(max(0, math.floor(min(starts) - margin))), float(
         math.ceil(min(measurement.length, max(ends) + margin))
@@ -178,8 +178,7 @@ def _plot(face: Face, measurement: Measurement, scale: Scale, top: float, name: 
 def _heading(face: Face, measurement: Measurement) -> str:
     if not measurement.measured:
         return face.mode.upper()
-    lost = face.lost_before + face.lost_after
-    return f"{face.mode.upper()} · " + (f"lost writes: {count(lost)}" if lost else "no writes lost")
+    return f"{face.mode.upper()} · " + (f"lost writes: {count(face.lost)}" if face.lost else "no writes lost")
 
 
 def _bins(face: Face, scale: Scale) -> tuple[dict[float, tuple[int, int, int]], int]:
@@ -207,16 +206,16 @@ def _box(x: float, y: float, width: float, height: float) -> str:
 
 
 def _gap(face: Face, measurement: Measurement, scale: Scale, base: float) -> Html:
-    """Shaded: the outage, and how far before the fault the losses reach."""
+    """Shaded: the outage and the loss window."""
     if not measurement.measured or measurement.moment is None:
         return Html("")
     drawn = []
     if face.rto is not None:
         x, wide = scale.x(face.rto.start), scale.x(face.rto.end) - scale.x(face.rto.start)
         drawn.append(tag("rect", x=x, y=base - PLOT - 5, width=max(wide, 0.5), height=PLOT + 5, class_="gap"))
-    if face.oldest_lost_at is not None:
-        x = scale.x(face.oldest_lost_at)
-        wide = max(scale.x(measurement.moment) - x, 0.5)
+    if face.loss_span is not None:
+        x = scale.x(face.loss_span[0])
+        wide = max(scale.x(face.loss_span[1]) - x, 0.5)
         drawn.append(tag("rect", x=x, y=base - PLOT, width=wide, height=PLOT + STRIP - 2, class_="behind"))
     return join(*drawn)
 
@@ -231,9 +230,9 @@ def _gap_words(face: Face, measurement: Measurement, scale: Scale, base: float) 
         drawn.append(
             _bracket(scale, face.rto.start, face.rto.end, base - PLOT + 6, f"RTO{more} {duration(face.rto_seconds)}", 1)
         )
-    if face.oldest_lost_at is not None:
-        words = f"RPO {duration(face.rpo_seconds)}"
-        drawn.append(_bracket(scale, face.oldest_lost_at, measurement.moment, base - PLOT + 30, words, -1))
+    if face.loss_span is not None:
+        words = f"RPO {duration(face.loss_window_seconds)}"
+        drawn.append(_bracket(scale, *face.loss_span, base - PLOT + 30, words, -1))
     return join(*drawn)
 
 

@@ -1,0 +1,58 @@
+"""A drill without Ansible: the real probe, stopped, verified and evaluated as role `drill` does it."""
+
+from __future__ import annotations
+
+import json
+import signal
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any
+from unittest.mock import patch
+
+import drill_files
+from cluster import wait_for
+from test_probe_faults import start, verify
+
+from holdfast.cli import main
+from holdfast.evidence import measure
+from holdfast.probe.records import decode, stamp
+
+
+class LiveDrill:
+    """``access``: the options that `run` and `verify` share."""
+
+    def __init__(self, directory: Path, *access: str) -> None:
+        self.log, self._directory, self._access = directory / "probe.jsonl", directory, access
+
+    @contextmanager
+    def running(self, *options: str) -> Iterator[None]:
+        with start(self.log, "--keep-alive", *self._access, *options) as probe:
+            try:
+                wait_for("the probe's log", self.log.exists)
+                yield
+                probe.send_signal(signal.SIGUSR1)
+                assert probe.communicate(timeout=60)[1] == ""
+            finally:
+                probe.kill()
+
+    def writes(self, writer: str, outcome: str = "ok") -> list[dict[str, Any]]:
+        records = filter(None, decode(self.log.read_text().splitlines()))
+        return [r for r in records if (r.get("op"), r.get("writer"), r.get("outcome")) == ("write", writer, outcome)]
+
+    def wait_for_writes(self, writer: str, more: int = 1, outcome: str = "ok") -> None:
+        wanted = len(self.writes(writer, outcome)) + more
+        wait_for(f"{outcome} writes of {writer}", lambda: len(self.writes(writer, outcome)) >= wanted, pause=0.1)
+
+    def record_fault(self, kind: str) -> None:
+        now = stamp(time.time())
+        switch = {"number": 5, "title": "Switch", "started": now, "ended": now}
+        drill_files.write(self._directory, drill_files.record(fault={"kind": kind, "at": now}, phases=[switch]))
+
+    def evaluate(self) -> tuple[int, dict[str, Any]]:
+        """Exit code and record. A busy test machine may stall the probe, which is not under test here."""
+        verify(self.log, "--wait=30", *self._access)
+        with patch.multiple(measure, MAX_STALL_SEC=60, MAX_STALLED_SHARE=1, MAX_UNSENT_SHARE=1):
+            code = main(["evidence", "report", str(self._directory)])
+        return code, json.loads((self._directory / "record.json").read_text())

@@ -1,0 +1,47 @@
+"""Every lost write counts, the RPO target limits the loss window, and older records still open."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+import pytest
+from drill_files import at, record, write
+from test_evidence_verdict import good, judged
+
+from holdfast.evidence.history import runs
+from holdfast.evidence.index_page import index_page
+from holdfast.evidence.textfile import textfile
+
+
+@pytest.mark.parametrize(
+    ("lost", "window", "rpo"),
+    [
+        pytest.param({"cp": [6, 7]}, 3.99, 3.99, id="before the fault"),
+        pytest.param({"cp": [11, 14]}, 3, 0, id="after it"),
+        pytest.param({"cp": [9], "ap": [14]}, 5, 0.99, id="across the fault and both modes"),
+    ],
+)
+def test_the_rpo_target_limits_the_loss_window(tmp_path: Path, lost: dict, window: float, rpo: float) -> None:
+    log = good("cp", "ap", lost=lost, gap=(15, 18))
+    for target, expected in ((window - 0.1, 3), (window, 0)):
+        link = record(fault={"kind": "link", "at": at(10)}, targets={"rpo_seconds": target})
+        code, result = judged(write(tmp_path / "run", link, log))
+        assert code == expected
+        assert (result["lost_acked_total"], result["loss_window_seconds"], result["rpo_seconds"]) == (2, window, rpo)
+    assert f'holdfast_drill_loss_window_seconds{{runbook="dr_failover"}} {window}\n' in textfile(runs(tmp_path))
+
+
+@pytest.mark.parametrize("after", [0, 40])
+def test_an_older_record_has_a_window_only_without_losses_after_the_fault(tmp_path: Path, after: int) -> None:
+    figures = {"rto_seconds": 9, "rpo_seconds": 0.5, "lost_acked_writes": 3, "lost_acked_after_fault": after}
+    write(tmp_path / "run", record(measured=True, **figures))
+    assert f">{3 + after}<" in index_page(runs(tmp_path), 0)
+    assert ("holdfast_drill_loss_window_seconds{" in textfile(runs(tmp_path))) == (not after)
+
+
+@pytest.mark.parametrize("counts", [{"found": 31, "drill": 30, "recovered": 24, "left": 7, "conflict": 6}, {}])
+def test_the_headline_counts_recovered_writes(tmp_path: Path, counts: dict[str, int]) -> None:
+    judged(write(tmp_path, record(runbook="dr_failback", facts={"unreplicated_writes": counts}), good()))
+    shown = "".join(re.findall(r'id="unreplicated">([^<]*)', (tmp_path / "report.html").read_text()))
+    assert [int(number) for number in re.findall(r"\d+", shown)] == [*counts.values()]

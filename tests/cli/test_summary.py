@@ -1,0 +1,12 @@
+"""The figures in a run's summary."""
+
+import pytest
+from holdfast_cli import summary
+
+
+@pytest.mark.parametrize(("newer_fields", "rpo"), [({"loss_window_seconds": 21.5}, "21.5"), ({}, "0.2")])
+def test_writes_lost_after_the_fault_count(tmp_path, newer_fields, rpo):
+    record = {"verdict": "passed", "facts": {}, "targets": {}, "rto_seconds": 30, "rpo_seconds": 0.2}
+    rows = dict(summary.rows(record | {"lost_acked_writes": 3, "lost_acked_after_fault": 291} | newer_fields, tmp_path))
+    assert rows["Lost writes"].split()[0] == "294"
+    assert rpo in rows["RPO"].split()
