@@ -1,7 +1,8 @@
-# Writes exported keys back as an ordinary client, unless they have changed since.
+# Writes exported keys back as an ordinary client, unless they have changed since. Sets __drill_replayed.
+# The probe's keys are included, so that a drill's lost writes are recovered like an application's.
 - name: Replay the exported writes
   ansible.builtin.command:
-    argv: "{{ __drill_python + ['region', 'replay', drill_replay_file] + __drill_replay_urls + __drill_client_arguments }}"
+    argv: "{{ __drill_python + ['region', 'replay', drill_replay_file, '--drills'] + __drill_replay_urls + __drill_client_arguments }}"
   delegate_to: localhost
   become: false
   run_once: true
@@ -13,5 +14,5 @@
 
 - name: Show the result of the replay
   ansible.builtin.debug:
-    msg: "{{ __drill_replayed.stdout | default('nothing to write back') }}"
+    msg: "{{ __drill_replayed.stdout | default('') | drill_replay_summary }}"
   run_once: true

@@ -9,6 +9,11 @@
 - name: Export unreplicated writes
   ansible.builtin.import_tasks: export.yml
 
-- name: Replay writes whose keys have not changed since
-  ansible.builtin.include_role: {name: drill, tasks_from: replay}
+- name: Recover unreplicated writes
   when: region_replay == 'safe'
+  block:
+    - name: Replay writes whose keys have not changed since
+      ansible.builtin.include_role: {name: drill, tasks_from: replay}
+  always:
+    - name: Count the recovered writes
+      ansible.builtin.import_tasks: count_unreplicated.yml

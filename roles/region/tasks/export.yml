@@ -25,6 +25,9 @@
   no_log: true
   when: __region_compared.stdout | default('') != '' and not ansible_check_mode
 
+- name: Count them
+  ansible.builtin.import_tasks: count_unreplicated.yml
+
 - name: Require a decision on unreplicated writes
   ansible.builtin.assert:
     that: __region_lost | int == 0 or region_replay in ['safe', 'none']
@@ -33,7 +36,7 @@
       nothing was overwritten. Review them, then run again with -e replay=safe (write back those whose keys have not changed since) or -e replay=none.
     quiet: true
   vars:
-    # Writes by drills do not count.
+    # Writes by drills need no decision.
     __region_found: "{{ (__region_compared.stdout_lines | default(['{}']) | last | from_json).found | default({}) }}"
     __region_counts: "{{ __region_found.values() | map('dict2items') | flatten | selectattr('key', 'in', ['safe', 'conflict', 'undone']) | list }}"
     __region_lost: "{{ __region_counts | map(attribute='value') | sum }}"

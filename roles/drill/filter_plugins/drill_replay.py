@@ -1,0 +1,26 @@
+"""Summarizes the output of `holdfast region replay` for the operator."""
+
+import json
+from typing import Any
+
+
+def drill_replay_summary(output: str) -> str:
+    """`output` is empty if nothing ran. Keys are user data: repr() escapes their control characters."""
+    if not output:
+        return "There is nothing to write back."
+    result = json.loads(output)
+    parts = [f"Wrote back {result['replayed']} {'key' if result['replayed'] == 1 else 'keys'}"]
+    if result["already"]:
+        parts.append(f"{result['already']} already had the value")
+    if left := sum(result["left"].values()):
+        parts.append(f"skipped {left} in conflict with a newer write or a restore")
+    if result["changed"]:
+        keys = ", ".join(map(repr, result["changed_keys"]))
+        more = ", ..." if result["changed"] > len(result["changed_keys"]) else ""
+        parts.append(f"skipped {result['changed']} that changed during this run ({keys}{more})")
+    return "; ".join(parts) + "."
+
+
+class FilterModule:
+    def filters(self) -> dict[str, Any]:
+        return {"drill_replay_summary": drill_replay_summary}

@@ -1,0 +1,30 @@
+"""Counts a returning region's unreplicated writes for the run's record."""
+
+import json
+from collections import Counter
+from typing import Any
+
+
+def region_unreplicated(export: str, replay: str = "") -> dict[str, int]:
+    """From the output of `holdfast region compare` and of `holdfast region replay`; each is empty if it did not run.
+
+    found = recovered + left. Conflicts are among those left, and include keys that changed between the export and the replay.
+    """
+    counts: Counter[str] = Counter()
+    for line in map(json.loads, filter(None, export.split("\n"))):
+        if "class" in line:
+            counts.update({"found": 1, line["class"]: 1, "drill": int(line.get("drill", False))})
+    result = json.loads(replay or "{}")
+    recovered = result.get("replayed", 0) + result.get("already", 0)
+    return {
+        "found": counts["found"],
+        "drill": counts["drill"],
+        "recovered": recovered,
+        "left": counts["found"] - recovered,
+        "conflict": counts["conflict"] + result.get("changed", 0),
+    }
+
+
+class FilterModule:
+    def filters(self) -> dict[str, Any]:
+        return {"region_unreplicated": region_unreplicated}

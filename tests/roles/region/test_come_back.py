@@ -1,0 +1,60 @@
+"""The record and the summary of a run count the returning region's unreplicated writes, and those recovered."""
+
+import json
+import re
+import shutil
+
+import pytest
+from loaded_ansible import ROOT
+from programs import write_program
+from runs import Runs
+
+EXPORT = [{"class": "safe"}, *[{"class": "safe", "drill": True}] * 6, {"class": "conflict"}, {"found": {"cp": {"safe": 1, "conflict": 1}}}]
+REPLAYED = {"replayed": 4, "already": 1, "changed": 2, "changed_keys": ["a\u202e", "{{ b }}"], "left": {"conflict": 1}}
+RUNBOOK = """
+- name: 1 Open
+  hosts: one:two
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - ansible.builtin.import_role: {name: evidence, tasks_from: open}
+    - ansible.builtin.import_role: {name: region, tasks_from: come_back, rolespec_validate: false}
+    - ansible.builtin.import_role: {name: evidence, tasks_from: close}
+"""
+
+
+@pytest.mark.parametrize(
+    ("replay", "replay_exit", "passes", "recovered", "conflict"),
+    [
+        ("safe", 4, True, 5, 3),
+        pytest.param("safe", 3, False, 5, 3, marks=pytest.mark.long),
+        pytest.param("none", 0, True, 0, 1, marks=pytest.mark.long),
+        pytest.param("", 0, False, 0, 1, marks=pytest.mark.long),
+    ],
+)
+def test_unreplicated_writes_are_counted(tmp_path, monkeypatch, replay, replay_exit, passes, recovered, conflict):
+    runs = Runs(tmp_path)
+    (tmp_path / "runbooks/move.yml").write_text(RUNBOOK)
+    role = shutil.copytree(ROOT / "roles/region", tmp_path / "runbooks/roles/region")
+    (tmp_path / "runbooks/app").symlink_to(ROOT / "app")
+    for skipped in ("fence", "start", "observe"):
+        (role / f"tasks/{skipped}.yml").write_text("[]")
+    write_program(tmp_path / "docker", "#!/bin/sh\ncat <<'END'\n" + "\n".join(map(json.dumps, EXPORT)) + "\nEND\n")
+    only_with_drills = 'case "$*" in *--drills*) ;; *) exit 2;; esac'
+    write_program(tmp_path / "holdfast", f"#!/bin/sh\n{only_with_drills}\nprintf %s '{json.dumps(REPLAYED)}'\nexit {replay_exit}\n")
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+    files = ("region_export_file", "drill_replay_file", "drill_directory", "drill_ca_file", "drill_authorization_file")
+    given = dict.fromkeys(files, str(tmp_path / "export")) | {
+        "region": "east",
+        "region_other": "west",
+        "region_replay": replay,
+        "drill_urls": {"cp": "", "ap": ""},
+        "__drill_python": [str(tmp_path / "holdfast")],
+        "__region_seen": {"nodes": {"db_g1": {"role": "primary", "region": "east"}}},
+    }
+    code, output = runs.run("-e", json.dumps(given))
+    assert (code == 0) == passes, output
+    counts = {"found": 8, "drill": 6, "recovered": recovered, "left": 8 - recovered, "conflict": conflict}
+    assert runs.records()[0]["facts"]["unreplicated_writes"] == counts
+    assert re.search(rf"Recovered: +{recovered}\D+8\b", output), output
+    assert not passes or ('"replayed"' not in output and "\u202e" not in output)
