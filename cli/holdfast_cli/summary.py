@@ -23,8 +23,7 @@ def rows(record: Mapping[str, Any], directory: Path) -> list[Row]:
             target = f" (target {float(record['targets'][name]):g} s)" if name in record["targets"] else ""
             found.append((label, f"{bound}{float(seconds):.1f} s{target}"))
     if record["lost_acked_writes"] is not None:
-        total = int(record["lost_acked_writes"]) + after
-        found.append(("Lost writes", f"{total} ({after} acknowledged after the fault)" if after else str(total)))
+        found.append(("Lost writes", str(record.get("lost_acked_total") or int(record["lost_acked_writes"]) + after)))
     if counts := facts.get("unreplicated_writes"):
         found.append(("Recovered", _recovered(counts)))
     if hosts := facts.get("unreachable_hosts"):

@@ -12,6 +12,8 @@ from test_evidence_verdict import good, judged
 from holdfast.evidence.history import runs
 from holdfast.evidence.index_page import index_page
 from holdfast.evidence.textfile import textfile
+from holdfast.probe.acks import Acks, WriterLog
+from holdfast.probe.records import Layout
 
 
 @pytest.mark.parametrize(
@@ -45,3 +47,14 @@ def test_the_headline_counts_recovered_writes(tmp_path: Path, counts: dict[str, 
     judged(write(tmp_path, record(runbook="dr_failback", facts={"unreplicated_writes": counts}), good()))
     shown = "".join(re.findall(r'id="unreplicated">([^<]*)', (tmp_path / "report.html").read_text()))
     assert [int(number) for number in re.findall(r"\d+", shown)] == [*counts.values()]
+
+
+def test_an_overwritten_write_counts_as_lost_only_between_lost_writes() -> None:
+    acks = Acks()
+    acks.layout = Layout("drill:", "run", 1)
+    log = acks.writers["w"] = WriterLog("cp")
+    for seq, state in enumerate(["present", "superseded", "lost", "superseded", "lost", "superseded", "present"], 1):
+        write = {"writer": "w", "seq": seq}
+        acks.add(write | {"type": "request", "op": "write", "outcome": "ok", "m1": float(seq)})
+        acks.add(write | {"type": "final", "state": state})
+    assert log.lost_times() == [3, 4, 5]

@@ -38,7 +38,7 @@ def read(record: Mapping[str, object], evidence: str) -> Drill:
     measured = {name: _number(record.get(name)) for name in (*WORDS, "rpo_seconds")}
     if "loss_window_seconds" not in record:  # written by an earlier release
         measured["loss_window_seconds"] = measured["rpo_seconds"]
-    measured["lost"] = None if before is None or after is None else before + after
+    measured["lost"] = None if before is None or after is None else _number(record.get("lost_acked_total")) or before + after
     return Drill(
         str(record["runbook"]),
         evidence,

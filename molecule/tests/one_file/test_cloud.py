@@ -204,7 +204,7 @@ def test_the_failover_drill(user):
 
 def test_the_failback_drill(user):
     _, record = user.runs("dr_failback", "to=east", "confirm=east", "drill=true", "replay=none")
-    assert record["drill"] and not record["lost_acked_writes"]
+    assert record["drill"] and record["lost_acked_total"] == 0
     wait_until_ready(user)
     has_nodes(user, 3)
 

@@ -157,7 +157,7 @@ def drill_item(evidence: str, now: float, has_standby: bool, days: int = 90) -> 
     age = (now - datetime.fromisoformat(newest["started"]).timestamp()) / 86400 if newest else None
     said = (
         f"{newest['started']}: RTO {newest['rto_seconds']} s, RPO {newest.get('loss_window_seconds') or newest['rpo_seconds']} s, "
-        f"{(newest['lost_acked_writes'] or 0) + (newest.get('lost_acked_after_fault') or 0)} writes lost"
+        f"{newest.get('lost_acked_total') or (newest['lost_acked_writes'] or 0) + (newest.get('lost_acked_after_fault') or 0)} writes lost"
         if newest
         else "no drill has passed: see docs/drills.md to run one"
         if has_standby

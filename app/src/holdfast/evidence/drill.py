@@ -87,9 +87,11 @@ class Drill:
 
     @property
     def lost_total(self) -> float | None:
-        """Added up, because older records lack ``lost_acked_total``."""
+        """Older records have only the counts before and after the fault."""
         before = self.number("lost_acked_writes")
-        return None if before is None else before + (self.number("lost_acked_after_fault") or 0)
+        if before is None:
+            return None
+        return self.number("lost_acked_total") or before + (self.number("lost_acked_after_fault") or 0)
 
     @property
     def loss_window(self) -> float | None:

@@ -76,12 +76,6 @@ def _summary(measurement: Measurement | None) -> str:
     lost = int(numbers["lost_acked_total"] or 0)
     written = sum(face.acknowledged for face in measurement.faces)
     loss = "none were lost" if not lost else f"{count(lost)} {'was' if lost == 1 else 'were'} lost"
-    after = int(numbers["lost_acked_after_fault"] or 0)
-    if after:
-        loss += f", including {count(after)} acknowledged by the old region after the fault"
-    overwritten = sum(face.overwritten for face in measurement.faces)
-    if lost and overwritten:
-        loss += f". Another {count(overwritten)} cannot be checked, because the probe overwrote them"
     return f"{said}. Of {count(written)} acknowledged writes, {loss}."
 
 

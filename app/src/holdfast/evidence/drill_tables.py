@@ -27,7 +27,9 @@ def faces(measurement: Measurement) -> Html | None:
             ["RTO", *(_rto(f) for f in shown)],
             ["RPO", *(duration(f.loss_window_seconds) for f in shown)],
             ["Lost writes", *(count(f.lost) for f in shown)],
-            ["Of those, after the fault", *(count(f.lost_after) for f in shown)],
+            ["Missing, from before the fault", *(count(f.lost_before) for f in shown)],
+            ["Missing, from after the fault", *(count(f.lost_after) for f in shown)],
+            ["Lost and since overwritten", *(count(f.lost - f.lost_before - f.lost_after) for f in shown)],
         ]
     rows += [
         ["Longest write outage", *(duration(f.refused_seconds) for f in shown)],

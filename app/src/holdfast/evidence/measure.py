@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from ..probe.keep_alive import RESPONSE_TIMEOUTS
-from ..probe.records import LOST, NEVER_READ, SUPERSEDED, decode, parse_time
+from ..probe.records import LOST, NEVER_READ, decode, parse_time
 from ..probe.report import NoRun, Report
 from ..probe.series import Gap, loss_window
 from .clients import Client, Failures, measure_client, refused_seconds
@@ -44,18 +44,14 @@ class Face:
     refused_seconds: float
     violations: int
     unexplained_violations: int
-    overwritten: int
     clients: list[Client] = field(default_factory=list)
     rpo_seconds: float = 0.0
     loss_window_seconds: float = 0.0
+    lost: int = 0  # including overwritten writes, unlike the next two
     lost_before: int = 0
     lost_after: int = 0
     lost_at: dict[int, int] = field(default_factory=dict)
     loss_span: tuple[float, float] | None = None  # start and end of the loss window
-
-    @property
-    def lost(self) -> int:
-        return self.lost_before + self.lost_after
 
     @property
     def recovered(self) -> bool:
@@ -225,14 +221,13 @@ def _face(mode: str, of: dict[str, Any], report: Report, failures: dict[str, Fai
         "refused_seconds": max((refused_seconds(log, failures[w], report) for w, log in logs.items()), default=0.0),
         "violations": of["violations"],
         "unexplained_violations": max(0, unexplained),
-        "overwritten": of["recovery"].get(SUPERSEDED, 0),
     }
     if moment is None:
         return Face(**face)
     lost = sorted(at for log in logs.values() for at in log.ack_times(LOST))
     before = bisect_right(lost, moment)
     seconds: dict[int, int] = {}
-    for at in lost:
+    for at in (at for log in logs.values() for at in log.lost_times()):
         second = int(at - report.began)
         seconds[second] = seconds.get(second, 0) + 1
     return Face(
@@ -240,6 +235,7 @@ def _face(mode: str, of: dict[str, Any], report: Report, failures: dict[str, Fai
         clients=[measure_client(writer, failures[writer], report, moment) for writer in logs],
         rpo_seconds=round(moment - lost[0], 3) if before else 0.0,
         loss_window_seconds=loss_window(lost, moment),
+        lost=sum(seconds.values()),
         lost_before=before,
         lost_after=len(lost) - before,
         lost_at=seconds,

@@ -53,10 +53,7 @@ def summary(drill: Drill, measurement: Measurement) -> str:
         said.append(f"The {measurement.moment_is} was at {clock(measurement.began + measurement.moment)} UTC.")
     for face in measurement.faces:
         if measurement.measured:
-            said.append(
-                f"{face.mode.upper()}: RTO {duration(face.rto_seconds)}, {face.lost} acknowledged writes lost, "
-                f"{face.lost_after} of them after the fault."
-            )
+            said.append(f"{face.mode.upper()}: RTO {duration(face.rto_seconds)}, {face.lost} acknowledged writes lost.")
     phases = ", ".join(f"{p.number} {p.title} {duration(p.seconds)}" for p in drill.phases if p.seconds is not None)
     return " ".join(said) + (f" Phases: {phases}." if phases else "")
 

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Any
 
-from .records import NEVER_READ, OK, PRESENT, STATES, SUPERSEDED, UNSENT, Layout, indefinite
+from .records import LOST, NEVER_READ, OK, PRESENT, STATES, SUPERSEDED, UNSENT, Layout, indefinite
 
 _NONE, _ACKED, _INDEFINITE, _FAILED, _UNSENT = range(5)
 
@@ -40,6 +40,21 @@ class WriterLog:
     def ack_times(self, state: str) -> list[float]:
         """Of the writes that ``verify`` found in this state."""
         return [self.acked_at[seq] for seq in self.acked() if state_name(self.state[seq]) == state]
+
+    def lost_times(self) -> list[float]:
+        """Of every lost write. An overwritten one cannot be read back, and counts if it lies between lost writes."""
+        lost: list[float] = []
+        overwritten: list[float] | None = None  # since the last lost write; None after a surviving one
+        for seq in self.acked():
+            state = state_name(self.state[seq])
+            if state == LOST:
+                lost += [*(overwritten or ()), self.acked_at[seq]]
+                overwritten = []
+            elif state != SUPERSEDED:
+                overwritten = None
+            elif overwritten is not None:
+                overwritten.append(self.acked_at[seq])
+        return lost
 
     def count(self, code: int) -> int:
         return self.outcome[1:].count(code)

@@ -46,7 +46,7 @@ def _recovery(of: dict[str, Any]) -> list[str]:
         )
         lines.append(
             f"  RPO {of['loss_window_seconds']} s{bound}: {of['lost_acked_total']} acknowledged write(s) lost, "
-            f"{of['lost_acked_after_fault']} of them acknowledged after the fault"
+            f"at least {of['lost_acked_after_fault']} of them acknowledged after the fault"
         )
     return lines
 

@@ -245,7 +245,7 @@ class Report:
                 "lost_acked_writes": len(before),
                 "lost_acked_after_fault": len(lost) - len(before),
                 "rpo_seconds": round(fault - min(before), 3) if before else 0.0,
-                "lost_acked_total": len(lost),
+                "lost_acked_total": sum(len(log.lost_times()) for log in logs.values()),
                 "loss_window_seconds": loss_window(lost, fault),
                 "rto_seconds": round(gap.seconds, 3) if gap else 0.0,
                 "rto_gap": self._gap(gap, offset),
