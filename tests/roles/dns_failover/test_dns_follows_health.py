@@ -1,18 +1,22 @@
 """With a witness, the real gdnsd leaves the recorded region only while the other one alone has a healthy edge."""
 
 import subprocess
+from types import SimpleNamespace
 
 import dns.message
 import dns.query
 import jinja2
 import yaml
 from local_servers import free_port, until
+from role_modules import load_file
 from runs import ROOT
 
 ROLE, EAST, WEST = ROOT / "roles/dns_failover", "127.0.0.11", "127.0.0.14"
+WATCH = load_file("roles/dns_failover/files/dns-failover-watch")
 
 
-def test_the_answers_follow_the_healthy_region(tmp_path):
+def test_the_answers_follow_the_healthy_region_and_expire_sooner_during_an_outage(tmp_path, monkeypatch):
+    monkeypatch.setattr(WATCH, "STATES", tmp_path)
     port, templates = free_port(), jinja2.Environment(trim_blocks=True, keep_trailing_newline=True)
     templates.filters |= {"bool": bool, "selectattr": lambda edges, name, _test: [edge for edge in edges if name in edge]}  # as in Ansible
     given = yaml.safe_load((ROLE / "defaults/main.yml").read_text()) | {
@@ -28,21 +32,23 @@ def test_the_answers_follow_the_healthy_region(tmp_path):
         (tmp_path / name).write_text(text.replace("@epoch@", "1").replace("@region@", "east").replace("/run/holdfast-dns", str(tmp_path)))
 
     def report(east, west):
+        targets = [
+            SimpleNamespace(address=address, judge=SimpleNamespace(up=state == "UP")) for address, state in ((EAST, east), (WEST, west))
+        ]
         for mode in ("cp", "ap"):
-            (tmp_path / "new").write_text(f"{EAST} => {east}\n{WEST} => {west}\n")
-            (tmp_path / "new").replace(tmp_path / mode)
+            WATCH.write(mode, targets)
 
     def answers():
         try:
             reply = dns.query.tcp(dns.message.make_query("cp.kv.test", "A"), "127.0.0.1", 2, port)
         except OSError:
             return []
-        return [record.address for records in reply.answer for record in records]
+        return [(record.address, records.ttl) for records in reply.answer for record in records]
 
     report("UP", "UP")
     server = subprocess.Popen(["gdnsd", "-c", tmp_path, "start"])
     try:
-        for east, west, expected in (("UP", "UP", EAST), ("DOWN", "UP", WEST), ("DOWN", "DOWN", EAST)):
+        for east, west, expected in (("UP", "UP", (EAST, 3)), ("DOWN", "UP", (WEST, 3)), ("DOWN", "DOWN", (EAST, 1))):
             report(east, west)
             until(lambda expected=expected: answers() == [expected], f"east {east}, west {west}", seconds=20)
     finally:
