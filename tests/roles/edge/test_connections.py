@@ -191,3 +191,14 @@ def test_a_connection_whose_requests_always_overlap_ends_too(edge):
         edge.set_health("down")
         assert client.receive(client.send(*[503] * 10)) == [503] * 10
         assert client.receive(client.send(*[503] * 10)) == [503] * 9 + [None]
+
+
+@pytest.mark.parametrize(("agent", "connections"), [("holdfast-dns", 1), ("an application", 2)])
+def test_only_the_name_servers_health_checks_keep_their_connection_to_a_standby(edge, agent, connections):
+    edge.set_health("down")
+    before = edge.connections()
+    with requests.Session() as session:
+        session.trust_env, session.verify = False, edge.ca_file
+        for _ in range(2):
+            session.get(f"{edge.url}/health", headers={"User-Agent": agent}, timeout=30)
+    assert edge.connections() == before + connections
