@@ -19,8 +19,8 @@ verify_accepted: {The kernel records changes of rights and settings: containers 
 redis_node_maxmemory_bytes: 536870912
 # A container exits instead of rebooting.
 upkeep_restart_command: docker restart --time 60
-# Killing a container is its power loss.
-drill_power_off_command: docker kill
+# A container has no power switch.
+drill_power_off_command: sh {{ playbook_dir }}/../cli/holdfast_cli/lab/power-off.sh
 # The hosts are disposable.
 drills_allowed: true
 # Each new lab has new host keys at the same addresses, so they stay out of ~/.ssh/known_hosts.
