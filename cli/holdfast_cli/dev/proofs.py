@@ -23,9 +23,12 @@ def on_new_lab(about: str, *commands: list[str]) -> Group:
     return Group(about, [[*LAB, "down"], LAB, *commands])
 
 
-def with_witness(about: str, selected: str, *commands: list[str]) -> Group:
-    tests = [*proof("automatic_failover"), "-s", "-x", "-k", selected]
-    return Group(about, [[*LAB, "down"], [*LAB, "up", "--witness"], tests, *commands])
+def with_witness(about: str, *commands: list[str]) -> Group:
+    return Group(about, [[*LAB, "down"], [*LAB, "up", "--witness"], *commands])
+
+
+def automatic(selected: str) -> list[str]:
+    return [*proof("automatic_failover"), "-s", "-x", "-k", selected]
 
 
 def on_own_hosts(about: str, file: str, *options: str) -> Group:
@@ -70,8 +73,11 @@ GROUPS = {
         long("molecule/tests/zone_loss"),
     ),
     "failover": on_new_lab("power loss, a partition, bin/drills", long("molecule/tests/failover"), proof("drills", "partition")),
-    "auto_drills": with_witness("ten timed automatic failovers, and one by bin/lab", "timed", [*LAB, "drill", "--automatic"]),
-    "auto_quiet": with_witness("no false failover under faults and maintenance; a manual failover that claims", "not timed"),
+    "distance": with_witness(
+        "three HTTP libraries through a power loss, a link cut and a switchover, across 80 ms", [*proof("distance"), "-s", "-x"]
+    ),
+    "auto_drills": with_witness("ten timed automatic failovers, and one by bin/lab", automatic("timed"), [*LAB, "drill", "--automatic"]),
+    "auto_quiet": with_witness("no false failover under faults and maintenance; a manual failover that claims", automatic("not timed")),
     "monitoring": on_new_lab("scraping, notifications, health during an outage", proof("monitoring", "messages", "health_in_trouble")),
     "node_faults": on_new_lab("each node fault raises its alert, and the suggested fix works", [*proof("faults"), "-k", NODE_FAULTS]),
     "other_faults": on_new_lab("the same for edges, hosts, the network and clocks", [*proof("faults"), "-k", f"not ({NODE_FAULTS})"]),
