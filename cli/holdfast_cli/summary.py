@@ -41,7 +41,7 @@ def _recovered(counts: Mapping[str, int]) -> str:
         return "no unreplicated writes found"
     drills = f" ({counts['drill']} from drills)" if counts["drill"] else ""
     left = f"; {counts['left']} left, {counts['conflict']} of them in conflict with newer writes" if counts["left"] else ""
-    return f"{counts['recovered']} of {counts['found']} unreplicated writes{drills}{left}"
+    return f"{counts['recovered']} of {counts['found']} possibly unreplicated writes{drills}{left}"
 
 
 def text(table: list[Row]) -> str:

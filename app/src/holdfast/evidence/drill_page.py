@@ -98,7 +98,7 @@ def _recovered(drill: Drill) -> Html | None:
     text = "The returning region had no unreplicated writes."
     if counts.get("found"):
         text = (
-            f"Unreplicated writes in the returning region: {count(counts['found'])} found "
+            f"Possibly unreplicated writes in the returning region: {count(counts['found'])} found "
             f"({count(counts.get('drill'))} from drills), {count(counts.get('recovered'))} recovered, "
             f"{count(counts.get('left'))} left ({count(counts.get('conflict'))} in conflict with newer writes)."
         )
