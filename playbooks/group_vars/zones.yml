@@ -4,7 +4,7 @@ region_other: "{{ regions | reject('eq', region) | first | default('') }}"
 region_nodes: "{{ regions[region].nodes }}"
 # The other region's nodes, at the addresses that lead there from this host.
 peer_nodes: "{{ lookup('topology', 'nodes', nodes=regions[region_other].nodes | default([]), source=inventory_hostname) }}"
-drill_link_peers: "{{ peer_nodes | map(attribute='address') | unique + [app_witness] | select | list }}"
+firewall_link_peers: "{{ peer_nodes | map(attribute='address') | unique + [app_witness] | select | list }}"
 # Where what only this region held is written back: an edge of the other one, which serves then, wherever the public names lead.
 drill_replay_urls:
   cp: "https://{{ (public_edges[region_other if region_other in regions else region] | first).address }}:5001"

@@ -34,6 +34,7 @@ def written(place: Path, **more: Any) -> Path:
     """The role's files of the lab's first monitor, with what playbooks/group_vars makes of its inventory."""
     given = {
         "monitoring_wanted": True,
+        "witness_wanted": False,  # a lab that is up may have one
         "monitoring_password": "people's",
         "monitoring_receivers": RECEIVERS,
         "monitoring_heartbeat_url": "http://127.0.0.1:1/beat",

@@ -1,7 +1,6 @@
 drill_fault: none
 drill_power_off_command: ""
 drill_hosts: []
-drill_link_peers: []
 drill_resolvers: []
 drill_credentials: [token, ca]
 drill_credentials_required: true

@@ -15,11 +15,6 @@ argument_specs:
         type: str
         default: ""
         description: Command on the control machine that powers off the hosts named in its arguments; empty if there is none.
-      drill_link_peers:
-        type: list
-        elements: str
-        default: []
-        description: What the fault `link` cuts this host off from, in the form of firewall_isolated_from.
       drill_hosts:
         type: list
         elements: str

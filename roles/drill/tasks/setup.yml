@@ -16,7 +16,11 @@
 
     - name: Isolate the region
       ansible.builtin.include_role: {name: firewall, tasks_from: isolate}
-      vars: {firewall_isolated_from: "{{ drill_link_peers if drill_fault == 'link' else [] }}"}
+      when: drill_fault == 'partition'
+
+    - name: Cut the link to the other region and the witness
+      ansible.builtin.include_role: {name: firewall, tasks_from: cut_link}
+      when: drill_fault == 'link'
 
     # Connecting and writing the rules can take many seconds, and the RPO would be too low by as much.
     - name: Record when the partition began

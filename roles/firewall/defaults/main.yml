@@ -2,4 +2,4 @@ firewall_openings: []
 firewall_builtin_openings: []
 firewall_revert_seconds: 120
 firewall_redirects: []
-firewall_isolated_from: []
+firewall_link_peers: []

@@ -37,15 +37,16 @@ argument_specs:
           address: {type: str, required: true, description: The IPv4 address that programs connect to.}
           port: {type: int, required: true, description: Its port.}
           to: {type: str, required: true, description: The IPv4 address to connect to instead.}
-      firewall_isolated_from:
+      firewall_link_peers:
         type: list
         elements: str
         default: []
-        description: For `isolate`, the peers to cut off, each an IPv4 ADDRESS or ADDRESS:PORT; empty for all.
+        description: The peers that `cut_link` cuts off, each an IPv4 ADDRESS or ADDRESS:PORT.
       firewall_revert_seconds:
         type: int
         default: 120
         description: Time after which a rule change is rolled back unless a new connection has confirmed it.
   preflight: *main
   isolate: *main
+  cut_link: *main
   rejoin: *main

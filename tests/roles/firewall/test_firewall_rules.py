@@ -15,7 +15,6 @@ GIVEN = {
     "firewall_admin_networks": ["192.0.2.0/24"],
     "firewall_openings": [],
     "firewall_builtin_openings": [],
-    "firewall_isolated_from": [],
     "ansible_managed": "a test",
 }
 GIVEN["__firewall_reached_port"] = 22
@@ -111,6 +110,6 @@ def test_a_link_cut_blocks_only_the_named_peers_and_never_ssh(neighbours):
     standby, witness, client = "192.0.2.2", "192.0.2.3", "192.0.2.4"
     for machine, address in ((host, "192.0.2.1"), (other, standby), (other, witness), (other, client)):
         succeeded(machine.run("ip", "address", "add", f"{address}/24", "dev", "up0"))
-    succeeded(host.run("nft", "--file", "-", input=rules("isolation", firewall_isolated_from=[standby, f"{witness}:6379"])))
+    succeeded(host.run("nft", "--file", "-", input=rules("isolation", __firewall_cut_peers=[standby, f"{witness}:6379"])))
     attempts = [(standby, 7000, 5001), (witness, 6379, 5001), (standby, 7001, 22), (witness, 7000, 5001), (client, 7000, 5001)]
     assert succeeded(other.run("python3", "-c", REACHED, json.dumps(attempts))).stdout.split() == ["no", "no", "yes", "yes", "yes"]
