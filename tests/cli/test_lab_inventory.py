@@ -105,6 +105,7 @@ def test_plain_ansible_opens_a_released_lab_with_its_secrets_and_settings(tmp_pa
 
     found = lab.variables()["lab-a1"]
     assert (found["ansible_host"], found["witness_wanted"]) == ("172.30.98.11", True)
+    assert found["app_log_level"] == "INFO" and "LOG_LEVEL is WARNING or ERROR" in found["verify_accepted"]
     assert found["vault_app_api_tokens"] == json.loads(old["api_tokens.json"])
     assert found["vault_app_secret_key"] == old["secret_key"]
     assert found["vault_redis_node_service_password"] == old["redis_service_password"]

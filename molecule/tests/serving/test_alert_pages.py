@@ -19,7 +19,7 @@ NAMES = {
 }
 #: On which hosts the rest is typed: monitors and name servers.
 OTHERS = ("lab-ops1", "lab-dr1")
-#: The lab has no backups and keeps no time, and no runbook is at work.
+#: The lab keeps no time, its first backup may still be due, and no runbook is at work.
 NOT_HERE = r"chronyc|holdfast-backup|runbook\.lock"
 MISSING = r"not found|could not be found|no such|unknown|usage|unrecognized|invalid"
 TIMED_OUT = 124
