@@ -1,6 +1,7 @@
 """What `holdfast health` says of the lab: nothing while it is sound, and of each fault the command that cures it."""
 
 import pytest
+from backed_up import back_up
 from clients import ROOT, play, wait_until_ready
 from faults import FAULTS, cure, found, well
 from regions import until
@@ -13,6 +14,13 @@ def test_a_fault_is_found_and_cured_by_what_is_said(lab, fault):
     fault.inject(lab)
     cure(lab, fault, found(lab, fault))
     until("nothing is wrong again", 60, lambda: well(lab, fault.host))
+
+
+def test_the_repaired_node_is_backed_up_again(lab):
+    """This also clears a backup that failed during a fault, which would raise UnitFailed in later tests."""
+    back_up(lab, ["lab-b1"])
+    metrics = lab.host("lab-b1").file("/var/lib/prometheus/node-exporter/holdfast_backup_db_g2.prom").content_string
+    assert 'holdfast_backup_last_run_success{node="db_g2"} 1' in metrics
 
 
 def test_all_hosts_are_asked_at_once(lab):
