@@ -20,6 +20,7 @@
         cipher: auto
         mode: "0600"
         regenerate: never
+      when: not ansible_check_mode or __pki_made_key_file | dirname is directory
 
     - name: Create the CA's certificate request
       community.crypto.openssl_csr_pipe:
