@@ -2,6 +2,7 @@
 
 import functools
 import json
+import re
 import ssl
 import subprocess
 from pathlib import Path
@@ -66,6 +67,16 @@ def ssh_options() -> str:
 @pytest.fixture(scope="session")
 def lab(ssh_options) -> Lab:
     return Lab(ssh_options)
+
+
+@pytest.fixture(scope="module")
+def registry(lab):
+    """Its address and port. The firewall admits only the hosts, so this machine is let in meanwhile."""
+    host, address = lab.host("lab-ops1"), lab.hosts["lab-ops1"]["address"]
+    rule = f"ip saddr {address.rpartition('.')[0]}.1 tcp dport 5000 accept"
+    handle = re.search(r"# handle (\d+)", host.check_output(f"nft --echo --handle insert rule inet holdfast arriving {rule}"))[1]
+    yield address, 5000
+    host.check_output(f"nft delete rule inet holdfast arriving handle {handle}")
 
 
 @functools.cache

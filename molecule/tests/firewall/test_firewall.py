@@ -43,9 +43,11 @@ def may_reach(source: str | None, target: str, port: int) -> bool:
     """What architecture and inventory promise; ``None`` is the control machine."""
     if port == CERTIFICATES:
         return source is not None and target in DISTRIBUTORS
+    if port == REGISTRY:
+        return source is not None and target not in NODES
     if port in NODE:
         return source in NODES and port in NODES.get(target, set())
-    return {22: source is None, NAMES: target in NAME_SERVERS, REGISTRY: target not in NODES}.get(port, port in EDGE and target in NODES)
+    return {22: source is None, NAMES: target in NAME_SERVERS}.get(port, port in EDGE and target in NODES)
 
 
 def seen_from(lab, source: str | None) -> set[tuple[str, int]]:

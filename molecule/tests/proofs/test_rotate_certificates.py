@@ -13,6 +13,8 @@ PORTS = {"lab-a1": [5001, 5002], "lab-b1": [5001, 5002], "lab-c1": [5001, 5002],
 NODES = {"lab-a1": [6379], "lab-b1": [6379], "lab-c1": [6379], "lab-dr1": [6379, 6380, 6381]}
 CLIENT = "/etc/holdfast/tls/redis_node"
 
+pytestmark = pytest.mark.usefixtures("registry")
+
 
 def trusted(lab, host: str, port: int, ca_file: str) -> str:
     """The serial number that a client which trusts this CA is shown; empty when it goes away."""

@@ -65,7 +65,7 @@ class Old:
 
 
 @pytest.fixture(scope="module")
-def old(lab) -> Old:
+def old(lab, registry) -> Old:
     return Old(lab)
 
 

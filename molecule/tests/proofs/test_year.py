@@ -20,7 +20,8 @@ from test_messages import Pager
 from watched import ACCESS, query
 
 LIFETIME, RENEW_BEFORE = 240, 150
-BACKUPS = {"backup_aof_minutes": 2}
+#: This machine reads the registry's certificate, also after a reboot.
+SETTINGS = {"backup_aof_minutes": 2, "host_networks": "{{ host_addresses + firewall_admin_networks }}"}
 SHORT = {"pki_certificate_days": LIFETIME / 86400, "pki_renew_before_days": RENEW_BEFORE / 86400}
 #: Hosts that stay up, a zone that is off past the end of its certificates, and the first monitor, which is also a distributor.
 STEADY, REBOOTED, LOST, SURVIVOR = ("lab-a1", "lab-b1", "lab-dr1"), "lab-c1", "lab-ops1", "lab-dr1"
@@ -47,7 +48,7 @@ def expiry(lab, name: str) -> float:
 def issue(lab, short: bool, **variables: object) -> None:
     """Sign new certificates, and wait until the hosts' own timers have loaded them."""
     start_hosts(lab)
-    succeeded(play("playbooks/hosts.yml", "--tags", "pki", variables=BACKUPS | (SHORT if short else {}) | variables))
+    succeeded(play("playbooks/hosts.yml", "--tags", "pki", variables=SETTINGS | (SHORT if short else {}) | variables))
     least, most = (30, LIFETIME) if short else (86400, 91 * 86400)
     for name in lab.hosts:
         until(f"{name} presents its new certificate", 360, lambda name=name: least < expiry(lab, name) - time.time() <= most)
@@ -61,7 +62,7 @@ def pager(lab) -> Iterator[Pager]:
     start_hosts(lab)
     with Pager(lab.hosts[LOST]["address"].rpartition(".")[0] + ".1") as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
-        succeeded(play("playbooks/site.yml", variables=BACKUPS | server.variables))
+        succeeded(play("playbooks/site.yml", variables=SETTINGS | server.variables))
         until("a heartbeat", 180, lambda: server.alive)
         yield server
         server.shutdown()

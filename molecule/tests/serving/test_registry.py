@@ -14,11 +14,6 @@ OLD = {
 }
 
 
-@pytest.fixture
-def registry(lab) -> tuple[str, int]:
-    return lab.hosts["lab-ops1"]["address"], 5000
-
-
 def shake(registry, context: ssl.SSLContext) -> str:
     with socket.create_connection(registry, timeout=5) as plain, context.wrap_socket(plain, server_hostname=registry[0]) as secured:
         return str(secured.version())
