@@ -29,6 +29,7 @@ def pin_command(inventory: Path, typed: str, name: str) -> None:
     """Set playbook_command, whose default has this machine's paths and is written to the hosts."""
     lines = [line for file in variable_files(inventory) for line in file.read_text(errors="replace").splitlines()]
     if not any(re.match(r"[^#]*\bplaybook_command\b", line) for line in lines):
+        (inventory / "group_vars/all").mkdir(parents=True, exist_ok=True)
         with (inventory / "group_vars/all/team.yml").open("a") as file:
             print(command_setting(command(inventory, typed, name)), file=file)
 
