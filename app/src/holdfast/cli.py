@@ -17,6 +17,7 @@ from .evidence import arguments as evidence
 from .health import arguments as health
 from .probe import arguments as probe
 from .region.arguments import add_arguments as region_arguments
+from .region.arguments import add_switchover_arguments
 from .server import breaker_command
 from .server.auth import hash_token
 from .slow import arguments as slow
@@ -40,6 +41,7 @@ def arguments_parser() -> argparse.ArgumentParser:
     commands.add_parser("serve", help="run the HTTP service (APP_MODE=cp or ap)")
     commands.add_parser("replicate", help="replicate AP writes from the other zones to this zone's node")
     commands.add_parser("agent", help="run this host's agent for automatic failover")
+    add_switchover_arguments(commands.add_parser("switchover", help="do this host's part of a planned switchover"))
     bootstrap = commands.add_parser("bootstrap", help="initialize the guards of empty nodes")
     bootstrap.add_argument("--check", action="store_true", help="dry run: show the plan, change nothing")
     repair = commands.add_parser("repair", help="resync nodes that lost data and let them vote again")
@@ -98,6 +100,15 @@ def _agent(_arguments: argparse.Namespace) -> int:
     from .agent.command import run
 
     return run(loaded)
+
+
+def _switchover(arguments: argparse.Namespace) -> int:
+    loaded = settings.load_host(os.environ)
+    from .agent.switchover import Worker
+    from .telemetry import logs
+
+    logs.configure("WARNING", {"mode": "switchover"})
+    return Worker(loaded, arguments).run()
 
 
 def _check_nodes(loaded: settings.Settings) -> int:
@@ -273,6 +284,7 @@ _COMMANDS = {
     "serve": _serve,
     "replicate": _replicate,
     "agent": _agent,
+    "switchover": _switchover,
     "bootstrap": _bootstrap,
     "repair": _repair,
     "members": _members,

@@ -142,15 +142,21 @@ class Settings(NodeSettings):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class AgentSettings(NodeSettings):
-    """What the failover agent needs besides. ``host_directory`` is where the host's /etc/holdfast is mounted."""
+class HostSettings(NodeSettings):
+    """For commands that promote this host's nodes. ``host_directory`` is where the host's /etc/holdfast is mounted."""
+
+    local_nodes: tuple[str, ...]
+    host_directory: Path
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class AgentSettings(HostSettings):
+    """What the failover agent needs besides."""
 
     listen: Address
     zone: str
-    local_nodes: tuple[str, ...]
     detection_sec: float
     rpo_sec: float
-    host_directory: Path
     records_directory: Path
     password_file: Path
 
@@ -377,13 +383,25 @@ def load(environ: Mapping[str, str]) -> Settings:
     )
 
 
-def load_agent(environ: Mapping[str, str]) -> AgentSettings:
+def load_host(environ: Mapping[str, str]) -> HostSettings:
     """Raises SettingsError."""
     env, of_nodes = _Env(environ), load_nodes(environ)
-    for name in ("WITNESS", "PEER_NODES", "PEER_REGION"):
-        env.text(name, None, "the failover agent needs a witness and a standby region")
+    for name in ("PEER_NODES", "PEER_REGION"):
+        env.text(name, None, "this command needs a second region")
     local = tuple(env.text("LOCAL_NODES", None, "list the nodes on this host").split(","))
     of_nodes.refuse_unknown("LOCAL_NODES", local)
+    return HostSettings(
+        **{each.name: getattr(of_nodes, each.name) for each in fields(of_nodes)},
+        local_nodes=local,
+        host_directory=Path(env.text("HOST_DIR", "/host")),
+    )
+
+
+def load_agent(environ: Mapping[str, str]) -> AgentSettings:
+    """Raises SettingsError."""
+    env = _Env(environ)
+    env.text("WITNESS", None, "the failover agent needs a witness")
+    of_host = load_host(environ)
     detection = env.number("FAILOVER_DETECTION_SEC", 6, 4, 3600)
     rpo = env.number("FAILOVER_RPO_SEC", 300, 0, 31_536_000)
     if rpo < detection + TAKEOVER_LOSS_SEC:
@@ -392,13 +410,11 @@ def load_agent(environ: Mapping[str, str]) -> AgentSettings:
             f"{detection + TAKEOVER_LOSS_SEC:g}, or a shorter detection time"
         )
     return AgentSettings(
-        **{each.name: getattr(of_nodes, each.name) for each in fields(of_nodes)},
+        **{each.name: getattr(of_host, each.name) for each in fields(of_host)},
         listen=env.address("LISTEN", DEFAULT_LISTEN),
         zone=env.name("ZONE"),
-        local_nodes=local,
         detection_sec=detection,
         rpo_sec=rpo,
-        host_directory=Path(env.text("HOST_DIR", "/host")),
         records_directory=Path(env.text("RECORDS_DIR", "/records")),
         password_file=Path(
             env.text("SECRETS_DIR", "/run/secrets"), env.text("REDIS_PASSWORD_SECRET", "redis_password")

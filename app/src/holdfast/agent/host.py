@@ -12,13 +12,13 @@ from ..nodes.links import Links
 from ..region.auto import read_lock
 from ..region.lease import Step
 from ..region.serving import RegionRefused
-from ..settings import AgentSettings
+from ..settings import HostSettings
 
 
 class Host:
     """The files are those of the roles evidence and redis_node."""
 
-    def __init__(self, settings: AgentSettings, timeout_sec: float) -> None:
+    def __init__(self, settings: HostSettings, timeout_sec: float) -> None:
         self._directory, self._timeout = settings.host_directory, timeout_sec
         self.links = Links({n: settings.nodes[n] for n in settings.local_nodes}, settings.redis, timeout_sec)
 

@@ -116,7 +116,7 @@ def _look(environ: Mapping[str, str]) -> Report:
         findings += host.instance(breakers.result(), here, given)
         notes = (*([host.failover(*assess(view.result(), here))] if given.witness else []), *alerts.notes)
     ours = environ.get(CONTAINERS, "")
-    findings += [*host.lock(environ.get(LOCK, ""), time.time()), *host.containers(ours)]
+    findings += [*host.lock(environ.get(LOCK, ""), time.time(), sides), *host.containers(ours)]
     regions = {address: side.name for side in sides for address in side.hosts.values()}
     findings += alerts.findings
     findings = without_symptoms(findings, regions, [side.name for side in sides if not side.silent])

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Mapping
+import shlex
+from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime
 from typing import Any
 
@@ -11,7 +12,7 @@ from ..nodes.guard import differing
 from ..nodes.status import Status
 from ..settings import NodeSettings
 from .findings import Finding, found
-from .judge import ZONES
+from .judge import PLAYBOOK, ZONES, Side
 
 START = "docker compose --project-directory /opt/holdfast up --detach"
 SHOW_LOCK = "cat /etc/holdfast/runbook.lock"
@@ -55,7 +56,7 @@ def failover(state: str, reason: str) -> str:
     return f"Automatic failover is not armed ({state}): {reason}." if reason else "Automatic failover is armed."
 
 
-def lock(text: str, now: float) -> Iterator[Finding]:
+def lock(text: str, now: float, sides: Sequence[Side] = ()) -> Iterator[Finding]:
     """``text``: the lock of runbooks; '' if nobody holds it."""
     if not text:
         return
@@ -68,7 +69,14 @@ def lock(text: str, now: float) -> Iterator[Finding]:
         return
     what = f"{who} is running {runbook} (last heartbeat {heard} s ago)."
     advice = "Contact them. If the run has died, start the runbook again with the same arguments."
-    yield found("RunbookAtWork", f"{what} {advice}", SHOW_LOCK, since, run=str(held.get("run", "")))
+    command = SHOW_LOCK
+    for new, old in zip(sides, reversed(sides), strict=True):
+        # The copy's last heartbeat dates its promotion.
+        if runbook == "dr_failback" and any((new.nodes[n].copied_ms or 0) > since * 1000 for n in new.voters()):
+            advice = f"{new} has taken over. If the run has died, finish it now: DNS may still point at {old}."
+            arguments = {"to": old.name, "reason": "finish the switchover", "take_over_lock": who}
+            command = f"{PLAYBOOK.format('runbooks/dr_follow.yml')} -e {shlex.quote(json.dumps(arguments))}"
+    yield found("RunbookAtWork", f"{what} {advice}", command, since, run=str(held.get("run", "")))
 
 
 def versions(lines: str) -> dict[str, list[str]]:

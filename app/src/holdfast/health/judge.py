@@ -10,6 +10,7 @@ from dataclasses import dataclass, field, replace
 from ..nodes.guard import FENCED, RECOVERING, VOTING, Guard
 from ..nodes.status import Status, majority
 from ..region.opening import TWO_REGIONS, UNCONFIRMED, history, promotion_begun, why_closed
+from ..region.switchover import too_late
 from .codes import CODES
 from .findings import WARNING, Finding, found
 
@@ -134,6 +135,9 @@ def _none(here: Side, there: Side) -> Iterator[Finding]:
         yield _one_epoch(here, there, mine.epoch)
         return
     begun = next((side for side in (here, there) if promotion_begun(side.name, side.nodes)), None)
+    for old, new in ((here, there), (there, here)):
+        if not new.silent and too_late(old.nodes, new.nodes, old.name):
+            begun = new
     silent = next((side for side in (here, there) if side.silent), None)
     if silent and silent.unseen and (begun or why != UNCONFIRMED):
         other = there if silent is here else here

@@ -39,6 +39,7 @@ _FIELDS = (
     "adopted_ms",
     "nodes",
     "failover",
+    "switchover",
 )
 _LOOK: tuple[tuple[Any, ...], ...] = (
     ("INFO", "server", "replication", "persistence", "memory"),
@@ -92,13 +93,14 @@ class RegionNodes:
         reason: str,
         history: int = 0,
         latest_ms: int = 0,
+        offer: str = "",
     ) -> str:
         """Replace a guard in the very process that was looked at; not after ``latest_ms`` by its own clock, 0: at any
         time. Returns '' or why it was not done."""
         keys = [scripts.GUARD, scripts.PEERS, scripts.CP_STATE, scripts.LEASE_KEY, scripts.COLLECTOR_KEY]
         keys.append(scripts.HEARTBEAT)
         args = [*_six(expected), *_six(new), run_id, "1" if confirm else "", reason[:300], history or ""]
-        args += [latest_ms or "", new.nodes]
+        args += [latest_ms or "", new.nodes, offer]
         [outcome] = self._links.run([(node, scripts.REGION_MOVE, keys, args)], self._timeout)
         if isinstance(outcome, Failed):
             return outcome.reason
@@ -106,6 +108,10 @@ class RegionNodes:
         if head == b"GUARD":
             return "" if Guard.from_fields(rest) == new else CHANGED
         return "" if head == b"OK" else LATE if head == b"LATE" else RESTARTED
+
+    def vote(self, epoch: int, value: str) -> None:
+        """Vote on a planned switchover, on all nodes. The next poll shows which vote each has recorded."""
+        self._links.run([(n, scripts.REGION_VOTE, [scripts.GUARD], [epoch, value]) for n in self.names], self._timeout)
 
     def set_switch(self, guard: Guard, off: bool, term: int) -> bool:
         """Set the automatic failover switch of the node that has this guard. Returns whether it was done."""
@@ -196,6 +202,7 @@ def _status(
         promoted_epoch=_number(fields[14]),
         adopted_ms=_number(fields[15]),
         failover=fields[17],
+        switchover=fields[18],
         replication_id=about.get("master_replid", ""),
     )
 

@@ -52,6 +52,8 @@ class Status:
     adopted_ms: int | None = None
     #: The automatic failover switch, as stored (nodes/switch.py).
     failover: str = ""
+    #: The record of the latest planned switchover, as stored (region/switchover.py).
+    switchover: str = ""
     #: Changes each time that the node stops being a replica.
     replication_id: str = ""
 

@@ -72,6 +72,12 @@ def add_arguments(parser: ArgumentParser) -> None:
     _add_replay(actions.add_parser("replay", help="replay the writes found by `compare` through the API"))
 
 
+def add_switchover_arguments(parser: ArgumentParser) -> None:
+    parser.add_argument("--epoch", type=_epoch, required=True, metavar="N", help="the new region epoch")
+    parser.add_argument("--reason", required=True, help="recorded in the audit log and the guards")
+    parser.add_argument("--advertise", metavar="ADDRESS", help="this host's address as the other region reaches it")
+
+
 def _add_compare(compare: ArgumentParser) -> None:
     compare.add_argument("--out", metavar="FILE", required=True, help="JSON Lines output file; - for stdout")
     compare.add_argument("--json", action="store_true", help="print the summary as JSON (always on)")

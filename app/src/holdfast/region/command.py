@@ -20,12 +20,13 @@ from typing import Any
 
 from ..errors import SettingsError
 from ..nodes.guard import MEMBER, PROMOTED, VOTING, Guard, differing
+from ..nodes.links import drive
 from ..nodes.look import RegionNodes
 from ..nodes.status import Status, Statuses, other_name, superseded_by, with_last_heartbeat
 from ..repair.plan import Stopped
 from ..settings import NodeSettings
 from ..telemetry.audit import Audit
-from . import lease
+from . import lease, switchover
 from .adoption import PutBack, adopt_plan, without_earlier_sets
 from .auto_command import Auto
 from .fence import Fenced, await_copies, fence_region
@@ -139,11 +140,15 @@ class RegionCommand:
         told: dict[str, Any] = {"epoch": arguments.epoch}
         return self._end(*self._take_back(arguments.epoch, self._typed(arguments.confirm), told))
 
-    def _take_back(self, epoch: int, confirmed: bool, told: dict[str, Any]) -> tuple[Exit, dict[str, Any], str]:
-        """The fence at ``epoch``. Returns how that ended."""
+    def _take_back(
+        self, epoch: int, confirmed: bool, told: dict[str, Any], other_lost: bool = False
+    ) -> tuple[Exit, dict[str, Any], str]:
+        """Lift the fence at ``epoch``. ``other_lost``: the operator has given up the target of a switchover."""
         own, peers = self._look()
         self._check_recorded(own)
         moves = to_unfence(own, peers, self._region, epoch, confirmed)
+        if not other_lost:
+            drive(switchover.cancel(own, peers, self._region), self._vote_or_poll)
         if self._move_all(own, moves, f"unfenced at {epoch}", "REGION_UNFENCED", told, quiet=True):
             return Exit.INCOMPLETE, told, "not all nodes are unfenced; run this again"
         own, _peers = self._look()
@@ -158,6 +163,12 @@ class RegionCommand:
             return Exit.INCOMPLETE, told, words
         return Exit.OK, told, ""
 
+    def _vote_or_poll(self, step: object) -> Statuses | None:
+        if not isinstance(step, switchover.Vote):
+            return self._own.ask().wait()
+        self._own.vote(step.epoch, step.value)
+        return None
+
     def _open(self, arguments: Namespace) -> int:
         """Without --confirm: says how it would be done, and changes nothing."""
         own, peers, seen_epoch, foreign = self._look_and_remember()
@@ -166,6 +177,10 @@ class RegionCommand:
         other = self._settings.peer_region or other_name(self._region, peers) or "the other region"
         accepted = arguments.accept_data_loss
         plan = opening(self._region, own, other, peers, seen_epoch, without, accepted, foreign)
+        too_late = switchover.too_late(own, peers, self._region)
+        other_lost = bool(too_late and plan.unseen and accepted)
+        if too_late and not other_lost:
+            plan = replace(plan, refusal=too_late)
         told = asdict(plan)
         if plan.serves and confirmed:
             return self._end(Exit.OK, told, f"{self._region} is already active; nothing was changed")
@@ -182,7 +197,7 @@ class RegionCommand:
                 told["nodes"] = found.nodes
                 return self._end(Exit.INCOMPLETE, told, f"not fenced: {', '.join(found.left)}; run this again")
         try:
-            code, told, words = self._take_back(epoch, confirmed, told)
+            code, told, words = self._take_back(epoch, confirmed, told, other_lost)
         except RegionRefused as why:
             return self._end(Exit.INCOMPLETE, told, f"{why}; {self._region} is fenced at {epoch} and is not serving")
         self._disarm_after_opening(confirmed)

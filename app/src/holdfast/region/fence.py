@@ -10,6 +10,7 @@ from ..nodes.guard import FENCED
 from ..nodes.look import CHANGED, RESTARTED, RegionNodes
 from ..nodes.status import Status, Statuses, majority
 from .serving import RegionRefused, fenced_at, to_fence
+from .switchover import revocable
 
 #: How often a guard that settling, healing or a restart moves under the fence is looked at and fenced again.
 FENCE_ATTEMPTS = 5
@@ -54,6 +55,8 @@ def fence_region(
             break
     seen = own.ask().wait()
     fenced = fenced_at(seen, region, epoch)
+    if fenced and revocable(seen, epoch):
+        raise RegionRefused(f"--epoch {epoch}: a switchover may still lift this fence; use {epoch + 1} or higher")
     # Somebody else may have fenced it, at this epoch or a higher one, before this command came to it.
     failed = {n: problem for n, problem in failed.items() if problem and n not in fenced}
     nodes = {n: "fenced" if n in fenced else failed.get(n) or why_not(s) for n, s in seen.items()}

@@ -13,7 +13,7 @@ from typing import Any
 from ..nodes.guard import VOTING, differing
 from ..nodes.status import majority
 from ..settings import TOMBSTONE_GRACE_SEC
-from . import status_json
+from . import status_json, switchover
 from .promotion import UnfitNodes, promote_plan
 from .serving import RegionRefused
 
@@ -230,6 +230,7 @@ def region_plan(
     seen = int(status["epoch"])
     # One that is not seen may have been let go on.
     fenced = bool(peers) and all(_fenced_at(peer, other, seen) for peer in peers.values())
+    fenced = fenced and not switchover.revocable({n: status_json.load(n, peer) for n, peer in peers.items()}, seen)
     begun = _begun(seen, fenced, _of(peers, other), _of(status["nodes"], region), _copies(status["nodes"], other))
     epoch = begun or _next(status, other)
     refusals = _active(region, nodes, other, peers) or _not_following(region, nodes, begun)

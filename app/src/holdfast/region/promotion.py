@@ -12,7 +12,7 @@ from .serving import RegionRefused
 
 def giving_up(node: str) -> str:
     """How a node that is gone for good is given up: by this command, and by the runbook that runs it."""
-    return f'--without {node} (runbook: -e \'{{"without": ["{node}"]}}\')'
+    return f"--without {node} (runbook: -e without={node})"
 
 
 class UnfitNodes(RegionRefused):

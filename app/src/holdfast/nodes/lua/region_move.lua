@@ -10,6 +10,7 @@
 -- this region's own that are adopted leave both, and have theirs in adopted_ms. One that is *fenced* keeps what it was in fenced_from and its epoch in
 -- fenced_epoch, for `region unfence`. The latter stays when that is taken back: it tells whether the nodes left were behind.
 -- The copy is marked until it is *promoted*: one that the others go on without was given up, and is not healed by merging.
+-- ARGV[19], if given: the offer of a planned switchover (region/switchover.py).
 -- Returns {'OK'}, {'CHANGED'} if it is another process, {'LATE'}, or the real guard in {'GUARD', ...}.
 local g = redis.call('HMGET', KEYS[1], 'state', 'region', 'node', 'region_epoch', 'membership_epoch', 'incarnation')
 local same = true
@@ -26,6 +27,7 @@ redis.call('HSET', KEYS[1], 'state', ARGV[7], 'region', ARGV[8], 'node', ARGV[9]
   'membership_epoch', ARGV[11], 'incarnation', ARGV[12])
 redis.call('HSET', KEYS[1], 'reason', ARGV[15])
 if (ARGV[18] or '') ~= '' then redis.call('HSET', KEYS[1], 'nodes', ARGV[18]) end
+if (ARGV[19] or '') ~= '' then redis.call('HSET', KEYS[1], 'switchover', ARGV[19]) end
 if ARGV[14] == '1' then redis.call('HSET', KEYS[1], 'confirmed', run_id) end
 if ARGV[16] ~= '' then
   local before = redis.call('HGET', KEYS[1], 'history_before') or redis.call('HGET', KEYS[1], 'history') or '0'

@@ -1,0 +1,151 @@
+"""`holdfast switchover`: one host's worker in a planned switchover to its region (region/switchover.py).
+
+runbooks/dr_failback.yml starts one on each host of that region, in a container that outlives the runbook's connection.
+Nothing is fenced until all of them run.
+"""
+
+from __future__ import annotations
+
+import secrets
+import sys
+import time
+from argparse import Namespace
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from dataclasses import replace
+from typing import Any
+
+from .. import ticks
+from ..nodes.command import Answer
+from ..nodes.links import Links, drive
+from ..nodes.look import RegionNodes
+from ..region import lease
+from ..region.command import MOVE_WITHIN_MS, Exit, RegionCommand
+from ..region.serving import RegionRefused
+from ..region.switchover import Move, Step, Switchover, Vote
+from ..settings import HostSettings
+from ..telemetry.audit import Audit
+from .host import Host
+
+TIMEOUT_SEC, POLL_SEC = 2.0, 0.02
+#: How long a worker waits for the others to start, and how long it then works at most.
+START_SEC, WORK_SEC = 30.0, 50.0
+#: The worker of the first node acts. The others join in this much later, in case it has died.
+DEPUTY_SEC = 3.0
+
+
+class Worker:
+    def __init__(self, settings: HostSettings, arguments: Namespace) -> None:
+        self._settings, self._arguments = settings, arguments
+        self._plan = Switchover(settings.peer_region, settings.region, arguments.epoch, settings.tombstone_grace_sec)
+        self._old = RegionNodes(settings.peers, settings.redis, TIMEOUT_SEC)
+        self._new = RegionNodes(settings.nodes, settings.redis, TIMEOUT_SEC)
+        self._primaries = Links({n: settings.peers[n] for n in settings.local_nodes}, settings.redis, TIMEOUT_SEC)
+        self._host = Host(settings, TIMEOUT_SEC)
+        self._audit = Audit(secrets.token_hex(), False)
+        self._delay = 0.0 if min(settings.nodes) in settings.local_nodes else DEPUTY_SEC
+        self._began = ticks.boottime()
+
+    def run(self) -> int:
+        """Exit codes: REFUSED if it ended without a commit, INCOMPLETE if it gave up and the fence may stand."""
+        failure = Exit.REFUSED
+        with self._old, self._new, self._primaries, self._host.links:
+            try:
+                self._await_workers()
+                drive(self._plan.decide(self._delay), self._perform)
+                failure = Exit.INCOMPLETE
+                self._detach()
+                self._promote()
+                self._demote()
+            except (RegionRefused, TimeoutError) as why:
+                print(f"holdfast switchover: {why}", file=sys.stderr)
+                return Exit.INCOMPLETE if isinstance(why, TimeoutError) else failure
+        return Exit.OK
+
+    def _await_workers(self) -> None:
+        """Each names its connections to its own nodes. Unlike a key, the name disappears if the worker dies."""
+        if why := self._host.unwritable():
+            raise RegionRefused(why)
+        name = f"switchover-{self._plan.epoch}"
+        _ask(self._primaries, "PING")  # connect before clients have to wait for it
+        with Links(self._settings.nodes, self._settings.redis, TIMEOUT_SEC) as nodes:
+            while True:
+                _ask(self._host.links, "CLIENT", "SETNAME", name)
+                clients = _ask(nodes, "CLIENT", "LIST")
+                missing = [node for node in nodes if f" name={name} " not in clients.get(node, "")]
+                if not missing or self._plan.begun(self._new.ask(brief=True).wait()):
+                    break
+                if self._elapsed() > START_SEC:
+                    raise RegionRefused(f"no worker started on the host of {', '.join(missing)}")
+                time.sleep(0.1)
+        self._began = ticks.boottime()
+
+    def _elapsed(self) -> float:
+        """Also stops a worker that was suspended from acting on what it saw long ago."""
+        if (seconds := ticks.boottime() - self._began) > WORK_SEC:
+            raise TimeoutError(f"gave up after {WORK_SEC:g} s, because a node or another host's worker does not answer")
+        return seconds
+
+    def _perform(self, step: Step | Move | Vote) -> Any:
+        match step:
+            case Step.WAIT:
+                time.sleep(POLL_SEC)
+                return self._elapsed()
+            case Step.POLL_OLD:
+                return self._old.ask().wait()
+            case Step.POLL_NEW:
+                return self._new.ask().wait()
+            case Vote(epoch, value):
+                return self._old.vote(epoch, value)
+            case Move():
+                with ThreadPoolExecutor(len(step.seen)) as pool:
+                    return list(pool.map(lambda node: self._move(step, node), step.guards))
+
+    def _move(self, move: Move, node: str) -> None:
+        seen, guard, reason = move.seen[node], move.guards[node], self._arguments.reason
+        if seen.guard is None or seen.clock_ms is None:
+            return
+        latest = seen.clock_ms + MOVE_WITHIN_MS
+        if not self._old.move(node, seen.run_id, seen.guard, guard, not move.offer, reason, 0, latest, move.offer):
+            event = "REGION_FENCED" if move.offer else "REGION_UNFENCED"
+            self._audit.record(event, node=node, region_epoch=guard.region_epoch, reason=reason)
+
+    def _detach(self) -> None:
+        """Pauses the old primaries, because a single expired key there would cost them a full resync.
+
+        The pause ends before the old region's requests time out, so that those are refused rather than left in doubt.
+        """
+        self._elapsed()
+        self._host.perform(lease.Step.SAVE_ROLE)
+        _ask(self._primaries, "CLIENT", "PAUSE", int(self._settings.network_timeout_sec * 600), "WRITE")
+        while True:
+            with suppress(RegionRefused):
+                return self._host.perform(lease.Step.DETACH)
+            self._perform(Step.WAIT)
+
+    def _promote(self) -> None:
+        """The commit stands in for polling the old region, which would cost a round trip for each step."""
+        arguments = Namespace(**vars(self._arguments), action="promote", without=[], claim=False)
+        due = self._elapsed() + self._delay
+        while len(lease.voters(nodes := self._new.ask(brief=True).wait(), self._plan.new)) < len(nodes):
+            if self._elapsed() >= due and all(node.primary for node in nodes.values()):
+                RegionCommand(replace(self._settings, peers={}), self._audit, 0).run(arguments)
+                due = self._elapsed() + 1
+            self._perform(Step.WAIT)
+
+    def _demote(self) -> None:
+        """Only old primaries that need no full resync. The runbook resyncs the others, one at a time."""
+        old, new = self._old.ask(brief=True).wait(), _ask(self._host.links, "INFO", "replication")
+        commands = [
+            (name, ("REPLICAOF", self._arguments.advertise or address.host, address.port))
+            for name, address in self._settings.nodes.items()
+            if old[name].primary and f"second_repl_offset:{(old[name].offset or 0) + 1}\r" in new.get(name, "")
+        ]
+        self._elapsed()
+        self._primaries.plain(commands, TIMEOUT_SEC).wait()
+
+
+def _ask(links: Links, *command: object) -> dict[str, str]:
+    """The replies of the nodes that answered."""
+    outcomes = zip(links, links.plain([(name, command) for name in links], TIMEOUT_SEC).wait(), strict=True)
+    return {name: outcome.value.decode(errors="replace") for name, outcome in outcomes if isinstance(outcome, Answer)}

@@ -1,0 +1,209 @@
+"""The protocol of a planned switchover, which the new region's hosts carry out by themselves. Pure: no I/O, no clock.
+
+Invariant: of promoting the new region and lifting the old region's fence, at most one happens.
+
+The old primaries decide which. In the same step as its fence, each records the switchover as OFFERED. That record then
+changes once, durably, to COMMITTED or CANCELLED:
+
+- A worker votes COMMITTED only after every replica has shown the fence, and so holds every acknowledged write. It
+  promotes only after a majority has recorded that vote.
+- Whoever lifts the fence first calls ``cancel``, and continues only if that majority has become impossible.
+
+Workers keep no state, so any of them can continue where another died. Until the commit they may lift the fence, so
+nobody else may rely on it (``revocable``): a failover fences again at a higher epoch.
+
+Procedures are generators that yield steps and are sent each result. agent/switchover.py runs them on real nodes, and
+the simulator with arbitrary delays, crashes and competing operators.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Generator
+from dataclasses import dataclass, replace
+from enum import Enum, auto
+from typing import Any, TypeVar
+
+from ..nodes.guard import FENCED, VOTING, Guard, differing
+from ..nodes.status import Status, Statuses, majority, served_by
+from .promotion import promote_plan
+from .serving import RegionRefused, to_unfence
+
+OFFERED, COMMITTED, CANCELLED = "offered", "committed", "cancelled"
+#: The replicas get this long to show the fence. Clients wait meanwhile.
+CATCH_UP_SEC = 10.0
+
+
+class Step(Enum):
+    #: Pause briefly. The result is the seconds since all workers were ready.
+    WAIT = auto()
+    #: The result is the Statuses of that region's nodes.
+    POLL_OLD = auto()
+    POLL_NEW = auto()
+
+
+@dataclass(frozen=True, slots=True)
+class Move:
+    """Replace these guards of old primaries, each only if it is still as ``seen``. ``offer``: a record to add."""
+
+    seen: Statuses
+    guards: dict[str, Guard]
+    offer: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class Vote:
+    """On every old primary that still holds the offer. COMMITTED also requires the fence at this very epoch."""
+
+    epoch: int
+    value: str
+
+
+R = TypeVar("R")
+Steps = Generator[Step | Move | Vote, Any, R]
+
+
+def record(epoch: int, value: str) -> str:
+    """As the guard stores it."""
+    return f"{epoch}:{value}"
+
+
+def _epoch(node: Status) -> int:
+    return int(node.switchover.partition(":")[0] or 0)
+
+
+def committed(nodes: Statuses, epoch: int) -> bool:
+    """``nodes``: the old primaries, or their replicas, which show the same votes."""
+    return sum(node.switchover == record(epoch, COMMITTED) for node in nodes.values()) >= majority(len(nodes))
+
+
+def _cannot_commit(old: Statuses, epoch: int, votes: tuple[str, ...]) -> bool:
+    """A voter that has reached the epoch without the offer never gets it. A wiped node may have forgotten its vote."""
+
+    def against(node: Status) -> bool:
+        if not node.primary or node.guard is None:
+            return False
+        if _epoch(node) == epoch:
+            return node.switchover in [record(epoch, vote) for vote in votes]
+        voter = node.guard.state in VOTING or node.fenced_from in VOTING
+        return voter and (OFFERED in votes or node.guard.region_epoch >= epoch)
+
+    return sum(map(against, old.values())) > len(old) - majority(len(old))
+
+
+def pending(old: Statuses, new: Statuses, region: str) -> int:
+    """The epoch of the switchover that fenced ``region``, unless either region is seen to have served since; else 0."""
+    own = [node for name, node in old.items() if node.original(region, name)]
+    epoch = max(map(_epoch, own), default=0)
+    return epoch if all(node.served_at < epoch for node in own) and served_by(new, region)[0] < epoch else 0
+
+
+def revocable(old: Statuses, epoch: int) -> bool:
+    """Whether a worker may yet lift the fence at ``epoch``."""
+    return any(_epoch(node) == epoch for node in old.values()) and not committed(old, epoch)
+
+
+def too_late(old: Statuses, new: Statuses, region: str) -> str:
+    """Why ``cancel`` would fail; '' if it would not."""
+    epoch = pending(old, new, region)
+    return _refusal(epoch) if epoch and not _cannot_commit(old, epoch, (OFFERED, CANCELLED)) else ""
+
+
+def _refusal(epoch: int) -> str:
+    return (
+        f"the switchover at region epoch {epoch} can no longer be cancelled, so the other region may be serving. "
+        "Complete it with runbooks/dr_failover.yml. If that region is lost, power it off and run "
+        "runbooks/open_region.yml with -e accept_data_loss=1"
+    )
+
+
+def cancel(old: Statuses, new: Statuses, region: str) -> Steps[None]:
+    """Before lifting the fence that ``old`` shows: make sure that no worker promotes. Raises RegionRefused."""
+    if epoch := pending(old, new, region):
+        yield Vote(epoch, CANCELLED)
+        if not _cannot_commit((yield Step.POLL_OLD), epoch, (CANCELLED,)):
+            raise RegionRefused(_refusal(epoch))
+
+
+@dataclass(frozen=True, slots=True)
+class Switchover:
+    """From the region ``old`` to ``new``. ``grace_sec``: TOMBSTONE_GRACE_SEC."""
+
+    old: str
+    new: str
+    epoch: int
+    grace_sec: float
+
+    def decide(self, delay_sec: float) -> Steps[None]:
+        """Returns once the switchover is committed. Raises RegionRefused if it never will be, or is another's to end.
+
+        For ``delay_sec`` this worker only watches, so that normally just one acts. The caller bounds the total time.
+        """
+        while True:
+            elapsed = yield Step.WAIT
+            new = yield Step.POLL_NEW
+            if committed(new, self.epoch):
+                return
+            if elapsed < delay_sec:
+                continue
+            old = yield Step.POLL_OLD
+            if committed(old, self.epoch):
+                return
+            guards = self._guards(old)
+            if not self.begun(old) and not self.begun(new):
+                why = self._unready(old, new) or ("the fence could not be written" if elapsed >= CATCH_UP_SEC else "")
+                if why and elapsed >= CATCH_UP_SEC:
+                    raise RegionRefused(why)
+                if why:
+                    continue
+            if missed := {name: guard for name, guard in guards.items() if guard.region_epoch < self.epoch}:
+                fences = {name: replace(guard, state=FENCED, region_epoch=self.epoch) for name, guard in missed.items()}
+                yield Move(old, fences, record(self.epoch, OFFERED))
+            why = self._behind(new) or self._unfit(new)
+            if not why and not _cannot_commit(old, self.epoch, (CANCELLED,)):
+                yield Vote(self.epoch, COMMITTED)
+            elif elapsed >= CATCH_UP_SEC and (yield from self._reopen()):
+                raise RegionRefused(f"{why or 'the switchover was cancelled'}; {self.old} is serving again")
+
+    def begun(self, nodes: Statuses) -> bool:
+        return any(_epoch(node) == self.epoch for node in nodes.values())
+
+    def _guards(self, old: Statuses) -> dict[str, Guard]:
+        """Those of the old primaries. Raises RegionRefused at a fence that is not this switchover's to lift."""
+        guards = {name: guard for name, node in old.items() if (guard := node.original(self.old, name))}
+        for name, guard in guards.items():
+            ours = guard.region_epoch == _epoch(old[name]) == self.epoch
+            if not ours and (guard.state == FENCED or guard.region_epoch >= self.epoch):
+                raise RegionRefused(f"another command fenced {name} in {self.old} at region epoch {guard.region_epoch}")
+        return guards
+
+    def _unready(self, old: Statuses, new: Statuses) -> str:
+        if down := [name for name, node in old.items() if not node.original(self.old, name)]:
+            return f"{self.new} does not see {', '.join(down)} in {self.old} as a running primary"
+        if down := [name for name, node in new.items() if node.link != "up"]:
+            return f"{', '.join(down)} in {self.new} is not replicating"
+        return self._unfit(new)
+
+    def _behind(self, new: Statuses) -> str:
+        names = ", ".join(name for name, node in new.items() if _epoch(node) != self.epoch)
+        return names and f"{names} in {self.new} did not catch up within {CATCH_UP_SEC:g} s"
+
+    def _unfit(self, new: Statuses) -> str:
+        """Why the promotion would be refused."""
+        detached = {name: replace(node, role="primary") for name, node in new.items()}
+        try:
+            promote_plan(detached, {}, frozenset(), self.new, self.epoch, self.grace_sec)
+        except RegionRefused as why:
+            return str(why)
+        return differing((node.guard for node in new.values()), new)
+
+    def _reopen(self) -> Steps[bool]:
+        """One attempt to lift the fence. Returns whether none of it was left."""
+        old, new = (yield Step.POLL_OLD), (yield Step.POLL_NEW)
+        self._guards(old)
+        try:
+            moves = to_unfence(old, new, self.old, self.epoch, confirmed=False)
+            yield from cancel(old, new, self.old)
+        except RegionRefused:
+            return False
+        yield Move(old, {name: after for name, (_, after) in moves.items()})
+        return not moves

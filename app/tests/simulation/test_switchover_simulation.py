@@ -1,0 +1,30 @@
+"""A planned switchover ends with one region serving and no write lost; without any one of its rules it does not."""
+
+from collections import Counter
+
+import pytest
+from seeds import WANTED
+from switchover_world import CONTROLS, World
+
+SEEDS = max(300, WANTED // 10)
+
+
+def test_both_regions_never_serve_whatever_an_operator_does_meanwhile():
+    outcomes = Counter()
+    for seed in range(SEEDS):
+        world = World(seed).run()
+        assert not world.problem, f"seed {seed}: {world.problem}"
+        outcomes[world.promoted_by or ("reopened" if world.voters() else "closed")] += 1
+    assert min(outcomes[name] for name in ("a worker", "the operator", "reopened")) > SEEDS / 100, outcomes
+
+
+def test_one_surviving_worker_commits_or_reopens_every_node():
+    for seed in range(SEEDS // 3):
+        world = World(seed, connected=True).run()
+        assert not world.problem and (world.promoted_by or world.voters() == world.names), f"seed {seed}"
+
+
+@pytest.mark.parametrize("control", CONTROLS)
+def test_negative_control(control):
+    seed = next(seed for seed in range(1000) if World(seed, control).run().problem)
+    assert not World(seed).run().problem
