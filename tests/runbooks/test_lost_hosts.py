@@ -79,13 +79,13 @@ class NameServers:
     def __init__(self, place, port):
         self.place, self.port = place, port
         role = place / "roles/dns_failover"
-        (role / "tasks").mkdir(parents=True)
+        shutil.copytree(ROOT / "roles/dns_failover", role, ignore=shutil.ignore_patterns("meta"))
         for name, task in {
             "observe": {"ansible.builtin.set_fact": {"__dns_failover_observed": "{{ observed }}"}},
+            "observe_there": {"ansible.builtin.set_fact": {"__dns_failover_observed": "{{ observed }}"}},
             "check_point": {"ansible.builtin.debug": {"msg": "MOVED by {{ inventory_hostname }}"}},
         }.items():
             (role / f"tasks/{name}.yml").write_text(json.dumps([{"name": "Stand in"} | task]))
-        shutil.copy(ROOT / "roles/dns_failover/tasks/reach.yml", role / "tasks")
         plays = yaml.safe_load((ROOT / "runbooks/dr_failover.yml").read_text())
         [self.play] = [play for play in plays if play["hosts"] == "name_servers"]
         self.play["vars"] = {"failover_by_itself": False}
@@ -109,11 +109,12 @@ REACHED, AWAY = True, False
     [
         ({"one": (REACHED, "192.0.2.1"), "two": (REACHED, "192.0.2.2")}, ["one", "two"]),
         ({"one": (REACHED, "192.0.2.1"), "two": (AWAY, None)}, ["one"]),
+        ({"one": (REACHED, None), "two": (REACHED, "192.0.2.2")}, ["two"]),
         ({"one": (REACHED, "192.0.2.1"), "two": (AWAY, "192.0.2.2")}, []),  # it goes on answering the region that is lost
         ({"one": (REACHED, "192.0.2.53"), "two": (AWAY, "192.0.2.53")}, ["one"]),  # a primary elsewhere, which the first one moves
         ({"one": (AWAY, "192.0.2.53"), "two": (AWAY, "192.0.2.53")}, []),
     ],
-    ids=["both", "one is down", "one cannot be reached and answers", "one primary for both", "nobody moves the primary"],
+    ids=["both", "one is down", "one is stopped", "one cannot be reached and answers", "one primary for both", "nobody moves the primary"],
 )
 def test_a_name_server_that_answers_and_is_not_moved_stops_a_failover(tmp_path, ssh, servers, moved):
     code, found, said = NameServers(tmp_path, ssh).run(**servers)

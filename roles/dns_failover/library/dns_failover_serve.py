@@ -8,6 +8,7 @@ import fcntl
 import hashlib
 import json
 import os
+import re
 import shutil
 import subprocess
 import tempfile
@@ -32,6 +33,7 @@ options:
   region: {type: str, required: true, description: "The region to move to, or the one to begin with."}
   epoch: {type: int, required: true, description: "Its epoch."}
   moves: {type: bool, required: true, description: "Whether to move to region and epoch; else they count only where nothing is held yet."}
+  switchover: {type: bool, default: false, description: "Until the next move, answer with whichever region has healthy edges."}
   known_region: {type: str, default: "", description: "What a name server answers that may be ahead of this one; empty: nothing is known."}
   known_epoch: {type: int, default: -1, description: "Its epoch."}
 author: Holdfast
@@ -48,6 +50,7 @@ EXAMPLES = """
 RETURN = """
 region: {type: str, returned: success, description: The region that is held now.}
 epoch: {type: int, returned: success, description: Its epoch.}
+switchover: {type: bool, returned: success, description: Whether a switchover is pending.}
 taken_epoch: {type: int, returned: "when the epoch was refused", description: The one that this server holds; a move needs a higher one.}
 """
 
@@ -160,10 +163,15 @@ def check(domain: str, config: str, zone: str) -> None:
 
 def serve(given: dict[str, Any], check_mode: bool, unit: Callable[[], str] = unit_state) -> dict[str, Any]:
     """Raises Refused, OSError."""
-    region, epoch = next_held(read_held(HELD / "state.json"), given, "this server", SPLIT)
-    zone = given["zone"].replace("@region@", region).replace("@epoch@", str(epoch))
     config_file, zone_file, state_file = GDNSD / "config", GDNSD / "zones" / given["domain"], HELD / "state.json"
-    state = json.dumps({"region": region, "epoch": epoch}) + "\n"
+    held = read_held(state_file)
+    region, epoch = next_held(held, given, "this server", SPLIT)
+    zone = given["zone"].replace("@region@", region).replace("@epoch@", str(epoch))
+    # Stored, because a deployment after an interrupted switchover must not send clients back to the old region.
+    switchover = given.get("switchover") or ((region, epoch) == held and json.loads(state_file.read_text()).get("switchover"))
+    if switchover:
+        zone = re.sub(r"\d+/1 DYNA \w+!", "1/1 DYNA metafo!", zone)
+    state = json.dumps({"region": region, "epoch": epoch} | ({"switchover": True} if switchover else {})) + "\n"
     landing = Landing({state_file: state, config_file: given["config"], zone_file: zone})
     # What gdnsd was last told to load, so that a run that was cut off in between is made good by the next one.
     loaded_file = HELD / "loaded"
@@ -173,10 +181,10 @@ def serve(given: dict[str, Any], check_mode: bool, unit: Callable[[], str] = uni
         {"before": landing.before[path] or "", "after": text, "before_header": str(path), "after_header": str(path)}
         for path, text in landing.changed.items()
     ]
-    result = {"changed": bool(landing.changed or stale), "region": region, "epoch": epoch, "diff": diff}
+    result = {"changed": bool(landing.changed or stale), "region": region, "epoch": epoch, "switchover": bool(switchover), "diff": diff}
     now = unit()
     if given["moves"] and now not in (*RUNNING, AT_ITS_GATE):
-        raise Refused("gdnsd is not running on this server. Check `systemctl status gdnsd`; playbooks/names.yml starts it.")
+        raise Refused("gdnsd is not running on this server. Start it: systemctl start gdnsd.")
     if not result["changed"]:
         return result
     check(given["domain"], given["config"], zone)
@@ -207,6 +215,7 @@ def main() -> None:
             "region": {"type": "str", "required": True},
             "epoch": {"type": "int", "required": True},
             "moves": {"type": "bool", "required": True},
+            "switchover": {"type": "bool", "default": False},
             "known_region": {"type": "str", "default": ""},
             "known_epoch": {"type": "int", "default": -1},
         },

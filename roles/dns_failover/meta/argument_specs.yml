@@ -134,6 +134,9 @@ argument_specs:
   check_point:
     short_description: Dry-run point
     options: *move
+  switchover:
+    short_description: Answer with whichever region is healthy, until the next point
+    options: *options
   verify:
     short_description: Check that all name servers answer and agree, and set __dns_failover_agreed
     options: *options
@@ -141,7 +144,7 @@ argument_specs:
     short_description: Set __dns_failover_observed to this server's answer, even if it is down
     options: *options
   reach:
-    short_description: Continue the play on the name servers that accept SSH
+    short_description: Continue the play on the name servers that accept SSH and answer queries
     options: *options
   observe_there:
     short_description: Like observe, but query on the server itself, for control machines that cannot reach its port 53

@@ -21,6 +21,7 @@
   vars:
     __dns_failover_answer: "{{ __dns_failover_asked.answers | first }}"
     __dns_failover_of_region: >-
-      {{ __dns_failover_edges if dns_failover_follows_health | bool else dns_failover_regions[__dns_failover_answer.region] | default([]) }}
+      {{ __dns_failover_edges if dns_failover_follows_health | bool or __dns_failover_served.switchover | default(false)
+         else dns_failover_regions[__dns_failover_answer.region] | default([]) }}
     __dns_failover_expected: >-
       {{ (__dns_failover_of_region | map(attribute='address') | list) + (__dns_failover_of_region | map(attribute='address6', default='') | list) }}

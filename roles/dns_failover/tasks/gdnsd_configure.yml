@@ -72,4 +72,5 @@
     moves: false
     known_region: "{{ __dns_failover_highest.region }}"
     known_epoch: "{{ __dns_failover_highest.epoch }}"
+  register: __dns_failover_served
   when: not (ansible_check_mode and (__dns_failover_packages is changed or __dns_failover_directories is changed))

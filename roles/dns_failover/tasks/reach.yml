@@ -2,6 +2,17 @@
 - name: Query the name server
   ansible.builtin.import_tasks: observe.yml
 
+# A host that the run has already dropped takes no part in this play.
+- name: Query the name servers of dropped hosts
+  dns_failover_ask:
+    domain: "{{ dns_failover_domain }}"
+    servers: "{{ dns_failover_name_servers | map(attribute='address') | difference(__dns_failover_observations | map(attribute='server')) }}"
+  register: __dns_failover_dropped
+  delegate_to: localhost
+  become: false
+  run_once: true
+  when: ansible_play_hosts != ansible_play_hosts_all and dns_failover_provider == 'gdnsd'
+
 - name: Check SSH connectivity
   ansible.builtin.import_role: {name: region, tasks_from: answers}
   run_once: true
@@ -10,15 +21,14 @@
   ansible.builtin.assert:
     that: __dns_failover_stuck | length == 0
     fail_msg: >-
-      Name server {{ __dns_failover_stuck | unique | join(', ') }} still answers queries but cannot be updated, because SSH to
-      {{ __dns_failover_unreached | join(', ') }} fails. It would keep sending clients to the old region. Restore SSH access or stop that name server, then run
-      the same command again.
+      Name server {{ __dns_failover_stuck | unique | join(', ') }} still answers queries but cannot be updated, because
+      {{ __dns_failover_unreached | join(', ') }} lacks SSH, Docker or disk space. It would keep sending clients to the old region. Fix that host or stop its
+      name server (systemctl stop gdnsd), then run the same command again.
     quiet: true
   vars:
     __dns_failover_updated: "{{ __region_answers.answering | map('extract', hostvars, ['__dns_failover_observed', 'server']) }}"
-    __dns_failover_unreached: "{{ ansible_play_hosts_all | difference(__region_answers.answering) }}"
     __dns_failover_stuck: >-
-      {{ __dns_failover_unreached | map('extract', hostvars, '__dns_failover_observed') | selectattr('answers') | map(attribute='server')
+      {{ (__dns_failover_observations + __dns_failover_dropped.answers | default([])) | selectattr('answers') | map(attribute='server')
          | reject('in', __dns_failover_updated) | list }}
 
 - name: Warn that unreachable name servers could not be queried
@@ -26,11 +36,24 @@
     msg: >-
       WARNING: no name server answers queries from the control machine, so it cannot verify that {{ __dns_failover_unreached | join(', ') }} is down. If
       only its SSH fails, it will keep sending clients to the old region. Query it with dig from a client's network.
-  vars:
-    __dns_failover_unreached: "{{ ansible_play_hosts_all | difference(__region_answers.answering) }}"
   run_once: true
-  when: __dns_failover_unreached | length > 0 and ansible_play_hosts | map('extract', hostvars, ['__dns_failover_observed', 'answers']) is not any
+  when: __dns_failover_unreached | length > 0 and not __dns_failover_any_answers
 
 - name: Skip unreachable name servers
   ansible.builtin.meta: end_host
   when: inventory_hostname not in __region_answers.answering
+
+- name: Query the name server on its host, if the control machine got no answer
+  ansible.builtin.import_tasks: observe_there.yml
+  when: not __dns_failover_observed.answers
+
+# Its start gate keeps it from coming back with the old region.
+- name: Skip a name server that is not running, unless it is the last
+  when: not __dns_failover_observed.answers and __dns_failover_any_answers
+  block:
+    - name: Warn that it is skipped
+      ansible.builtin.debug:
+        msg: "WARNING: skipping this name server, which answers no queries. Afterwards, run: holdfast-deploy names -i INVENTORY"
+
+    - name: Skip it
+      ansible.builtin.meta: end_host

@@ -68,6 +68,16 @@ def test_second_run_changes_nothing_and_keeps_the_region(server):
     assert server.calls() == ["reload-zones"]
 
 
+def test_dns_follows_health_from_a_switchover_until_the_next_move_even_across_a_deployment(server):
+    zone = "cp 3/1 DYNA multifo!@region@_cp"
+    given = {"domain": "kv.example", "config": "", "zone": zone, "region": "", "epoch": 0, "moves": False, "known_region": ""}
+    MODULE.serve(given | {"switchover": True}, False, lambda: "active")
+    server.serve(zone=zone)
+    assert server.zone.read_text() == "cp 1/1 DYNA metafo!east_cp"
+    server.serve("west", 2, moves=True, zone=zone)
+    assert server.state() == ("cp 3/1 DYNA multifo!west_cp", WEST[1])
+
+
 def test_new_configuration_is_taken_over_and_new_region_only_loaded(server):
     server.serve(config="more edges\n")
     server.serve("west", 2, moves=True, config="more edges\n")

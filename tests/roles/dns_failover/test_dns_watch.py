@@ -16,10 +16,10 @@ MODULE = load_file(FILE)
 
 
 def verdicts(checks: str) -> str:
-    """For each check (1 alive, 0 not, s not but stalled) the verdict after it."""
+    """For each check (1 alive, 0 not, s not but stalled, f fenced) the verdict after it."""
     judge, seen = MODULE.Judge(), ""
     for check in checks:
-        judge.add(check == "1", check == "s")
+        judge.add(check == "1", check == "s", check == "f")
         seen += {None: "?", True: "U", False: "D"}[judge.up]
     return seen
 
@@ -29,6 +29,7 @@ def verdicts(checks: str) -> str:
     [
         ("1", "U"),
         ("0", "D"),
+        ("1f11", "UDDU"),
         ("1010101", "UUUUUUU"),  # one that fails is nothing
         ("1100", "UUUD"),
         ("0011", "DDDU"),
