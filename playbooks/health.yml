@@ -5,6 +5,7 @@
   gather_facts: false
   become: true
   tags: always
+  vars: {region_probe_hosts: []}
   tasks:
     - name: Record the monitors to query if no host reports
       ansible.builtin.set_fact:
@@ -15,7 +16,12 @@
       run_once: true
       no_log: true
 
+    - name: Skip the hosts that are down
+      ansible.builtin.import_role: {name: region, tasks_from: skip_down}
+      ignore_unreachable: true  # they become findings, and must not change the exit code
+
     - name: Run holdfast health
+      when: inventory_hostname not in __region_down
       ansible.builtin.command: holdfast health --json
       register: health_seen
       changed_when: false
@@ -45,7 +51,7 @@
       {%- set errors = {} -%}
       {%- for name in groups.zones -%}
       {%- set result = hostvars[name].health_seen | default({}) -%}
-      {%- set _ = errors.update({name: result.stderr | default('', true) or result.module_stderr | default('', true) or result.msg | default('')}) -%}
+      {%- set _ = errors.update({name: result.stderr | default('', true) or result.module_stderr | default('', true) or result.msg | default('SSH timed out')}) -%}
       {%- endfor -%}
       {{ errors }}
     health_input:

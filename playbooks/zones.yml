@@ -100,7 +100,7 @@
 
         - name: Repair the node and let it vote
           ansible.builtin.include_role: {name: restore, tasks_from: repair}
-          vars: {restore_nodes: "{{ __app_joined }}", restore_command: holdfast}
+          vars: {restore_nodes: "{{ __app_joined }}"}
           when: __app_joined | length > 0
 
 - name: Deploy the Redis nodes

@@ -12,6 +12,8 @@
 #   confirm=<region>             skip the prompt
 #   drill=true                   measure the switchover, if the inventory allows drills
 #
+# The hosts switch by themselves, so losing this machine or pressing Ctrl-C in phase 5 does not stop the switch.
+#
 # Unreplicated writes on the returning region are exported to the evidence directory before the resync overwrites them. If there are any,
 # the run stops, reports how many, and asks for the replay option.
 
@@ -45,6 +47,18 @@
       ansible.builtin.include_role: {name: drill, tasks_from: setup}
       when: drill | default(false) | bool and not ansible_check_mode
 
+- name: "2 Preflight: check the switchover workers"
+  hosts: zones
+  become: true
+  any_errors_fatal: true
+  tags: always
+  tasks:
+    - name: Wait for the workers of an interrupted run
+      ansible.builtin.import_role: {name: region, tasks_from: switchover_idle}
+
+    - name: Check that the hosts can switch over by themselves
+      ansible.builtin.import_role: {name: region, tasks_from: switchover_supported}
+
 - name: "2 Preflight: check the active region"
   hosts: zones:!region_{{ to | default('*', true) }}
   become: true
@@ -63,7 +77,10 @@
       ansible.builtin.import_role: {name: region, tasks_from: serves}
 
     - name: Share the epoch with the other hosts
-      ansible.builtin.set_fact: {serving_epoch: "{{ __region_seen.epoch }}"}
+      ansible.builtin.set_fact:
+        serving_epoch: "{{ __region_seen.epoch }}"
+        # Otherwise this machine does each step: for an older release, or behind the fence of an interrupted run.
+        by_workers: "{{ __region_switchover_supported and 'fenced' not in __region_seen.nodes.values() | map(attribute='state', default='') }}"
       delegate_to: localhost
       delegate_facts: true
       run_once: true
@@ -93,6 +110,9 @@
         evidence_plan:
           - "Export unreplicated writes from {{ to }}, then OVERWRITE its data with that of {{ region_other }}"
           - "Fence {{ region_other }}, promote {{ to }} once it has caught up, and make {{ region_other }} the standby"
+          - >-
+            {{ 'The hosts finish or cancel the switch by themselves' if hostvars.localhost.by_workers
+               else 'KEEP THIS MACHINE CONNECTED: if it is lost during the switch, no region serves' }}
 
 - name: "4 Prepare: resync the returning region"
   hosts: region_{{ to | default('') }}
@@ -117,18 +137,41 @@
       delegate_facts: true
       run_once: true
 
-- name: "5 Switch: fence the active region"
+- name: "4 Prepare: let DNS follow the switch"
+  hosts: name_servers
+  become: true
+  any_errors_fatal: true
+  tags: always
+  tasks:
+    - name: Answer with whichever region is healthy
+      ansible.builtin.import_role: {name: dns_failover, tasks_from: switchover}
+
+- name: "5 Switch: without workers, fence the active region"
   hosts: zones:!region_{{ to | default('*', true) }}
   become: true
   any_errors_fatal: true
   tags: always
-  vars: {region_epoch: "{{ hostvars.localhost.plan.epoch }}", region_reason: "{{ reason }}"}
+  vars: &switch {region_epoch: "{{ hostvars.localhost.plan.epoch }}", region_reason: "{{ reason }}"}
   tasks:
     - name: Renew the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: renew}
 
     - name: Stop writes and wait for the replicas to catch up
       ansible.builtin.import_role: {name: region, tasks_from: hand_over, rolespec_validate: false}
+      when: not hostvars.localhost.by_workers
+
+- name: "5 Switch: the workers fence and promote"
+  hosts: region_{{ to | default('') }}
+  become: true
+  any_errors_fatal: true
+  tags: always
+  vars:
+    <<: *switch
+    next_step: run `holdfast-deploy health -i INVENTORY`, which shows the active region and what is left to do
+  tasks:
+    - name: Hand the switchover to the hosts
+      ansible.builtin.import_role: {name: region, tasks_from: switchover}
+      when: hostvars.localhost.by_workers
 
 - name: "5 Switch: DNS"
   hosts: name_servers
@@ -139,25 +182,26 @@
     dns_failover_region: "{{ to }}"
     dns_failover_epoch: "{{ hostvars.localhost.plan.epoch }}"
     next_step: &go_on >-
-      complete the promotion with `holdfast-deploy run dr_failover -i INVENTORY -e to={{ to }} -e 'reason="complete the failback"'`
+      complete the switchover with `holdfast-deploy run {{ 'dr_follow' if hostvars.localhost.by_workers else 'dr_failover' }} -i INVENTORY
+      -e to={{ 'OLD_REGION' if hostvars.localhost.by_workers else to }} -e 'reason="complete the failback"'`
   tasks:
     - name: Point the DNS records at the new region
       ansible.builtin.import_role: {name: dns_failover, tasks_from: point, rolespec_validate: false}
 
-- name: "5 Switch: promote replicas"
+- name: "5 Switch: without workers, promote replicas"
   hosts: region_{{ to | default('') }}
   become: true
   any_errors_fatal: true
   tags: always
   vars:
-    region_epoch: "{{ hostvars.localhost.plan.epoch }}"
-    region_reason: "{{ reason }}"
+    <<: *switch
     redis_node_planned: true
     redis_node_without: "{{ region_without }}"
     next_step: *go_on
   tasks:
     - name: Promote the replicas and demote the old primaries
       ansible.builtin.import_role: {name: region, tasks_from: take_over, rolespec_validate: false}
+      when: not hostvars.localhost.by_workers
 
 - name: "6 Verify: test as a client"
   hosts: region_{{ to | default('') }}
@@ -186,6 +230,9 @@
   become: true
   tags: always
   tasks:
+    - name: Remove the workers
+      ansible.builtin.import_role: {name: region, tasks_from: switchover_idle}
+
     - name: Finish the drill
       ansible.builtin.include_role: {name: drill, tasks_from: finish}
       when: drill | default(false) | bool and not ansible_check_mode

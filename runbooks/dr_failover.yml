@@ -41,6 +41,9 @@
   become: true
   tags: always
   tasks:
+    - name: Skip hosts that are down or broken
+      ansible.builtin.import_role: {name: region, tasks_from: skip_broken}
+
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
 
@@ -78,6 +81,9 @@
     - name: Check the replicas and choose the new epoch
       ansible.builtin.import_role: {name: region, tasks_from: plan}
       when: not failover_by_itself
+
+    - name: Check that clients could be served
+      ansible.builtin.import_role: {name: region, tasks_from: can_serve}
 
     - name: Share the plan with the other hosts
       ansible.builtin.set_fact:

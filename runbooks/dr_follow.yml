@@ -35,6 +35,9 @@
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
 
+    - name: Wait for the workers of an interrupted switchover
+      ansible.builtin.import_role: {name: region, tasks_from: switchover_idle}
+
 - name: "2 Preflight: check the active region"
   hosts: zones:!region_{{ to | default('*', true) }}
   become: true
@@ -71,6 +74,21 @@
         evidence_plan:
           - "Export unreplicated writes from {{ to }}, then OVERWRITE its data with that of {{ region_other }}"
           - "{{ region_other }} stays active"
+
+# After an automatic failover or an interrupted switchover, DNS still records the old region. With rfc2136, clients are waiting for this.
+- name: "4 Prepare: record the active region in DNS"
+  hosts: name_servers
+  become: true
+  any_errors_fatal: true
+  tags: always
+  vars: {dns_failover_region: "{{ hostvars.localhost.serving_region }}", dns_failover_epoch: "{{ hostvars.localhost.serving_epoch }}"}
+  tasks:
+    - name: Skip name servers that are down
+      ansible.builtin.import_role: {name: dns_failover, tasks_from: reach}
+
+    - name: Point the DNS records at the active region
+      ansible.builtin.include_role: {name: dns_failover, tasks_from: point}
+      when: __dns_failover_observed.region == to
 
 - name: "4 Prepare: export unreplicated writes"
   hosts: region_{{ to | default('') }}
@@ -112,22 +130,6 @@
     - name: End the claim of an automatic failover
       ansible.builtin.include_role: {name: region, tasks_from: auto_reset}
       when: witness_wanted | bool and not ansible_check_mode
-
-# After an automatic failover, DNS answers with the active region but still records the old one.
-- name: "7 Release: record the active region in DNS"
-  hosts: name_servers
-  become: true
-  any_errors_fatal: true
-  tags: always
-  vars: {dns_failover_region: "{{ hostvars.localhost.serving_region }}", dns_failover_epoch: "{{ hostvars.localhost.serving_epoch }}"}
-  tasks:
-    - name: Read the DNS records
-      ansible.builtin.include_role: {name: dns_failover, tasks_from: verify}
-      when: witness_wanted | bool
-
-    - name: Point the DNS records at the active region
-      ansible.builtin.include_role: {name: dns_failover, tasks_from: point}
-      when: witness_wanted | bool and __dns_failover_agreed.region | default(dns_failover_region) != dns_failover_region
 
 - name: "8 Close: release the lock"
   hosts: zones

@@ -45,13 +45,16 @@
   become: true
   tags: always
   tasks:
+    - name: Skip hosts that are down or broken
+      ansible.builtin.import_role: {name: region, tasks_from: skip_broken}
+
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
 
     - name: Check that the node's host is reachable
       ansible.builtin.assert:
         that: host in ansible_play_hosts
-        fail_msg: "{{ host }} is unreachable. Nothing was changed. Restore SSH access, then run the same command again."
+        fail_msg: "{{ host }} is down, or lacks Docker or disk space. Nothing was changed. Fix that, then run the same command again."
         quiet: true
       run_once: true
 

@@ -38,6 +38,9 @@
   become: true
   tags: always
   tasks:
+    - name: Skip hosts that are down or broken
+      ansible.builtin.import_role: {name: region, tasks_from: skip_broken}
+
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}
 

@@ -43,7 +43,7 @@ app_api_tokens: "{{ vault_app_api_tokens }}"
 app_witness: >-
   {{ lookup('topology', 'address', name=witness_host, sources=[inventory_hostname]) ~ ':' ~ witness_port | int if witness_wanted | bool else '' }}
 app_failover_rpo_seconds: "{{ region_rpo_seconds | int }}"
-redis_node_has_agent: "{{ witness_wanted | bool }}"
+redis_node_has_agent: "{{ region_other != '' }}"
 app_monitors: "{{ monitoring_readers }}"
 app_playbook_command: "{{ playbook_command }}"
 

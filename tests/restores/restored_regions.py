@@ -87,6 +87,8 @@ match verb:
         print("running" if looks or running(words[-1]) else "exited")
     case "inspect":
         print("/app_cp_1 then")
+    case "ps" if "--filter=status=running" in words:
+        print("app_cp_2", *(f"backup_{name}" for name in told["ports"]))  # the first instance is down
     case "ps" | "logs":
         pass
     case "stop" if (place / "busy").exists() and words[-1] == (place / "busy").read_text():

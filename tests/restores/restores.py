@@ -52,7 +52,7 @@ match sys.argv[1]:
         if (place / "ends").exists() and words[words.index(told["image"]) + 1 :][:2] == ["backup", "restore"]:
             os.kill(int((place / "ends").read_text()), signal.SIGKILL)
         holdfast(words[words.index(told["image"]) + 1 :])
-    case "exec" if words[0] in ("app_cp_1", "backup_db_g1"):
+    case "exec" if words[0] in ("app_cp_2", "backup_db_g1"):
         holdfast(words[2:])
     case "exec":
         if not running():
@@ -70,6 +70,8 @@ match sys.argv[1]:
         # With the file there, it says another time whenever it is asked.
         print("/app_cp_1", time.time() if (place / "started_again").exists() else "then")
         print("/" + name, time.time())
+    case "ps" if "--filter=status=running" in words:
+        print("app_cp_2 backup_db_g1")  # the first instance is down
     case "ps":
         if "status=restarting" in words:
             print("x" if not running() else "", end="")

@@ -219,7 +219,7 @@ def test_the_epoch_that_serves_is_not_that_of_a_fence_of_the_other_region(restor
     """It was fenced higher than the region that serves; nobody has written there."""
     restores.backups.collect()
     with west_fenced(restores.cluster.root / "west", restores.place, epoch=9):
-        assert json.loads(restores.docker("exec", "app_cp_1", "holdfast", "region", "status"))["epoch"] == 9
+        assert json.loads(restores.docker("exec", "app_cp_2", "holdfast", "region", "status"))["epoch"] == 9
         code, said = restores.play("find", "others")
         assert code == 0, said
 

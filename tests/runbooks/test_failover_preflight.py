@@ -15,7 +15,8 @@ from runbook_stage import GIVEN, ROOT, Stage, entries, phase_of, plays
 
 __all__ = ["regions", "ssh"]  # fixtures
 
-SWITCHING = {"region/fence", "region/hand_over", "dns_failover/point", "redis_node/promote"}
+SWITCHING = {"region/fence", "region/hand_over", "region/switchover", "dns_failover/point", "redis_node/promote"}
+HOST_CHECKS = {"region/skip_broken", "region/switchover_idle", "region/switchover_supported"}
 CLIENT = {"drill/client", "drill/judge", "drill/beside", "drill/replay", "region/come_back"}
 
 
@@ -41,6 +42,7 @@ def failover(tmp_path, regions, ssh):
     east, docker = regions.east, tmp_path / "bin/docker"
     docker.parent.mkdir()
     settings = [f"export {name}={shlex.quote(value)}" for name, value in east.env("cp").items()]
+    settings.append('[ "$1" != ps ] || exec echo app_cp_2')
     write_program(docker, "\n".join(["#!/bin/sh", *settings, "shift 3", f'exec {shlex.join(program(None))} "$@"', ""]))
     stage = Stage(tmp_path / "stage", PATH=f"{docker.parent}:{os.environ['PATH']}")
     real(stage, "region", "plan", "observe", "promote")
@@ -131,7 +133,7 @@ def test_other_runbooks_refuse_an_empty_file_before_any_change(stage, credential
     os.truncate(credentials[lost], 0)
     refused = stage.run(runbook, **credentials)
     assert refused.code == 2 and credentials[lost] in refused.said, refused.said
-    assert all(entry.startswith("lock/") for entry in called(refused)), refused.said
+    assert all(entry.startswith("lock/") for entry in called(refused) - HOST_CHECKS), refused.said
 
 
 @pytest.mark.long

@@ -12,8 +12,6 @@ from runbook_stage import ROOT, Stage
 __all__ = ["regions", "ssh"]  # fixtures
 region = load("region", "region", "filter_plugins")
 REAL = ("opening", "closed", "open", "fence")
-#: Each host runs the command `holdfast` of its own region.
-HERE = "stage_directory ~ '/../holdfast-' ~ region"
 
 
 @pytest.fixture
@@ -21,16 +19,15 @@ def stage(tmp_path, regions):
     made = Stage(tmp_path / "stage")
     role = made.place / "roles/region"
     shutil.copytree(ROOT / "roles/region/defaults", role / "defaults")
-    for entry in REAL:
-        shutil.copy(ROOT / f"roles/region/tasks/{entry}.yml", role / f"tasks/{entry}.yml")
-    for name, command in {"vars/main.yml": "'/usr/local/sbin/holdfast'", "tasks/fence.yml": "'docker', 'exec', 'app_cp_1'"}.items():
-        text = (role / name).read_text()
-        assert command in text
-        (role / name).write_text(text.replace(command, HERE))
+    for entry in REAL:  # on each host, Docker runs the holdfast of that host's region
+        tasks = (ROOT / f"roles/region/tasks/{entry}.yml").read_text()
+        path = f'  environment: {{PATH: "{made.place}/{{{{ region }}}}:/usr/bin"}}\n'
+        (role / f"tasks/{entry}.yml").write_text(tasks.replace("  holdfast_command:", f"{path}  holdfast_command:"))
     for here, other in ((regions.west, "east"), (regions.east, "west")):
         words = [f"export {name}='{value}'" for name, value in here.env("cp", PEER_REGION=other).items()]
-        script = made.place / f"holdfast-{here.name}"
-        write_program(script, "\n".join(["#!/bin/sh", *words, '[ "$1" != holdfast ] || shift', f'exec {" ".join(program(None))} "$@"', ""]))
+        words += ['[ "$1" != ps ] || exec echo app_cp_2', "shift 3", f'exec {" ".join(program(None))} "$@"']
+        (made.place / here.name).mkdir()
+        write_program(made.place / here.name / "docker", "\n".join(["#!/bin/sh", *words, ""]))
     return made
 
 

@@ -47,7 +47,8 @@ FOUND: dict[str, Any] = {
     "__region_plan": {"epoch": 4, "loss": [], "behind": []},
     "__data_format_host": {"format": 1},
     "__drill_missing": [],
-    "__region_seen": {"epoch": 3},
+    "__region_seen": {"epoch": 3, "nodes": {}},
+    "__region_switchover_supported": True,
     "__region_closed_below": 0,
     "__region_opening": {"epoch": 4, "lines": ["why", "what is left behind"]},
     "__region_differences": {"healable": 1, "unread": {}, "causes": []},
@@ -227,11 +228,13 @@ class Stage:
             shutil.copy(ROOT / "roles/region" / name, roles / "region" / name)
         shutil.copytree(ROOT / "roles/versions/filter_plugins", roles / "versions/filter_plugins")
         used = {entry for path in (ROOT / "runbooks").glob("*.yml") for play in plays(path.stem) for entry in entries(play)}
-        used |= {"region/reopen", "firewall/rejoin", "restore/remove", "dns_failover/observe"}
+        used |= {"region/reopen", "firewall/rejoin", "restore/remove", "dns_failover/observe", "dns_failover/observe_there"}
         for role, entry in (one.split("/") for one in sorted(used)):
             if role != "evidence" and (role, entry) not in (("region", "reach"), ("dns_failover", "reach")):
                 self._role(role, entry, *([REMEMBER] if entry == "remember" else []))
         shutil.copy(ROOT / "roles/dns_failover/tasks/reach.yml", roles / "dns_failover/tasks")
+        for folder in ("vars", "library", "defaults"):
+            shutil.copytree(ROOT / "roles/dns_failover" / folder, roles / "dns_failover" / folder)
 
     def _role(self, role: str, entry: str, *more: dict[str, Any]) -> None:
         path = self.place / f"roles/{role}/tasks/{entry}.yml"
@@ -287,7 +290,8 @@ class Stage:
             "rotation_handout_directory": "tokens",
             "restore_host_nodes": [{"name": "db_g1", "host": "a1"}],
             "region_nodes": [{"name": "db_g1", "host": "a1"}, {"name": "db_g2", "host": "b1"}, {"name": "db_g3", "host": "a1"}],
-            "__dns_failover_observed": {"answers": False, "server": "192.0.2.1"},
+            "__dns_failover_observed": {"answers": False, "server": "192.0.2.1", "region": ""},
+            "dns_failover_provider": "rfc2136",
         }
         children = {
             "zones": {"children": regions},

@@ -116,7 +116,7 @@ argument_specs:
       redis_node_has_agent:
         type: bool
         default: false
-        description: Whether the failover agent, which runs as the nodes' user, may rewrite their role files.
+        description: Whether the failover agent and the switchover worker, which run as the nodes' user, may rewrite their role files.
       redis_node_planned:
         type: bool
         default: false

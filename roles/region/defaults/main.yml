@@ -13,3 +13,6 @@ region_login_host: "{{ host | default('') }}"
 region_changes_nodes: false
 region_claims: false
 region_takeover_seconds: 90
+region_probe_timeout_seconds: 5
+region_probe_hosts: "{{ evidence_records_hosts | default([]) }}"
+region_advertise_address: "{{ redis_node_advertise_address | default('') }}"

@@ -126,3 +126,34 @@ argument_specs:
         type: int
         default: 90
         description: How long to wait.
+  skip_down:
+    short_description: Drop the hosts that do not accept SSH from the run
+    options: &probe
+      region_probe_timeout_seconds:
+        type: int
+        default: 5
+        description: How long a host's SSH server or Docker may take to answer before a disaster runbook continues without that host.
+      region_probe_hosts:
+        type: list
+        elements: str
+        default: "{{ evidence_records_hosts | default([]) }}"
+        description: Hosts outside the play to probe at the same time, so that the run does not wait for them at its end.
+  skip_broken:
+    short_description: Like skip_down, and also drop the hosts without Docker or disk space
+    options: *probe
+  can_serve:
+    short_description: Check that an edge and app instances run in this region
+    options: {}
+  switchover_idle:
+    short_description: Wait for this host's switchover worker to end
+    options: {}
+  switchover_supported:
+    short_description: Check that every host's release has the switchover worker
+    options: {}
+  switchover:
+    short_description: Let this region's hosts fence the other region and take over
+    options:
+      region_advertise_address:
+        type: str
+        default: "{{ redis_node_advertise_address | default('') }}"
+        description: This host's address as the other region reaches it; empty for the address of its nodes.

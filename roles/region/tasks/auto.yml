@@ -1,6 +1,6 @@
 # Sets __region_auto from `holdfast region auto`. The state is unknown if that fails, as in an older release.
 - name: Read the state of automatic failover
-  ansible.builtin.command: docker exec app_cp_1 holdfast region auto
+  holdfast_command: {argv: [region, auto]}
   register: __region_auto_status
   changed_when: false
   failed_when: false  # must not block a manual failover

@@ -3,7 +3,6 @@
   ansible.builtin.import_tasks: auto.yml
 
 - name: Switch automatic failover off until an operator arms it
-  ansible.builtin.command: docker exec app_cp_1 holdfast region auto off
-  changed_when: true
+  holdfast_command: {argv: [region, auto, "off"]}
   run_once: true
   when: __region_auto.state in ['failed_over', 'refused', 'off']

@@ -1,8 +1,9 @@
 # Checks on this region's own hosts that it is not serving, since the other region may be unable to see them. Sets __region_closed_below to an epoch above all
 # that they have seen.
 - name: Read whether this region is serving
-  ansible.builtin.command:
+  holdfast_command:
     argv: "{{ __region_open_plan }}"
+    timeout_seconds: 60
   register: __region_open_said
   changed_when: false
   check_mode: false

@@ -1,8 +1,7 @@
 # Sets __region_differences from `holdfast compare`. Changes nothing.
 - name: Compare the nodes
-  ansible.builtin.command:
+  holdfast_command:
     argv: "{{ __region_compare }}"
-    expand_argument_vars: false
   register: __region_compared_nodes
   changed_when: false
   # 3: a node could not be read, 4: they differ.

@@ -3,7 +3,7 @@
   ansible.builtin.import_tasks: observe.yml
 
 - name: Find unreplicated writes
-  ansible.builtin.command: docker exec app_cp_1 holdfast region compare --out -
+  holdfast_command: {argv: [region, compare, --out, "-"]}
   register: __region_compared
   changed_when: false
   failed_when: __region_compared.rc not in [0, 4]

@@ -21,11 +21,10 @@
   run_once: true
   block:
     - name: Fence the nodes and wait for the fence to replicate
-      ansible.builtin.command:
-        argv: "{{ ['timeout', '60', 'docker', 'exec', 'app_cp_1'] + __region_fence + ['--copies', '10'] }}"
-        expand_argument_vars: false
+      holdfast_command:
+        argv: "{{ __region_fence + ['--copies', '10'] }}"
+        timeout_seconds: 60
       register: __region_handed_over
-      changed_when: true
 
     - name: Record the fenced nodes
       ansible.builtin.set_stats:

@@ -1,8 +1,7 @@
 # The newest version of each key is on all nodes of this region that answer, but for what `holdfast compare` names. Clients go on meanwhile.
 - name: Write the newest versions to the nodes that lack them
-  ansible.builtin.command:
+  holdfast_command:
     argv: "{{ __region_compare + ['--heal'] }}"
-    expand_argument_vars: false
   register: __region_healed
   changed_when: (__region_healed.stdout | from_json).healed | default(0) > 0
   failed_when: __region_healed.rc not in [0, 3, 4]

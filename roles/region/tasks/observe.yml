@@ -1,6 +1,6 @@
 # Sets __region_seen from `holdfast region status`.
 - name: Read the status of both regions
-  ansible.builtin.command: docker exec app_cp_1 holdfast region status
+  holdfast_command: {argv: [region, status]}
   register: __region_status
   changed_when: false
   check_mode: false

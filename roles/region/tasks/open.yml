@@ -1,11 +1,10 @@
 # This region serves from now on, where none did. One host does it for the region; when it serves already, nothing is changed.
 - name: Activate the region at the new epoch
-  ansible.builtin.command:
+  holdfast_command:
     argv: "{{ __region_open + ['--epoch', region_epoch | int | string, '--reason=' ~ region_reason, '--confirm', region] }}"
-    expand_argument_vars: false
+    timeout_seconds: 60
   register: __region_opened
   run_once: true
-  changed_when: true
   # 3: it serves, but for a node that must be healed; the output names it.
   failed_when: __region_opened.rc not in [0, 3]
 

@@ -1,7 +1,8 @@
 # For when no region is serving. Sets __region_opening: whether this one may be activated, the epoch, and the writes that only the other has.
 - name: Read the activation plan
-  ansible.builtin.command:
+  holdfast_command:
     argv: "{{ __region_open }}"
+    timeout_seconds: 60
   register: __region_open_said
   changed_when: false
   check_mode: false

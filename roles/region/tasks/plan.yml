@@ -40,6 +40,6 @@
   ansible.builtin.assert:
     that: __region_absent | length == 0
     fail_msg: >-
-      {{ __region_absent | join(', ') }} of {{ region }} cannot be reached or its service does not run, so its node cannot be promoted. Nothing was changed.
+      {{ __region_absent | join(', ') }} of {{ region }} is down, or lacks Docker or disk space, so its node cannot be promoted. Nothing was changed.
       Fix the host, or add -e without={{ (region_without + __region_absent) | node_names(region_nodes) | join(',') }} to promote the other nodes only.
     quiet: true

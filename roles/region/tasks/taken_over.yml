@@ -1,7 +1,7 @@
 # For a drill of automatic failover. Reads the guard directly: starting the service's command each second would slow the takeover.
 - name: Wait for the agents to promote this region
   ansible.builtin.command: >-
-    docker exec {{ (region_nodes | selectattr('host', 'eq', inventory_hostname) | first).name }} redis-cli --raw hget holdfast:guard region
+    docker exec {{ __region_local_nodes | first }} redis-cli --raw hget holdfast:guard region
   register: __region_owner
   changed_when: false
   until: __region_owner.stdout == region

@@ -1,20 +1,25 @@
-__region_fence: [holdfast, region, fence, --epoch, "{{ region_epoch | int }}", "--reason={{ region_reason }}"]
+__region_fence: [region, fence, "--epoch={{ region_epoch | int }}", "--reason={{ region_reason }}"]
 # Clients wait meanwhile, and a host that hangs must not keep them waiting.
 __region_fence_seconds: 20
-__region_unfence: [region, unfence, --epoch, "{{ region_epoch | int }}"]
-__region_open_plan: "{{ ['timeout', '60', '/usr/local/sbin/holdfast', 'region', 'open'] }}"
+__region_open_plan: [region, open]
 __region_open: >-
   {{ __region_open_plan + ['--accept-data-loss', region_accept_data_loss_seconds | float | string]
      + region_without | map('regex_replace', '^', '--without=') }}
-__region_run: [timeout, "30", docker, compose, run, --rm, --no-deps, --no-TTY, --entrypoint, holdfast, app_cp_1]
 __region_compare: >-
-  {{ ['docker', 'exec', 'app_cp_1', 'holdfast', 'compare', '--json'] + (['--face', region_face, '--key=' ~ region_key] if region_key != '' else []) }}
+  {{ ['compare', '--json'] + (['--face', region_face, '--key=' ~ region_key] if region_key != '' else []) }}
 __region_promote: >-
-  {{ ['holdfast', 'region', 'promote', '--epoch', region_epoch | int | string, '--reason=' ~ region_reason] + (['--claim'] if region_claims | bool else [])
+  {{ ['region', 'promote', '--epoch', region_epoch | int | string, '--reason=' ~ region_reason] + (['--claim'] if region_claims | bool else [])
      + region_without | map('regex_replace', '^', '--without=') }}
 # Who is asked whether SSH answers; and for each the address, the port (0: as ssh has it) and what Ansible gives ssh beside them.
-__region_asked: "{{ ansible_play_hosts_all }}"
+__region_asked: "{{ ansible_play_hosts }}"
 __region_patience_seconds: 2
+# For skip_down. Other kinds of connection cannot be probed.
+__region_wanted: "{{ ansible_play_hosts | union(region_probe_hosts) }}"
+__region_probed: >-
+  {{ __region_wanted | zip(__region_wanted | map('extract', hostvars) | map(attribute='ansible_connection', default='ssh'))
+     | selectattr(1, 'search', 'ssh$') | map('first') | list }}
+__region_down: "{{ __region_probed | difference(__region_answers.answering) }}"
+__region_local_nodes: "{{ region_nodes | selectattr('host', 'eq', inventory_hostname) | map(attribute='name') | list }}"
 __region_ways: >-
   {%- set ways = [] -%}
   {%- for host in __region_asked | map('extract', hostvars) -%}
@@ -37,9 +42,8 @@ __region_edits: >-
 # Of closed: what the hosts that answer say.
 __region_all_said: >-
   {{ ansible_play_hosts | map('extract', hostvars) | selectattr('__region_said', 'defined') | map(attribute='__region_said') | select | list }}
-# Of hand_over: whether its command ended before it wrote anything (usage, a refusal, no such container), and what it said.
-__region_unwritten: >-
-  {{ __region_handed_over.rc | default(-1) in [2, 6, 126, 127] or 'Error response from daemon' in __region_handed_over.stderr | default('') }}
+# Of hand_over: whether its command ended before it wrote anything (usage or a refusal), and what it said.
+__region_unwritten: "{{ __region_handed_over.rc | default(-1) in [2, 6] }}"
 __region_why: "{{ __region_handed_over.stderr_lines | default([], true) | last | default('Fencing timed out.') }}"
 # Of login: why nobody gets in, with the cure; empty where only a key to log in with is missing, as none was offered.
 __region_login_address: "{{ [region_login_host] | map('extract', hostvars, 'ansible_host') | first }}"

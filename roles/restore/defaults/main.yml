@@ -8,4 +8,4 @@ restore_data_directory: /srv/holdfast/redis
 restore_store_directory: /srv/holdfast/backup
 restore_memory_limit_bytes: 536870912
 restore_start_timeout_seconds: 3600
-restore_command: docker exec app_cp_1 holdfast
+restore_command: ""

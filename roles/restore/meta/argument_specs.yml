@@ -30,8 +30,8 @@ argument_specs:
         description: Name of this run. A node's previous data is saved as <node>.before-<restore_run>.
       restore_command:
         type: str
-        default: docker exec app_cp_1 holdfast
-        description: The command that runs `holdfast` on the host. Plain `holdfast` also works when no app instance is running.
+        default: ""
+        description: The command that runs `holdfast` on the host for a repair; empty to use any working container.
       restore_host_nodes:
         type: list
         elements: dict

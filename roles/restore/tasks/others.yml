@@ -1,7 +1,7 @@
 # The region serves without these nodes: the other ones can vote and are a majority. Changes nothing.
 - name: Read whether the other nodes have a quorum
-  ansible.builtin.command:
-    argv: "{{ ['docker', 'exec', 'app_cp_1', 'holdfast', 'repair'] + restore_nodes + ['--suspect', '--check'] }}"
+  holdfast_command:
+    argv: "{{ ['repair'] + restore_nodes + ['--suspect', '--check'] }}"
   register: __restore_others
   changed_when: false
   failed_when: false  # the next task says what it means, and the cure
@@ -12,12 +12,12 @@
     that: __restore_others.rc == 0 and (__restore_others.stdout_lines | first | default('{}') | from_json).majority_can_vote | default(false)
     fail_msg: >-
       Without {{ restore_nodes | join(', ') }} the region has no quorum, so nothing was changed on {{ inventory_hostname }}. {{ (__restore_others.stdout_lines |
-      select('search', '"why"') | list | last | default('{}') | from_json).why | default(__restore_others.stderr, true) | default('', true) }} Start
-      {{ restore_peers | map(attribute='name') | join(', ') }}, or wait for their repair. If app_cp_1 is not running here, run playbooks/zones.yml first.
+      select('search', '"why"') | list | last | default('{}') | from_json).why | default(__restore_others.stderr, true) | default('', true) }} Wait for the
+      other nodes' repair, or start them on their hosts: docker start {{ restore_peers | map(attribute='name') | join('; docker start ') }}
     quiet: true
 
 - name: Read the active region epoch
-  ansible.builtin.command: docker exec app_cp_1 holdfast region status
+  holdfast_command: {argv: [region, status]}
   register: __restore_region
   changed_when: false
   check_mode: false

@@ -1,9 +1,15 @@
 # The other nodes heal these ones while the service runs, and let them vote again. Goes on by itself if this run is interrupted; started again it takes over.
+- name: Find a container for the repair
+  holdfast_command: {argv: [repair, --help]}
+  register: __restore_holdfast
+  changed_when: false
+  check_mode: false
+
 - name: Start the repair
   ansible.builtin.shell:
     cmd: >-
-      nohup setsid sh -c '{{ restore_command }} repair "$@"; echo "REPAIR_ENDED $?"' sh {{ restore_nodes | map('quote') | join(' ') }}
-      > {{ __restore_log }} 2>&1 < /dev/null &
+      nohup setsid sh -c '{{ restore_command or __restore_holdfast.program | join(' ') }} repair "$@"; echo "REPAIR_ENDED $?"'
+      sh {{ restore_nodes | map('quote') | join(' ') }} > {{ __restore_log }} 2>&1 < /dev/null &
   changed_when: true
 
 - name: Wait for the repair

@@ -1,6 +1,6 @@
 # The nodes vote again, hold what the others hold, and nothing beside them was stopped. Needs find.yml or undo_find.yml of the same play.
 - name: Wait for the nodes to become members
-  ansible.builtin.command: docker exec app_cp_1 holdfast region status
+  holdfast_command: {argv: [region, status]}
   register: __restore_region
   changed_when: false
   until: (__restore_region.stdout | from_json).nodes | dict2items | selectattr('key', 'in', restore_nodes) | map(attribute='value.state') | unique == ['member']

@@ -16,11 +16,10 @@
   when: not ansible_check_mode and __restore_region_still | length > 0 and __restore_region_lifted | length == 0
 
 - name: Lift the fence
-  ansible.builtin.command:
-    argv: "{{ ['docker', 'exec', 'app_cp_1', 'holdfast', 'region', 'unfence', '--epoch=' ~ restore_region_plan.fence] + __restore_region_typed }}"
+  holdfast_command:
+    argv: "{{ ['region', 'unfence', '--epoch=' ~ restore_region_plan.fence] + __restore_region_typed }}"
   register: __restore_region_reopened
   run_once: true
-  changed_when: true
   # 3: it serves, but for a node that must be healed; the output names it.
   failed_when: __restore_region_reopened.rc not in [0, 3]
   when: not ansible_check_mode and __restore_region_still | length > 0

@@ -3,27 +3,16 @@
 - name: Renew the lock after loading the data
   ansible.builtin.import_role: {name: evidence, tasks_from: renew}
 
-- name: Wait for the service, which may have exited while the nodes were down
-  ansible.builtin.command: docker exec app_cp_1 holdfast region status
-  register: __restore_region_runs
-  changed_when: false
-  until: __restore_region_runs.rc == 0
-  retries: 90
-  delay: 1
-  when: not ansible_check_mode
-
 - name: Lift the fence of the abandoned run
   ansible.builtin.include_tasks: abandon.yml
   when: restore_region_plan.abandon != ''
 
 - name: Activate the region at the new epoch
-  ansible.builtin.command:
-    argv: "{{ ['docker', 'exec', 'app_cp_1', 'holdfast', 'region', 'adopt', '--epoch=' ~ restore_region_plan.adopt, '--reason=' ~ restore_region_reason]
+  holdfast_command:
+    argv: "{{ ['region', 'adopt', '--epoch=' ~ restore_region_plan.adopt, '--reason=' ~ restore_region_reason]
       + __restore_region_put_back + __restore_region_typed + restore_region_without | map('regex_replace', '^', '--without=') }}"
-    expand_argument_vars: false
   register: __restore_region_adopted
   run_once: true
-  changed_when: true
   # A node that has just loaded its data may need a moment until it is reached.
   until: __restore_region_adopted.rc == 0
   retries: 5

@@ -5,10 +5,10 @@
       ansible.builtin.import_tasks: private.yml
 
     - name: Read the keys
-      ansible.builtin.command:
-        argv: "{{ ['docker', 'exec', 'backup_' ~ item, 'holdfast', 'backup', 'extract', '--socket=' ~ __restore_region_place ~ '/' ~ item ~ '.sock',
+      holdfast_command:
+        service: backup_{{ item }}
+        argv: "{{ ['backup', 'extract', '--socket=' ~ __restore_region_place ~ '/' ~ item ~ '.sock',
           '--face=' ~ restore_region_face, '--max-keys=' ~ restore_region_max_keys | int] + __restore_region_which }}"
-        expand_argument_vars: false
       vars:
         __restore_region_which: "{{ ['--key=' ~ restore_region_key] if restore_region_key else ['--prefix=' ~ restore_region_prefix] }}"
       loop: "{{ restore_region_private_nodes }}"

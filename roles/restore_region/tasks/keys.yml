@@ -30,6 +30,6 @@
   ansible.builtin.assert:
     that: __restore_region_absent | length == 0
     fail_msg: >-
-      {{ __restore_region_absent | join(', ') }} cannot be reached or its service is down, so writes that only its node had would be missing. Fix the host, or
-      leave its node out with -e without=<node>.
+      {{ __restore_region_absent | join(', ') }} is down, or lacks Docker or disk space, so writes that only its node had would be missing. Fix the host, or
+      leave its node out with -e without={{ (restore_region_without + __restore_region_absent) | join(',') }}.
     quiet: true

@@ -18,8 +18,9 @@
   ansible.builtin.assert:
     that: __restore_region_absent | length == 0 or __restore_region_plan.serves
     fail_msg: >-
-      {{ __restore_region_absent | join(', ') }} cannot be reached or its service is down, so its node would keep the writes that the restore undoes. Nothing
-      was changed. Fix the host, or leave its node out with -e without=<node>; the node must then be emptied before it returns.
+      {{ __restore_region_absent | join(', ') }} is down, or lacks Docker or disk space, so its node would keep the writes that the restore undoes. Nothing
+      was changed. Fix the host, or leave its node out with -e without={{ (restore_region_without + __restore_region_absent) | join(',') }}.
+      The node must then be emptied before it returns.
     quiet: true
 
 - name: Find the nodes that an interrupted run has already swapped

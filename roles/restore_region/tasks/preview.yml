@@ -6,7 +6,9 @@
       ansible.builtin.import_tasks: private.yml
 
     - name: Compare the staged data with the running nodes
-      ansible.builtin.command: docker exec backup_{{ item }} holdfast backup compare {{ item }} --socket {{ __restore_region_place }}/{{ item }}.sock
+      holdfast_command:
+        service: backup_{{ item }}
+        argv: [backup, compare, "{{ item }}", "--socket={{ __restore_region_place }}/{{ item }}.sock"]
       loop: "{{ restore_region_private_nodes }}"
       register: __restore_region_compared
       changed_when: false

@@ -1,7 +1,7 @@
 # The other region's nodes that followed when the run began have left the old history: each is in step with a node of the new one. Redis fills them anew by
 # itself. Nodes that did not follow then cannot be waited for: they are named.
 - name: Wait for the standby to resync
-  ansible.builtin.command: docker exec app_cp_1 holdfast region status
+  holdfast_command: {argv: [region, status]}
   register: __restore_region_followers
   run_once: true
   changed_when: false

@@ -17,7 +17,8 @@ AWAY = {"healable": 0, "unread": {"db_g3": "it does not answer"}, "text": "7 key
 
 def play(place: Path, entry: str, code: int, told: dict[str, Any], **given: Any) -> tuple[int, str, list[str]]:
     """(exit code, what Ansible said, how `holdfast` was called)."""
-    write_program(place / "docker", f'#!/bin/sh\nprintf "%s\\n" "$@" >> {place}/called\ncat {place}/told\nexit {code}\n')
+    listing = '#!/bin/sh\n[ "$1" != ps ] || exec echo app_cp_1'
+    write_program(place / "docker", f'{listing}\nprintf "%s\\n" "$@" >> {place}/called\ncat {place}/told\nexit {code}\n')
     (place / "told").write_text(json.dumps(told))
     tasks = [{"ansible.builtin.import_role": {"name": "region", "tasks_from": entry}}]
     known = {"region_nodes": [], "region_other": "west", "region_export_file": "/none"}

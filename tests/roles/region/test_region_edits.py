@@ -16,6 +16,7 @@ DOCKER = """#!/bin/sh
 cd "{place}/$HOST" 2> /dev/null || exit 1
 case "$1 $2" in
   "ps --format") cat names ;;
+  "ps --filter=status=running") echo app_cp_1 ;;
   "container inspect") cat env 2> /dev/null ;;
   "exec app_cp_1") cat ../status ;;
   exec*) port=$(cat "$2"); shift 5; exec redis-cli -p "$port" "$@" ;;

@@ -1,0 +1,50 @@
+#!/usr/bin/python
+"""Checks that a runbook can act on this host."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import tempfile
+
+from ansible.module_utils.basic import AnsibleModule
+
+DOCUMENTATION = """
+module: region_host
+short_description: Checks that Docker works and that the host's configuration can be written
+description: Changes nothing, and does not fail.
+options:
+  directory: {type: path, required: true, description: Where runbooks write the lock and the nodes' roles.}
+  timeout_seconds: {type: float, required: true, description: How long Docker may take.}
+author: Holdfast
+"""
+EXAMPLES = "- region_host: {directory: /etc/holdfast, timeout_seconds: 5}"
+RETURN = """
+problem: {type: str, returned: always, description: The cause and the fix; empty if there is none.}
+running: {type: list, returned: always, description: The names of the running containers.}
+"""
+
+
+def check(directory: str, timeout_seconds: float) -> tuple[str, list[str]]:
+    try:
+        with tempfile.TemporaryFile(dir=directory, buffering=0) as file:
+            os.posix_fallocate(file.fileno(), 0, 65536)
+    except OSError as problem:
+        return f"{directory} cannot be written ({problem.strerror}). To make room there, run: journalctl --vacuum-size=20M", []
+    command = ["docker", "ps", "--filter=status=running", "--format={{.Names}}"]
+    try:
+        return "", subprocess.run(command, capture_output=True, text=True, timeout=timeout_seconds, check=True).stdout.split()
+    except (OSError, subprocess.SubprocessError) as problem:
+        why = problem.stderr.strip() if isinstance(problem, subprocess.CalledProcessError) else problem
+        return f"Docker is not working ({why}). There, run: systemctl restart docker", []
+
+
+def main() -> None:
+    options = {"directory": {"type": "path", "required": True}, "timeout_seconds": {"type": "float", "required": True}}
+    module = AnsibleModule(argument_spec=options, supports_check_mode=True)
+    problem, running = check(**module.params)
+    module.exit_json(changed=False, problem=problem, running=running)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,22 @@
+# A disaster runbook's first contact, in phase 1. A host without Docker or disk space counts as down, so that `without` gets the run past it.
+- name: Skip the hosts that are down
+  ansible.builtin.import_tasks: skip_down.yml
+
+- name: Check Docker and the disk
+  region_host:
+    directory: "{{ evidence_lock_file | default('/etc/holdfast/runbook.lock') | dirname }}"
+    timeout_seconds: "{{ region_probe_timeout_seconds | int }}"
+  register: __region_host
+
+- name: Skip a broken host
+  when: __region_host.problem != ''
+  block:
+    - name: Check that another host is left
+      ansible.builtin.assert:
+        that: "'' in ansible_play_hosts | map('extract', hostvars, ['__region_host', 'problem'])"
+        fail_msg: "{{ __region_host.problem }}"
+        success_msg: "WARNING: skipping this host. {{ __region_host.problem }}"
+
+    - name: Drop it from the run
+      region_unreachable:
+        msg: "{{ __region_host.problem }}"

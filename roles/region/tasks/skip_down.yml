@@ -1,0 +1,16 @@
+# Drops the hosts that do not accept SSH from the run. They cost one short timeout together, instead of Ansible's own at each contact.
+- name: Probe the hosts in parallel
+  ansible.builtin.import_tasks: answers.yml
+  run_once: true
+  vars: {__region_asked: "{{ __region_probed }}", __region_patience_seconds: "{{ region_probe_timeout_seconds | int }}"}
+
+- name: Record the hosts that are down
+  ansible.builtin.set_stats:
+    data: {holdfast_evidence: {down: "{{ __region_down }}"}}
+  run_once: true
+  when: __region_down | length > 0
+
+- name: Skip the hosts that are down
+  region_unreachable:
+    msg: "No answer to SSH within {{ region_probe_timeout_seconds | int }} s. If the host is only slow, add -e region_probe_timeout_seconds=30."
+  when: inventory_hostname in __region_down

@@ -1,0 +1,1 @@
+../../region/library/holdfast_command.py

@@ -1,0 +1,38 @@
+"""A disaster runbook continues on the hosts that work. A script stands in for each host's Docker."""
+
+import os
+import socket
+
+import pytest
+from plays import run_play
+from programs import write_program
+
+SERVING = "echo edge app_cp_2 app_ap_1"
+
+
+def survivors(place, **hosts):
+    """The hosts that reach the next task, and Ansible's output."""
+    write_program(place / "docker", '#!/bin/sh\neval "$DOCKER"\n')
+    tasks = [{"ansible.builtin.import_role": {"name": "region", "tasks_from": entry}} for entry in ("skip_broken", "can_serve")]
+    tasks.append({"ansible.builtin.debug": {"msg": "SURVIVED {{ inventory_hostname }}"}})
+    play = {"tasks": tasks, "environment": {"DOCKER": "{{ docker }}", "PATH": f"{place}:{os.environ['PATH']}"}}
+    variables = {"region": "west", "docker": SERVING, "evidence_lock_file": f"{place}/lock", "region_probe_timeout_seconds": 2}
+    output = run_play(place, play, hosts=hosts, variables=variables).stdout
+    return [name for name in hosts if f"SURVIVED {name}" in output], output
+
+
+def test_a_frozen_host_and_hosts_without_docker_or_a_writable_disk_are_dropped(tmp_path):
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        frozen = {"ansible_connection": "ssh", "ansible_host": "127.0.0.1", "ansible_port": silent.getsockname()[1]}
+        left, output = survivors(tmp_path, frozen=frozen, engine={"docker": "exit 1"}, disk={"evidence_lock_file": "/proc/lock"}, good={})
+        assert left == ["good"], output
+        silent.setblocking(False)
+        silent.accept()[0].close()
+        with pytest.raises(BlockingIOError):  # the probe was the only connection
+            silent.accept()
+
+
+@pytest.mark.parametrize(("docker", "fix"), [("exit 1", "systemctl restart docker"), ("echo app_cp_1 app_ap_1", "up --detach")])
+def test_a_region_that_could_not_serve_is_refused_with_the_fix(tmp_path, docker, fix):
+    left, output = survivors(tmp_path, only={"docker": docker})
+    assert not left and fix in output, output
