@@ -5,13 +5,14 @@ import subprocess
 import time
 
 from clients import ROOT, play
+from programs import succeeded
 
 EVIDENCE = ROOT / ".lab" / "evidence"
 STALLED = "not measured: the probe itself stalled"
 #: The runbook's own failure, which accompanies any failed measurement.
 EVALUATION = "the runbook failed in the task: Check RTO and RPO"
 ATTEMPTS = 3
-REGION = ["docker", "exec", "app_cp_1", "holdfast", "region"]
+REGION = ["holdfast", "region"]
 
 
 def runbook(name: str, *arguments: str, evidence=EVIDENCE, machine=None, **variables) -> tuple[subprocess.CompletedProcess[str], dict]:
@@ -55,6 +56,10 @@ def switch_to(lab, region: str) -> None:
 
 def start_hosts(lab) -> None:
     subprocess.run([ROOT / "bin" / "lab", "create"], check=True, capture_output=True)
+
+
+def set_delay(regions: int, zones: int = 0) -> None:
+    succeeded(subprocess.run([ROOT / "bin/lab", "delay", f"--regions={regions}", f"--zones={zones}"], capture_output=True, text=True))
 
 
 def region_status(lab, name: str) -> dict:

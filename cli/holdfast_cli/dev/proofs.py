@@ -76,6 +76,8 @@ GROUPS = {
     "distance": with_witness(
         "three HTTP libraries through a power loss, a link cut and a switchover, across 80 ms", [*proof("distance"), "-s", "-x"]
     ),
+    "switchover": on_new_lab("the control machine dies during a switchover across 80 ms", [*proof("lost_control_machine"), "-s", "-x"]),
+    "second_faults": with_witness("disaster runbooks while another component is broken", [*proof("second_faults"), "-s"]),
     "auto_drills": with_witness("ten timed automatic failovers, and one by bin/lab", automatic("timed"), [*LAB, "drill", "--automatic"]),
     "auto_quiet": with_witness("no false failover under faults and maintenance; a manual failover that claims", automatic("not timed")),
     "monitoring": on_new_lab("scraping, notifications, health during an outage", proof("monitoring", "messages", "health_in_trouble")),

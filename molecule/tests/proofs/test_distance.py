@@ -5,21 +5,19 @@ Needs a lab with a witness. Each test starts and ends with east active. The line
 
 import contextlib
 import statistics
-import subprocess
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from applications import TIMEOUT_SECONDS, holdfast_client, running
-from clients import ROOT, wait_until_ready
+from clients import wait_until_ready
 from conftest import PORTS
 from holdfast_cli.lab import hosts
 from holdfast_cli.lab.drill import power_on
 from holdfast_cli.progress import Report
 from holdfast_client import OutcomeUnknown
-from programs import succeeded
-from regions import assert_passed, runbook, until
+from regions import assert_passed, runbook, set_delay, until
 
 ROUND_TRIP_MS, DNS_TTL_SECONDS = 80, 3
 #: The applications add 30 writes a second. On top of the default 100, the figures would measure two saturated cores.
@@ -27,10 +25,6 @@ DRILL = {"drill": True, "drill_writes_per_second": 20, "drill_reads_per_second":
 HOST = {"east": "lab-a1", "west": "lab-dr1"}
 CONNECT = "import socket, sys, time; t = time.monotonic(); socket.create_connection((sys.argv[1], 5001), 5); print(time.monotonic() - t)"
 EDGE_CONFIG = "/etc/holdfast/edge/haproxy.cfg"
-
-
-def set_delay(regions: int, zones: int = 0) -> None:
-    succeeded(subprocess.run([ROOT / "bin/lab", "delay", f"--regions={regions}", f"--zones={zones}"], capture_output=True, text=True))
 
 
 def round_trip_ms(lab, to: str) -> float:

@@ -1,0 +1,141 @@
+"""Disaster runbooks while one more component of the surviving side, east, is broken. Needs a lab with a witness.
+
+Each dry run passes, or refuses with an argument or a command after which it passes. The lines that start with RESULT say which.
+"""
+
+import re
+import subprocess
+import time
+from contextlib import ExitStack, contextmanager
+
+import pytest
+from clients import play, wait_until_ready
+from regions import region_status, runbook, switch_to, until
+
+#: The first host, because tasks that run once run there.
+FIRST, OPERATIONS = "lab-a1", "lab-ops1"
+INSTANCES = "app_cp_1 app_cp_2 app_ap_1 app_ap_2"
+#: The lab's hosts share one disk. Containers keep the directories that they have mounted, so a node's own full disk is the fault "node".
+FILL = """set -e; mount -t tmpfs -o size=8m full /mnt; cp -a /etc/holdfast/. /mnt; cat /dev/zero > /mnt/filler || true
+mount --bind /mnt /etc/holdfast"""
+
+
+def containers(host, names):
+    return host, f"docker stop --time 1 {names}", f"docker start {names}"
+
+
+def units(host, names):
+    return host, f"systemctl stop {names}", f"systemctl start {names}"
+
+
+#: Name -> (host, or None for the machine that runs the lab; the command that breaks it; the command that repairs it).
+FAULTS = {
+    "frozen_instance": (FIRST, "docker pause app_cp_1", "docker unpause app_cp_1"),
+    "instances": containers(FIRST, INSTANCES),
+    "replicator": containers(FIRST, "app_replicate"),
+    "edge": containers(FIRST, "edge"),
+    "backup_watcher": containers(FIRST, "backup_db_g1"),
+    "node": containers(FIRST, "db_g1"),
+    "docker": units(FIRST, "docker.socket docker"),
+    "disk": (FIRST, FILL, "umount --lazy /etc/holdfast /mnt"),
+    "host": (None, f"docker pause {FIRST}", f"docker unpause {FIRST}"),
+    "name_server": units(OPERATIONS, "gdnsd"),
+    "monitor": units(OPERATIONS, "prometheus prometheus-alertmanager"),
+    "registry": units(OPERATIONS, "docker-registry"),
+    "witness": containers(OPERATIONS, "witness"),
+    "operations_host": (None, f"docker pause {OPERATIONS}", f"docker unpause {OPERATIONS}"),
+}
+#: These take a node out, which only an operator may accept.
+LOSES_A_NODE = ("node", "docker", "disk", "host")
+#: None of these may stop a runbook, so they are tried together.
+HARMLESS = "instances replicator edge backup_watcher name_server monitor registry witness"
+each_fault = pytest.mark.parametrize("faults", [HARMLESS, "frozen_instance operations_host", *LOSES_A_NODE])
+
+
+@contextmanager
+def broken(lab, faults):
+    def run(host, command):
+        return lab.host(host).check_output(command) if host else subprocess.run(command.split(), check=True, capture_output=True)
+
+    with ExitStack() as repairs:
+        for host, inject, repair in map(FAULTS.get, faults.split()):
+            run(host, inject)
+            repairs.callback(run, host, repair)
+        yield
+    until("all nodes answer", 60, lambda: all(node.get("state") for node in region_status(lab, FIRST)["nodes"].values()))
+
+
+def gets_through(lab, faults, name, *options, **arguments):
+    began, advice = time.monotonic(), "passes"
+    done, _ = runbook(name, *options, **arguments)
+    seconds = time.monotonic() - began
+    if done.returncode:
+        output = " ".join(done.stdout.split())
+        assert faults in LOSES_A_NODE and re.search("ended in phase [12]", output), done.stdout
+        if without := re.search(r"-e without=([\w,-]+)", output):
+            advice, arguments["without"] = without[0], without[1]
+        else:
+            advice = "docker start db_g1"
+            assert advice in output, done.stdout
+            if faults == "host":  # no command makes a quorum of one node
+                return print(f"RESULT {name}, {faults}: refused in {seconds:.0f} s")
+            lab.host(FIRST).check_output(advice)
+            until("the node votes", 60, lambda: region_status(lab, FIRST)["nodes"]["db_g1"].get("confirmed"))
+        done, _ = runbook(name, *options, **arguments)
+    assert done.returncode == 0, done.stdout
+    return print(f"RESULT {name}, {faults}: {advice} ({seconds:.0f} s)")
+
+
+@pytest.fixture(scope="module")
+def restore_point(lab):
+    wait_until_ready(lab)
+    lab.client().put(f"{lab.edges[0]['cp']}/v1/kv/second-fault", data="v", timeout=5).raise_for_status()
+    point = int(time.time()) + 1
+    until("the restore point has passed", 5, lambda: time.time() > point + 1)
+    for number, name in enumerate(lab.serving, 1):
+        lab.host(name).check_output(f"systemctl start holdfast-backup@db_g{number}")
+    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(point))
+
+
+@each_fault
+def test_health_and_the_restores(lab, restore_point, faults):
+    with broken(lab, faults):
+        report = play("playbooks/health.yml")
+        assert report.returncode == 2 and "east is active" in report.stdout, report.stdout
+        gets_through(lab, faults, "restore_region", "--check", to=restore_point)
+        gets_through(lab, faults, "restore_key", to=restore_point, mode="cp", key="second-fault")  # only reads
+        gets_through(lab, faults, "restore_node", "--check", to="newest", host="lab-c1", node="db_g3")
+
+
+class TestOpenRegion:
+    @pytest.fixture(scope="class", autouse=True)
+    def fenced(self, lab):
+        lab.host(FIRST).check_output(f"holdfast region fence --epoch {region_status(lab, FIRST)['epoch'] + 1} --reason test")
+
+    @each_fault
+    def test_dry_run(self, lab, faults):
+        with broken(lab, faults):
+            gets_through(lab, faults, "open_region", "--check", to="east")
+
+    def test_real_run(self, lab):
+        with broken(lab, faults := "frozen_instance replicator edge operations_host"):
+            gets_through(lab, faults, "open_region", to="east", confirm="east")
+        assert play("playbooks/names.yml").returncode == 0
+
+
+class TestFailover:
+    @pytest.fixture(scope="class", autouse=True)
+    def west_is_active(self, lab):
+        switch_to(lab, "west")
+
+    @each_fault
+    def test_dry_run(self, lab, faults):
+        with broken(lab, faults):
+            gets_through(lab, faults, "dr_failover", "--check", to="east")
+
+    def test_real_run(self, lab):
+        with broken(lab, faults := "docker monitor registry witness"):
+            lab.host(OPERATIONS).check_output("systemctl stop gdnsd")
+            lab.host("lab-b1").check_output(f"docker stop --time 1 {INSTANCES}")
+            gets_through(lab, faults, "dr_failover", to="east", confirm="east", without=FIRST)
+        assert play("playbooks/names.yml").returncode == 0
