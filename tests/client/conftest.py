@@ -2,15 +2,21 @@
 
 import hashlib
 import http.client
+import io
 import json
 import os
+import shlex
+import signal
+import ssl
 import subprocess
 import sys
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from types import SimpleNamespace
 
 import pytest
 from holdfast_client import Client
+from holdfast_client.command import main
 from loaded_ansible import ROOT
 
 sys.path.insert(0, str(ROOT / "app/tests/integration"))
@@ -22,7 +28,11 @@ class Service(Cluster):
     def serve(self) -> None:
         tokens = self.secrets / "api_tokens"
         team = {"name": "team", "role": "write", "sha256": hashlib.sha256(b"team").hexdigest(), "prefixes": ["a/", "c/"]}
-        tokens.write_text(json.dumps([*json.loads(tokens.read_text()), team]))
+        limited = [
+            {"name": name, "role": "write", "sha256": hashlib.sha256(name.encode()).hexdigest(), "rate_limit": "20 per day"}
+            for name in ("locker", "importer")
+        ]
+        tokens.write_text(json.dumps([*json.loads(tokens.read_text()), team, *limited]))
         self.start()
         for name in self.nodes:
             self.run("replicate", "ap", name, DATA_FORMAT="2")
@@ -53,11 +63,32 @@ def service(tmp_path_factory):
         made.stop()
 
 
+@pytest.fixture
+def command(service, monkeypatch, capfd, tmp_path):
+    """Runs a command line in this process, which is much cheaper than `service.command`."""
+
+    def run(typed: str) -> SimpleNamespace:
+        try:
+            code = main(shlex.split(typed))
+        except SystemExit as stopped:
+            code = stopped.code
+        return SimpleNamespace(code=code, **capfd.readouterr()._asdict())
+
+    for name, value in service.environment().items():
+        monkeypatch.setenv(name, value)
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(sys, "stdin", io.TextIOWrapper(io.BytesIO()))
+    monkeypatch.setattr(signal, "signal", lambda *_: None)
+    monkeypatch.setattr(ssl.SSLContext, "load_default_certs", lambda *_: None)
+    return run
+
+
 class Lossy(BaseHTTPRequestHandler):
-    """Forwards each request. The next `server.lose` writes are applied, but their responses never arrive."""
+    """Forwards each request after `server.hook(self)`. The next `server.lose` writes are applied, but their responses never arrive."""
 
     def forward(self) -> None:
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        self.server.hook(self)
         upstream = http.client.HTTPConnection(self.server.target)
         upstream.request(self.command, self.path, body or None, dict(self.headers))
         response = upstream.getresponse()
@@ -79,6 +110,7 @@ class Lossy(BaseHTTPRequestHandler):
 def lossy(service):
     with ThreadingHTTPServer(("127.0.0.1", 0), Lossy) as proxy:
         proxy.target, proxy.lose, proxy.writes = service.urls["cp"].removeprefix("http://"), 0, 0
+        proxy.hook = lambda _: None
         proxy.url = f"http://127.0.0.1:{proxy.server_port}"
         threading.Thread(target=proxy.serve_forever, args=[0.01], daemon=True).start()
         yield proxy

@@ -1,14 +1,17 @@
 """holdfast-client against the real service and a real Redis."""
 
+import contextlib
 import hashlib
 import json
 import os
 import re
+import signal
 import subprocess
 import sys
 import time
 
 import pytest
+from holdfast_client import export_file, transfer
 from programs import succeeded
 from redis_tasks import port_of, running_node
 
@@ -85,6 +88,54 @@ def test_strings_come_from_redis_with_their_ttls_and_the_rest_is_reported(servic
     plain, session = service.client().list("r", values=True)
     assert (plain.value, plain.expires) == (b"\0\xff", None)
     assert session.expires / 1000 == pytest.approx(time.time() + 600, abs=30)
+
+
+@contextlib.contextmanager
+def running(service, *words, **connection):
+    """With SIGHUP enabled, even if the tests run under nohup."""
+    command = ["env", "--default-signal", sys.executable, "-m", "holdfast_client", *words]
+    with subprocess.Popen(command, env=service.environment(**connection), stderr=subprocess.PIPE, text=True) as process:
+        try:
+            yield process
+        finally:
+            process.kill()
+
+
+def test_the_report_of_an_import_survives_more_signals(service, lossy, tmp_path):
+    (file := tmp_path / "keys").write_bytes(lines(*({"key": f"signal/{number}", "value": ""} for number in range(9))))
+
+    def interrupt(request):
+        if request.command == "PUT":
+            for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
+                process.send_signal(number)
+
+    lossy.hook = interrupt
+    with running(service, "import", file, "--workers", "1", url=lossy.url) as process:
+        report = process.communicate(timeout=60)[1]
+    assert process.returncode == 130 and set(re.findall(r"signal/\d", report)) == set(keys(service, "signal/")) != set()
+
+
+def test_a_hangup_leaves_no_partial_export(service, lossy, tmp_path):
+    lossy.hook = lambda _: process.send_signal(signal.SIGHUP)
+    with running(service, "export", tmp_path / "keys", url=lossy.url) as process:
+        assert process.wait(60) == 130 and not list(tmp_path.iterdir())
+
+
+def test_the_first_rate_limit_gives_a_true_estimate(service, tmp_path):
+    (file := tmp_path / "keys").write_bytes(lines(*({"key": f"eta/{number}", "value": ""} for number in range(2000))))
+    with running(service, "import", file, token="importer") as process:
+        hours = re.findall(r"([\d,.]+) h\b", process.stderr.readline())[-1]
+    assert float(hours.replace(",", "")) == pytest.approx(2000 / 20 * 24, rel=0.1)
+
+
+def test_an_import_bounds_the_bytes_in_flight(service):
+    def records():
+        for number in range(5):
+            assert number - job.progress.count <= 2
+            yield export_file.Record(f"large/{number}", bytes(1 << 20), expires=1)
+
+    with transfer.Import(service.client(), 16, False) as job:
+        job.run(records())
 
 
 @pytest.mark.long

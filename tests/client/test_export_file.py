@@ -46,6 +46,11 @@ def test_every_form_is_read_whole_or_refused(data, monkeypatch):
     assert refused >= len(data) - 4
 
 
+def test_the_values_of_a_consul_export_are_decoded():
+    records = [{"key": "db/", "flags": 0, "value": ""}, {"key": "db/port", "flags": 0, "value": "NTQzMg=="}]
+    assert read(json.dumps(records, indent="\t").encode()) == [("db/", b"", None), ("db/port", b"5432", None)]
+
+
 def test_a_missing_line_is_noticed_and_concatenated_exports_are_not_refused():
     lines = TEXT.splitlines(keepends=True)
     with pytest.raises(export_file.Incomplete):
@@ -67,6 +72,9 @@ def test_a_missing_line_is_noticed_and_concatenated_exports_are_not_refused():
         b'{"key": "k", "value": "v", "expires": 1800000000}',
         b"{'key': 'k'}",
         b"key,value",
+        b'{"key": "a", "value": "1", "key": "b", "value": "2"}',
+        b'{"key": "k", "flags": 42, "value": "MTI="}',
+        b'{"key": "k", "flags": 0, "value": "plain"}',
     ],
 )
 def test_an_invalid_record_is_named_by_its_line(line):

@@ -1,5 +1,6 @@
 """The library against the real service."""
 
+import contextlib
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
@@ -129,6 +130,41 @@ def test_a_lock_resolves_lost_responses(service, lossy):
         lossy.lose = 1
         step()
         assert (service.client().get("lossy-lock") is None) == (step == lock.release)
+
+
+def test_waiters_cannot_use_up_the_holders_rate_limit(service, lossy):
+    client = service.client(lossy.url, "locker")
+    with client.lock("limited-lock", ttl=600) as lock:
+        with pytest.raises(RateLimited):
+            for _ in range(200):
+                client.get("limited-lock")
+        lossy.lose = 1
+        lock.renew()
+    assert service.client().get("limited-lock") is None
+    with pytest.raises(RateLimited):  # the reserve has a limit too
+        for _ in range(200):
+            with contextlib.suppress(ConditionFailed):
+                client.delete("limited-lock", if_version=lock.token)
+
+
+def test_a_key_that_a_proxy_changes_is_refused(service, lossy):
+    def merge_slashes(request):
+        request.path = request.path.replace("%2F%2F", "/")
+
+    client, lossy.hook = service.client(lossy.url), merge_slashes
+    version = client.put("proxy/k", "v")
+    for request in (client.get, client.delete, lambda key: client.put(key, "w")):
+        with pytest.raises(Refused):
+            request("proxy//k")
+    assert client.get("proxy/k").version == version
+
+    def drop_the_header_too(request):
+        merge_slashes(request)
+        del request.headers["Holdfast-Key"]
+
+    lossy.hook = drop_the_header_too
+    with pytest.raises(OutcomeUnknown, match="proxy/lock"):
+        client.lock("proxy//lock", ttl=60).acquire()
 
 
 @pytest.mark.long

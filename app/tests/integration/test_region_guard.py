@@ -40,6 +40,7 @@ def test_a_standby_starts_waits_and_notices_its_promotion(regions: Regions) -> N
         wait_for("standby", lambda a=app: reason(a) == "standby")
         assert app.read("k").code == "fenced"
         assert app.write("k", "v").code == "fenced"
+        assert {app.read("k", token="slow").code for _ in range(10)} == {"fenced"}, "retries are not rate limited"
     assert regions.east.bootstrap()[0] == 0, "nothing to do on a standby"
     lag = 'region_replication_lag_seconds{node="db_g1"}'
     wait_for("a heartbeat came through", lambda: pulls.metric(lag) < 5)

@@ -3,36 +3,37 @@
 import argparse
 import contextlib
 import gzip
+import io
 import json
 import os
+import re
 import shutil
-import signal
 import sys
 import tempfile
 from collections.abc import Iterator, Sequence
-from importlib import metadata
 from pathlib import Path
 from typing import IO
 
-from . import export_file, redis_source, transfer
+from . import export_file, redis_source, redis_url, signals, transfer
+from .arguments import parse
 from .client import Client
 from .errors import ConditionFailed, HoldfastError, OutcomeUnknown, Refused
 from .export_file import BadFile, Incomplete, Record
 from .progress import Progress, say
-from .transport import DEFAULT_TIMEOUT_SECONDS
 
 ABSENT, BAD_INPUT, REFUSED, UNAVAILABLE, UNKNOWN, SKIPPED, INTERRUPTED = 1, 2, 3, 4, 5, 6, 130
-EXIT_CODES = """exit codes: 1 no such key, or the condition failed; 2 invalid arguments or file; 3 refused by the service;
-4 unavailable; 5 a write's outcome is unknown; 6 an import skipped keys"""
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    parser = _parser()
-    given = parser.parse_args(arguments)
-    signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that an import reports what it wrote
+    sys.stderr = sys.stderr or io.StringIO()
     try:
+        signals.install()
+        given = parse(sys.argv[1:] if arguments is None else arguments)
+        if not sys.stdout:
+            raise ValueError("standard output is closed. Redirect it to /dev/null instead")
+        run = {"get": _get, "put": _put, "delete": _delete, "list": _list, "export": _export, "import": _import}[given.command]
         with _client(given) as client:
-            code: int = given.run(client, given)
+            code = run(client, given)
         sys.stdout.flush()
         return code
     except BrokenPipeError:  # as in `holdfast-client list | head`
@@ -49,68 +50,30 @@ def main(arguments: Sequence[str] | None = None) -> int:
         return {ConditionFailed: ABSENT, Refused: REFUSED, OutcomeUnknown: UNKNOWN}.get(type(error), UNAVAILABLE)
 
 
-def _parser() -> argparse.ArgumentParser:
-    parser = argparse.ArgumentParser("holdfast-client", description="Read, write, export and import Holdfast's keys.", epilog=EXIT_CODES)
-    with contextlib.suppress(metadata.PackageNotFoundError):
-        parser.add_argument("--version", action="version", version=f"%(prog)s {metadata.version('holdfast-client')}")
-    commands = parser.add_subparsers(required=True, metavar="COMMAND")
-
-    def command(name: str, text: str) -> argparse.ArgumentParser:
-        one = commands.add_parser(name, help=text, description=text, epilog=EXIT_CODES)
-        one.set_defaults(run=globals()[f"_{name}"])
-        return one
-
-    get = command("get", "print a key's value, exactly as stored")
-    put = command("put", "store a value, and print its version")
-    delete = command("delete", "delete a key")
-    for one in (get, put, delete):
-        one.add_argument("key")
-    get.add_argument("--print-version", action="store_true", help="print the version instead of the value")
-    put.add_argument("value", nargs="?", help="default: standard input")
-    put.add_argument("--ttl", type=float, metavar="SECONDS", help="let the key expire")
-    put.add_argument("--if-absent", action="store_true", help="only if the key does not exist")
-    for one in (put, delete):
-        one.add_argument("--if-version", metavar="VERSION", help="only if the key has this version")
-    command("list", "print the keys in byte order").add_argument("prefix", nargs="?", default="")
-    export = command("export", "save keys, values and expiry times as JSON lines; not a snapshot")
-    export.add_argument("file", nargs="?", default="-", help="compressed if it ends in .gz; default: standard output")
-    load = command("import", "write the keys of a file, or the strings of a Redis, with their remaining lifetimes")
-    load.add_argument("source", help="a file, - for standard input, or redis://HOST:PORT/DB (password: REDISCLI_AUTH)")
-    load.add_argument("--keep-existing", action="store_true", help="do not overwrite keys that exist; needs CP")
-    load.add_argument("--allow-incomplete", action="store_true", help="import what a truncated or edited export has")
-    load.add_argument("--workers", type=int, default=16, choices=range(1, 257), metavar="N", help="parallel requests; default: 16")
-    for one in (export, load):
-        one.add_argument("--prefix", default="", help="only the keys that start with this")
-    for one in commands.choices.values():
-        group, setting = one.add_argument_group("connection"), os.environ.get
-        group.add_argument("--url", default=setting("HOLDFAST_URL"), help="edges, separated by commas; default: HOLDFAST_URL")
-        group.add_argument("--token-file", metavar="FILE", help="default: the token in HOLDFAST_TOKEN")
-        group.add_argument("--ca-file", metavar="FILE", default=setting("HOLDFAST_CA_FILE"), help="default: HOLDFAST_CA_FILE")
-        group.add_argument(
-            "--timeout",
-            type=float,
-            default=DEFAULT_TIMEOUT_SECONDS,
-            metavar="SECONDS",
-            help="how long to retry a request; default: %(default)s",
-        )
-    return parser
-
-
 def _client(given: argparse.Namespace) -> Client:
     token = os.environ.get("HOLDFAST_TOKEN", "")
-    if given.token_file:
-        saved = Path(given.token_file).read_bytes()
+    if given.token_file is not None:
+        try:
+            saved = Path(given.token_file).read_bytes()
+        except OSError as error:  # without the name, which may be the token
+            raise ValueError(f"cannot read --token-file: {error.strerror}. Give a file, or the token itself in HOLDFAST_TOKEN") from None
         token = saved.decode(json.detect_encoding(saved), errors="replace")
     if not given.url:
         raise ValueError("no address. Give --url https://HOST:5001 for CP or :5002 for AP, or set HOLDFAST_URL")
     if not token.strip():
         raise ValueError("no token. Give --token-file FILE, or set HOLDFAST_TOKEN")
-    if not 0 < given.timeout < float("inf"):
-        raise ValueError("--timeout must be a positive number of seconds")
     try:
         return Client(given.url, token, given.ca_file or None, given.timeout)
     except OSError as error:
         raise ValueError(f"{given.ca_file} is not a readable CA certificate in PEM format: {error}") from None
+
+
+def _stdin() -> IO[bytes]:
+    if not sys.stdin:
+        raise ValueError("standard input is closed, so there is nothing to read")
+    if sys.stdin.isatty():
+        say("Reading standard input; end it with Ctrl-D.")
+    return sys.stdin.buffer
 
 
 def _get(client: Client, given: argparse.Namespace) -> int:
@@ -126,23 +89,47 @@ def _get(client: Client, given: argparse.Namespace) -> int:
 
 
 def _put(client: Client, given: argparse.Namespace) -> int:
-    value = sys.stdin.buffer.read() if given.value is None else os.fsencode(given.value)
+    value = _stdin().read() if given.value is None else os.fsencode(given.value)
+    if given.value is None and not value and re.search("=[^=]", given.key):
+        raise ValueError("no value. Give KEY VALUE, not KEY=VALUE, or '' to store an empty value")
     print(client.put(given.key, value, ttl=given.ttl, if_version=given.if_version, if_absent=given.if_absent))
     return 0
 
 
 def _delete(client: Client, given: argparse.Namespace) -> int:
+    if given.key.endswith(("*", "/")) and client.get(given.key) is None:
+        problem = f"there is no key {given.key!r}, and delete takes one key, not a prefix or a pattern"
+        with contextlib.suppress(Refused):  # data format 1 has no listing
+            if given.key.endswith("*") and _has_keys(client, given.key.rstrip("*")):
+                raise ValueError(f"{problem}. Delete each key that `holdfast-client list PREFIX` prints")
+        say(f"Warning: {problem}.")
     client.delete(given.key, if_version=given.if_version)
     return 0
 
 
+def _has_keys(client: Client, prefix: str) -> bool:
+    return any(transfer.entries(client, prefix, False))
+
+
+def _no_match(prefix: str) -> None:
+    """A key may contain *, so a prefix is taken for a pattern only once it has matched nothing."""
+    if "*" in prefix:
+        raise ValueError(f"no key starts with {prefix!r}. A prefix is not a pattern: give only the part before the *")
+    if prefix:
+        say(f"Warning: no key starts with {prefix!r}. A prefix is literal text.")
+
+
 def _list(client: Client, given: argparse.Namespace) -> int:
+    if "*" in given.prefix and not _has_keys(client, given.prefix):
+        _no_match(given.prefix)
     for entry in transfer.entries(client, given.prefix, False, None if sys.stdout.isatty() else Progress("Listed")):
         sys.stdout.buffer.write(entry.key.encode() + b"\n")
     return 0
 
 
 def _export(client: Client, given: argparse.Namespace) -> int:
+    if given.prefix and not _has_keys(client, given.prefix):
+        _no_match(given.prefix)
     entries = transfer.entries(client, given.prefix, True, Progress("Exported"))
     with _output(given.file) as file:
         with gzip.GzipFile("", "wb", 6, file) if given.file.endswith(".gz") else contextlib.nullcontext(file) as target:
@@ -154,12 +141,15 @@ def _export(client: Client, given: argparse.Namespace) -> int:
 @contextlib.contextmanager
 def _output(name: str) -> Iterator[IO[bytes]]:
     """A file appears only when it is complete, readable by its owner alone."""
-    if name == "-" or name.startswith("/dev/") or (os.path.exists(name) and not os.path.isfile(name)):
+    if name == "-" or name.startswith(("/dev/std", "/dev/fd/")) or (os.path.exists(name) and not os.path.isfile(name)):
         with open(sys.stdout.fileno() if name == "-" else name, "wb", closefd=name != "-") as stream:
             yield stream
         return
-    path = Path(name).resolve()
-    descriptor, draft = tempfile.mkstemp(".partial", f"{path.name}.", path.parent)
+    path = Path(os.path.realpath(name))
+    try:
+        descriptor, draft = tempfile.mkstemp(".partial", f"{path.name}.", path.parent)
+    except OSError as error:
+        raise ValueError(f"cannot create the file {name}: {error.strerror}. If it is a key prefix, give it with --prefix") from None
     try:
         with open(descriptor, "wb") as file:
             yield file
@@ -171,19 +161,20 @@ def _output(name: str) -> Iterator[IO[bytes]]:
 
 
 def _import(client: Client, given: argparse.Namespace) -> int:
-    job = transfer.Import(client, given.workers, given.keep_existing)
-    if given.source.startswith(redis_source.SCHEMES):
-        job.run(redis_source.read(given.source, given.prefix, job.skip), Progress("Imported"))
-    else:
-        with _seekable(given.source) as file:
-            total = _check(file, given, job)
-            job.run(_records(file, given), Progress("Imported", total))
-    say(job.summary())
+    with transfer.Import(client, given.workers, given.keep_existing) as job:
+        if given.source.startswith(redis_url.SCHEMES):
+            job.run(redis_source.read(given.source, given.prefix, given.single_node, job.skip))
+        else:
+            with _seekable(given.source) as file:
+                _check(file, given, job)
+                job.run(_records(file, given))
+        if not any(job.counts.values()):
+            _no_match(given.prefix)
     return SKIPPED if job.counts["skipped"] else 0
 
 
-def _check(file: IO[bytes], given: argparse.Namespace, job: transfer.Import) -> int:
-    """Read the whole file before anything is written. Returns the number of keys to import."""
+def _check(file: IO[bytes], given: argparse.Namespace, job: transfer.Import) -> None:
+    """Read the whole file before anything is written."""
     progress, extremes = Progress("Checked"), list[str]()
     try:
         for record in export_file.read(file):
@@ -192,11 +183,11 @@ def _check(file: IO[bytes], given: argparse.Namespace, job: transfer.Import) -> 
                 extremes = [min([record.key, *extremes]), max([record.key, *extremes])]
     except BadFile as error:
         if not (isinstance(error, Incomplete) and given.allow_incomplete):
-            cure = " Export it again, or add --allow-incomplete to import the keys that it has." * isinstance(error, Incomplete)
-            raise BadFile(f"cannot import {given.source}: {error}. Nothing was written.{cure}") from None
+            fix = " Export it again, or add --allow-incomplete to import the keys that it has." * isinstance(error, Incomplete)
+            raise BadFile(f"cannot import {given.source}: {error}.{fix}") from None
         say(f"Warning about {given.source}: {error}.")
+    job.progress.start(progress.count)
     job.check_access(extremes)  # a prefix that covers the first and the last key covers all
-    return progress.count
 
 
 def _records(file: IO[bytes], given: argparse.Namespace) -> Iterator[Record]:
@@ -207,8 +198,10 @@ def _records(file: IO[bytes], given: argparse.Namespace) -> Iterator[Record]:
 @contextlib.contextmanager
 def _seekable(name: str) -> Iterator[IO[bytes]]:
     """A pipe is copied to a temporary file, because it is read twice."""
-    with open(sys.stdin.fileno() if name == "-" else name, "rb", closefd=name != "-") as file:
-        if file.seekable():
+    if re.search("[:@=]", name) and not os.path.exists(name):  # not quoted, because it may hold a password
+        raise BadFile(f"the source is neither a file nor a URL that starts with {', '.join(redis_url.SCHEMES)}")
+    with open(_stdin().fileno() if name == "-" else name, "rb", closefd=name != "-") as file:
+        if file.seekable() and file.tell() == 0:
             yield file
         else:
             with tempfile.TemporaryFile() as copy:

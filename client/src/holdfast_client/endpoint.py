@@ -23,7 +23,7 @@ from .errors import OutcomeUnknown, Unavailable
 
 CP_PORT = 5001
 #: So that an edge that went silent leaves time to try the others.
-CONNECT_SECONDS, RESPONSE_SECONDS = 2.0, 5.0
+CONNECT_SECONDS = 2.0
 #: Well below the edge's keep-alive timeout of 60 s, so that no write is sent just as the edge closes the connection.
 IDLE_SECONDS = 20.0
 NO_ROUTE = (errno.ENETUNREACH, errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT)
@@ -61,9 +61,14 @@ class Endpoint:
     """One edge, or a DNS name for several. Thread-safe without a lock, which a fork could leave held."""
 
     def __init__(self, url: str, tls: ssl.SSLContext) -> None:
-        parts = urlsplit(url if "://" in url else f"https://{url}")
-        if parts.scheme not in ("http", "https") or not parts.hostname or parts.path.strip("/") or parts.query or parts.username:
-            raise ValueError(f"{url!r} is not an edge's address, such as https://kv.example.net:{CP_PORT}")
+        try:
+            parts = urlsplit(url if "://" in url else f"https://{url}")
+            if parts.scheme not in ("http", "https") or not parts.hostname or parts.path.strip("/") or parts.query or parts.port == 0:
+                raise ValueError
+            parts.hostname.encode("idna")
+        except ValueError:
+            shown = url.partition("=")[0]  # a parameter may hold a token
+            raise ValueError(f"{shown!r} is not an edge's address, such as https://kv.example.net:{CP_PORT}") from None
         default_port = {"http": 80, "https": 443}[parts.scheme] if "://" in url else CP_PORT
         self.url, self._host, self._port = url, parts.hostname, parts.port or default_port
         self._tls = tls if parts.scheme == "https" else None
@@ -73,11 +78,14 @@ class Endpoint:
         self._generation = object()
         self._pid = os.getpid()
 
-    def send(self, method: str, target: str, body: bytes | None, headers: Mapping[str, str], seconds: float) -> Response:
-        """Raises Unavailable if the request was not sent, and OutcomeUnknown if it got no complete response."""
+    def send(self, method: str, target: str, body: bytes | None, headers: Mapping[str, str], seconds: float, silence: float) -> Response:
+        """Raises Unavailable if the request was not sent, and OutcomeUnknown if it got no complete response.
+
+        `seconds` is the time left for the request, and `silence` the longest wait for the edge once it is connected.
+        """
         connection = self._reuse() or self._connect(seconds)
         try:
-            connection.http.sock.settimeout(min(seconds, RESPONSE_SECONDS))
+            connection.http.sock.settimeout(min(seconds, silence))
             with contextlib.suppress(ConnectionError, ssl.SSLEOFError):  # a refusal may arrive before a large body has been sent
                 connection.http.request(method, target, body, headers)
             received = connection.http.getresponse()
@@ -85,7 +93,7 @@ class Endpoint:
         except (OSError, http.client.HTTPException) as error:
             connection.http.close()
             self._abandon(connection.address)
-            raise OutcomeUnknown(f"{self.url} did not answer at {connection.address.sockaddr[0]}: {error!r}") from None
+            raise OutcomeUnknown(f"{self.url} did not answer at {connection.address.sockaddr[0]}: {error!r}") from error
         if response.edge_failed:
             self._abandon(connection.address)
         if received.will_close or connection.generation is not self._generation:

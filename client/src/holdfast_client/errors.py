@@ -1,4 +1,4 @@
-"""A write that raises anything but OutcomeUnknown was not applied."""
+"""A write that raises anything but OutcomeUnknown was not applied. LockLost means that the lease is over, whatever was written."""
 
 
 class HoldfastError(Exception):
@@ -25,6 +25,8 @@ class RateLimited(Unavailable):
     """The token's rate limit lasts longer than the timeout."""
 
     retry_after: float = 1.0
+    #: The token's limits as (requests, seconds), the shortest window first. Older releases report none.
+    limits: tuple[tuple[int, int], ...] = ()
 
 
 class OutcomeUnknown(HoldfastError):
@@ -32,7 +34,7 @@ class OutcomeUnknown(HoldfastError):
 
 
 class LockTimeout(HoldfastError):
-    """Another client held the lock for the whole wait."""
+    """The lock was not acquired within the wait, and nothing was written."""
 
 
 class LockLost(HoldfastError):

@@ -15,10 +15,19 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import IO, Any
 
-from .client import Entry
+from .keyspace import Entry
 
 HEADER, TRAILER = "holdfast_export", "end_of_export"
 FIELDS = ("key", "value", "value_base64", "expires", "ttl", "version")
+#: A record of `consul kv export`, whose value is Base64.
+CONSUL_FIELDS = {"key", "flags", "value"}
+#: Other formats, by a field that identifies them. Merely removing their unknown fields would import Base64 as text.
+BASE64_SOURCES = {
+    "flags": "If this is from Consul, its values are Base64. Convert it with: jq '.[] | {key, value_base64: .value}'",
+    "LockIndex": """Consul's values are Base64. Convert the file with: jq '.[] | {key: .Key, value_base64: (.Value // "")}'""",
+    "kvs": """etcd's keys and values are Base64. Convert them with: jq '.kvs[] | {key: (.key | @base64d), value_base64: (.value // "")}'""",
+    "mod_revision": 'etcd\'s keys and values are Base64. Decode each "key", and rename "value" to "value_base64"',
+}
 MAX_KEY_BYTES, MAX_TTL_SECONDS = 512, 315_360_000
 CHUNK, MAX_RECORD = 1 << 16, 1 << 27
 _BETWEEN_RECORDS = re.compile(r"[\s,\[\]\ufeff]*")
@@ -121,7 +130,7 @@ def _as_text(file: IO[bytes]) -> Iterator[io.TextIOWrapper]:
 
 def _objects(text: io.TextIOWrapper) -> Iterator[tuple[int, dict[str, Any]]]:
     """Each JSON object with its first line. Holds only one of them in memory, even if all are on one line."""
-    decode = json.JSONDecoder().raw_decode
+    decode = json.JSONDecoder(object_pairs_hook=_unique).raw_decode
     buffer, at, line, open_arrays = "", 0, 1, 0
     while True:
         skipped = found[0] if (found := _BETWEEN_RECORDS.match(buffer, at)) else ""
@@ -140,18 +149,31 @@ def _objects(text: io.TextIOWrapper) -> Iterator[tuple[int, dict[str, Any]]]:
             if at < len(buffer) or open_arrays:
                 raise Incomplete(f"it is truncated, or its last record is invalid JSON (line {line})") from None
             return
+        except BadFile as error:
+            raise BadFile(f"line {line}: {error}") from None
         except (RecursionError, ValueError):
             raise BadFile(f"line {line}: not a record of a key and a value") from None
         yield line, fields
         at, line = end, line + buffer.count("\n", at, end)
 
 
+def _unique(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
+    if len(fields := dict(pairs)) < len(pairs):
+        raise BadFile("a field is repeated. Give each key an object of its own")
+    return fields
+
+
 def _record(fields: dict[str, Any], line: int) -> Record:
     def bad(why: str) -> BadFile:
         return BadFile(f"line {line}: {why}")
 
+    if fields.keys() == CONSUL_FIELDS:
+        if fields["flags"] != 0:
+            raise bad("Holdfast cannot store Consul's flags. To drop them, convert the file with: jq 'map(.flags = 0)'")
+        fields = {"key": fields["key"], "value_base64": fields["value"]}
     if unknown := [name for name in fields if name not in FIELDS]:
-        raise bad(f"unknown field {unknown[0]!r}. The fields are {', '.join(FIELDS)}")
+        hint = next((text for name, text in BASE64_SOURCES.items() if name in fields), f"The fields are {', '.join(FIELDS)}")
+        raise bad(f"unknown field {unknown[0]!r}. {hint}")
     key, text, encoded, expires, ttl = (fields.get(name) for name in FIELDS[:5])
     if fault := key_fault(key) if isinstance(key, str) else '"key" must be a string':
         raise bad(fault)
@@ -160,7 +182,7 @@ def _record(fields: dict[str, Any], line: int) -> Record:
     try:
         value = base64.b64decode("".join(str(encoded).split()), validate=True) if text is None else text.encode()
     except ValueError:
-        raise bad('"value_base64" is not Base64' if text is None else "the value is not valid UTF-8. Save the file as UTF-8") from None
+        raise bad("the value is not Base64" if text is None else "the value is not valid UTF-8. Save the file as UTF-8") from None
     now = time.time()
     if ttl is not None:
         if expires is not None or type(ttl) not in (int, float) or not 0 < ttl <= MAX_TTL_SECONDS:

@@ -1,20 +1,37 @@
 """A lock as a key that expires: created if absent, then renewed and released by version.
 
-Its value is unique to one acquisition, so that reading it back resolves a write whose outcome is unknown.
+Reading the value back resolves a write whose outcome is unknown. A delayed create can be applied at any time, even after another client
+has held the lock, so a grant's renewals store a value that no create has. Finding that value proves an unbroken chain of versions.
 """
 
 import contextlib
+import math
 import os
+import random
 import secrets
 import socket
 import time
-from typing import TYPE_CHECKING, Self
+from collections.abc import Iterator
+from typing import Self
 
-from .errors import ConditionFailed, HoldfastError, LockLost, LockTimeout, OutcomeUnknown
-from .transport import backoff
+from .errors import ConditionFailed, HoldfastError, LockLost, LockTimeout, OutcomeUnknown, RateLimited, Unavailable
+from .keyspace import Keyspace
+from .transport import MAX_BACKOFF_SECONDS
 
-if TYPE_CHECKING:
-    from .client import Client
+#: With the longest pause, a holder and two waiters stay below 1,000 requests an hour.
+MIN_POLL_SECONDS, MAX_POLL_SECONDS = 0.05, 15.0
+#: However little of the wait is left, a request gets enough time to pass over a dead edge, up to OVERRUN_SECONDS in all.
+MIN_REQUEST_SECONDS, OVERRUN_SECONDS = 3.0, 6.0
+#: Writes that one renewal or release tries.
+ATTEMPTS = 3
+
+
+class LockUnavailable(LockTimeout, Unavailable):
+    """The wait ended during an outage."""
+
+
+class LockRateLimited(LockTimeout, RateLimited):
+    """The wait ended before the rate limit did."""
 
 
 class Lock:
@@ -24,9 +41,14 @@ class Lock:
     clients believing that they hold the lock, so the protected resource must refuse a token smaller than the largest it has seen.
     """
 
-    def __init__(self, client: "Client", key: str, ttl: float, wait: float | None = None) -> None:
-        self._client, self.key, self.ttl, self._wait = client, key, ttl, wait
-        self.token, self._version, self._owner, self._ends = "", "", b"", 0.0
+    def __init__(self, client: Keyspace, key: str, ttl: float, wait: float | None = None, *, poll: float | None = None) -> None:
+        if poll is not None and not poll > 0:
+            raise ValueError("poll must be a positive number of seconds")
+        self._client, self.key, self.ttl, self._wait = client, key, ttl, math.inf if wait is None else wait
+        self._poll = poll or min(max(ttl / 2, 1.0), MAX_POLL_SECONDS)
+        self.token, self._version, self._value, self._ends = "", "", b"", 0.0
+        #: Whether the current call has sent a write that was applied, or may be.
+        self._wrote = False
 
     def __enter__(self) -> Self:
         self.acquire()
@@ -42,73 +64,127 @@ class Lock:
         return max(0.0, self._ends - time.monotonic())
 
     def acquire(self) -> str:
-        """Returns the fencing token. Raises LockTimeout after the wait, and Unavailable."""
+        """Returns the fencing token. Raises LockTimeout after the wait, and Unavailable after the client's timeout.
+
+        Raises OutcomeUnknown instead if an attempt was not confirmed. That attempt may block the lock for one `ttl`.
+        """
         if self._version:
             raise RuntimeError(f"the lock {self.key} is not reentrant")
-        self._owner = f"{socket.gethostname()}:{os.getpid()}:{secrets.token_hex(16)}".encode()
-        started, attempts, unknown = time.monotonic(), 0, False
-        while True:
-            try:
-                if unknown and (version := self._stored_version()):
-                    self._put(version)  # its lease began at an unknown time
-                else:
-                    self._put(None)
-                if self.remaining:
-                    self.token = self._version
-                    return self.token
-                unknown, self._version = True, ""  # the request took longer than the lease
-            except OutcomeUnknown:
-                unknown = True
-            except ConditionFailed:
-                pass
-            left = float("inf") if self._wait is None else started + self._wait - time.monotonic()
-            if left <= 0:
-                raise LockTimeout(f"the lock {self.key} was not acquired within {self._wait} s")
-            attempts += 1
-            time.sleep(min(left, backoff(attempts)))
+        self._value = _unique_value()
+        with self._tracking_writes("acquisition"):
+            self.token = self._version = self._wait_for_grant()
+        self._value = _unique_value()
+        return self.token
 
     def renew(self) -> None:
-        """Start the lease anew; the token stays. Raises LockLost. After any other error the earlier lease still counts."""
-        if not self._version:
-            raise LockLost(f"the lock {self.key} is not held")
-        try:
-            self._put(self._version)
-        except (ConditionFailed, OutcomeUnknown):
-            try:
-                if version := self._stored_version():  # an unconfirmed renewal changed it
-                    self._put(version)
+        """Restart the lease; the token stays. Raises LockLost. After any other error the earlier lease still counts."""
+        with self._tracking_writes("renewal"):
+            for _ in range(ATTEMPTS):
+                if not self._version:
+                    break
+                if version := self._put(self._client, self._version):
+                    self._version = version
                     return
-            except ConditionFailed as error:
-                raise OutcomeUnknown(f"the lock {self.key} was not renewed: {error}") from None
-            self._version, self._ends = "", 0.0
-            raise LockLost(f"the lock {self.key} has expired or was taken") from None
+                self._version = self._held_version(self._version)
+        if self._version:
+            raise OutcomeUnknown(f"the renewal of the lock {self.key} was not confirmed")
+        self._ends = 0.0
+        raise LockLost(f"the lock {self.key} has expired or was taken")
 
     def release(self) -> None:
         """Raises LockLost if the lock was not held until now. If the service cannot be reached, the lock expires by itself."""
         version, in_time = self._version, self.remaining > 0
         self._version, self._ends = "", 0.0
-        for _ in range(3):
-            if not version:
-                break
-            try:
-                self._client.delete(self.key, if_version=version)
-                return
-            except ConditionFailed:
-                version = self._stored_version()
-            except OutcomeUnknown:
-                version = self._stored_version()
-                if not version and in_time:
+        with self._tracking_writes("release"):
+            for _ in range(ATTEMPTS):
+                if not version:
+                    break
+                try:
+                    self._client.delete(self.key, if_version=version)
                     return
+                except (ConditionFailed, OutcomeUnknown) as error:
+                    self._wrote |= isinstance(error, OutcomeUnknown)
+                version = self._held_version(version)
         if version:
             raise OutcomeUnknown(f"the release of the lock {self.key} was not confirmed; it expires by itself")
-        raise LockLost(f"the lock {self.key} had expired or was taken before its release")
+        if not (self._wrote and in_time):
+            raise LockLost(f"the lock {self.key} had expired or was taken before its release")
 
-    def _put(self, version: str | None) -> None:
-        sent = time.monotonic()
-        self._version = self._client.put(self.key, self._owner, ttl=self.ttl, if_version=version, if_absent=version is None)
-        self._ends = sent + self.ttl
+    @contextlib.contextmanager
+    def _tracking_writes(self, action: str) -> Iterator[None]:
+        """After an unconfirmed write, no error may claim that nothing was written."""
+        self._wrote = False
+        try:
+            yield
+        except HoldfastError as error:
+            if self._wrote:
+                raise OutcomeUnknown(f"the {action} of the lock {self.key} was not confirmed: {error}", error.code, error.reason) from error
+            raise
 
-    def _stored_version(self) -> str:
-        """Empty unless the key holds this acquisition's value."""
-        entry = self._client.get(self.key)
-        return entry.version if entry and entry.value == self._owner else ""
+    def _wait_for_grant(self) -> str:
+        started, first = time.monotonic(), True
+        deadline, timed_out = started + self._wait, f"the lock {self.key} was not acquired within {self._wait} s"
+        while True:
+            limited: RateLimited | None = None
+            try:
+                version = self._put(self._until(deadline), None) if first else self._take_if_free(deadline)
+                if not version and self._wrote and time.monotonic() >= deadline:  # read back before giving up
+                    version = self._take_if_free(deadline)
+                if version:
+                    return version
+            except RateLimited as error:
+                limited = error
+            except Unavailable as error:
+                if time.monotonic() + MAX_BACKOFF_SECONDS < deadline:
+                    raise
+                raise LockUnavailable(f"{timed_out}: {error}", error.code, error.reason) from None
+            first, now = False, time.monotonic()
+            if now >= deadline:
+                if not limited:
+                    raise LockTimeout(timed_out)
+                failure = LockRateLimited(f"{timed_out}: {limited}", limited.code)
+                failure.retry_after, failure.limits = limited.retry_after, limited.limits
+                raise failure
+            pause = random.uniform(0.75, 1) * min(max((now - started) / 2, MIN_POLL_SECONDS), self._poll)
+            time.sleep(min(deadline - now, pause + (limited.retry_after if limited else 0)))
+
+    def _take_if_free(self, deadline: float) -> str:
+        """Polls by reading, because a lost read leaves nothing in doubt."""
+        entry = self._until(deadline).get(self.key)
+        if entry and entry.value != self._value:
+            return ""
+        # An unconfirmed attempt's lease began at an unknown time, so it is renewed.
+        return self._put(self._until(deadline), entry.version if entry else None)
+
+    def _until(self, deadline: float) -> Keyspace:
+        left = deadline - time.monotonic()
+        seconds = min(max(left, MIN_REQUEST_SECONDS), left + OVERRUN_SECONDS, self._client._options.timeout)
+        return self._client._with_options(timeout=seconds, wait_out_rate_limit=False)
+
+    def _put(self, client: Keyspace, version: str | None) -> str:
+        """The new version. Empty unless the write was confirmed while its lease was still running."""
+        ends = time.monotonic() + self.ttl
+        self._ends = min(self._ends, ends)  # the caller may have lowered the ttl
+        try:
+            version = client.put(self.key, self._value, ttl=self.ttl, if_version=version, if_absent=version is None)
+        except ConditionFailed:
+            return ""
+        except OutcomeUnknown as error:
+            if error.code == "bad_key":  # every attempt would end like this
+                raise
+            version = None
+        self._wrote = True
+        if not version or time.monotonic() >= ends:
+            return ""
+        self._ends = ends
+        return version
+
+    def _held_version(self, confirmed: str) -> str:
+        """The key's version if it is the last confirmed one, or that of a later renewal. Otherwise empty."""
+        # If-Match lets the read use the rate limit's reserve, which waiters cannot exhaust.
+        entry = self._client._get(self.key, {"If-Match": "*"})
+        return entry.version if entry and (entry.version == confirmed or entry.value == self._value) else ""
+
+
+def _unique_value() -> bytes:
+    return f"{socket.gethostname()}:{os.getpid()}:{secrets.token_hex(16)}".encode()

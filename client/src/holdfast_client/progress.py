@@ -1,5 +1,6 @@
 """Progress of a long run, on standard error."""
 
+import contextlib
 import sys
 import time
 
@@ -8,9 +9,14 @@ LIVE_SECONDS, LOG_SECONDS = 1.0, 10.0
 
 
 class Progress:
-    def __init__(self, verb: str, total: int | None = None) -> None:
-        self._verb, self._total, self.count = verb, total, 0
-        self._live = sys.stderr.isatty()
+    def __init__(self, verb: str) -> None:
+        self._verb, self.count, self._live = verb, 0, sys.stderr.isatty()
+        self.start(None)
+        #: The token's limits as in RateLimited, once one has been hit.
+        self.limits: tuple[tuple[int, int], ...] | None = None
+
+    def start(self, total: int | None) -> None:
+        self._total = total
         self._started = self._shown = time.monotonic()
 
     def step(self) -> None:
@@ -19,11 +25,28 @@ class Progress:
         if now - self._shown >= (LIVE_SECONDS if self._live else LOG_SECONDS):
             self._shown, rate = now, self.count / (now - self._started)
             of = f" of {self._total:,}" if self._total else ""
-            left = f", {(self._total - self.count) / rate:,.0f} s left" if self._total else ""
-            say(f"{self._verb} {self.count:,}{of} keys, {rate:,.0f} a second{left}", end="\r" if self._live else "\n")
+            say(f"{self._verb} {self.count:,}{of} keys, {rate:,.0f} a second{self.estimate()}", end="\r" if self._live else "\n")
+
+    def estimate(self, wait: float = 0.0) -> str:
+        """A clause with the time left, which is at least `wait` seconds. Empty if the total or the rate limit is unknown."""
+        if not self._total or self.limits == ():
+            return ""
+        left = self._total - self.count
+        if self.limits:
+            seconds = max([wait, *(left * window / requests for requests, window in self.limits if left > requests > 0)])
+        else:
+            seconds = left * (time.monotonic() - self._started) / max(self.count, 1)
+        return f", about {duration(seconds)} left" if seconds else ""
+
+
+def duration(seconds: float) -> str:
+    if seconds >= 3600:
+        return f"{seconds / 3600:,.1f} h"
+    return f"{seconds / 60:.0f} min" if seconds >= 120 else f"{seconds:.0f} s"
 
 
 def say(message: str, end: str = "\n") -> None:
     """Replaces the line of progress, if there is one."""
-    sys.stderr.write(("\x1b[K" if sys.stderr.isatty() else "") + message + end)
-    sys.stderr.flush()
+    with contextlib.suppress(OSError):  # the terminal may have hung up
+        sys.stderr.write(("\x1b[K" if sys.stderr.isatty() else "") + message + end)
+        sys.stderr.flush()

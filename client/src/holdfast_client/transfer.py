@@ -6,36 +6,51 @@ from collections import deque
 from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import CancelledError, Future, ThreadPoolExecutor
 from functools import partial
-from typing import TypeVar
+from typing import Self, TypeVar
 
+from . import signals
 from .client import Client, Entry
 from .errors import ConditionFailed, OutcomeUnknown, RateLimited, Refused
 from .export_file import MAX_TTL_SECONDS, Record
-from .progress import Progress, say
+from .progress import LOG_SECONDS, Progress, duration, say
 
 T = TypeVar("T")
 WRITTEN, EXPIRED, KEPT, TOO_LARGE = "written", "already expired", "already present", "too large"
+#: Bounds the values in flight. On a slow link, more of them would only make each request time out.
+WINDOW_BYTES = 2 << 20
 
 
 class Patience:
     """Repeats a rate-limited request until `stop` is set."""
 
-    def __init__(self) -> None:
-        self.stop, self._told = threading.Event(), threading.Lock()
+    def __init__(self, progress: Progress | None) -> None:
+        self.stop, self._progress = threading.Event(), progress
+        self._notice_lock, self._next_notice = threading.Lock(), 0.0
 
     def call(self, request: Callable[[], T]) -> T:
         while True:
             try:
                 return request()
             except RateLimited as error:
-                if self._told.acquire(blocking=False):
-                    say(f"Rate limited; waiting {error.retry_after:.0f} s. A token made with --rate-limit unlimited is faster.")
+                self._announce(error)
                 if self.stop.wait(error.retry_after):
                     raise
 
+    def _announce(self, error: RateLimited) -> None:
+        """Once for each wait, however many threads share it."""
+        with self._notice_lock:
+            if time.monotonic() < self._next_notice:
+                return
+            self._next_notice = time.monotonic() + max(error.retry_after - 1, LOG_SECONDS)
+        estimate = ""
+        if self._progress:
+            self._progress.limits = error.limits
+            estimate = self._progress.estimate(error.retry_after)
+        say(f"Rate limited; waiting {duration(error.retry_after)}{estimate}. A token made with --rate-limit unlimited is faster.")
+
 
 def entries(client: Client, prefix: str, values: bool, progress: Progress | None = None) -> Iterator[Entry]:
-    patience, warned = Patience(), False
+    client, patience, warned = client._with_options(wait_out_rate_limit=False), Patience(progress), False
     after: str | None = ""
     while after is not None:
         page, after = patience.call(partial(client.page, prefix, after, values=values))
@@ -52,10 +67,27 @@ class Import:
     """Writes records in parallel, but accounts for them in order, so that it can say exactly what was written if it stops."""
 
     def __init__(self, client: Client, workers: int, keep_existing: bool) -> None:
-        self._client, self._workers, self._keep_existing = client, workers, keep_existing
-        self._patience = Patience()
+        self._workers, self._keep_existing = workers, keep_existing
+        self.progress = Progress("Imported")
+        self._patience = Patience(self.progress)
+        # Waiting here, not in the client, lets each retry recompute the key's remaining lifetime.
+        self._client = client._with_options(wait_out_rate_limit=False, stop=self._patience.stop)
+        self._pool = ThreadPoolExecutor(workers)
         self._window: deque[tuple[Record, Future[str]]] = deque()
         self.counts = dict.fromkeys((WRITTEN, EXPIRED, KEPT, "skipped"), 0)
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, kind: object, *_: object) -> None:
+        """Waits for the requests in flight, and reports what was written."""
+        with signals.deferred():
+            self._patience.stop.set()
+            self._pool.shutdown(cancel_futures=True)
+            if kind:
+                self._report_stop()
+            else:
+                say(self.summary())
 
     def check_access(self, keys: Iterable[str]) -> None:
         """Raises Refused if the token may not read one of them."""
@@ -69,25 +101,25 @@ class Import:
         self.counts["skipped"] += 1
         say(f"Skipped {key!r}: {why}")
 
-    def run(self, records: Iterable[Record], progress: Progress) -> None:
-        with ThreadPoolExecutor(self._workers) as pool:
-            try:
-                for record in records:
-                    # The last record of a key must win.
-                    while len(self._window) >= 2 * self._workers or any(record.key == other.key for other, _ in self._window):
-                        self._finish_oldest(progress)
-                    self._window.append((record, pool.submit(self._write, record)))
-                while self._window:
-                    self._finish_oldest(progress)
-            except BaseException:
-                self._patience.stop.set()
-                pool.shutdown(cancel_futures=True)
-                self._report_stop()
-                raise
+    def run(self, records: Iterable[Record]) -> None:
+        for record in records:
+            while self._window and not self._has_room(record):
+                self._finish_oldest()
+            with signals.deferred():
+                self._window.append((record, self._pool.submit(self._write, record)))
+        while self._window:
+            self._finish_oldest()
 
     def summary(self) -> str:
         others = [f"{count:,} {what}" for what, count in self.counts.items() if count and what != WRITTEN]
         return "; ".join([f"Imported {self.counts[WRITTEN]:,} keys", *others]) + "."
+
+    def _has_room(self, record: Record) -> bool:
+        return (
+            len(self._window) < 2 * self._workers
+            and len(record.value) + sum(len(other.value) for other, _ in self._window) <= WINDOW_BYTES
+            and all(record.key != other.key for other, _ in self._window)  # the last record of a key must win
+        )
 
     def _write(self, record: Record) -> str:
         def put() -> str:
@@ -108,12 +140,13 @@ class Import:
                 return TOO_LARGE
             raise
 
-    def _finish_oldest(self, progress: Progress) -> None:
+    def _finish_oldest(self) -> None:
         record, future = self._window[0]
         outcome = future.result()
-        self._window.popleft()
-        self._count(record, outcome)
-        progress.step()
+        with signals.deferred():
+            self._window.popleft()
+            self._count(record, outcome)
+        self.progress.step()
 
     def _count(self, record: Record, outcome: str) -> None:
         if outcome == TOO_LARGE:
@@ -123,6 +156,9 @@ class Import:
 
     def _report_stop(self) -> None:
         """The window starts at the first record that is not known to be done. Nothing behind the window was sent."""
+        if not (self._window or self.progress.count):
+            say("Nothing was written.")
+            return
         if self._window:
             first = self._window[0][0]
             say(f"Stopped at {first.key!r}{f', line {first.line}' if first.line else ''}. Every key before it was processed.")

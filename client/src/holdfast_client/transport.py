@@ -4,48 +4,73 @@ import contextlib
 import os
 import random
 import ssl
+import threading
 import time
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 
 from .endpoint import Endpoint, Response
 from .errors import ConditionFailed, HoldfastError, OutcomeUnknown, RateLimited, Refused, Unavailable
 
 #: Outlasts a planned switchover between distant regions (about 15 s, plus the DNS TTL), even from a busy control machine.
 DEFAULT_TIMEOUT_SECONDS = 60
+MAX_BACKOFF_SECONDS = 1.0
 #: With these codes the service promises that nothing was written.
 NOT_APPLIED = ("no_quorum", "fenced", "unavailable")
+#: How long an attempt waits for a silent edge, which leaves time to try the others.
+RESPONSE_SECONDS = 5.0
+#: A body adds its upload time at this rate. Socket buffers and proxies hide the real progress.
+UPLOAD_BYTES_PER_SECOND = 32_000
+
+
+@dataclass(frozen=True)
+class Options:
+    """A request is retried for `timeout` seconds, or until `stop` is set."""
+
+    timeout: float
+    wait_out_rate_limit: bool = True
+    stop: threading.Event | None = None
 
 
 class Transport:
     """Thread-safe. Stays with an edge for as long as it serves."""
 
-    def __init__(self, urls: Sequence[str], token: str, ca_file: str | os.PathLike[str] | None, timeout: float) -> None:
+    def __init__(self, urls: Sequence[str], token: str, ca_file: str | os.PathLike[str] | None) -> None:
         token = token.strip("\ufeff \t\r\n")
         if not urls or not token or not (token.isascii() and token.isprintable()):
             raise ValueError("a token is one line of ASCII text" if urls else "at least one edge's address is required")
+        if any("@" in url for url in urls):  # before any is quoted in an error: a comma may have split a password
+            raise ValueError("an edge's address takes no user or password. Give the token separately")
         tls = ssl.create_default_context(cafile=ca_file)
         self._endpoints, self._preferred = [Endpoint(url, tls) for url in urls], 0
-        self._authorization, self.timeout = {"Authorization": f"Bearer {token}"}, timeout
+        self._authorization = {"Authorization": f"Bearer {token}"}
 
-    def request(self, method: str, target: str, body: bytes | None, headers: Mapping[str, str], repeatable: bool) -> Response:
+    def request(
+        self, method: str, target: str, body: bytes | None, headers: Mapping[str, str], options: Options, repeatable: bool
+    ) -> Response:
         """A success, or the 404 of a missing key. `repeatable`: the request may be sent again although it may have been applied."""
-        deadline, count = time.monotonic() + self.timeout, len(self._endpoints)
+        deadline, count = time.monotonic() + options.timeout, len(self._endpoints)
         unknown: OutcomeUnknown | None = None
         failures: dict[str, HoldfastError] = {}
         number, attempts = self._preferred, 0
+        allowances = [RESPONSE_SECONDS + len(body or b"") / UPLOAD_BYTES_PER_SECOND] * count
         while True:
             endpoint, attempts = self._endpoints[number], attempts + 1
             pause = 0.0 if attempts % count else backoff(attempts // count)
             try:
                 seconds = max(deadline - time.monotonic(), 1.0)
-                response = endpoint.send(method, target, body, {**headers, **self._authorization}, seconds)
+                response = endpoint.send(method, target, body, {**headers, **self._authorization}, seconds, allowances[number])
                 if response.edge_failed:  # also if this request is not retried
                     self._preferred = (number + 1) % count
                 return _checked(response, endpoint.url)
             except RateLimited as error:
+                if not (options.wait_out_rate_limit or unknown):
+                    raise
                 failures[endpoint.url], pause = error, error.retry_after
             except (Unavailable, OutcomeUnknown) as error:
                 failures[endpoint.url] = error
+                if isinstance(error.__cause__, TimeoutError):  # the link may be slow rather than dead
+                    allowances[number] *= 2
                 number = self._preferred = (number + 1) % count
                 if isinstance(error, OutcomeUnknown) and method != "GET":
                     unknown = error
@@ -56,10 +81,11 @@ class Transport:
             last = failures[endpoint.url]
             if len(failures) == count and all(each.code == "certificate" for each in failures.values()):
                 raise unknown or Refused(f"{last}. Give the deployment's CA certificate, and a name that is in the edge's", last.code)
-            if time.monotonic() + pause >= deadline:
+            if time.monotonic() + pause >= deadline or (options.stop and options.stop.wait(pause)):
                 summary = Unavailable("; ".join(map(str, failures.values())), last.code, last.reason)
                 raise unknown or (last if isinstance(last, RateLimited) else summary)
-            time.sleep(pause)
+            if not options.stop:
+                time.sleep(pause)
 
     def close(self) -> None:
         for endpoint in self._endpoints:
@@ -67,8 +93,8 @@ class Transport:
 
 
 def backoff(failures: int) -> float:
-    """Seconds to wait: exponential with jitter, up to one."""
-    return random.uniform(0.5, 1) * min(1.0, 0.01 * 2.0 ** min(failures, 10))
+    """Seconds to wait: exponential with jitter."""
+    return random.uniform(0.5, 1) * min(MAX_BACKOFF_SECONDS, 0.01 * 2.0 ** min(failures, 10))
 
 
 def _checked(response: Response, url: str) -> Response:
@@ -86,8 +112,9 @@ def _checked(response: Response, url: str) -> Response:
         raise ConditionFailed(message, code)
     if response.status == 429:
         limited = RateLimited(message, code)
-        with contextlib.suppress(ValueError):
+        with contextlib.suppress(ValueError, KeyError, TypeError):
             limited.retry_after = max(1, int(response.headers.get("Retry-After", "")))
+            limited.limits = tuple((int(each["requests"]), int(each["seconds"])) for each in fields["limits"])
         raise limited
     if code in NOT_APPLIED:
         raise Unavailable(message, code, reason)

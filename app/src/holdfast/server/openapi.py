@@ -71,7 +71,10 @@ def _matching(pattern: str) -> dict[str, Any]:
 def _kv_paths(mode: str, common: tuple[str, ...], data_format: int) -> dict[str, Any]:
     """/v1/kv, without what this mode or data format answers with not_supported."""
     text, number, flag = {"type": "string"}, {"type": "integer"}, {"type": "boolean"}
-    key = _KEY | {"description": "1 to 512 bytes of UTF-8 without control characters; may contain slashes"}
+    key = _KEY | {
+        "description": "1 to 512 bytes of UTF-8 without control characters; may contain slashes. Repeat it, "
+        "percent-encoded, in the header Holdfast-Key to get bad_key if a proxy changes the path"
+    }
     keyed = [key, _SESSION, _COOKIE] if mode == "ap" else [key]
     etag = {"ETag": {"schema": text, "required": True, "description": "the version, in double quotes"}}
     headers = etag | {"Holdfast-Expires": {"schema": number, "description": "the deadline in Unix milliseconds"}}
@@ -270,6 +273,8 @@ def _schemas(mode: str) -> dict[str, Any]:
         }
     )
     failure["properties"]["reason"] = {"enum": list(REASONS)}
+    limit = _object({"requests": {"type": "integer"}, "seconds": {"type": "integer"}})
+    failure["properties"]["limits"] = {"type": "array", "items": limit, "description": "with rate_limited"}
     about = {"mode": {"const": mode}, "zone": text, "version": text}
     about |= {"data_format": {"type": "integer"}, "max_data_format": {"type": "integer"}}
     ready = _object({"status": {"const": "READY"}, **about})

@@ -195,7 +195,9 @@ class Operations:
 
     def _serve(self, request: Request, noted: _Noted) -> Response:
         noted.token = self.tokens.identify(request.header("authorization"))
-        self.check(noted.token, request.address)
+        if noted.token is None or not self._region_closed():
+            may_use_reserve = request.v1 and self._mode == "cp" and request.header("if-match") is not None
+            self.check(noted.token, request.address, may_use_reserve)
         operation = request.operation
         token = auth.require(noted.token, "read" if operation in _READS else "write")
         if operation == "list":
@@ -216,6 +218,13 @@ class Operations:
             return self._write_v1(request, noted, key, value)
         refuse_unsupported(request.target, request.header, len(request.segments) == 2, value == b"")
         return self._write(request, noted, key, value)
+
+    def _region_closed(self) -> bool:
+        """Retries during a switchover are not counted: they would use up the limit before the region opens."""
+        runtime = self._runtime
+        if runtime.nodes.guards.withheld() and (runtime.cp or runtime.need_ap()).not_ready():  # AP needs only one node
+            return True
+        return runtime.lease_expired()
 
     def _require_lease(self, noted: _Noted) -> None:
         if self._runtime.lease_expired():
@@ -354,6 +363,9 @@ class Operations:
         if not request.v1 and len(segments) > (2 if request.operation == "write" else 1):
             raise NotFound("no such path (encode a slash in a key or value as %2F)")
         noted.key = key = decode_key("/".join(segments) if request.v1 else segments[0])
+        intended = request.header("holdfast-key")
+        if intended is not None and decode_key(intended) != key:
+            raise BadKey("the path's key differs from Holdfast-Key: make any proxy pass the path unchanged")
         return key
 
     def _value(self, request: Request, noted: _Noted) -> bytes | None:

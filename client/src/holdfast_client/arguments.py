@@ -1,0 +1,120 @@
+"""Parses the command line, and refuses what is likely to mean something else. No error repeats a word that may be a secret."""
+
+import argparse
+import contextlib
+import os
+import re
+from collections.abc import Sequence
+from importlib import metadata
+from typing import NoReturn
+
+from .transport import DEFAULT_TIMEOUT_SECONDS
+
+EXIT_CODES = """exit codes: 1 no such key, or the condition failed; 2 invalid arguments or file; 3 refused by the service;
+4 unavailable; 5 a write's outcome is unknown; 6 an import skipped keys"""
+MAX_WORKERS = 256
+
+
+class _Parser(argparse.ArgumentParser):
+    def error(self, message: str) -> NoReturn:
+        """Without the user's words, which argparse quotes."""
+        message = re.sub(r"invalid choice: .*(?= \(choose from)", "must come first, before any option", message, flags=re.S)
+        message = re.sub(r"invalid (float|int) value: .*", "expected a plain number, such as 60", message, flags=re.S)
+        super().error(re.sub(r"=.*(?= could match)|(?<=ignored explicit argument).*", "", message, flags=re.S))
+
+
+def parse(words: Sequence[str]) -> argparse.Namespace:
+    """Raises ValueError, or exits as argparse does."""
+    given, extra = _parser().parse_known_args(words)
+    if extra:
+        option = re.match(r"--[a-z-]+(?==|$)|-[a-zA-Z]", extra[0])
+        cause = f"unknown option {option[0]}" if option else "too many arguments"
+        raise ValueError(f"{cause}. Quote text with spaces, and put -- before a leading dash. See: holdfast-client {given.command} --help")
+    if not 0 < given.timeout < float("inf"):
+        raise ValueError("--timeout must be a positive number of seconds")
+    if {"5001", "5002"} <= set(re.findall(r":(\d+)/?(?:[,\s]|$)", given.url or "")):
+        raise ValueError("--url mixes CP (port 5001) and AP (port 5002), which have separate keys. Give the edges of one mode")
+    if given.command in ("export", "import"):
+        if len(set(given.prefix)) > 1:
+            raise ValueError(f"--prefix was given more than once. Run one {given.command} for each prefix")
+        given.prefix = given.prefix[0] if given.prefix else ""
+    for name in ("key", "prefix"):
+        if re.search(r"[\ud800-\udfff]", getattr(given, name, "")):
+            raise ValueError(f"the {name} is not valid UTF-8. Check the encoding of your terminal or script")
+    if given.command == "import" and not 1 <= given.workers <= MAX_WORKERS:
+        raise ValueError(f"--workers must be from 1 to {MAX_WORKERS}")
+    if given.command == "export":
+        _check_export_file(given.file)
+    if given.command == "put":
+        if given.value == []:  # older versions of argparse also drop a second --
+            given.value = "--"
+        if given.value and "--" not in words:
+            _check_value(given.value)
+    return given
+
+
+def _check_export_file(name: str) -> None:
+    if "://" in name:
+        raise ValueError("export writes to a file, not to a URL. The address of Holdfast belongs in --url")
+    if not name or name.endswith(("/", ":", "*")) or os.path.isdir(name):
+        raise ValueError(f"{name!r} is not a file name. To export only some keys, run: holdfast-client export FILE --prefix PREFIX")
+
+
+def _check_value(value: str) -> None:
+    """Other tools read - and @FILE. Doing the same would change what a script stores when a variable holds such text."""
+    if value in ("-", "@-") or (value.startswith("@") and os.path.isfile(value[1:])):
+        raise ValueError(f"{value!r} is ambiguous. To store standard input, leave the value out. To store this text, put -- before it")
+
+
+def _version(text: str) -> str:
+    """Also takes an ETag, as copied from a response."""
+    return text.strip().removeprefix("W/").strip('"')
+
+
+def _parser() -> argparse.ArgumentParser:
+    parser = _Parser("holdfast-client", description="Read, write, export and import Holdfast's keys.", epilog=EXIT_CODES)
+    with contextlib.suppress(metadata.PackageNotFoundError):
+        parser.add_argument("--version", action="version", version=f"%(prog)s {metadata.version('holdfast-client')}")
+    commands = parser.add_subparsers(required=True, metavar="COMMAND")
+
+    def command(name: str, text: str) -> argparse.ArgumentParser:
+        one = commands.add_parser(name, help=text, description=text, epilog=EXIT_CODES)
+        one.set_defaults(command=name)
+        return one
+
+    get = command("get", "print a key's value, exactly as stored")
+    put = command("put", "store a value, and print its version")
+    delete = command("delete", "delete a key")
+    for one in (get, put, delete):
+        one.add_argument("key")
+    get.add_argument("--print-version", action="store_true", help="print the version instead of the value")
+    # With nargs="?", older versions of argparse refuse a value that follows an option.
+    put.add_argument("value", help="optional; default: standard input").required = False
+    put.add_argument("--ttl", type=float, metavar="SECONDS", help="let the key expire")
+    put.add_argument("--if-absent", action="store_true", help="only if the key does not exist")
+    for one in (put, delete):
+        one.add_argument("--if-version", type=_version, metavar="VERSION", help="only if the key has this version")
+    command("list", "print the keys in byte order").add_argument("prefix", nargs="?", default="")
+    export = command("export", "save keys, values and expiry times as JSON lines; not a snapshot")
+    export.add_argument("file", nargs="?", default="-", help="compressed if it ends in .gz; default: standard output")
+    load = command("import", "write the keys of a file, or the strings of a Redis, with their remaining lifetimes")
+    load.add_argument("source", help="a file, - for standard input, or redis://HOST:PORT/DB (password: REDISCLI_AUTH)")
+    load.add_argument("--keep-existing", action="store_true", help="do not overwrite keys that exist; needs CP")
+    load.add_argument("--allow-incomplete", action="store_true", help="import what a truncated or edited export has")
+    load.add_argument("--single-node", action="store_true", help="of a Redis Cluster, import only the primary at this address")
+    load.add_argument("--workers", type=int, default=16, metavar="N", help="parallel requests; default: 16")
+    for one in (export, load):
+        one.add_argument("--prefix", action="append", default=[], help="only the keys that start with this; not a pattern")
+    for one in commands.choices.values():
+        group, setting = one.add_argument_group("connection"), os.environ.get
+        group.add_argument("--url", default=setting("HOLDFAST_URL"), help="edges, separated by commas; default: HOLDFAST_URL")
+        group.add_argument("--token-file", metavar="FILE", help="default: the token in HOLDFAST_TOKEN")
+        group.add_argument("--ca-file", metavar="FILE", default=setting("HOLDFAST_CA_FILE"), help="default: HOLDFAST_CA_FILE")
+        group.add_argument(
+            "--timeout",
+            type=float,
+            default=DEFAULT_TIMEOUT_SECONDS,
+            metavar="SECONDS",
+            help="time limit for a request and its retries; default: %(default)s",
+        )
+    return parser

@@ -1,0 +1,150 @@
+"""The operations of /v1/kv."""
+
+import base64
+import contextlib
+import copy
+import os
+import threading
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from typing import Any, Self
+from urllib.parse import quote, urlencode
+
+from .endpoint import Response
+from .errors import OutcomeUnknown, Refused
+from .transport import DEFAULT_TIMEOUT_SECONDS, Options, Transport
+
+SESSION_HEADER = "X-Session-Token"
+#: Repeats the key, so that the service can refuse a path that a proxy has normalized.
+KEY_HEADER = "Holdfast-Key"
+
+
+@dataclass(frozen=True)
+class Entry:
+    """`expires` is in Unix milliseconds. `stale` and `read_your_writes` are what an AP read reports."""
+
+    key: str
+    value: bytes
+    version: str
+    expires: int | None = None
+    stale: bool = False
+    read_your_writes: bool | None = None
+
+
+class Keyspace:
+    """The part of Client that maps directly to HTTP requests."""
+
+    def __init__(
+        self,
+        edges: str | Sequence[str],
+        token: str,
+        ca_file: str | os.PathLike[str] | None = None,
+        timeout: float = DEFAULT_TIMEOUT_SECONDS,
+    ) -> None:
+        urls = edges.replace(",", " ").split() if isinstance(edges, str) else edges
+        self._transport, self._options = Transport(list(dict.fromkeys(urls)), token, ca_file), Options(timeout)
+        #: Empty outside a session, which tells the service not to create a cookie session.
+        self.session_token = ""
+        self._session_lock: threading.Lock | None = None
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        """Close the idle connections."""
+        self._transport.close()
+
+    def session(self, token: str = "") -> Self:
+        """A client on the same connections that reads its own AP writes. `token` continues another one's `session_token`."""
+        session = copy.copy(self)
+        session.session_token, session._session_lock = token, threading.Lock()
+        return session
+
+    def get(self, key: str) -> Entry | None:
+        """None if the key is absent or has expired."""
+        return self._get(key, {})
+
+    def _get(self, key: str, condition: dict[str, str]) -> Entry | None:
+        response = self._request("GET", key, "", None, condition, repeatable=True)
+        if response.status == 404:
+            return None
+        headers = response.headers
+        if "ETag" not in headers:
+            raise Refused("the response has no ETag: the address is not Holdfast's, or a proxy removed it")
+        expires = int(headers["Holdfast-Expires"]) if "Holdfast-Expires" in headers else None
+        honoured = {"true": True, "false": False}.get(headers.get("Holdfast-Read-Your-Writes", ""))
+        version = headers["ETag"].removeprefix("W/").strip('"')  # a compressing proxy weakens it
+        return Entry(key, response.body, version, expires, headers.get("Holdfast-Stale") == "true", honoured)
+
+    def put(
+        self,
+        key: str,
+        value: bytes | str,
+        *,
+        ttl: float | None = None,
+        if_version: str | None = None,
+        if_absent: bool = False,
+        idempotent: bool = False,
+    ) -> str:
+        """Returns the new version. `ttl` is in seconds; without it the key does not expire. Conditions need CP.
+
+        `idempotent` allows a retry after an unknown outcome. The write may then be applied twice, and overwrite another in between.
+        """
+        if not isinstance(value, bytes | str):
+            raise TypeError(f"a value is bytes or str, not {type(value).__name__}")
+        query = "" if ttl is None else f"?ttl={ttl:.3f}"
+        return self._write("PUT", key, query, value.encode() if isinstance(value, str) else value, if_version, if_absent, idempotent)
+
+    def delete(self, key: str, *, if_version: str | None = None, idempotent: bool = False) -> None:
+        """Without a condition, it succeeds even if the key is absent."""
+        self._write("DELETE", key, "", None, if_version, False, idempotent)
+
+    def page(self, prefix: str = "", after: str = "", *, values: bool = False) -> tuple[list[Entry], str | None]:
+        """One page, which may be empty, and the `after` of the next; None after the last. Without `values` they are empty."""
+        query = urlencode({"prefix": prefix, "after": after, "values": str(values).lower()})
+        found = self._transport.request("GET", f"/v1/kv?{query}", None, {}, self._options, repeatable=True).json()
+        if "items" not in found:
+            raise Refused("the response is not a listing: the address is not Holdfast's")
+        entries = [
+            Entry(item["key"], base64.b64decode(item.get("value_base64", "")), item["version"], item["expires"], found["stale"])
+            for item in found["items"]
+        ]
+        return entries, found["next"]
+
+    def list(self, prefix: str = "", *, values: bool = False) -> Iterator[Entry]:
+        """The keys with this prefix in byte order, fetched a page at a time. Not a snapshot."""
+        after: str | None = ""
+        while after is not None:
+            entries, after = self.page(prefix, after, values=values)
+            yield from entries
+
+    def _with_options(self, **changes: Any) -> Self:
+        """For this package: a client on the same connections that retries differently."""
+        other = copy.copy(self)
+        other._options = replace(self._options, **changes)
+        return other
+
+    def _write(
+        self, method: str, key: str, query: str, body: bytes | None, if_version: str | None, if_absent: bool, idempotent: bool
+    ) -> str:
+        headers = ({} if if_version is None else {"If-Match": f'"{if_version}"'}) | ({"If-None-Match": "*"} if if_absent else {})
+        # A version matches at most once. A key can be absent again, so that condition does not make a retry safe.
+        repeatable = idempotent or if_version is not None
+        with self._session_lock or contextlib.nullcontext():  # each token builds on the one before
+            response = self._request(method, key, query, body, headers, repeatable)
+            if self._session_lock:
+                self.session_token = response.headers.get(SESSION_HEADER, self.session_token)
+        fields = response.json()
+        if not fields.get("version"):
+            raise OutcomeUnknown("the response has no version: the address is not Holdfast's")
+        if fields.get("key", key) != key:  # older releases ignore KEY_HEADER
+            raise OutcomeUnknown(f"a proxy changed the key {key!r} to {fields['key']!r}. Make it pass the path unchanged", "bad_key")
+        return str(fields["version"])
+
+    def _request(self, method: str, key: str, query: str, body: bytes | None, headers: dict[str, str], repeatable: bool) -> Response:
+        encoded = quote(key, safe="")
+        headers = headers | {KEY_HEADER: encoded, SESSION_HEADER: self.session_token}
+        return self._transport.request(method, f"/v1/kv/{encoded}{query}", body, headers, self._options, repeatable)

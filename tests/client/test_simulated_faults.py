@@ -1,0 +1,137 @@
+"""The contracts of `lock` and `update` while requests and responses are lost, delayed and reordered."""
+
+import contextlib
+
+import pytest
+from greenlet import getcurrent
+from holdfast_client import HoldfastError, LockLost, LockTimeout, OutcomeUnknown, RateLimited, Unavailable
+from virtual_network import World
+
+SEEDS = pytest.mark.parametrize("seeds", [150, pytest.param(10_000, marks=pytest.mark.long)])
+
+
+def check_errors(world):
+    for call in world.calls:
+        if isinstance(call.result, HoldfastError) and not isinstance(call.result, OutcomeUnknown | LockLost):
+            assert not call.writes, "false error"
+
+
+def contend_for_a_lock(world):
+    grants = []
+
+    def actor():
+        for _ in range(3):
+            ttl, wait = world.random.choice([2, 4, 30]), world.random.choice([0, 3, 20, None])
+            lock = world.client(timeout=world.random.choice([1, 8, 60])).lock("k", ttl, wait)
+            call = grant = world.call(lock.acquire)
+            assert wait is None or grant.ended - grant.started <= wait + 10, "overrun"
+            if isinstance(grant.result, HoldfastError):
+                continue
+            grants.append(lock.token)
+            for step in (lock.renew, lock.renew, lock.release):
+                if not isinstance(call.result, HoldfastError):
+                    created, creator = world.key.creations[-1]
+                    assert creator is grant.actor and created <= grant.ended, "broken lease"
+                assert not lock.remaining or world.now + lock.remaining <= world.key.expires, "lease too long"
+                world.sleep(world.random.uniform(0, 1.5 * ttl))
+                call = world.call(step)
+            if call.result is None:
+                assert not any(grant.ended < created < call.started for created, _ in world.key.creations), "broken lease"
+
+    world.run(actor, actor, actor)
+    assert grants == sorted(set(grants))
+    check_errors(world)
+
+
+def increment_a_counter(world):
+    def actor():
+        for _ in range(4):
+            world.call(world.client(timeout=world.random.choice([1, 8, 60])).update, "k", lambda old: str(int(old or 0) + 1))
+
+    world.run(actor, actor, actor)
+    check_errors(world)
+    assert all(call.writes in ((1,) if isinstance(call.result, bytes) else (0, 1)) for call in world.calls), "not applied once"
+    assert int(world.key.value or 0) == sum(call.writes for call in world.calls)
+
+
+def simulate(workload, seeds):
+    """Returns the types of all results."""
+    results = set()
+    for seed in range(seeds):
+        with pytest.MonkeyPatch.context() as monkeypatch:
+            try:
+                workload(world := World(monkeypatch, seed, fault_rate=0.4))
+            except AssertionError as error:
+                error.add_note(f"seed {seed}")
+                raise
+        results |= {type(call.result) for call in world.calls}
+    return results
+
+
+@SEEDS
+def test_a_lock_keeps_its_contract(seeds):
+    assert simulate(contend_for_a_lock, seeds) >= {str, type(None), LockLost, LockTimeout, OutcomeUnknown, RateLimited}
+
+
+@SEEDS
+def test_an_update_is_applied_at_most_once(seeds):
+    assert simulate(increment_a_counter, seeds) >= {bytes, OutcomeUnknown, Unavailable}
+
+
+@pytest.mark.parametrize(
+    ("workload", "target", "mutant", "violation"),
+    [
+        (contend_for_a_lock, "lock._unique_value", lambda: str(id(getcurrent())).encode(), "broken lease"),
+        (contend_for_a_lock, "lock.Lock._tracking_writes", lambda *_: contextlib.nullcontext(), "false error"),
+        (contend_for_a_lock, "lock.Lock._until", lambda lock, _: lock._client, "overrun"),
+        (increment_a_counter, "client.ConditionFailed", HoldfastError, "not applied once|false error"),
+    ],
+)
+def test_negative_control(monkeypatch, workload, target, mutant, violation):
+    monkeypatch.setattr(f"holdfast_client.{target}", mutant)
+    with pytest.raises(AssertionError, match=violation):
+        simulate(workload, 150)
+
+
+def test_an_unconfirmed_attempt_is_read_back_after_the_wait(monkeypatch):
+    world, faults = World(monkeypatch), iter(["lost response"])
+    world.fault = lambda: next(faults, "")
+    world.run(lambda: world.call(world.client().lock("k", ttl=600, wait=3).acquire))
+    assert world.calls[0].result == world.key.version
+
+
+@pytest.mark.parametrize(("fault", "cause"), [("503", Unavailable), ("429", RateLimited)])
+def test_the_wait_bounds_an_outage(monkeypatch, fault, cause):
+    world = World(monkeypatch)
+    world.fault = lambda: fault
+    world.run(lambda: world.call(world.client().lock("k", ttl=30, wait=10).acquire))
+    assert isinstance(world.calls[0].result, LockTimeout) and isinstance(world.calls[0].result, cause) and 9 <= world.now < 11
+
+
+def test_a_waiter_outlasts_a_rate_limit(monkeypatch):
+    world = World(monkeypatch)
+    world.fault = lambda: "429" if world.now < 3000 else ""
+    world.run(lambda: world.call(world.client().lock("k", ttl=30).acquire))
+    assert world.calls[0].result == world.key.version
+
+
+def test_three_replicas_fit_the_lowest_default_limit(monkeypatch):
+    world = World(monkeypatch)
+
+    def replica():
+        lock = world.client().lock("k", ttl=30, wait=3600)
+        world.call(lock.acquire)
+        while world.now < 3600:
+            assert world.requests <= (100 if world.now < 61 else 1000)
+            world.sleep(10)
+            assert world.call(lock.renew).result is None
+
+    world.run(replica, replica, replica)
+
+
+@pytest.mark.parametrize(("size", "seconds", "attempts"), [(500_000, 15, 1), (1, 8, 3)])
+def test_a_slow_request_gets_more_time(monkeypatch, size, seconds, attempts):
+    world = World(monkeypatch)
+    world.random.uniform = lambda *_: seconds / 2
+    world.run(lambda: world.call(lambda: world.client().put("k", b"v" * size, idempotent=True)))
+    assert isinstance(world.calls[0].result, str) and world.requests == attempts
