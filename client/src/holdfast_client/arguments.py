@@ -18,7 +18,7 @@ MAX_WORKERS = 256
 class _Parser(argparse.ArgumentParser):
     def error(self, message: str) -> NoReturn:
         """Without the user's words, which argparse quotes."""
-        message = re.sub(r"invalid choice: .*(?= \(choose from)", "must come first, before any option", message, flags=re.S)
+        message = re.sub(r"invalid choice: .*(?= \(choose from)", "the first word must be a command", message, flags=re.S)
         message = re.sub(r"invalid (float|int) value: .*", "expected a plain number, such as 60", message, flags=re.S)
         super().error(re.sub(r"=.*(?= could match)|(?<=ignored explicit argument).*", "", message, flags=re.S))
 
@@ -68,6 +68,8 @@ def _check_value(value: str) -> None:
 
 def _version(text: str) -> str:
     """Also takes an ETag, as copied from a response."""
+    if not text.isascii():
+        raise argparse.ArgumentTypeError("expected a version, as `get --print-version` prints it")
     return text.strip().removeprefix("W/").strip('"')
 
 
@@ -89,7 +91,7 @@ def _parser() -> argparse.ArgumentParser:
         one.add_argument("key")
     get.add_argument("--print-version", action="store_true", help="print the version instead of the value")
     # With nargs="?", older versions of argparse refuse a value that follows an option.
-    put.add_argument("value", help="optional; default: standard input").required = False
+    put.add_argument("value", metavar="[value]", help="default: standard input").required = False
     put.add_argument("--ttl", type=float, metavar="SECONDS", help="let the key expire")
     put.add_argument("--if-absent", action="store_true", help="only if the key does not exist")
     for one in (put, delete):

@@ -59,8 +59,10 @@ def read(url: str, prefix: str, single_node: bool, skip: Skip) -> Iterator[Recor
                 yield from _strings(primary, prefix, skip)
             if _ownership(primaries) != before:
                 raise BadFile(RESHARDING)
+    except redis.exceptions.AskError:  # also MOVED
+        raise BadFile(f"this node is a replica, or {RESHARDING}" if single_node else RESHARDING) from None
     except (redis.RedisError, ValueError, TypeError, OverflowError) as error:  # the last three: a parameter that redis-py rejects
-        if isinstance(error, redis.AuthenticationError):
+        if isinstance(error, redis.AuthenticationError) and not fix:
             fix = " Give the password in REDISCLI_AUTH, and a user as redis://USER@HOST"
         cause = str(error).partition(", with args beginning")[0]  # Redis repeats an unknown command's arguments, even AUTH's
         raise BadFile(f"cannot read from Redis: {cause.rstrip('.')}.{fix}") from None
