@@ -14,7 +14,6 @@
     ansible_become: false
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
     vault_file: "{{ inventory_dir }}/group_vars/all/vault.yml"
-    password_file: "{{ lookup('ansible.builtin.config', 'DEFAULT_VAULT_PASSWORD_FILE') | default('', true) }}"
     tokens_dir: "{{ kept_directory }}/tokens"
     owner_file: "{{ kept_directory }}/inventory"
     # Secrets from holdfast-deploy, as JSON: the keys of an external backup server, or the runbooks' token that move-state found.
@@ -41,19 +40,10 @@
     held_text: "{{ lookup('vault_text', vault_file, secrets=names + names_previous) }}"
     held: "{{ held_text | from_yaml or {} }}"
   tasks:
-    - name: Check the vault password file
-      ansible.builtin.assert:
-        that: password_file is file
-        fail_msg: >-
-          No vault password file is set. This command creates one, or finds the existing one, for all playbooks:
-          export ANSIBLE_VAULT_PASSWORD_FILE="$({{ (playbook_dir | dirname ~ '/bin/vault-password') | quote }})"
-        quiet: true
-      run_once: true
-
-    - name: Check the format of the existing vault
+    - name: Check the vault and its password
       ansible.builtin.assert:
         that: fault == ''
-        fail_msg: "{{ vault_file }} {{ fault }}. Then rerun the command."
+        fail_msg: "{{ fault }}"
         quiet: true
       vars:
         fault: "{{ lookup('vault_text', vault_file, secrets=names + names_previous, want='faults') }}"
@@ -110,36 +100,16 @@
       run_once: true
       when: held.vault_app_api_tokens is undefined
 
-    - name: Create the vault directory
-      ansible.builtin.file:
-        path: "{{ vault_file | dirname }}"
-        state: directory
-        mode: "0755"
-      run_once: true
-      when: vault_file | dirname is not directory
-
     - name: Write the encrypted vault
-      ansible.builtin.command:
-        # Replaced atomically: an interrupted run leaves either the old vault or the new one.
-        argv: [sh, -euc, 'umask 077; "$0" "$1" encrypt --output "$2.new"; mv "$2.new" "$2"',
-               "{{ ansible_playbook_python }}", "{{ ansible_playbook_python | dirname }}/ansible-vault", "{{ vault_file | realpath }}"]
-        stdin: "{{ held_text }}{{ lookup('ansible.builtin.template', 'vault.yml.j2') }}"
-      environment:
-        ANSIBLE_VAULT_PASSWORD_FILE: "{{ password_file }}"
-      register: encrypted
-      changed_when: encrypted.rc == 0
-      failed_when: encrypted.rc is not defined  # the next task reports an error, which no_log would hide
+      vault_append:
+        path: "{{ vault_file }}"
+        secrets: "{{ names + names_previous }}"
+        text: "{{ lookup('ansible.builtin.template', 'vault.yml.j2') }}"
       no_log: true
       run_once: true
       when: >-
         vault_file is not file or vault_file is not vaulted_file or held.vault_app_api_tokens is undefined
         or (names + names_previous + given | list) | difference(held.keys()) | length > 0
-
-    - name: Report why the vault could not be written
-      ansible.builtin.fail:
-        msg: "{{ vault_file }} could not be written and is unchanged: {{ encrypted.stderr | default('', true) or encrypted.msg }}"
-      run_once: true
-      when: encrypted.rc | default(0) != 0
 
     - name: Show where the secrets are
       ansible.builtin.debug:

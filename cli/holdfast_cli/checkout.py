@@ -21,8 +21,8 @@ from typing import Any
 from . import paths
 from .version import version
 
-#: Files that no playbook reads: reports, documentation, hidden files and editors' leftovers.
-UNREAD = re.compile(r"^(sbom|monitoring)/|(^|/)(\.|__pycache__/)|(~|\.(md|txt|orig|bak|old|new|retry))$")
+#: Files that no playbook reads: reports, documentation, hidden files, editors' leftovers, and secrets that must not be committed.
+UNREAD = re.compile(r"^(sbom|monitoring)/|(^|/)(\.|__pycache__/)|(~|\.(md|txt|orig|bak|old|new|retry|token)|^kit\.ini)$")
 #: Without these in the repository, another operator cannot work.
 SHARED = ("pki", "operators", "known_hosts", "group_vars/all/vault.yml")
 MAX_COMMITS = 200

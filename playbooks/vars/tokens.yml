@@ -4,4 +4,5 @@ tokens_found:
   store: "{{ rotation_store | expanduser }}"
   name: "{{ rotation_names.app_api_tokens }}"
   runbooks_token: "{{ lookup('ansible.builtin.file', drill_authorization_file, errors='ignore') | default('', true) }}"
-  password_file: "{{ lookup('ansible.builtin.config', 'DEFAULT_VAULT_PASSWORD_FILE') | default('', true) }}"
+  inventory: "{{ inventory_dir }}"
+  reinstated: "{{ [hostvars[groups.zones | first].reinstated_tokens | default([])] | flatten | map('string') | list }}"

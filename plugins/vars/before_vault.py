@@ -1,4 +1,4 @@
-"""Applies ansible_patches/vault_masking.py, supplies the lab's vault password, and explains a wrong one.
+"""Applies ansible_patches/vault_masking.py, supplies the lab's vault password, and explains why a vault cannot be opened.
 
 Vars plugins are the only plugins that Ansible always loads before it reads a vault. They run in alphabetical order, so this one precedes
 host_group_vars.
@@ -18,47 +18,61 @@ from pathlib import Path
 from typing import Any
 
 from ansible.errors import AnsibleError
-from ansible.parsing.vault import AnsibleVaultError, VaultSecret
+from ansible.parsing.vault import VaultSecret
 from ansible.plugins.vars import BaseVarsPlugin
+from ansible.utils.display import Display
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "cli"))
 
 from ansible_patches import vault_masking
 from holdfast_cli import paths
+from holdfast_cli.progress import Problem
+from holdfast_cli.vault import PATH, explain, keys, leftovers
+from holdfast_cli.vault.file import Vault
 
 vault_masking.apply()
 
 
 def use_lab_password(loader: Any) -> None:
-    """As if the user had exported it for this run, so that tasks which rewrite the vault take the same path as in production."""
     try:
         password = paths.VAULT_PASSWORD.read_bytes().strip()
     except OSError as error:
         raise AnsibleError(f"Cannot read {error.filename}: {error.strerror}. Use sudo, or start over with {paths.LAB} down.") from None
-    os.environ["ANSIBLE_VAULT_PASSWORD_FILE"] = str(paths.VAULT_PASSWORD)
-    os.environ.pop("ANSIBLE_VAULT_IDENTITY_LIST", None)
     loader.set_vault_secrets([("default", VaultSecret(password)), *(loader._vault.secrets or [])])
 
 
 @functools.cache
-def check_password(loader: Any, directory: str) -> None:
+def check_vault(loader: Any, directory: str) -> None:
     if os.path.realpath(directory) == os.path.realpath(paths.DEPLOYMENT):
         use_lab_password(loader)
-    vault = Path(directory, "group_vars/all/vault.yml")
+    inventory, passwords = Path(directory).absolute(), keys.from_loader(loader)
+    if not (inventory / PATH).is_file():
+        return
     try:
-        if vault.is_file():
-            loader.get_text_file_contents(str(vault))
-    except AnsibleVaultError as error:
-        raise AnsibleError(
-            f"Cannot open {vault}: {error.message.rstrip('.')}. Nothing was changed. Copy this inventory's vault password to "
-            "~/.holdfast-vault-password, or set ANSIBLE_VAULT_PASSWORD_FILE to its path; ansible-playbook needs the variable."
-        ) from None
+        leftovers.check_conflicts(inventory)
+        Vault(inventory / PATH, passwords)
+    except Problem as problem:
+        raise AnsibleError(explain(problem)) from None
+    try:
+        leftovers.check_copies(inventory, passwords)
+    except Problem as problem:  # must not stop a failover; commands that deploy or change tokens refuse by themselves
+        Display().warning(explain(problem))
+
+
+@functools.cache
+def check_token_files(group: Any) -> None:
+    """Another ansible.cfg may not enable the inventory plugin holdfast_other_files, and the run would print the token as a host name."""
+    for host in group.get_hosts():
+        if (file := host.vars.get("inventory_file") or "").endswith(".token"):
+            raise AnsibleError(f"Ansible read the token file {file} as a list of hosts. Move it out of the inventory.")
 
 
 class VarsModule(BaseVarsPlugin):
     is_stateless = True
 
     def get_vars(self, loader: Any, path: str, entities: list[Any]) -> dict[str, Any]:
-        check_password(loader, path)
+        check_vault(loader, path)
+        if entities and entities[0].name == "all":
+            check_token_files(entities[0])
         return {}

@@ -25,7 +25,7 @@ def mine(tmp_path):
 
 
 def run(mine: Path, tool: str, *arguments: str, password: str = "password") -> subprocess.CompletedProcess[str]:
-    vault = ansible_vault(Path(python()).parent)  # beside the Python of the playbook, which calls it
+    vault = ansible_vault(Path(python()).parent)
     env = {"HOME": str(mine)} | ({"ANSIBLE_VAULT_PASSWORD_FILE": str(mine / password)} if password else {})
     if tool == "ansible-playbook":
         return playbook(*arguments, **env)
@@ -253,6 +253,6 @@ def test_nothing_is_asked_of_a_host_with_a_vault_that_cannot_be_opened(mine):
     refused = run(mine, *look, password="other")
     said = refused.stdout + refused.stderr
     assert refused.returncode != 0 and "ok: [" not in said, said[-2000:]
-    assert "Decryption failed" in said and "ANSIBLE_VAULT_PASSWORD_FILE" in said, said[-2000:]
+    assert f"{inventory}/group_vars/all/vault.yml" in said and "ANSIBLE_VAULT_PASSWORD_FILE" in said, said[-2000:]
     opened = run(mine, *look)
-    assert "TASK [Gather facts]" in opened.stdout and "Decryption failed" not in opened.stdout + opened.stderr
+    assert "TASK [Gather facts]" in opened.stdout and "ANSIBLE_VAULT_PASSWORD_FILE" not in opened.stdout + opened.stderr

@@ -2,12 +2,10 @@
 
 import json
 import shutil
-from pathlib import Path
 
 import pytest
 import yaml
 from loaded_ansible import playbook
-from loaded_python import ansible_vault, python
 from programs import succeeded
 from runs import ROOT
 
@@ -50,6 +48,5 @@ def test_secrets_are_made_here(tmp_path):
     (mine / "host_vars").mkdir()
     (mine / f"host_vars/{operations}.yml").write_text(json.dumps(FOR_ALL | {"ansible_host": "127.0.0.1"}))
     (tmp_path / "password").write_text("a vault password for one test\n")
-    ansible_vault(Path(python()).parent)
     done = playbook("playbooks/secrets.yml", "-i", mine, HOME=str(tmp_path), ANSIBLE_VAULT_PASSWORD_FILE=str(tmp_path / "password"))
     assert done.returncode == 0 and (mine / "group_vars/all/vault.yml").is_file(), done.stdout + done.stderr

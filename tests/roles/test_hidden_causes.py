@@ -1,13 +1,11 @@
 """A command that no_log guards fails with its cause, and without the secret."""
 
 import os
-from pathlib import Path
 
 import pytest
 import redis_tasks
 import yaml
 from holdfast_cli.playbook import Watcher
-from loaded_python import ansible_vault, python
 from plays import run_play
 from programs import write_program
 from runs import ROOT
@@ -69,14 +67,6 @@ def test_why_htpasswd_fails_is_shown(tmp_path):
     code, said = run(tmp_path, listed, **given, __registry_known={})
     assert code == 2 and "cannot create file" in said, said
     assert run(tmp_path, listed, **given, __registry_known={"rc": 0})[0] == 0
-
-
-def test_why_the_vault_cannot_be_written_is_shown(tmp_path):
-    listed = tasks("playbooks/secrets.yml", "Write the encrypted vault")
-    ansible_vault(Path(python()).parent)
-    (tmp_path / "vault.yml.j2").write_text("secret: {{ lookup('env', 'NEW') }}")
-    code, said = run(tmp_path, listed, vault_file=f"{tmp_path}/vault.yml", held_text="", password_file=f"{tmp_path}/no-such-password")
-    assert code == 2 and "no-such-password" in said.partition("Report why")[2], said
 
 
 def test_site_shows_the_message_of_a_task_with_no_log(tmp_path):

@@ -16,6 +16,7 @@ from .. import paths
 from ..progress import Problem
 from . import decisions, team
 from .decisions import Decisions, Host
+from .inventory_files import GIT_FILES
 
 #: Option, how its text is read, and what a terminal is asked.
 ASKED: list[tuple[str, Callable[[str], Any], str]] = [
@@ -59,6 +60,8 @@ def main(arguments: list[str], name: str) -> int:
         else:
             _copy_example(folder, state)
             team.pin_command(folder, str(folder), name)
+        for file, content in GIT_FILES.items():
+            (folder / file).write_text(content)
     except OSError as problem:
         raise Problem(f"cannot write to {folder}: {problem.strerror or problem}", "choose a writable directory") from None
     except (KeyboardInterrupt, EOFError):

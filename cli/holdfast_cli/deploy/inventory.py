@@ -1,13 +1,15 @@
 """Reads the user's inventory for `holdfast-deploy site`, by having Ansible evaluate playbooks/vars/asked.yml."""
 
 import base64
+import contextlib
 import json
+import os
 import re
 import subprocess
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from .. import paths
 from ..playbook import ansible
@@ -15,6 +17,9 @@ from ..progress import Problem
 from ..smoke_test import Client, Edge
 from . import given_secrets, host_checks
 from .ssh import Way
+
+if TYPE_CHECKING:
+    from ..vault.keys import Key
 
 
 @dataclass(frozen=True)
@@ -47,15 +52,32 @@ class Inventory:
         return Client(self.ca_file, {"read": self.token_file, "write": self.token_file})
 
 
-def evaluate(variable: str, files: Sequence[str], arguments: Sequence[str], environment: dict[str, str]) -> Any:
-    """The value of a variable from these files of playbooks/vars. None if Ansible cannot read the inventory that the arguments name."""
+def evaluate(variable: str, files: Sequence[str], arguments: Sequence[str], environment: dict[str, str], keys: Sequence["Key"] = ()) -> Any:
+    """The value of a variable from these files of playbooks/vars. None if Ansible cannot read the inventory that the arguments name.
+
+    `keys` replace the environment's vault passwords, so that nobody is prompted twice.
+    """
     variables = [f"-e@{paths.ROOT}/playbooks/vars/{name}.yml" for name in files]
     command = [str(ansible("ansible")), "operations[0]", "--playbook-dir", f"{paths.ROOT}/playbooks", *variables, *arguments]
     # Encoded, because Ansible masks words that equal a password.
     command += ["-m", "ansible.builtin.debug", "-a", "msg={{ " + variable + " | to_json | b64encode }}"]
-    done = subprocess.run(command, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    if keys and all(key.password == key.password.strip() for key in keys):  # Ansible strips a file's content, but not a script's output
+        replaced = ("ANSIBLE_VAULT_PASSWORD_FILE", "ANSIBLE_VAULT_IDENTITY_LIST", "ANSIBLE_ASK_VAULT_PASS")
+        environment = {name: value for name, value in environment.items() if name not in replaced}
+    with contextlib.ExitStack() as stack:
+        pipes = []
+        for key in keys:
+            reader, writer = os.pipe()
+            stack.callback(os.close, reader)
+            with open(writer, "wb") as pipe:
+                pipe.write(key.password)
+            pipes.append(reader)
+            command.append(f"--vault-id={key.vault_id}@/dev/fd/{reader}")
+        done = subprocess.run(command, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, pass_fds=pipes)
+    if refusal := re.search(r"\[ERROR\]: Vault: (.*?)\. Fix: (.*)", done.stderr):
+        raise Problem(f"{refusal[1]}. Nothing was changed", refusal[2])
     answer = re.search(r'^\s*"msg": (".*")$', done.stdout, re.M)
-    if "no vault secrets" in done.stdout + done.stderr:
+    if "no vault secrets" in done.stdout + done.stderr:  # another encrypted file
         cause = "the vault password is wrong" if "Decryption failed" in done.stdout + done.stderr else "there is no vault password"
         cure = "copy this inventory's password to ~/.holdfast-vault-password, or set ANSIBLE_VAULT_PASSWORD_FILE to its path"
         raise Problem(f"the inventory's vault cannot be opened: {cause}. Nothing was changed", cure)

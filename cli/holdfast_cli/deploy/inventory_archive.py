@@ -9,6 +9,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
+from .inventory_files import GIT_FILES
+
 #: Its restic repository below backup_repository, and its file in a snapshot. No host's name starts with an underscore.
 REPOSITORY, FILE = "_inventory", "inventory.vault"
 #: What belongs to an inventory that is given as a file. Its directory may contain anything else.
@@ -37,7 +39,7 @@ class Archive:
         others = {f"inventory-{source.name}": source for source in sources if source != directory} | referenced
         parts += [path for path in others.values() if path.is_relative_to(directory)]
         found = {str(file.relative_to(directory)): file for part in parts if part.name not in SKIPPED for file in _files(part)}
-        found = {name: file for name, file in found.items() if not name.startswith(".") or file in others.values()}
+        found = {name: file for name, file in found.items() if not name.startswith(".") or name in GIT_FILES or file in others.values()}
         outside = {name: path for name, path in others.items() if not path.is_relative_to(directory) and path.exists()}
         found |= {str(Path(OUTSIDE, name, file.relative_to(path))): file for name, path in outside.items() for file in _files(path)}
         files = {name: (bool(file.stat().st_mode & 0o100), base64.b64encode(file.read_bytes()).decode()) for name, file in found.items()}
@@ -53,14 +55,22 @@ class Archive:
 
     def digests(self) -> list[str]:
         """Of what a recovery depends on, and of everything. Both are the same in every clone."""
-        needed = {name: file for name, file in self.files.items() if Path(name).parts[0] not in GENERATED}
-        return [hashlib.sha256(json.dumps(part).encode()).hexdigest()[:32] for part in (needed, [self.files, self.holdfast])]
+        shared = {name: file for name, file in self.files.items() if name not in ("kit.ini", *GIT_FILES) and not name.endswith(".token")}
+        files = {name: (executable, _with_lf(data)) for name, (executable, data) in shared.items()}
+        needed = {name: file for name, file in files.items() if Path(name).parts[0] not in GENERATED}
+        return [hashlib.sha256(json.dumps(part).encode()).hexdigest()[:32] for part in (needed, [files, self.holdfast])]
 
     def unpack(self, directory: Path) -> None:
         for name, (executable, data) in self.files.items():
             (directory / name).parent.mkdir(parents=True, exist_ok=True)
             (directory / name).touch(mode=0o700 if executable else 0o600)
             (directory / name).write_bytes(base64.b64decode(data))
+
+
+def _with_lf(encoded: str) -> str:
+    """Undoes core.autocrlf, which leaves binary files alone."""
+    data = base64.b64decode(encoded)
+    return encoded if b"\0" in data else base64.b64encode(data.replace(b"\r\n", b"\n")).decode()
 
 
 def _files(path: Path) -> Iterator[Path]:

@@ -16,8 +16,9 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from .. import paths, playbook
+from ..files import write_atomically
 from ..progress import Problem, Report
-from . import team
+from . import team, vault_options
 from .inventory import evaluate
 
 #: Exits with 0 if the key in argv[1] is encrypted with the passphrase on standard input. This program itself runs without libraries.
@@ -52,8 +53,9 @@ def main(arguments: list[str], name: str, environment: dict[str, str]) -> int:
     """`name` is the command as it is typed here. Raises Problem."""
     parser = argparse.ArgumentParser(f"{name} move-state", description=__doc__.splitlines()[0].partition(": ")[2])
     parser.add_argument("-i", "--inventory", required=True, help="the inventory; no host is contacted")
+    vault_options.add_to(parser)
     given = parser.parse_args(arguments)
-    options = ["-i", given.inventory]
+    options = ["-i", given.inventory, *vault_options.as_arguments(given)]
     again = f"{name} move-state {shlex.join(options)}"
     state = _read(options, environment)
     files = _checked_ca(state)
@@ -122,15 +124,6 @@ def _accepted_token(state: State) -> str:
     """Empty if the file is missing, or if the service would reject its token."""
     token = state.token_file.read_text(errors="replace").strip() if os.access(state.token_file, os.R_OK) else ""
     return token if hashlib.sha256(token.encode()).hexdigest() in state.token_hashes else ""
-
-
-def write_atomically(path: Path, data: bytes, mode: int) -> None:
-    new = path.with_name(f".{path.name}.new")
-    with open(os.open(new, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, mode), "wb") as file:
-        file.write(data)
-        file.flush()
-        os.fsync(file.fileno())
-    new.replace(path)
 
 
 def _copy(files: dict[str, bytes], target: Path) -> None:

@@ -12,7 +12,6 @@ import os
 import re
 import secrets
 import shlex
-import subprocess
 import sys
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
@@ -23,16 +22,17 @@ import yaml
 from holdfast.errors import SettingsError
 from holdfast.settings import ROLES, parse_tokens
 
-from ..playbook import ansible
+from .. import paths
+from ..files import write_atomically
 from ..progress import Problem, answered
-from . import yaml_list
+from ..vault import keys, leftovers, revocations
+from ..vault.file import Vault
+from . import vault_options, yaml_list
 from .inventory import evaluate
-from .move_state import write_atomically
 
 Entry = dict[str, Any]
 #: runbooks/rotate_secrets.yml keeps a client's previous token under its name with this suffix.
 OLD = ".old"
-VAULT_HEADER = "$ANSIBLE_VAULT;"
 
 
 @dataclass(frozen=True)
@@ -43,7 +43,9 @@ class Tokens:
     store: Path
     name: str
     runbooks_token: str
-    password_file: str
+    inventory: Path
+    reinstated: list[str]
+    passwords: list[keys.Key]
 
     @property
     def file(self) -> Path:
@@ -57,10 +59,11 @@ def main(command: str, arguments: Sequence[str]) -> int:
     """`command` is holdfast-deploy as it is typed here. Standard output gets only the new token or the list."""
     given, output = _parser(command).parse_args(arguments), sys.stdout
     options = ["-i", given.inventory]
-    site = f"{command} site {shlex.join(options)}"
+    site = f"{command} site {shlex.join(options + vault_options.as_arguments(given))}"
 
     def run() -> int:
-        tokens = _read(options, command)
+        tokens = _read(options, command, keys.from_options(given.vault_id, given.vault_password_file, given.ask_vault_pass))
+        _warn_of_returned(tokens, given)
         if given.action == "list":
             print(_listing(tokens), file=output)
         elif given.action == "add":
@@ -86,24 +89,39 @@ def _parser(command: str) -> argparse.ArgumentParser:
         each.add_argument("name", help="the client's name, as the audit log shows it")
     for each in actions.choices.values():
         each.add_argument("-i", "--inventory", required=True)
+        vault_options.add_to(each)
     add.add_argument("--role", required=True, choices=ROLES, help="write includes read, and admin includes both")
     add.add_argument("--prefix", action="append", help="allow only keys that start with this; may be repeated. Default: all keys")
     add.add_argument("--rate-limit", help="such as '10000 per minute' or unlimited. Default: app_token_rate_limits, else app_rate_limits")
     return parser
 
 
-def _read(options: list[str], command: str) -> Tokens:
-    found = evaluate("tokens_found", ["tokens"], options, dict(os.environ))
+def _read(options: list[str], command: str, passwords: list[keys.Key]) -> Tokens:
+    found = evaluate("tokens_found", ["tokens"], options, dict(os.environ), passwords)
     if found is None:
         raise Problem("the inventory cannot be read", f"{command} preflight {shlex.join(options)} shows why")
     if not found["entries"]:
         raise Problem("the inventory has no tokens yet", f"generate the first ones with {command} site {shlex.join(options)}")
-    tokens = Tokens(**found | {"store": Path(found["store"])})
+    inventory = Path(found["inventory"])
+    if inventory.resolve() == paths.DEPLOYMENT.resolve():
+        passwords = [*passwords, keys.from_file(str(paths.VAULT_PASSWORD))]
+    leftovers.check_copies(inventory, passwords)
+    tokens = Tokens(**found | {"store": Path(found["store"]), "inventory": inventory, "passwords": passwords})
     try:
         parse_tokens(json.dumps(tokens.entries))
     except SettingsError as error:
         raise Problem(f"the inventory's tokens are invalid: {error}", f"correct {tokens.name}: ansible-vault edit {tokens.file}") from None
     return tokens
+
+
+def _warn_of_returned(tokens: Tokens, given: argparse.Namespace) -> None:
+    """Does not refuse, because these commands are how the vault is repaired."""
+    entries = [entry for entry in tokens.entries if given.action != "revoke" or entry["name"] not in (given.name, given.name + OLD)]
+    revoked = revocations.from_history(tokens.store, tokens.name, tokens.passwords)
+    try:
+        revocations.check(entries, revoked, tokens.reinstated, given.inventory)
+    except Problem as problem:
+        print(f"WARNING: {problem.cause}. site refuses to deploy them.\nFix: {problem.cure}")
 
 
 def _listing(tokens: Tokens) -> str:
@@ -161,17 +179,20 @@ def _change(tokens: Tokens, removed: Collection[int], added: list[Entry], option
     )
     try:
         before, mode = tokens.file.read_bytes(), tokens.file.stat().st_mode & 0o777
-        after = _edited_directory(tokens, wanted) if tokens.store.is_dir() else _edited_vault(tokens, removed, added)
-        if after is None:
-            raise not_there
-        write_atomically(tokens.file, after.encode(), mode)
+        if tokens.store.is_dir():
+            write_atomically(tokens.file, _edited_directory(tokens, wanted).encode(), mode)
+        else:
+            vault = Vault(tokens.file, tokens.passwords)
+            if (after := yaml_list.edited(vault.text, tokens.name, removed, added)) is None:
+                raise not_there
+            vault.write(after, keep_plain=True)
         try:
-            if (evaluate("tokens_found", ["tokens"], options, dict(os.environ)) or {}).get("entries") != wanted:
+            if (evaluate("tokens_found", ["tokens"], options, dict(os.environ), tokens.passwords) or {}).get("entries") != wanted:
                 raise not_there
         except BaseException:
             write_atomically(tokens.file, before, mode)
             raise
-    except (FileNotFoundError, IndexError):
+    except (FileNotFoundError, IndexError, yaml.YAMLError):
         raise not_there from None
     except OSError as error:
         raise Problem(f"cannot update {tokens.file}: {error.strerror}", "fix that, then run the command again") from None
@@ -181,26 +202,6 @@ def _edited_directory(tokens: Tokens, wanted: list[Entry]) -> str:
     if (tokens.store / "rotation.json").exists():  # its next stage would rewrite the file from that journal
         raise Problem("a rotation of secrets is in progress. Nothing was changed", "finish it with rotate_secrets -e stage=drop")
     return json.dumps(wanted, indent=1)
-
-
-def _edited_vault(tokens: Tokens, removed: Collection[int], added: list[Entry]) -> str | None:
-    text = tokens.file.read_bytes().decode("utf-8-sig")
-    encrypted = text.startswith(VAULT_HEADER)
-    try:
-        after = yaml_list.edited(_vault(tokens, "decrypt", text) if encrypted else text, tokens.name, removed, added)
-    except yaml.YAMLError:
-        return None
-    return _vault(tokens, "encrypt", after) if after and encrypted else after
-
-
-def _vault(tokens: Tokens, verb: str, text: str) -> str:
-    """Through pipes, so that the secrets never reach a disk."""
-    environment = os.environ | ({"ANSIBLE_VAULT_PASSWORD_FILE": tokens.password_file} if tokens.password_file else {})
-    done = subprocess.run([ansible("ansible-vault"), verb, "--output=-"], input=text.encode(), env=environment, capture_output=True)
-    if done.returncode != 0:
-        cause = f"ansible-vault {verb} failed, and nothing was changed: {done.stderr.decode(errors='replace').strip()[-300:]}"
-        raise Problem(cause, "set ANSIBLE_VAULT_PASSWORD_FILE to this inventory's password file")
-    return done.stdout.decode("utf-8-sig")
 
 
 @contextlib.contextmanager

@@ -2,12 +2,10 @@
 
 import json
 import os
-import subprocess
 from typing import Any
 
 from .. import paths
-from ..playbook import ansible, playbook_environment
-from ..progress import Problem
+from ..vault import pipe
 from . import inventory
 
 TOKEN_LIST = paths.SECRETS / "api_tokens.json"
@@ -44,12 +42,7 @@ def migrate() -> None:
     if (paths.STATE / "witness").exists():
         inventory.add_witness()
     text = "".join(f"vault_{name}: {json.dumps(value)}\n" for name, value in _secrets().items())
-    environment = playbook_environment() | {"ANSIBLE_VAULT_PASSWORD_FILE": str(paths.VAULT_PASSWORD)}
-    command = [str(ansible("ansible-vault")), "encrypt", "--output=-"]
-    done = subprocess.run(command, input=text, env=environment, cwd=paths.ROOT, capture_output=True, text=True)
-    if done.returncode != 0:
-        raise Problem("the lab's secrets cannot be encrypted", f"fix the error above, then run {paths.LAB}", done.stderr.strip())
-    inventory.write_private(inventory.VAULT, done.stdout)
+    inventory.write_private(inventory.VAULT, pipe.run("encrypt", text.encode(), paths.VAULT_PASSWORD.read_bytes().strip()).decode())
 
 
 def _secrets() -> dict[str, Any]:

@@ -37,12 +37,12 @@ argument_specs:
         description: The stage that advance writes into the store.
       rotation_ansible_vault:
         type: path
-        default: "{{ ansible_playbook_python | dirname }}/ansible-vault"
-        description: Path of ansible-vault on the control machine.
+        default: ""
+        description: Has no effect, because the vault is written without running ansible-vault.
       rotation_password_file:
         type: str
-        default: "{{ lookup('ansible.builtin.config', 'DEFAULT_VAULT_PASSWORD_FILE') | default('', true) }}"
-        description: File with the vault's password on the control machine; not used for a directory.
+        default: ""
+        description: Password file on the control machine, for a store that none of the run's vault passwords opens.
       rotation_roles:
         type: list
         elements: str

@@ -12,12 +12,10 @@
     fail_msg: only is '{{ rotation_kinds | join(',') }}'. Use a comma-separated list of redis, secret_key, tokens and registry, or omit it for all.
     quiet: true
 
-- name: Assert that the store can be opened
+- name: Assert that the store exists
   ansible.builtin.assert:
-    that: rotation_store is directory or rotation_store is file and rotation_password_file is file
-    fail_msg: >-
-      {{ rotation_store }} or its password file does not exist. Set ANSIBLE_VAULT_PASSWORD_FILE to the password file's path. To create a missing vault, run
-      playbooks/secrets.yml.
+    that: rotation_store is exists
+    fail_msg: "{{ rotation_store }} does not exist. To create the vault, run holdfast-deploy secrets."
     quiet: true
 
 - name: Verify that the control machine can reach the edges

@@ -5,7 +5,6 @@
     names: "{{ rotation_names }}"
     tokens_directory: "{{ rotation_handout_directory }}"
     password_file: "{{ rotation_password_file }}"
-    ansible_vault: "{{ rotation_ansible_vault }}"
     state: "{{ __rotation_state }}"
     wanted: "{{ rotation_stage }}"
     kinds: "{{ rotation_kinds }}"

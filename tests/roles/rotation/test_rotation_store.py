@@ -3,15 +3,15 @@
 import hashlib
 import json
 import os
-import subprocess
 from pathlib import Path
 
 import pytest
 import yaml
-from loaded_python import ansible_vault
+from holdfast_cli.vault.file import Vault
+from holdfast_cli.vault.keys import Key
 from role_modules import load_file
 
-rotation = load_file("roles/rotation/library/rotation_store.py")
+rotation = load_file("roles/rotation/action_plugins/rotation_store.py")
 
 VARIABLES = [name for names in rotation.KINDS.values() for name in names]
 NAMES = {name: f"vault_{name}" for name in [*VARIABLES, *(f"{name}_previous" for name in rotation.OVERLAPPING), "app_api_tokens"]}
@@ -35,12 +35,9 @@ def place(request, tmp_path):
         for name, file in names.items():
             (tmp_path / "store" / file).write_text(json.dumps(old[name]) if file.endswith(".json") else old[name])
         return lambda: rotation.Directory(tmp_path / "store", names), tokens
-    vault, program = tmp_path / "vault.yml", ansible_vault(tmp_path)
-    (tmp_path / "password").write_text("a password for one test\n")
-    vault.write_text(yaml.safe_dump({NAMES[name]: value for name, value in old.items()} | {"vault_mine": "my own"}))
-    access = [program, "encrypt", "--vault-password-file", tmp_path / "password", vault]
-    subprocess.run(access, check=True, capture_output=True)
-    return lambda: rotation.Vault(vault, NAMES, str(tmp_path / "password"), program), tokens
+    vault, keys = tmp_path / "vault.yml", [Key(b"a password for one test")]
+    Vault(vault, keys).write(yaml.safe_dump({NAMES[name]: value for name, value in old.items()} | {"vault_mine": "my own"}))
+    return lambda: rotation.VaultStore(Vault(vault, keys), NAMES), tokens
 
 
 def go(place, state: str, wanted: str = "", kinds: list[str] | None = None) -> dict:
@@ -124,15 +121,8 @@ def test_what_others_keep_in_the_vault_stays(place):
         pytest.skip("a directory holds nothing of others")
     go(place, "accept")
     store.read()
-    assert store.all["vault_mine"] == "my own" and store.path.read_text().startswith("$ANSIBLE_VAULT;")
-    assert store.path.stat().st_mode & 0o077 == 0
-
-
-@pytest.mark.parametrize("place", ["vault"], indirect=True)
-def test_the_vault_is_written_when_the_environment_also_names_the_password_file(place, tmp_path, monkeypatch):
-    monkeypatch.setenv("ANSIBLE_VAULT_PASSWORD_FILE", str(tmp_path / "password"))
-    go(place, "accept")
-    assert go(place, "read", "use")["stage"] == "accept"
+    assert store.all["vault_mine"] == "my own" and store.vault.path.read_text().startswith("$ANSIBLE_VAULT;")
+    assert store.vault.path.stat().st_mode & 0o077 == 0
 
 
 KILLS = [("directory", count) for count in range(14)] + [("vault", count) for count in range(3)]

@@ -1,20 +1,26 @@
-#!/usr/bin/python
-"""Where the secrets of an inventory are kept, and how far a rotation of them has come; runs on the control machine."""
+"""Stores the secrets and the progress of a rotation. An action plugin, because only Ansible's own process has a prompted password."""
 
 from __future__ import annotations
 
 import datetime
 import hashlib
 import json
-import os
 import secrets
 import string
-import subprocess
+import sys
 from pathlib import Path
 from typing import Any
 
 import yaml
-from ansible.module_utils.basic import AnsibleModule
+from ansible.errors import AnsibleActionFail
+from ansible.plugins.action import ActionBase
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "cli"))
+
+from holdfast_cli.files import write_atomically
+from holdfast_cli.progress import Problem
+from holdfast_cli.vault import explain, keys
+from holdfast_cli.vault.file import Vault
 
 DOCUMENTATION = """
 module: rotation_store
@@ -33,8 +39,7 @@ options:
   wanted: {type: str, default: "", description: "For C(read): the requested stage."}
   kinds: {type: list, elements: str, default: [], description: "For a new rotation: redis, secret_key, tokens, registry."}
   tokens_directory: {type: path, required: true, description: Where new client tokens are written for distribution.}
-  password_file: {type: path, default: "", description: The vault's password file; not needed for a directory.}
-  ansible_vault: {type: path, default: ansible-vault, description: Path of ansible-vault.}
+  password_file: {type: path, default: "", description: A password file to try in addition to the passwords of the run.}
 author: Holdfast
 """
 EXAMPLES = "- rotation_store: {path: vault.yml, state: read, names: {registry_password: vault_registry_password}, tokens_directory: tokens}"
@@ -138,44 +143,25 @@ def sha256(text: str) -> str:
 
 
 def write(path: Path, text: str) -> None:
-    """Replaces the file in one step: a run that is killed leaves the old one or the new one."""
-    new = path.with_name(path.name + ".new")
-    new.unlink(missing_ok=True)
-    with os.fdopen(os.open(new, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "w") as file:
-        file.write(text)
-        file.flush()
-        os.fsync(file.fileno())
-    new.replace(path)
+    write_atomically(path, text.encode(), 0o600)
 
 
-class Vault:
-    """One encrypted YAML file. What is in it beside our variables is kept."""
+class VaultStore:
+    """The vault's other variables are kept."""
 
-    def __init__(self, path: Path, names: dict[str, str], password_file: str, program: str) -> None:
-        self.path, self.names = path, names | {ROTATION: "vault_rotation", DRILL_TOKEN: DRILL_TOKEN}
-        self.program = program
-        # Not --vault-password-file: it would add a second identity to the inherited one, and ansible-vault then refuses to encrypt.
-        self.environment = os.environ | ({"ANSIBLE_VAULT_PASSWORD_FILE": password_file} if password_file else {})
+    def __init__(self, vault: Vault, names: dict[str, str]) -> None:
+        self.vault, self.names = vault, names | {ROTATION: "vault_rotation", DRILL_TOKEN: DRILL_TOKEN}
         self.all: Store = {}
-
-    def _run(self, verb: str, *arguments: str, text: str | None = None) -> str:
-        done = subprocess.run([self.program, verb, *arguments], env=self.environment, input=text, capture_output=True, text=True)
-        if done.returncode:
-            raise OSError(f"ansible-vault {verb} failed: {done.stderr.strip()[-300:]}")
-        return done.stdout
+        vault.key()  # refuse in preflight, not at the first write
 
     def read(self) -> Store:
-        self.all = yaml.safe_load(self._run("view", str(self.path))) or {}
+        self.all = yaml.safe_load(self.vault.normalized()) or {}
         return {variable: self.all[name] for variable, name in self.names.items() if name in self.all}
 
     def write(self, held: Store) -> None:
         ours = {self.names[variable]: value for variable, value in held.items()}
         rest = {name: value for name, value in self.all.items() if name not in self.names.values()}
-        new = self.path.with_name(self.path.name + ".new")
-        new.unlink(missing_ok=True)
-        self._run("encrypt", "--output", str(new), text=yaml.safe_dump(rest | ours, sort_keys=False))
-        new.chmod(0o600)
-        new.replace(self.path)
+        self.vault.write(yaml.safe_dump(rest | ours, sort_keys=False))
 
 
 class Directory:
@@ -200,7 +186,7 @@ class Directory:
             self.journal.unlink(missing_ok=True)
 
 
-def act(store: Vault | Directory, state: str, wanted: str, kinds: list[str], tokens_directory: Path, checking: bool) -> dict[str, Any]:
+def act(store: VaultStore | Directory, state: str, wanted: str, kinds: list[str], tokens_directory: Path, checking: bool) -> dict[str, Any]:
     held = store.read()
     before, rotation = held, held.get(ROTATION, {})
     result: dict[str, Any] = {}
@@ -239,37 +225,35 @@ def act(store: Vault | Directory, state: str, wanted: str, kinds: list[str], tok
     }
 
 
-def main() -> None:
-    module = AnsibleModule(
-        argument_spec={
-            "path": {"type": "path", "required": True},
-            "names": {"type": "dict", "required": True},
-            "state": {"choices": ["read", *STAGES, "reached", "over"], "required": True},
-            "wanted": {"default": ""},
-            "kinds": {"type": "list", "elements": "str", "default": []},
-            "tokens_directory": {"type": "path", "required": True, "no_log": False},
-            "password_file": {"type": "path", "default": "", "no_log": False},
-            "ansible_vault": {"type": "path", "default": "ansible-vault"},
-        },
-        supports_check_mode=True,
-    )
-    given = module.params
-    path = Path(given["path"])
-    store: Vault | Directory
-    if path.is_dir():
-        store = Directory(path, given["names"])
-    else:
-        store = Vault(path, given["names"], given["password_file"], given["ansible_vault"])
-    try:
-        result = act(store, given["state"], given["wanted"], given["kinds"], Path(given["tokens_directory"]), module.check_mode)
-    except yaml.YAMLError:
-        module.fail_json(
-            msg=f"{path} has a hand-written format that cannot be rotated. Run playbooks/secrets.yml once; it keeps the existing values."
+class ActionModule(ActionBase):
+    _requires_connection = False
+
+    def run(self, tmp: None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        _, validated = self.validate_argument_spec(
+            {
+                "path": {"type": "path", "required": True},
+                "names": {"type": "dict", "required": True},
+                "state": {"choices": ["read", *STAGES, "reached", "over"], "required": True},
+                "wanted": {"default": ""},
+                "kinds": {"type": "list", "elements": "str", "default": []},
+                "tokens_directory": {"type": "path", "required": True},
+                "password_file": {"type": "path", "default": ""},
+            }
         )
-    except (OSError, ValueError, KeyError) as error:
-        module.fail_json(msg=f"Cannot use the secret store {path}: {error!r}. Nothing was changed.")
-    module.exit_json(**result)
-
-
-if __name__ == "__main__":
-    main()
+        given = json.loads(json.dumps(validated))  # PyYAML cannot write Ansible's tagged strings
+        path = Path(given["path"])
+        store: VaultStore | Directory
+        try:
+            if path.is_dir():
+                store = Directory(path, given["names"])
+            else:
+                extra = [keys.from_file(given["password_file"])] if given["password_file"] else []
+                store = VaultStore(Vault(path, keys.from_loader(self._loader) + extra), given["names"])
+            return act(store, given["state"], given["wanted"], given["kinds"], Path(given["tokens_directory"]), self._task.check_mode)
+        except Problem as problem:
+            message = explain(problem)
+        except yaml.YAMLError:
+            message = f"{path} has a YAML tag, such as !unsafe, that a rotation would lose. Move that variable to another file."
+        except (OSError, ValueError, KeyError) as error:
+            message = f"Cannot use the secret store {path}: {type(error).__name__}: {error}. Nothing was changed."
+        raise AnsibleActionFail(message)

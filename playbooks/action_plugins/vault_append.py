@@ -1,0 +1,28 @@
+"""Appends `text` to the vault at `path`, and encrypts it as a whole. `secrets` is as for the lookup vault_text."""
+
+import sys
+from pathlib import Path
+from typing import Any
+
+from ansible.errors import AnsibleActionFail
+from ansible.plugins.action import ActionBase
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "cli"))
+
+from holdfast_cli.progress import Problem
+from holdfast_cli.vault import explain, keys
+from holdfast_cli.vault.file import Vault
+
+
+class ActionModule(ActionBase):  # type: ignore[misc]  # Ansible has no type stubs
+    _requires_connection = False
+
+    def run(self, tmp: None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        arguments = self._task.args
+        try:
+            vault = Vault(Path(arguments["path"]), keys.from_loader(self._loader))
+            if not self._task.check_mode:
+                vault.write(vault.normalized(arguments["secrets"]) + (arguments["text"] or ""))
+        except Problem as problem:
+            raise AnsibleActionFail(explain(problem)) from None
+        return {"changed": True}

@@ -1,0 +1,46 @@
+"""Checks that a deployment brings back no revoked token. The logic is in cli/holdfast_cli/vault."""
+
+from __future__ import annotations
+
+DOCUMENTATION = """
+name: token_check
+short_description: Says why the inventory's tokens must not be deployed
+description: Returns the cause and the fix, or an empty string.
+options:
+  _terms: {description: The inventory's directory., required: true}
+  tokens: {description: The tokens to deploy., type: list, elements: dict}
+  deployed: {description: The hosts' records., type: list, elements: dict}
+  reinstated: {description: Revoked tokens that may be deployed., type: list, elements: str}
+author: Holdfast
+"""
+EXAMPLES = """
+problem: "{{ lookup('token_check', inventory_dir, tokens=app_api_tokens, deployed=records, reinstated=[]) }}"
+"""
+
+import sys
+from pathlib import Path
+from typing import Any
+
+from ansible.plugins.lookup import LookupBase
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "cli"))
+
+from holdfast_cli.progress import Problem
+from holdfast_cli.vault import PATH, explain, keys, leftovers, revocations
+
+
+class LookupModule(LookupBase):
+    def run(self, terms: list[str], variables: Any = None, **options: Any) -> list[str]:
+        self.set_options(direct=options)
+        inventory, passwords = Path(terms[0]), keys.from_loader(self._loader)
+        own = variables["hostvars"][variables["inventory_hostname"]]
+        store = Path(own.get("rotation_store", inventory / PATH)).expanduser()
+        name = own.get("rotation_names", {}).get("app_api_tokens", "vault_app_api_tokens")
+        revoked = {digest: "an earlier deployment" for record in options["deployed"] for digest in record.get("revoked_tokens", [])}
+        try:
+            leftovers.check_copies(inventory, passwords)
+            revoked |= revocations.from_history(store, name, passwords)
+            revocations.check(options["tokens"], revoked, self.get_option("reinstated"), str(inventory))
+        except Problem as problem:
+            return [explain(problem)]
+        return [""]

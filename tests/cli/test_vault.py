@@ -1,0 +1,137 @@
+"""The vault's code, with real encryption and real Git repositories."""
+
+import contextlib
+import hashlib
+import json
+import re
+import subprocess
+
+import pytest
+from git_clones import clone, commit, git
+from holdfast_cli.progress import Problem
+from holdfast_cli.vault import PATH, leftovers, pipe, revocations
+from holdfast_cli.vault.file import Vault
+from holdfast_cli.vault.keys import Key
+
+DEV, PROD = Key(b"development", "dev"), Key(b"production", "prod")
+
+
+def inline(name, key):
+    return f"{name}: !vault {json.dumps(key.encrypt(b'value').decode())}\n".encode()
+
+
+@pytest.mark.parametrize("content", [PROD.encrypt(b"a: 1\n"), inline("a", PROD)], ids=["whole", "inline"])
+@pytest.mark.parametrize("keys", [[DEV, PROD], [Key(PROD.password)], [Key(DEV.password, "prod"), Key(PROD.password, "dev")]])
+def test_the_password_the_id_and_a_symlink_survive_a_write(tmp_path, content, keys):
+    (target := tmp_path / "target").write_bytes(content)
+    (link := tmp_path / "vault.yml").symlink_to(target)
+    Vault(link, keys).write("b: 2\n")
+    assert target.read_bytes().startswith(b"$ANSIBLE_VAULT;1.2;AES256;prod\n") and Vault(target, [PROD]).text == "b: 2\n"
+
+
+@pytest.mark.parametrize("content", [b"", b"a: 1\n", inline("a", DEV) + inline("b", PROD), PROD.encrypt(b"a: 1")[:-8]], ids=range(4))
+def test_an_ambiguous_password_or_a_truncated_vault_is_refused(tmp_path, content):
+    (file := tmp_path / "vault.yml").write_bytes(content)
+    with pytest.raises(Problem):
+        Vault(file, [DEV, PROD]).write("b: 2\n")
+    assert file.read_bytes() == content
+
+
+def test_a_change_since_reading_is_not_overwritten(tmp_path):
+    first, second = (Vault(tmp_path / "vault.yml", [PROD]) for _ in range(2))
+    first.write("a: 1\n")
+    with pytest.raises(Problem):
+        second.write("b: 2\n")
+
+
+def test_the_pipe_tells_a_wrong_password_from_other_failures():
+    with pytest.raises(pipe.Rejected):
+        pipe.run("decrypt", PROD.encrypt(b"data"), DEV.password)
+
+
+def entries(*names):
+    return [{"name": name, "sha256": hashlib.sha256(name.encode()).hexdigest()} for name in names]
+
+
+def store(inventory, *names):
+    Vault(inventory / PATH, [PROD]).write(json.dumps({"vault_tokens": entries(*names)}))
+    commit(inventory.parent)
+
+
+def revoked(inventory, key=PROD):
+    found = revocations.from_history(inventory / PATH, "vault_tokens", [key])
+    return [entry["name"] for entry in entries("kept", "old", "shop") if entry["sha256"][:12] in found]
+
+
+@pytest.fixture
+def team(tmp_path):
+    """Anna has revoked `old`, and Ben has added `shop`. The inventory is a subdirectory of the repository."""
+    store(anna := tmp_path / "anna/prod", "kept", "old")
+    ben = clone(anna.parent, tmp_path / "Ben's clone") / "prod"
+    store(anna, "kept")
+    store(ben, "kept", "old", "shop")
+    return anna, ben
+
+
+def pull(inventory, other, how):
+    with contextlib.suppress(subprocess.CalledProcessError):
+        git(inventory, "pull", how, other.parent)
+
+
+def test_a_merge_with_ours_does_not_hide_a_revocation(team, tmp_path):
+    anna, ben = team
+    assert revoked(ben) == []
+    pull(ben, anna, "--no-rebase")
+    git(ben, "checkout", "--ours", PATH)
+    assert revoked(ben) == ["old"]
+    commit(ben.parent)
+    assert revoked(clone(ben.parent, tmp_path / "third") / "prod") == ["old"]
+
+
+@pytest.mark.parametrize("undo", ["revert --no-edit HEAD", "reset --hard HEAD~", f"checkout HEAD~ -- {PATH}"])
+def test_undoing_the_commit_does_not_hide_it(team, undo):
+    git(team[0], *undo.split())
+    assert revoked(team[0]) == ["old"]
+
+
+def test_a_rebase_that_drops_the_commit_does_not_hide_it(team):
+    anna, ben = team
+    pull(anna, ben, "--rebase")
+    git(anna, "rebase", "--skip")
+    assert revoked(anna) == ["old"]
+
+
+def test_a_merge_revokes_only_what_both_sides_had(team):
+    anna, ben = team
+    pull(ben, anna, "--no-rebase")
+    git(ben, "checkout", "--theirs", PATH)
+    store(ben, "new")
+    assert revoked(ben) == ["kept", "old"]
+
+
+def test_other_branches_and_versions_under_a_former_password_do_not_count(team):
+    anna, ben = team
+    git(ben, "switch", "-c", "proposal")
+    store(ben, "kept")
+    git(ben, "switch", "-")
+    assert revoked(ben) == revoked(anna, DEV) == []
+
+
+@pytest.mark.parametrize("how", ["--rebase", "--no-rebase"])
+def test_the_advice_for_a_conflict_takes_the_pulled_vault(team, how):
+    anna, ben = team
+    pull(ben, anna, how)
+    with pytest.raises(Problem) as refusal:
+        leftovers.check_conflicts(ben)
+    subprocess.run(re.findall("`(.*)`", refusal.value.cure)[0], shell=True, check=True)
+    assert (ben / PATH).read_bytes() == (anna / PATH).read_bytes()
+
+
+@pytest.mark.parametrize("name", ["vault_LOCAL_4242.yml", "vault copy.yml", "old/vault.yml", "decrypted"])
+def test_a_copy_is_named_if_ansible_would_load_it(tmp_path, name):
+    for other, text in {"vault.yml": "vault_a: 1", "vault.yml.orig": "vault_a: 0", "mine.yml": "vault_b: 1"}.items():
+        Vault((tmp_path / PATH).with_name(other), [PROD]).write(text)
+    leftovers.check_copies(tmp_path, [PROD])
+    Vault((tmp_path / PATH).parent / name, [PROD]).write("vault_a: 0")
+    with pytest.raises(Problem, match=name):
+        leftovers.check_copies(tmp_path, [PROD])

@@ -1,0 +1,62 @@
+"""A revoked token that is back in the inventory stops what would deploy it, and nothing else."""
+
+import json
+import re
+import shutil
+
+import pytest
+from git_clones import commit, git
+from loaded_ansible import playbook
+from programs import succeeded
+from runs import REASON, RUNBOOK, Runs
+
+SITE = "[{hosts: 'one:two', tasks: [{ansible.builtin.import_role: {name: evidence, tasks_from: deployed}}]}]"
+VAULT = "prod/group_vars/all/vault.yml"
+
+
+@pytest.fixture
+def place(tmp_path):
+    Runs(tmp_path)
+    (tmp_path / "site.yml").write_text(SITE)
+    (tmp_path / VAULT).parent.mkdir(parents=True)
+    (tmp_path / VAULT).with_name("app.yml").write_text("app_api_tokens: '{{ vault_app_api_tokens }}'")
+    (tmp_path / "hosts.yml").rename(tmp_path / "prod/hosts.yml")
+    return tmp_path
+
+
+def store(place, names):
+    (place / VAULT).write_text(json.dumps({"vault_app_api_tokens": [{"name": name, "sha256": name * 64} for name in names]}))
+
+
+def run(place, file="site.yml"):
+    return playbook(place / file, "-i", place / "prod", "-e", REASON, "-econfirm=east", "-eticks=0", "-eaccept_stale_checkout=true")
+
+
+def test_hosts_remember_a_revocation_without_git(place):
+    for names in ("ab", "a"):
+        store(place, names)
+        succeeded(run(place))
+    store(place, "ab")
+    shutil.rmtree(place / "locks/one")  # a replaced host
+    refused = run(place)
+    assert refused.returncode == 2 and "token revoke b" in refused.stdout, refused.stdout
+    (place / VAULT).with_name("kept.yml").write_text(re.findall("`(reinstated_tokens.*?)`", refused.stdout)[0])
+    succeeded(run(place))
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("fault", ["revert", "copy"])
+def test_only_runs_that_deploy_tokens_refuse(place, fault):
+    for names in ("ab", "a"):
+        store(place, names)
+        commit(place / "prod")
+    if fault == "revert":
+        git(place / "prod", "revert", "--no-edit", "HEAD")
+    else:
+        shutil.copy(place / VAULT, (place / VAULT).with_name("vault_LOCAL_42.yml"))
+    assert run(place).returncode == 2
+    for name, code in {"deploy": 2, "recover": 2, "rotate_certificates": 0, "move": 0}.items():
+        (place / f"runbooks/{name}.yml").write_text(RUNBOOK)
+        done = run(place, f"runbooks/{name}.yml")
+        assert done.returncode == code and not list(place.glob("locks/*/runbook.lock")), done.stdout
+        assert "vault_LOCAL_42.yml" in done.stderr if fault == "copy" else ("token revoke b" in done.stdout) == bool(code)
