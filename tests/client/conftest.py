@@ -1,5 +1,6 @@
 """The real service on format 2, and a proxy that can lose its responses."""
 
+import contextlib
 import hashlib
 import http.client
 import io
@@ -100,8 +101,9 @@ class Lossy(BaseHTTPRequestHandler):
         self.send_response_only(response.status)
         for name, value in response.getheaders():
             self.send_header(name, "close" if name.lower() == "connection" else value)
-        self.end_headers()
-        self.wfile.write(response.read())
+        with contextlib.suppress(ConnectionError):  # the hook may have stopped the client
+            self.end_headers()
+            self.wfile.write(response.read())
 
     do_GET = do_PUT = do_DELETE = forward  # noqa: N815
 

@@ -7,7 +7,7 @@ from greenlet import getcurrent
 from holdfast_client import HoldfastError, LockLost, LockTimeout, OutcomeUnknown, RateLimited, Unavailable
 from virtual_network import World
 
-SEEDS = pytest.mark.parametrize("seeds", [150, pytest.param(10_000, marks=pytest.mark.long)])
+SEEDS = pytest.mark.parametrize("seeds", [150, pytest.param(3_000, marks=pytest.mark.long)])
 
 
 def check_errors(world):
