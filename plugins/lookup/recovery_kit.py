@@ -28,6 +28,9 @@ from ansible.plugins.lookup import LookupBase
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "cli"))
 
 from holdfast_cli.deploy import inventory_archive, repository
+from holdfast_cli.progress import Problem
+from holdfast_cli.vault import PATH, keys
+from holdfast_cli.vault.file import Vault
 from holdfast_cli.version import commit
 
 #: Variables that name a file on the control machine, which may lie outside the inventory.
@@ -38,8 +41,8 @@ OFF_SITE = "backup_repository to an S3 bucket or SFTP server at another site"
 
 
 class Deployment:
-    def __init__(self, variables: Mapping[str, Any], vault: Any) -> None:
-        self._hostvars, self._groups, self._vault = variables["hostvars"], variables["groups"], vault
+    def __init__(self, variables: Mapping[str, Any], passwords: list[keys.Key]) -> None:
+        self._hostvars, self._groups, self._passwords = variables["hostvars"], variables["groups"], passwords
         self._own = self._hostvars[self._groups["operations"][0]]
         self._directory = Path(self._own["inventory_dir"]).absolute()
         self._url = str(self._own["backup_repository"]) if boolean(self._own["backup_wanted"], strict=False) else ""
@@ -70,9 +73,13 @@ class Deployment:
         if not boolean(self._own.get("state_in_inventory", False), strict=False):
             cause = f"the CA ({self._own['pki_ca_file']}) is outside the inventory, and would be lost with this machine"
             return {"cause": cause, "cure": f"run holdfast-deploy move-state -i {inventory}, {then}"}
-        if not self._vault.secrets:
+        if not self._passwords:
             cause = "there is no vault password to encrypt the inventory with"
             return {"cause": cause, "cure": f"create one with holdfast-deploy vault-password, {then}"}
+        try:
+            self._key()
+        except Problem as problem:
+            return {"cause": problem.cause, "cure": problem.cure}
         return {}
 
     def checklist(self) -> dict[str, Any]:
@@ -86,7 +93,7 @@ class Deployment:
 
     def archive(self) -> str:
         """Encrypted with the vault password. Every host knows the repository's password, and must not read or forge the inventory."""
-        return str(self._vault.encrypt(self._archive().dumps(), self._vault.secrets[0][1]).decode())
+        return self._key().encrypt(self._archive().dumps()).decode()
 
     def access(self) -> dict[str, str]:
         """For holdfast_cli.deploy.repository. With rest: it is a directory on the operations host."""
@@ -107,8 +114,12 @@ class Deployment:
         """The fields of the recovery kit, or the obstacle."""
         if obstacle := self.obstacle():
             return obstacle
-        password = self._vault.secrets[0][1].bytes.decode(errors="replace")
+        password = self._key().password.decode(errors="replace")
         return {"name": self._directory.name, "hosts": ", ".join(self._hosts()), "vault_password": password, **self.access()}
+
+    def _key(self) -> keys.Key:
+        store = Path(self._own.get("rotation_store", "")).expanduser()
+        return Vault(store if store.is_file() else self._directory / PATH, self._passwords).key()
 
     def _hosts(self) -> list[str]:
         return sorted({*self._groups["zones"], *self._groups["operations"]})
@@ -129,5 +140,5 @@ class Deployment:
 
 class LookupModule(LookupBase):
     def run(self, terms: list[str], variables: Any = None, **options: Any) -> list[Any]:
-        deployment = Deployment(variables, self._loader._vault)
+        deployment = Deployment(variables, keys.from_loader(self._loader))
         return [getattr(deployment, view)() for view in terms]

@@ -98,12 +98,12 @@ def test_the_service_alone_is_whole_too(checkout, tmp_path):
 
 
 @pytest.mark.parametrize("source", ["{}/client", pytest.param("git+file://{}#subdirectory=client", marks=pytest.mark.long)])
-def test_the_client_has_the_services_version(checkout, tmp_path, source):
+def test_the_client_has_the_same_version(checkout, deploy, tmp_path, source):
     pip = [sys.executable, "-m", "pip", "install", "-q", "--no-deps", "--no-build-isolation", "--target", tmp_path]
     subprocess.run([*pip, source.format(checkout)], check=True)
     env = os.environ | {"PYTHONPATH": str(tmp_path)}
     output = subprocess.check_output([tmp_path / "bin/holdfast-client", "--version"], env=env, text=True)
-    assert output.split() == ["holdfast-client", __version__]
+    assert output.split() == ["holdfast-client", deploy("--version").split()[1]]
 
 
 def test_its_version_changes_with_each_commit(checkout, deploy):

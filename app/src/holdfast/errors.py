@@ -47,7 +47,7 @@ class NoQuorum(ServiceError):
 
 
 class OutcomeUnknown(ServiceError):
-    """A store was sent and not confirmed: the value may yet appear. Retrying with the same value is safe."""
+    """A store was sent and not confirmed: the value may yet appear. A retry can apply it twice."""
 
     code, status = "outcome_unknown", 504
 

@@ -9,7 +9,7 @@ from pathlib import Path
 from .. import paths
 from ..deploy import init
 from ..deploy.decisions import Decisions, Host
-from ..deploy.move_state import write_atomically
+from ..files import write_atomically
 from ..progress import Problem
 
 #: Name -> last number of the address, region, zone.

@@ -17,6 +17,7 @@ description: Never reports a change, because the record differs for each operato
 options:
   path: {type: path, required: true, description: The record's file.}
   checkout: {type: dict, description: The description to record. Without it the module only reads.}
+  tokens: {type: list, elements: str, description: The deployed tokens' hashes. Earlier ones that it lacks are recorded as revoked.}
 author: Holdfast
 """
 EXAMPLES = "- deployed_checkout: {path: /etc/holdfast/deployed.json}"
@@ -32,15 +33,24 @@ def read(path: Path) -> dict[str, Any]:
     return record if isinstance(record, dict) and "time" in record else {}
 
 
+def token_history(record: dict[str, Any], hashes: list[str]) -> dict[str, list[str]]:
+    """Keeps 12 digits of each hash, because every user can read the record. Without `hashes` nothing changes."""
+    before = set(record.get("tokens", []))
+    now = {digest[:12] for digest in hashes} or before
+    return {"tokens": sorted(now), "revoked_tokens": sorted({*record.get("revoked_tokens", []), *(before - now)})}
+
+
 def main() -> None:
     options = {"path": {"type": "path", "required": True}, "checkout": {"type": "dict"}}
-    module = AnsibleModule(argument_spec=options, supports_check_mode=True)
+    tokens = {"type": "list", "elements": "str", "default": [], "no_log": False}
+    module = AnsibleModule(argument_spec=options | {"tokens": tokens}, supports_check_mode=True)
     path = Path(module.params["path"])
     record = read(path)
     if module.params["checkout"] and not module.check_mode:
         path.parent.mkdir(mode=0o755, exist_ok=True)
         new = path.with_suffix(".new")
-        new.write_text(json.dumps(module.params["checkout"] | {"time": time.time()}, indent=1) + "\n")
+        history = token_history(record, module.params["tokens"])
+        new.write_text(json.dumps(module.params["checkout"] | history | {"time": time.time()}, indent=1) + "\n")
         new.replace(path)
     module.exit_json(changed=False, record=record)
 

@@ -60,6 +60,11 @@ argument_specs:
         type: path
         default: /var/lib/holdfast-records
         description: Where those hosts keep them.
+      evidence_reinstated_tokens: &reinstated_tokens
+        type: list
+        elements: str
+        default: "{{ reinstated_tokens | default([]) }}"
+        description: Revoked tokens that may be deployed again, each as the NAME:FINGERPRINT that the refusal shows.
       evidence_accept_stale_checkout: &accept_stale_checkout
         type: bool
         default: "{{ accept_stale_checkout | default(false) }}"
@@ -90,6 +95,7 @@ argument_specs:
   checkout: &checkout
     short_description: Check the inventory's checkout against the last deployment, and with `deployed` record it
     options:
+      evidence_reinstated_tokens: *reinstated_tokens
       evidence_accept_stale_checkout: *accept_stale_checkout
   deployed: *checkout
   confirm:

@@ -24,3 +24,16 @@
     msg: "WARNING: this checkout is stale, but the run continues. {{ __evidence_stale }}"
   run_once: true
   when: __evidence_stale != ''
+
+- name: Check that no revoked token returns
+  ansible.builtin.assert:
+    that: __evidence_token_problem == ''
+    fail_msg: "{{ __evidence_token_problem }}"
+    quiet: true
+  vars:
+    __evidence_token_problem: >-
+      {{ lookup('token_check', inventory_dir, reinstated=evidence_reinstated_tokens,
+                tokens=ansible_play_hosts | map('extract', hostvars) | map(attribute='app_api_tokens', default=[]) | flatten | select('mapping'),
+                deployed=ansible_play_hosts | map('extract', hostvars, '__evidence_deployed') | map(attribute='record')) }}
+  run_once: true
+  when: __evidence_deploys_tokens

@@ -7,4 +7,5 @@
   deployed_checkout:
     path: "{{ __evidence_checkout_file }}"
     checkout: "{{ lookup('checkout', inventory_dir) }}"
+    tokens: "{{ app_api_tokens | default([]) | map(attribute='sha256') if __evidence_deploys_tokens else [] }}"
   when: __evidence_stale == '' or __evidence_deploys

@@ -7,3 +7,5 @@ __evidence_checkout_file: "{{ evidence_lock_file | dirname }}/deployed.json"
 __evidence_deploys: >-
   {{ __evidence_run.runbook | default('')
      in ['', 'change_zones', 'deploy', 'replace_host', 'roll_back', 'rotate_certificates', 'rotate_secrets', 'switch_format', 'update_hosts'] }}
+__evidence_deploys_tokens: >-
+  {{ __evidence_run.runbook | default('') == 'recover' or (__evidence_deploys and __evidence_run.runbook | default('') != 'rotate_certificates') }}
