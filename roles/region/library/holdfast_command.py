@@ -35,7 +35,8 @@ TIMED_OUT, NO_CONTAINER = 124, 125
 #: Docker's exit codes for a process that it could not start, or that was killed with its container.
 ABORTED = (125, 126, 127, 128, 137)
 DOCKER_ERROR = re.compile(r"Error response from daemon|OCI runtime|Cannot connect to the Docker")
-TEMPORARY = ["docker", "compose", "--project-directory=/opt/holdfast", "run", "--rm", "--no-deps", "--no-TTY", "--entrypoint=holdfast"]
+#: Compose looks for the files of COMPOSE_FILE in the working directory, even with --project-directory.
+TEMPORARY = ["env", "--chdir=/opt/holdfast", "docker", "compose", "run", "--rm", "--no-deps", "--no-TTY", "--entrypoint=holdfast"]
 
 
 def run(command: list[str], seconds: float) -> dict[str, Any]:

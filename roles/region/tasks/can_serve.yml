@@ -6,6 +6,6 @@
       | select('search', 'app_cp_') | select('search', 'app_ap_') | length > 0
     fail_msg: >-
       No host in {{ region }} runs an edge together with a CP and an AP instance, so clients would not be served. On {{ inventory_hostname }}, run:
-      docker compose --project-directory /opt/holdfast up --detach --no-recreate
+      env -C /opt/holdfast docker compose up --detach --no-recreate
     quiet: true
   run_once: true

@@ -39,7 +39,8 @@ def test_unreplicated_writes_are_counted(tmp_path, monkeypatch, replay, replay_e
     (tmp_path / "runbooks/app").symlink_to(ROOT / "app")
     for skipped in ("fence", "start", "observe"):
         (role / f"tasks/{skipped}.yml").write_text("[]")
-    write_program(tmp_path / "docker", "#!/bin/sh\ncat <<'END'\n" + "\n".join(map(json.dumps, EXPORT)) + "\nEND\n")
+    script = "#!/bin/sh\n[ $1 != ps ] || exec echo app_cp_1\ncat <<'END'\n"
+    write_program(tmp_path / "docker", script + "\n".join(map(json.dumps, EXPORT)) + "\nEND\n")
     only_with_drills = 'case "$*" in *--drills*) ;; *) exit 2;; esac'
     write_program(tmp_path / "holdfast", f"#!/bin/sh\n{only_with_drills}\nprintf %s '{json.dumps(REPLAYED)}'\nexit {replay_exit}\n")
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")

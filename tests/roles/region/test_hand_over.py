@@ -41,6 +41,8 @@ def hand_over(place, monkeypatch, peers=(COPY, COPY), entry="hand_over", fence_s
     shutil.copytree(ROOT / "roles/region", place / "roles/region")
     for after_the_fence in ("start", "export"):
         (place / f"roles/region/tasks/{after_the_fence}.yml").write_text("[]")
+    module = place / "roles/region/library/holdfast_command.py"
+    module.write_text(module.read_text().replace("/opt/holdfast", str(place)))
     variables = place / "roles/region/vars/main.yml"
     variables.write_text(variables.read_text().replace("fence_seconds: 20", f"fence_seconds: {fence_seconds}"))
     write_program(place / "docker", DOCKER)

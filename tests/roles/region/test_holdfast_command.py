@@ -14,6 +14,7 @@ def docker(tmp_path, monkeypatch):
         """`first`: what happens in app_cp_1."""
         script = f'#!/bin/sh\ncase "$*" in ps*) {running}; exit;; "exec app_cp_1"*) {first};; esac\necho "$@"\n'
         write_program(tmp_path / "docker", script)
+        monkeypatch.setattr(module, "TEMPORARY", [word.replace("/opt/holdfast", "/") for word in module.TEMPORARY])
         monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
 
     return install

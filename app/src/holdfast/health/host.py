@@ -14,7 +14,7 @@ from ..settings import NodeSettings
 from .findings import Finding, found
 from .judge import PLAYBOOK, ZONES, Side
 
-START = "docker compose --project-directory /opt/holdfast up --detach"
+START = "env -C /opt/holdfast docker compose up --detach"
 SHOW_LOCK = "cat /etc/holdfast/runbook.lock"
 
 
