@@ -9,7 +9,9 @@ import os
 import pwd
 import re
 import tempfile
+from collections.abc import Iterator
 from pathlib import Path
+from typing import NamedTuple
 
 from ansible.module_utils.basic import AnsibleModule
 
@@ -19,6 +21,8 @@ short_description: Installs the operators' SSH keys and removes those of former 
 description:
   - A managed key has the comment C(holdfast:NAME). A listed key that is already there becomes managed and keeps its options.
   - Only managed keys are removed. Warns about other keys.
+  - A removed key is recorded as C(holdfast-revoked:NAME), and is removed again if it returns.
+  - A listed key from Google's guest agent gets a managed copy. Once removed, it is also blocked, because the agent restores it.
 options:
   user: {type: str, required: true, description: The account that operators log in to.}
   operators: {type: dict, required: true, description: Each operator's name by public key (type and base64 text).}
@@ -29,31 +33,73 @@ RETURN = "removed: {type: dict, returned: success, description: The operator's n
 
 MARK = "holdfast:"
 LINE = re.compile(r'\s*(?P<options>(?!#)(?:[^\s"]|"(?:\\.|[^"\\])*")+\s+)??(?P<type>[\w@.-]+)\s+(?P<blob>AAAA[\w+/=]+)\s*(?P<comment>.*)')
+REVOKED = "holdfast-revoked:"
+RECORD = re.compile(rf"(?P<options># )(?P<type>\S+) (?P<blob>\S+) (?P<comment>{REVOKED}.*)")
+#: At every start, Google's guest agent deletes the line after each of these markers, and appends the keys from the metadata.
+GOOGLE = "# Added by Google"
+#: sshd uses the first line that matches a key, so these options override a copy that is appended later.
+BLOCK = 'restrict,command="echo This key was revoked. >&2; exit 1" '
+
+
+class Entry(NamedTuple):
+    lines: list[str]
+    key: str = ""
+    options: str = ""
+    comment: str = ""
+    from_google: bool = False
 
 
 def fingerprint(blob: str) -> str:
     return "SHA256:" + base64.b64encode(hashlib.sha256(base64.b64decode(blob)).digest()).decode().rstrip("=")
 
 
+def parse(lines: list[str]) -> Iterator[Entry]:
+    """Joins each of Google's markers with its key. A marker without a key is dropped, or it would claim the next one that is added."""
+    marked = False
+    for line in lines:
+        if found := LINE.fullmatch(line) or RECORD.fullmatch(line):
+            key = f"{found['type']} {found['blob']}"
+            yield Entry([GOOGLE, line] if marked else [line], key, found["options"] or "", found["comment"], marked)
+        elif line != GOOGLE:
+            yield Entry([line])
+        marked = line == GOOGLE or (marked and not line)
+
+
+def revoked_keys(entries: list[Entry], operators: dict[str, str]) -> dict[str, str]:
+    """The former operator's name by key."""
+    ours = (entry for entry in entries if entry.comment.startswith((MARK, REVOKED)))
+    return {entry.key: entry.comment.partition(":")[2] for entry in ours if entry.key not in operators}
+
+
 def updated(lines: list[str], operators: dict[str, str]) -> tuple[list[str], dict[str, str], list[str]]:
     """Returns the new lines, the removed keys as {fingerprint: name}, and the comments of the keys that are not managed."""
-    result, removed, others, missing = [], {}, [], dict(operators)
-    for line in lines:
-        found = LINE.fullmatch(line)
-        if not found:
-            result.append(line)
-        elif (key := f"{found['type']} {found['blob']}") in operators:
-            result.append(f"{found['options'] or ''}{key} {MARK}{operators[key]}")
-            missing.pop(key, None)
-        elif found["comment"].startswith(MARK):
-            removed[key] = found["comment"].removeprefix(MARK)
+    entries = list(parse(lines))
+    revoked = revoked_keys(entries, operators)
+    blocked = {entry.key for entry in entries if entry.from_google or entry.options == BLOCK}
+    result = [f"{BLOCK if key in blocked else '# '}{key} {REVOKED}{name}" for key, name in revoked.items()]
+    removed, unmanaged, missing, options = {}, [], dict(operators), {}
+    for entry in entries:
+        if entry.comment.startswith(REVOKED):
+            continue
+        if entry.key in revoked:
+            removed[fingerprint(entry.key.split()[1])] = revoked[entry.key]
+        elif entry.key in operators and not entry.from_google:
+            result.append(f"{entry.options}{entry.key} {MARK}{operators[entry.key]}")
+            missing.pop(entry.key, None)
         else:
-            result.append(line)
-            others.append((key, line, found["comment"] or found["type"]))
-    copies = {line for key, line, _ in others if key in removed}  # ssh-copy-id or cloud-init may have added a removed key again
-    result = [line for line in result if line not in copies] + [f"{key} {MARK}{name}" for key, name in missing.items()]
-    unmanaged = [comment for key, _, comment in others if key not in removed]
-    return result, {fingerprint(key.split()[1]): name for key, name in removed.items()}, unmanaged
+            result += entry.lines
+            options[entry.key] = entry.options
+            if entry.key and entry.key not in operators:
+                unmanaged.append(entry.comment or entry.key.split()[0])
+    return result + [f"{options.get(key, '')}{key} {MARK}{name}" for key, name in missing.items()], removed, unmanaged
+
+
+def returning(lines: list[str], operators: dict[str, str]) -> list[str]:
+    """The former operators whose keys something else installs: Google's agent, or whatever restored a revoked key."""
+    entries = list(parse(lines))
+    recorded = {entry.key for entry in entries if entry.comment.startswith(REVOKED)}
+    keys = {entry.key for entry in entries if entry.from_google or (entry.key in recorded and not entry.comment.startswith(REVOKED))}
+    return sorted({name for key, name in revoked_keys(entries, operators).items() if key in keys})
 
 
 def keys_file(module: AnsibleModule, account: pwd.struct_passwd) -> Path | None:
@@ -93,6 +139,12 @@ def main() -> None:
     after, removed, unmanaged = updated(before, operators)
     if operators and unmanaged:
         module.warn(f"{path} has keys that belong to no operator: {', '.join(unmanaged)}. Add them to operators/, or delete them there.")
+    if names := returning(before, operators):
+        module.warn(
+            f"Something else, probably the provider's agent, adds the revoked key of {', '.join(names)} to {path}. "
+            "Replace it with a current operator's key in the project's and the instance's metadata. Do not just delete it there: "
+            "Google's agent removes all keys and sudo from an account that has no key left in the metadata."
+        )
     old, new = ("".join(f"{line}\n" for line in lines) for lines in (before, after))
     if new != old and not module.check_mode:
         write(path, new, account)

@@ -11,6 +11,7 @@ keys = load_file("roles/baseline/filter_plugins/baseline_keys.py")
 ANNA, BEN, PROVIDER = (
     Ed25519PrivateKey.generate().public_key().public_bytes(Encoding.OpenSSH, PublicFormat.OpenSSH).decode() for _ in "abc"
 )
+MARKER = "# Added by Google"
 PRIVATE = Ed25519PrivateKey.generate().private_bytes(Encoding.PEM, PrivateFormat.OpenSSH, NoEncryption()).decode()
 
 
@@ -24,8 +25,55 @@ def test_a_listed_key_is_adopted_with_its_options_and_can_then_be_removed():
     )
     assert authorized.updated(lines, {ANNA: "anna", BEN: "ben"})[0] == lines
     lines, removed, _ = authorized.updated([*lines, f"{ANNA} copied again"], {BEN: "ben"})
-    assert lines == [*given[:2], f"{BEN} holdfast:ben"] and list(removed.values()) == ["anna"]
+    assert lines == [f"# {ANNA} holdfast-revoked:anna", *given[:2], f"{BEN} holdfast:ben"] and list(removed.values()) == ["anna"]
     assert authorized.updated(given, {})[0] == given
+
+
+def google_agent(lines, *metadata):
+    """The file after a start of Google's guest agent."""
+    rest, kept = filter(None, lines), []
+    for line in rest:
+        if line == MARKER:
+            next(rest, None)
+        else:
+            kept.append(line)
+    return kept + [line for key in metadata for line in (MARKER, f"{key} admin")]
+
+
+def deploy(lines, operators):
+    lines = authorized.updated(lines, operators)[0]
+    assert authorized.updated(lines, operators)[:2] == (lines, {}), "not idempotent"
+    return lines
+
+
+def admitted(lines):
+    """The keys whose first line has no options."""
+    return {key for key in (ANNA, BEN) if next((line for line in lines if key in line and line[0] != "#"), "").startswith(key)}
+
+
+@pytest.mark.parametrize("reboot_first", [False, True])
+def test_googles_agent_neither_restores_a_leaver_nor_removes_a_colleague(reboot_first):
+    lines = deploy(google_agent([], ANNA), {ANNA: "anna", BEN: "ben"})
+    lines = google_agent(lines, ANNA) if reboot_first else lines
+    for _ in range(2):
+        lines = google_agent(deploy(lines, {BEN: "ben"}), ANNA)
+        assert admitted(lines) == {BEN} and authorized.returning(lines, {BEN: "ben"}) == ["anna"]
+    assert authorized.returning(google_agent(lines, BEN), {BEN: "ben"}) == []
+    assert admitted(deploy(lines, {ANNA: "anna", BEN: "ben"})) == {ANNA, BEN}
+
+
+@pytest.mark.parametrize(
+    "lines",
+    [[MARKER, f"{BEN} admin"], [MARKER, f"{BEN} holdfast:ben"], [MARKER, "", f"{BEN} holdfast:ben"], [MARKER]],
+    ids=["from the metadata", "below a stray marker", "and an empty line", "a stray marker at the end"],
+)
+def test_an_operators_key_does_not_depend_on_the_metadata(lines):
+    assert admitted(google_agent(deploy(lines, {BEN: "ben"}), PROVIDER)) == {BEN}
+
+
+def test_a_revoked_key_that_returns_later_is_removed_again():
+    lines = [*deploy([f"{ANNA} holdfast:anna"], {BEN: "ben"}), f"{ANNA} cloud-init"]
+    assert admitted(deploy(lines, {BEN: "ben"})) == {BEN} and authorized.returning(lines, {BEN: "ben"}) == ["anna"]
 
 
 def test_an_operator_may_have_several_keys_from_any_editor(tmp_path):
