@@ -22,3 +22,28 @@
     regexp: "{{ '^(pool .*debian.*)$' if baseline_ntp_servers else '^' ~ __baseline_instead ~ '(pool .*)$' }}"
     replace: "{{ __baseline_instead if baseline_ntp_servers else '' }}\\1"
   notify: Restart the time service
+
+# Leases tolerate clock rates that differ by 1/7. By default chrony slews by up to 1/12, and two hosts may do so in opposite directions.
+- name: Limit the slew rate
+  ansible.builtin.copy:
+    content: "maxslewrate {{ __baseline_max_slew_ppm }}\n"
+    dest: /etc/chrony/conf.d/holdfast.conf
+    owner: root
+    group: root
+    mode: "0644"
+  notify: Restart the time service
+
+- name: Read chrony's effective configuration
+  ansible.builtin.command: chronyd -p
+  register: __baseline_chrony
+  changed_when: false
+  when: not ansible_check_mode
+
+# The last directive wins.
+- name: Limit the slew rate where chrony.conf ignores or overrides the drop-in
+  ansible.builtin.shell: printf '\nmaxslewrate %s\n' {{ __baseline_max_slew_ppm }} >> /etc/chrony/chrony.conf
+  changed_when: true
+  when:
+    - not ansible_check_mode
+    - __baseline_chrony.stdout | regex_findall('(?im)^maxslewrate (.+)') | last | default('inf') | float > __baseline_max_slew_ppm
+  notify: Restart the time service

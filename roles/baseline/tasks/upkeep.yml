@@ -31,7 +31,7 @@
     mode: "0644"
   notify: Restart the journal
 
-- name: Configure the NTP servers
+- name: Configure chrony
   ansible.builtin.import_tasks: time.yml
   when: baseline_keeps_time | bool and not (ansible_check_mode and __baseline_packages is changed)
 

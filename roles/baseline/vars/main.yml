@@ -17,6 +17,7 @@ __baseline_kernel_wrong: >-
   {%- endif -%}
   {%- endfor -%}
   {{ wrong }}
+__baseline_max_slew_ppm: 10000
 # Before the line of chrony.conf that is turned off.
 __baseline_instead: "#Holdfast uses baseline_ntp_servers: "
 

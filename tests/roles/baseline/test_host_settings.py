@@ -1,5 +1,7 @@
 """What role baseline sets, tried on a host of its own: a name space with another network and another /etc."""
 
+import os
+import re
 import shutil
 import subprocess
 import time
@@ -7,8 +9,10 @@ from pathlib import Path
 
 import pytest
 import yaml
+from holdfast.region.lease import LEASE_SEC, WAIT_SEC
 from own_host import PATH, OwnHost
 from programs import succeeded
+from role_modules import load
 from runs import ROOT
 
 BIND = "import socket, sys; socket.create_server((sys.argv[1], 5001), family=socket.AF_INET6 if ':' in sys.argv[1] else socket.AF_INET)"
@@ -90,7 +94,8 @@ def test_who_has_many_keys_gets_in_and_is_not_shut_out_for_others_mistakes(host,
 def test_time_servers_that_are_given_replace_debians_pool(host):
     """As the time service itself says, started on Debian's settings; it does not touch the clock."""
     program = Path(str(shutil.which("chronyd", path=PATH)))
-    (host.etc / "chrony/sources.d").mkdir(parents=True, exist_ok=True)
+    for name in ("sources.d", "conf.d"):
+        (host.etc / "chrony" / name).mkdir(parents=True, exist_ok=True)
     shutil.copy(program.parents[1] / "share/chrony/chrony.conf", host.etc / "chrony/chrony.conf")
     before = (host.etc / "chrony/chrony.conf").read_text()
 
@@ -108,3 +113,47 @@ def test_time_servers_that_are_given_replace_debians_pool(host):
     assert followed("192.0.2.123", "192.0.2.124") == {"192.0.2.123", "192.0.2.124"}
     assert followed() == {"2.debian.pool.ntp.org"}
     assert (host.etc / "chrony/chrony.conf").read_text() == before
+    assert_leases_tolerate_slewing(host)
+
+
+def assert_leases_tolerate_slewing(host):
+    """The holder's clock is slowed and the successor's sped up, both at chrony's limit."""
+    *_, ppm = 83333.333, *re.findall(r"(?m)^maxslewrate (.+)", succeeded(host.run("chronyd", "-p")).stdout)
+    rate = float(ppm) / 1e6
+    assert LEASE_SEC / (1 - rate) < WAIT_SEC / (1 + rate)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("config", ["rtcsync", "confdir /etc/chrony/conf.d\nmaxslewrate 90000\n"], ids=["ignores", "overrides"])
+def test_the_slew_rate_is_limited_under_a_providers_chrony_conf(host, config):
+    (host.etc / "chrony/conf.d").mkdir(parents=True, exist_ok=True)
+    (host.etc / "chrony/chrony.conf").write_text(config)
+    succeeded(host.play("baseline", "time", "--check"))
+    succeeded(host.play("baseline", "time"))
+    assert_leases_tolerate_slewing(host)
+    assert "changed=0 " in succeeded(host.play("baseline", "time")).stdout
+
+
+def test_only_the_security_archive_is_installed_unattended(tmp_path):
+    option = "Unattended-Upgrade::Origins-Pattern"
+    (parts := tmp_path / "parts").mkdir()
+    (parts / "50unattended-upgrades").write_text(option + ' { "origin=Debian,codename=${distro_codename},label=Debian"; };\n')
+    shutil.copy(ROOT / "roles/baseline/files/unattended-upgrades.conf", parts / "60holdfast-unattended-upgrades")
+    (tmp_path / "apt.conf").write_text(f'Dir::Etc::Parts "{parts}";\n')
+    dump = subprocess.check_output(["apt-config", "dump", option], env=os.environ | {"APT_CONFIG": f"{tmp_path}/apt.conf"}, text=True)
+    assert re.findall(r"label=([\w-]+)", dump) == ["Debian-Security"]
+
+
+def test_sshd_gives_nothing_to_a_revoked_key_that_googles_agent_restored(host, keys):
+    anna, ben = (" ".join((host.place / f"key{number}.pub").read_text().split()[:2]) for number in (0, 1))
+    metadata = ["# Added by Google", f"{anna} admin"]
+    lines, *_ = load("baseline", "baseline_authorized_keys").updated([*metadata, f"{anna} holdfast:anna"], {ben: "ben"})
+    (host.place / "authorized").write_text("\n".join([*lines, *metadata, ""]))
+    server = host.serve_ssh("-f", "/dev/null", known=host.place / "authorized")
+    try:
+        for use in (["echo in"], ["-W127.0.0.1:2222"]):
+            logins = [[*keys, "-n", "-oIdentitiesOnly=yes", f"-oIdentityFile={host.place}/key{number}", *use] for number in (0, 1)]
+            assert [host.run(*login).returncode == 0 for login in logins] == [False, True]
+    finally:
+        server.terminate()
+        server.wait()
