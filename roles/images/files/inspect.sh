@@ -2,7 +2,7 @@
 # Runs inside an image, as any user, and writes only to /tmp. Prints, separated by tabs, what the image holds and what should not stay so:
 #   deb      name version architecture       a Debian package
 #   python   name version                    a Python package under /opt
-#   pending  name version candidate          Debian has a security update for it
+#   pending  name version candidate          Debian has a security update or a point release of it
 #   below    name version fixed              it lies below one of the fixed versions given as name=version arguments
 # Exit 3: the image has no source of security updates, so nothing can be said about them.
 # Everything reads /dev/null, for the script itself comes in by standard input.
@@ -20,25 +20,30 @@ for name, version in sorted({(d.metadata["Name"], d.version) for d in distributi
 ' < /dev/null
 done
 
-# Only the sources of security updates, in either of apt's formats: the others are twenty times as long, and say nothing here.
-only=$(mktemp --directory)
-cat /etc/apt/sources.list /etc/apt/sources.list.d/*.list 2> /dev/null | grep -e -security > "$only/security.list" || true
-for file in /etc/apt/sources.list.d/*.sources; do
-    [ ! -f "$file" ] || awk -v RS= -v ORS='\n\n' '/-security/' "$file" >> "$only/security.sources"
-done
-export APT_CONFIG="$only.conf"
-echo "Dir::Etc::SourceList /dev/null; Dir::Etc::SourceParts $only; Acquire::Languages none;" > "$APT_CONFIG"
 state=$(mktemp --directory)
-mkdir "$state/partial"
-echo "Dir::State::Lists $state; Dir::Cache $state;" >> "$APT_CONFIG"
-apt-get --quiet=2 --option APT::Update::Error-Mode=any update < /dev/null >&2
-if ! apt-cache policy < /dev/null | grep --quiet '[a-z]-security/'; then
+mkdir -p "$state/lists/partial"
+cat > "$state/apt.conf" << SETTINGS
+Dir::State::Lists "$state/lists"; Dir::Cache "$state"; Acquire::Languages "none"; Acquire::GzipIndexes "false";
+SETTINGS
+apt-get -c "$state/apt.conf" --quiet=2 --option APT::Update::Error-Mode=any --option pkgCacheFile::Generate=false update < /dev/null >&2
+# Keep only the installed packages: indexing all of Debian takes time and memory that a serving host may not have.
+installed=$(dpkg-query --show --showformat='${Package} ' < /dev/null)
+for list in "$state"/lists/*_Packages; do
+    [ -f "$list" ] || continue
+    awk -v names="$installed" 'BEGIN { split(names, all); for (i in all) wanted[all[i]] }
+                               /^Package: / { keep = $2 in wanted } keep' "$list" > "$state/filtered"
+    mv "$state/filtered" "$list"
+done
+if ! apt-cache -c "$state/apt.conf" policy < /dev/null | grep --quiet '[a-z]-security/'; then
     echo "the image has no source of Debian's security updates in /etc/apt" >&2
     exit 3
 fi
-# Not only what apt would install from there: a point release may hold the same fix under a higher version.
+# Fixes without an advisory come only in point releases, unmarked. So everything counts that the Dockerfiles' `apt-get upgrade` would install.
+apt-get -c "$state/apt.conf" --simulate --fix-broken upgrade < /dev/null > "$state/upgrade"
+sed -n 's/^Inst \([^ ]*\) \[\([^ ]*\)\] (\([^ ]*\) .*/pending\t\1\t\2\t\3/p' "$state/upgrade" > "$state/pending"
+# A security update counts even if apt would hold it back.
 # shellcheck disable=SC2046  # one argument per package
-apt-cache policy $(dpkg-query --show --showformat='${binary:Package} ' < /dev/null) < /dev/null |
+apt-cache -c "$state/apt.conf" policy $(dpkg-query --show --showformat='${binary:Package} ' < /dev/null) < /dev/null |
     awk '/^[^ ]/ { name = $1; sub(/:$/, "", name) }
          /^  Installed: / { installed = $2 }
          /^ (\*\*\*|   ) [^ ]/ { version = $1 == "***" ? $2 : $1 }
@@ -47,7 +52,8 @@ apt-cache policy $(dpkg-query --show --showformat='${binary:Package} ' < /dev/nu
         if dpkg --compare-versions "$installed" lt "$version"; then
             printf 'pending\t%s\t%s\t%s\n' "$name" "$installed" "$version"
         fi
-    done
+    done >> "$state/pending"
+awk '!seen[$2]++' "$state/pending"
 
 for wanted in "$@"; do
     name=${wanted%%=*} fixed=${wanted#*=}
