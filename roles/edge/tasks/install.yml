@@ -10,3 +10,6 @@
     name: "{{ edge_image }}"
     pull: not_present
   when: not ansible_check_mode
+
+- name: Keep the previous image for a rollback
+  ansible.builtin.import_role: {name: versions, tasks_from: keep, rolespec_validate: false}

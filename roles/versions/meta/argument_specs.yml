@@ -55,3 +55,4 @@ argument_specs:
   running: *main
   note: *main
   agreed: *main
+  keep: *main

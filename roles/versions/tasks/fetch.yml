@@ -1,5 +1,4 @@
-# Before anything that runs is touched, the host has the images of what is to run. `docker image prune` takes images without a tag, so these get one, and those
-# that run as well: a run goes back to them.
+# Before anything that runs is touched, the host has the images of what is to run.
 - name: Read which images are present
   ansible.builtin.command: docker image inspect --format {% raw %}{{.Id}}{% endraw %} {{ item | quote }}
   loop: "{{ __versions_to.images.values() }}"
@@ -28,13 +27,7 @@
     __versions_missing: "{{ __versions_pulled.results | rejectattr('rc', 'eq', 0) | list }}"
 
 - name: Tag the current and target images
-  ansible.builtin.command: docker image tag {{ item.value | quote }} holdfast/{{ item.key }}:{{ (item.value | split(':') | last)[:12] }}
-  loop: "{{ (__versions_to.images | dict2items + __versions_from.images | dict2items) | unique }}"
-  loop_control:
-    label: "{{ item.key }}"
-  register: __versions_tagged
-  changed_when: false
-  failed_when: __versions_tagged.rc != 0 and item in __versions_to.images | dict2items  # this host may run something else by now
+  ansible.builtin.import_tasks: keep.yml
 
 - name: Check the pulled image
   ansible.builtin.include_role: {name: app, tasks_from: compatible}
