@@ -21,8 +21,9 @@ EAST_PRIVATE, EAST_PUBLIC = ([f"{prefix}.{n}" for n in (1, 2, 3)] for prefix in 
 NAMES = """ansible_host redis_node_bind_address redis_node_other_region redis_node_advertise_address app_nodes app_peer_nodes edge_peers
 app_node_access firewall_openings firewall_redirects pki_subject_alternative_names registry_address backup_repository monitoring_hosts
 monitoring_asked logs_collector drill_resolvers drill_replay_urls drill_edge_addresses rotation_urls upkeep_urls edge_direct_addresses
-verify_from verify_address verify_source_address verify_public_address"""
+verify_from verify_address verify_source_address verify_public_address upkeep_names_seconds edge_extra_addresses"""
 BALANCER = {"load_balancer_names": ["kv.example.net", "203.0.113.9"], "load_balancer_networks": ["10.0.0.0/24"]}
+BALANCER["load_balancer_addresses"] = ["203.0.113.9"]
 
 
 def manual(language):
@@ -77,6 +78,11 @@ def test_the_control_machine_and_clients_use_public_addresses(hosts):
 def test_hosts_in_the_load_balancers_subnet_connect_directly(hosts):
     assert set(EAST_PRIVATE) <= set(hosts["b1"]["edge_direct_addresses"])
     assert {"name": "load_balancer", "ports": [5001, 5002], "from": ["10.0.0.0/24"]} in hosts["b1"]["firewall_openings"]
+
+
+def test_edges_listen_on_the_load_balancers_address_and_outlast_its_checks(hosts):
+    assert hosts["b1"]["edge_extra_addresses"] == ["203.0.113.9"]
+    assert int(hosts["b1"]["upkeep_names_seconds"]) > 2 * 30, "AWS's defaults"
 
 
 def test_the_checklist_scans_from_the_same_network_if_it_can(hosts):

@@ -1,4 +1,5 @@
 edge_bind_address: 127.0.0.1
+edge_extra_addresses: []
 edge_cp_port: 5001
 edge_ap_port: 5002
 edge_replicas: 2

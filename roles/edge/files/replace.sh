@@ -2,7 +2,7 @@
 # Replaces the zone's edge by what its Compose file says now, and refuses no connection meanwhile: the old edge must let go of its ports before the new
 # one can have them, so a stand-in of the new kind takes what arrives in between. If that one does not get healthy, the old edge is left alone.
 # The running edge is compared with the file, so a run that failed or was killed after it had written the file is made up for.
-#   replace.sh ADDRESS CP_PORT AP_PORT
+#   replace.sh ADDRESS[,ADDRESS...] CP_PORT AP_PORT
 set -euo pipefail
 cd /opt/holdfast
 stand_in=edge_stand_in
@@ -38,13 +38,15 @@ if [ "$health" != healthy ]; then
     give_up "The new edge failed its health check: $health."
 fi
 
+published="ip daddr { $1 }"
+[ "$1" != 0.0.0.0 ] || published="fib daddr type local"
 # New connections only, and before Docker's own translation (priority -100).
 nft --file - << RULES
 table ip holdfast_edge {
     chain arriving {
         type nat hook prerouting priority -101;
-        ip daddr $1 tcp dport $2 dnat to $address:5001
-        ip daddr $1 tcp dport $3 dnat to $address:5002
+        $published tcp dport $2 dnat to $address:5001
+        $published tcp dport $3 dnat to $address:5002
     }
 }
 RULES

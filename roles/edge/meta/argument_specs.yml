@@ -14,6 +14,11 @@ argument_specs:
         type: str
         default: 127.0.0.1
         description: Host address on which the CP and AP ports are published.
+      edge_extra_addresses:
+        type: list
+        elements: str
+        default: []
+        description: Further IPv4 addresses on which the ports are published, such as that of a passthrough load balancer.
       edge_cp_port:
         type: int
         default: 5001

@@ -14,6 +14,16 @@
   vars:
     __edge_wrong_networks: "{{ edge_proxy_networks | reject('match', '[0-9A-Fa-f]*[.:][0-9A-Fa-f.:]*(/[1-9][0-9]*)?$') | list }}"
 
+- name: Assert that the extra addresses are IPv4 addresses
+  ansible.builtin.assert:
+    that: __edge_wrong_addresses | length == 0
+    fail_msg: >-
+      load_balancer_addresses (edge_extra_addresses) contains {{ __edge_wrong_addresses | join(', ') }}. List the load balancer's own IPv4 addresses,
+      without a port or prefix length, such as 203.0.113.10.
+    quiet: true
+  vars:
+    __edge_wrong_addresses: "{{ edge_extra_addresses | reject('match', '(?!0)((25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])([.](?!$)|$)){4}$') | list }}"
+
 - name: List listeners on the edge's ports
   ansible.builtin.command: "ss -Hltnp sport = :{{ item }}"
   loop: ["{{ edge_cp_port | int }}", "{{ edge_ap_port | int }}"]

@@ -7,3 +7,5 @@ __edge_given_certificates: "{{ lookup('given_pem', edge_certificate_file, want='
 __edge_given_checksum: "{{ __edge_given_certificates | trim | hash('sha256') }}"
 # A given certificate with fewer days left is refused.
 __edge_least_days: 7
+# Where the ports are published. Docker cannot bind an address twice, or in addition to the wildcard.
+__edge_addresses: "{{ ([edge_bind_address] + ([] if edge_bind_address == '0.0.0.0' else edge_extra_addresses)) | unique }}"

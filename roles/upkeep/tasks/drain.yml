@@ -10,7 +10,7 @@
 - name: Drain the app instances
   ansible.builtin.include_role: {name: app, tasks_from: drain}
 
-- name: Wait for DNS to drop the zone and for client caches to expire
+- name: Wait for DNS, client caches and load balancers to drop the zone
   ansible.builtin.wait_for:
     timeout: "{{ upkeep_names_seconds | int }}"
   when: not ansible_check_mode

@@ -38,7 +38,7 @@ class Service(http.server.BaseHTTPRequestHandler):
     """Answers with the client address that the service would rate-limit and audit."""
 
     def do_GET(self):
-        self.send_response(200)
+        self.send_response(404 if self.path == "/health/zone" else 200)  # only the edge knows that path
         self.end_headers()
         self.wfile.write(self.headers.get("X-Forwarded-For", "").encode())
 
@@ -47,17 +47,29 @@ class Service(http.server.BaseHTTPRequestHandler):
 
 
 @pytest.fixture(scope="module")
-def stack(tmp_path_factory):
+def place(tmp_path_factory):
+    return tmp_path_factory.mktemp("edge")
+
+
+@pytest.fixture(scope="module")
+def stack(place):
     """`client_seen(through, source)`, once the load balancer's health check has passed."""
-    place, authority = tmp_path_factory.mktemp("edge"), Authority("Test root")
+    authority = Authority("Test root")
     (place / "tls").mkdir()
-    (place / "tls/tls.crt").write_text("".join(map(pem, authority.issue(["kv.example.net"]))))
+    (place / "tls/tls.crt").write_text("".join(map(pem, authority.issue(["kv.example.net", "b1"]))))
     (place / "tls/ca.pem").write_text(pem(authority.certificate))
     service = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Service)
-    threading.Thread(target=service.serve_forever, kwargs={"poll_interval": 0.05}, daemon=True).start()
+    peer = http.server.ThreadingHTTPServer((PEER, 0), Service)
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(place / "tls/tls.crt")
+    peer.socket = tls.wrap_socket(peer.socket, server_side=True)
+    for server in (service, peer):
+        server.handle_error = lambda *_: None  # health checks reset their connections
+        threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.05}, daemon=True).start()
 
     template = jinja2.Environment(trim_blocks=True).from_string((ROOT / "roles/edge/templates/haproxy.cfg.j2").read_text())
     backends = {f"app_{mode}_1:8000": f"127.0.0.1:{service.server_port}" for mode in ("cp", "ap")}
+    backends[f"{PEER}:1"] = f"{PEER}:{peer.server_port}"
     edge, mapped = on_loopback(template.render(GIVEN), place, backends, free_port)
     ports = {"edge": mapped[5001], "balancer": free_port()}
     balancer = re.search(r"(?s)```\n(listen cp.*?)```", (ROOT / "docs/networks.md").read_text())[1]
@@ -76,6 +88,7 @@ def stack(tmp_path_factory):
 
     with contextlib.ExitStack() as running:
         running.callback(service.shutdown)
+        running.callback(peer.shutdown)
         for name, text in (("edge", edge), ("balancer", balancer)):
             (place / f"{name}.cfg").write_text(text)
             log = running.enter_context((place / f"{name}.log").open("w"))
@@ -108,3 +121,21 @@ def test_the_header_is_required_from_listed_addresses_and_refused_from_others(st
 
 def test_a_client_with_a_peers_address_is_not_trusted_as_a_peer(stack):
     assert stack("balancer", PEER, headers=FORGED) == PEER
+
+
+def test_the_load_balancer_drops_a_drained_zone_while_its_edge_still_serves(stack, place):
+    log = place / "balancer.log"
+
+    def set_instances(state, expected):
+        start = len(log.read_text())
+        with socket.socket(socket.AF_UNIX) as admin:
+            admin.connect(str(place / "admin.sock"))
+            admin.sendall(f"set server cp_zone/app_cp_1 state {state}; set server cp_live/app_cp_1 state {state}\n".encode())
+            assert not admin.makefile().read().strip()
+        until(lambda: f"cp/a1 is {expected}" in log.read_text()[start:], log, seconds=30)
+
+    set_instances("maint", "DOWN")
+    try:
+        assert stack("edge", BALANCER, header(CLIENT)) == CLIENT
+    finally:
+        set_instances("ready", "UP")
