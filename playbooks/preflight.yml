@@ -41,7 +41,7 @@
   tasks:
     - name: Gather facts
       ansible.builtin.setup:
-        gather_subset: ["!all", "!min", "distribution", "pkg_mgr", "python", "service_mgr"]
+        gather_subset: ["!all", "!min", "distribution", "pkg_mgr", "platform", "python", "service_mgr"]
 
 - name: Check all hosts
   hosts: zones:operations
@@ -70,8 +70,10 @@
       - certificate_distributors
       - dns_failover_asked_servers
       - dns_failover_left_out
+      - edge_extra_addresses
       - edge_server_names
       - firewall_admin_networks
+      - load_balancer_addresses
       - load_balancer_names
       - load_balancer_networks
       - logs_service_events
@@ -98,6 +100,11 @@
       ansible.builtin.assert:
         that: load_balancer_names | reject('match', '[A-Za-z0-9.-]+$|[0-9A-Fa-f]*:[0-9A-Fa-f]*:[0-9A-Fa-f:]*$') | length == 0
         fail_msg: "load_balancer_names is {{ load_balancer_names }}. List host names or IP addresses without a scheme or port, such as kv.example.net."
+        quiet: true
+    - name: Check the load balancer's drain time
+      ansible.builtin.assert:
+        that: load_balancer_drain_seconds | string is match('[0-9]+$')
+        fail_msg: "load_balancer_drain_seconds is {{ load_balancer_drain_seconds }}. Use whole seconds without a unit, such as 90."
         quiet: true
     - name: Check the certificate distributors
       ansible.builtin.assert:
@@ -134,6 +141,31 @@
       ansible.builtin.import_role: {name: evidence, tasks_from: checkout}
     - name: Run preflight checks for baseline
       ansible.builtin.import_role: {name: baseline, tasks_from: preflight}
+    # --limit may select only new hosts. Compare them with the host that builds the images, and that host with one that runs them.
+    - name: Read the CPU architecture of a host outside the limit
+      ansible.builtin.command: uname --machine
+      delegate_to: "{{ item }}"
+      loop: "{{ ((groups.operations + groups.zones) | reject('in', ansible_play_hosts_all) | list)[:1] }}"
+      when:
+        - inventory_hostname == ansible_play_hosts[0]
+        - item in groups.operations or ansible_play_hosts | difference(groups.operations) | length == 0
+      register: architectures_outside
+      changed_when: false
+      check_mode: false
+      ignore_unreachable: true
+      any_errors_fatal: false  # or an unreachable host would end the run despite ignore_unreachable, as it would with run_once
+    - name: Check that all hosts have the same CPU architecture
+      ansible.builtin.assert:
+        that: architectures.values() | unique | length == 1
+        fail_msg: >-
+          The hosts' CPU architectures differ: {{ architectures | dictsort(by='value') | map('join', '=') | join(', ') }}. All hosts run the images that
+          {{ groups.operations[0] }} builds for its own architecture. Replace the machines that differ.
+        quiet: true
+      vars:
+        architectures: >-
+          {{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, ['ansible_facts', 'machine'])))
+             | combine(architectures_outside.results | selectattr('rc', 'defined') | items2dict(key_name='item', value_name='stdout')) }}
+      run_once: true
     - name: Run preflight checks for firewall
       ansible.builtin.import_role: {name: firewall, tasks_from: preflight}
     - name: Run preflight checks for network
