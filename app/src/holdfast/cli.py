@@ -61,6 +61,9 @@ def arguments_parser() -> argparse.ArgumentParser:
     restamp.add_argument("node", metavar="NODE", help="the node that wrote the entries")
     restamp.add_argument("--confirm", metavar="NODE", help="repeat NODE to apply; otherwise a dry run")
     compare.add_arguments(commands.add_parser("compare", help="compare this region's nodes; optionally heal them"))
+    find_key = commands.add_parser("find-key", help="find the keys behind pseudonyms in logs and reports")
+    find_key.add_argument("pseudonyms", nargs="+", metavar="PSEUDONYM", help="p: and 24 hex digits")
+    find_key.add_argument("--stdin", action="store_true", help="search the lines of stdin instead of the nodes")
     region_arguments(commands.add_parser("region", help="show region status, fence, promote and more"))
     health.add_arguments(commands.add_parser("health", help="diagnose the deployment and suggest fixes"))
     slow.add_arguments(commands.add_parser("slow", help="find the component that causes high latency"))
@@ -224,6 +227,13 @@ def _compare(arguments: argparse.Namespace) -> int:
     return execute(arguments)
 
 
+def _find_key(arguments: argparse.Namespace) -> int:
+    """Exit codes: 3 not found and a node could not be read, 4 not found."""
+    from .find_key import execute
+
+    return execute(arguments.pseudonyms, arguments.stdin)
+
+
 def _hash_token(_arguments: argparse.Namespace) -> int:
     token = sys.stdin.read().removeprefix("\ufeff").strip()
     if len(token) < MIN_TOKEN:
@@ -290,6 +300,7 @@ _COMMANDS = {
     "members": _members,
     "parked": _parked,
     "compare": _compare,
+    "find-key": _find_key,
     "region": _region,
     "hash-token": _hash_token,
     "backup": _backup,

@@ -29,6 +29,7 @@ argument_specs:
           - AP_ABORTED
           - AP_OUTCOME_UNKNOWN
           - LWW_DISCARDED
+          - TWO_VALUES_ONE_VERSION
           - ENTRY_RESTAMPED
           - BREAKER_CHANGE
           - BREAKER_FORCED

@@ -341,7 +341,7 @@ def recorder(tmp_path, processes) -> Recorder:
 
 def test_writes_and_breaker_changes_are_on_record_and_reads_are_not(recorder):
     recorder.start()
-    wanted = ["CP_COMMIT", "CP_ABORTED", "AP_COMMIT", "BREAKER_CHANGE", "AUTHORIZATION_FAILURE"]
+    wanted = ["CP_COMMIT", "CP_ABORTED", "AP_COMMIT", "BREAKER_CHANGE", "AUTHORIZATION_FAILURE", "TWO_VALUES_ONE_VERSION"]
     recorder.log("CP_READ", key="CP_COMMIT")
     recorder.log("BREAKER_CHANGE", stream="log")  # the same change in the operational log
     for event in wanted:
