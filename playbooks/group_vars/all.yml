@@ -16,6 +16,8 @@ host_addresses: "{{ lookup('topology', 'addresses', names=given_hosts | list, so
 host_networks: "{{ host_addresses }}"
 load_balancer_names: []
 load_balancer_networks: []
+load_balancer_addresses: []
+load_balancer_drain_seconds: "{{ 90 if load_balancer_names or load_balancer_networks or load_balancer_addresses else 0 }}"
 # Without a domain there are no public names, and clients are given the edges' addresses.
 public_domain: ""
 firewall_ssh_port: 22

@@ -53,6 +53,7 @@ edge_ap_port: 5002
 edge_image: "{{ images_locked.edge | default('') }}"
 edge_zone: "{{ zone }}"
 edge_bind_address: "{{ address }}"
+edge_extra_addresses: "{{ load_balancer_addresses }}"
 edge_replicas: "{{ app_replicas | int }}"
 edge_peers: "{{ regions[region].edges | rejectattr('zone', 'eq', zone) }}"
 edge_acme_names: "{{ acme_names }}"
@@ -105,7 +106,8 @@ upkeep_nodes: "{{ redis_node_nodes | map(attribute='name') | list }}"
 upkeep_zone: "{{ zone }}"
 upkeep_urls: "{{ ['https://' ~ address ~ ':5001', 'https://' ~ address ~ ':5002'] if public_address != address else rotation_urls }}"
 # A name server notices within three seconds that a zone hands requests on, and clients keep its answers for their time to live.
-upkeep_names_seconds: "{{ 7 + lookup('ansible.builtin.vars', 'dns_failover_ttl_seconds', default=3) | int if public_domain else 0 }}"
+upkeep_names_seconds: >-
+  {{ [7 + lookup('ansible.builtin.vars', 'dns_failover_ttl_seconds', default=3) | int if public_domain else 0, load_balancer_drain_seconds | int] | max }}
 
 leftovers_nodes: "{{ redis_node_nodes | map(attribute='name') | list }}"
 # The images of the inventory, and of the last three versions, to which a run may go back.

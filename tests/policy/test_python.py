@@ -15,7 +15,7 @@ probe nodes
 evidence cp ap
 repair
 region
-backup replicate server health compare
+backup replicate server health compare find_key
 slow agent
 cli
 __main__

@@ -13,3 +13,6 @@
 
 - name: Check the image
   ansible.builtin.import_tasks: compatible.yml
+
+- name: Keep the previous image for a rollback
+  ansible.builtin.import_role: {name: versions, tasks_from: keep, rolespec_validate: false}
