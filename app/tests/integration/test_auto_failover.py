@@ -3,20 +3,18 @@
 from __future__ import annotations
 
 import http.client
-import itertools
 import json
+import os
 import signal
-import threading
+import subprocess
 import time
-from contextlib import contextmanager
 from functools import partial
 
 import pytest
-from cluster import TOKENS, free_port, wait_for
+from cluster import TOKENS, free_port, program, wait_for
 from comparing import compare
-from histories import Connection
 from two_regions import NAMES
-from witnessed import Witnessed
+from witnessed import acknowledged, client, more, running
 
 from holdfast.evidence import drill
 from holdfast.region.lease import LEASE_SEC, WAIT_SEC
@@ -24,41 +22,7 @@ from holdfast.region.lease import LEASE_SEC, WAIT_SEC
 
 @pytest.fixture
 def world(tmp_path):
-    made = Witnessed(tmp_path)
-    try:
-        made.start()
-        yield made
-    finally:
-        made.stop()
-
-
-@contextmanager
-def client(app, prefix):
-    """Writes new keys through the fast path. Yields a growing list of (time of the answer, status, key)."""
-    answers, over = [], threading.Event()
-
-    def write():
-        connection = Connection(app.port)
-        for number in itertools.takewhile(lambda _: not over.wait(0.05), range(5000)):
-            status, _ = connection.ask("POST", f"/write/{prefix}{number}/v")
-            answers.append((time.monotonic(), status, f"{prefix}{number}"))
-
-    thread = threading.Thread(target=write, daemon=True)
-    thread.start()
-    try:
-        yield answers
-    finally:
-        over.set()
-        thread.join()
-
-
-def acknowledged(answers):
-    return [(at, key) for at, status, key in answers if status == 200]
-
-
-def more(answers, count):
-    wanted = len(answers) + count
-    wait_for(f"{count} more answers", lambda: len(answers) >= wanted)
+    yield from running(tmp_path)
 
 
 @pytest.mark.long
@@ -220,3 +184,25 @@ def test_arming_is_refused_until_it_is_safe_and_opening_or_restoring_disarms(wor
     world.witness.kill()
     assert world.auto("off")[0] == 6
     assert world.auto("off", "--confirm", "west")[0] == 0
+
+
+def test_a_terminal_gets_text_and_a_program_gets_json(world):
+    def run(*arguments, terminal="", **streams):
+        command = [*program(None), "region", "auto", *arguments]
+        env = world.west.env("cp", HOLDFAST_TERMINAL=terminal)
+        streams = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE} | streams
+        return subprocess.run(command, env=env, text=True, timeout=60, **streams)
+
+    piped = run("on")
+    assert json.loads(piped.stdout) == {"result": "ok", "state": "armed", "reason": "", "claimable": False}
+    assert "FAILOVER_ARMED" in piped.stderr
+    assert run("--json", terminal="1").stdout == piped.stdout
+    for arguments, code in ((["on"], 0), (["off", "--if-new"], 0), (["off", "--confirm", "north"], 6)):
+        done = run(*arguments, terminal="1")
+        [line] = (done.stdout + done.stderr).splitlines()
+        assert (done.returncode, "{" in line) == (code, False)
+    screen, tty = os.openpty()
+    with os.fdopen(screen) as shown, os.fdopen(tty, "w") as stream:
+        assert run(stderr=stream).stdout == piped.stdout
+        assert run("off", stdout=stream, stderr=stream).returncode == 0
+        assert shown.readline().endswith("holdfast region auto on\n")

@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
+import itertools
 import re
+import threading
+import time
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
 from cluster import PASSWORD, App, Node, wait_for
+from histories import Connection
 from two_regions import NAMES, Region, Regions
 
 ACL = Path(__file__).resolve().parents[3] / "roles/witness/templates/users.acl.j2"
@@ -41,12 +46,12 @@ class Witnessed(Regions):
         rules = re.search(r"resetkeys .*", ACL.read_text())[0].split()
         self.witness.client().execute_command("ACL", "SETUSER", "service", *rules)
 
-    def agent(self, region: Region, *nodes: str) -> App:
+    def agent(self, region: Region, *nodes: str, **extra: Any) -> App:
         for node in nodes:
             (region.root / "redis" / node).mkdir(parents=True, exist_ok=True)
             if not (path := region.root / "redis" / node / "replication.conf").exists():
                 path.write_text(f"replicaof 127.0.0.1 1\nmasterauth {PASSWORD}\n")
-        host = {"HOST_DIR": str(region.root), "RECORDS_DIR": str(region.root / "records")}
+        host = {"HOST_DIR": str(region.root), "RECORDS_DIR": str(region.root / "records"), **extra}
         return region.run("agent", local=nodes[0], LOCAL_NODES=",".join(nodes), REDIS_USERNAME="tester", **host)
 
     def set_rpo(self, seconds: int, *hosts: tuple[str, ...]) -> None:
@@ -81,3 +86,42 @@ class Witnessed(Regions):
         for cable in self.cables.values():
             cable.cut = standby
         self.to_witness["west"].cut = witness
+
+
+def running(root: Path):
+    """The body of a fixture."""
+    made = Witnessed(root)
+    try:
+        made.start()
+        yield made
+    finally:
+        made.stop()
+
+
+@contextmanager
+def client(app, prefix):
+    """Writes new keys through the fast path. Yields a growing list of (time of the answer, status, key)."""
+    answers, over = [], threading.Event()
+
+    def write():
+        connection = Connection(app.port)
+        for number in itertools.takewhile(lambda _: not over.wait(0.05), range(5000)):
+            status, _ = connection.ask("POST", f"/write/{prefix}{number}/v")
+            answers.append((time.monotonic(), status, f"{prefix}{number}"))
+
+    thread = threading.Thread(target=write, daemon=True)
+    thread.start()
+    try:
+        yield answers
+    finally:
+        over.set()
+        thread.join()
+
+
+def acknowledged(answers):
+    return [(at, key) for at, status, key in answers if status == 200]
+
+
+def more(answers, count):
+    wanted = len(answers) + count
+    wait_for(f"{count} more answers", lambda: len(answers) >= wanted)

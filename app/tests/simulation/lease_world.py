@@ -74,11 +74,14 @@ class World:
         self.start(*(self.operator() for _ in range(self.random.randrange(3))))
         if self.random.random() < 0.4:
             self.start(self.manual_failover())
-        while self.now < SECONDS and not self.problem:
+        self.run_until(lambda: self.now >= SECONDS)
+        return self
+
+    def run_until(self, over) -> None:
+        while not over() and not self.problem:
             self.now, _, process = heapq.heappop(self._queue)
             with suppress(StopIteration):
                 heapq.heappush(self._queue, (self.now + next(process), next(self._numbers), process))
-        return self
 
     def start(self, *processes) -> None:
         for process in processes:
@@ -250,12 +253,12 @@ class World:
             yield from self.perform("east", lease.arm("east"))
 
     def faults(self):
-        links = [("east", "witness"), ("west", "witness"), *(("east", name) for name in NAMES)]
+        links = [("east", "witness"), ("west", "witness"), *itertools.product(("east", "replication"), NAMES)]
         while True:
             yield self.random.uniform(0, 2)
             name, chance = self.random.choice(NAMES), self.random.random()
             for other, node in self.west.items():
-                if node.role == "replica" and ("east", other) not in self.cut:
+                if node.role == "replica" and ("replication", other) not in self.cut:
                     node.guard, node.failover = self.east[other].guard, self.east[other].failover
             if chance < 0.25:
                 self.cut ^= {self.random.choice(links)}

@@ -1,4 +1,4 @@
-"""Automatic failover never lets two regions acknowledge; without any one of its rules it does."""
+"""Automatic failover never lets two regions acknowledge, and leaves one serving. Each of its rules is needed."""
 
 from __future__ import annotations
 
@@ -6,6 +6,8 @@ from collections import Counter
 
 import pytest
 from lease_world import CONTROLS, World
+from partition_world import CONTROLS as DETECTION_CONTROLS
+from partition_world import PartitionWorld
 from seeds import WANTED
 
 SEEDS = max(100, WANTED // 20)
@@ -27,4 +29,24 @@ def test_negative_control(control: str) -> None:
     seed = next((seed for seed in range(1000) if World(seed, control).run().problem), None)
     assert seed is not None
     assert not World(seed).run().problem
+    print(f"{control}: found by seed {seed}")
+
+
+def test_one_region_serves_under_one_way_partitions() -> None:
+    seen: Counter[str] = Counter()
+    for seed in range(SEEDS):
+        world = PartitionWorld(seed).run()
+        assert not world.problem, f"seed {seed}: {world.problem}"
+        seen.update(set(+world.seen))
+    for event in ("no_lease", "no_heartbeat", "opened", "east serves", "fenced", "nodes restarted"):
+        assert seen[event] > SEEDS / 20, f"too quiet: {seen}"
+
+
+@pytest.mark.parametrize("control", DETECTION_CONTROLS)
+def test_negative_control_of_detection(control: str) -> None:
+    check, known = DETECTION_CONTROLS[control]
+    seeds = (known, *range(3000))
+    seed = next((seed for seed in seeds if PartitionWorld(seed, control).run().problem.startswith(check)), None)
+    assert seed is not None
+    assert not PartitionWorld(seed).run().problem
     print(f"{control}: found by seed {seed}")

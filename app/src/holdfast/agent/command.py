@@ -1,8 +1,8 @@
 """The agent's loop.
 
 In the active region it sends heartbeats to the witness while the region has a quorum. In the standby it reports whether
-it could take over, and does so when the heartbeats stop. It keeps no state: after a restart it resumes a takeover from
-the witness's claim, and waits out the leases again.
+it could take over, and does so when the active region is lost (region/detection.py). It keeps no state: after a restart
+it resumes a takeover from the witness's claim, and waits out the leases again.
 """
 
 from __future__ import annotations
@@ -20,12 +20,13 @@ from typing import Any
 from .. import ticks
 from ..nodes.guard import MEMBER
 from ..nodes.look import Asked, RegionNodes
-from ..nodes.status import Status, Statuses, majority, with_last_heartbeat
+from ..nodes.status import Status, Statuses, majority, serving_epoch, with_last_heartbeat
 from ..region import auto, lease, status_json
 from ..region.auto import BLOCKED, PAUSED, REFUSED, Report, View
 from ..region.command import Exit, RegionCommand
-from ..region.plan import UNSEEN, has_quorum
-from ..region.serving import RegionRefused
+from ..region.detection import NO_LEASE, Detector, Loss, unreported_lease
+from ..region.plan import UNSEEN
+from ..region.serving import RegionRefused, to_close
 from ..region.witness import Witness, perform
 from ..replicate import serve_metrics
 from ..settings import AgentSettings
@@ -39,8 +40,6 @@ from .host import Host
 TIMEOUT_SEC = 2.0
 #: Between rounds: in the active region, and while other hosts detach their nodes.
 ACTIVE_SEC, HURRY_SEC = 2.0, 0.2
-#: After this much silence the other region's nodes are polled too.
-SUSPECT_SEC = 2.0
 #: The agent that made the claim promotes. The others follow this much later, in case it has died.
 DEPUTY_SEC = 3.0
 
@@ -53,7 +52,7 @@ class Agent:
         self._peers = RegionNodes(settings.peers, settings.redis, TIMEOUT_SEC)
         self._witness = Witness(settings, TIMEOUT_SEC)
         self._host = Host(settings, TIMEOUT_SEC)
-        self._silence, self._observed = auto.Silence(), time.monotonic()
+        self._detector, self._observed = Detector(settings.peer_region, settings.detection_sec), time.monotonic()
         self._asked_peers: Asked | None = None
         self._report = Report(self._region, list(settings.local_nodes), BLOCKED, "the agent is starting")
         self.state = lease.OFF
@@ -87,7 +86,7 @@ class Agent:
         self.state = state
         if not active:
             return self._stand_by(own, view)
-        self._silence = auto.Silence()
+        self._detector, self._asked_peers = Detector(self._settings.peer_region, self._settings.detection_sec), None
         if view is not None:
             self._keep_house(own, view.record)
         return ACTIVE_SEC
@@ -96,15 +95,28 @@ class Agent:
         if (held.region, held.state) == (self._region, lease.CLAIMED) and held.by != lease.OPERATOR:
             if self._report.state == REFUSED:
                 self._tell("", "")
-            record.write(self._settings.records_directory, held, time.time())
+            try:
+                record.write(self._settings.records_directory, held, time.time())
+            finally:
+                self._fence_old_region(serving_epoch(own, self._region))
         self._perform(lease.spread(self._region, own, held))
+
+    def _fence_old_region(self, epoch: int) -> None:
+        """As its own replicators would, if they could connect to this region.
+
+        It has no lease. But while its nodes vote, they look like a split brain, and restarted nodes here wait for an
+        operator's confirmation.
+        """
+        peers, why = self._peers.ask().wait(), f"{self._region} took over at region epoch {epoch}"
+        for node, (guard, fenced) in to_close(peers, self._settings.peer_region, epoch, 0).items():
+            problem = self._peers.move(node, peers[node].run_id, guard, fenced, False, why)
+            event(LOG, logging.WARNING, "REGION_FENCE", node=node, region_epoch=epoch, why=why, problem=problem)
 
     def _stand_by(self, own: Statuses, view: View | None) -> float:
         now = time.monotonic()
         elapsed, self._observed = now - self._observed, now
-        still = {n: self._silence.observe(n, s.heartbeat_ms, elapsed) for n, s in own.items()}
+        still = self._detector.observe(own, view.beat if view else None, elapsed)
         own = {n: with_last_heartbeat(s, s.heartbeat_ms, still[n]) for n, s in own.items()}
-        silence = auto.region_silence(self._silence.observe("", view.beat if view else None, elapsed), still)
         paused, is_drill = self._host.lock()
         if view and (view.record.by == lease.OPERATOR or lease.unclaimable(view.record, own, self._region)):
             view = None  # from here on: None if there is nothing to claim or to resume
@@ -116,27 +128,34 @@ class Agent:
             return self._take_over(view.record, own)
 
         # Asked in one round and collected in the next, so that a silent region delays nothing.
-        asked, self._asked_peers = self._asked_peers, self._peers.ask(1.0) if view and silence >= SUSPECT_SEC else None
-        status, other = self._status(own, asked), self._settings.peer_region
-        plan = auto.plan(status, other, self._settings.rpo_sec)
+        asked = self._asked_peers
+        self._asked_peers = self._peers.ask(1.0) if view and self._detector.suspicious else None
+        peers = asked.wait() if asked else None
+        plan = auto.plan(self._status(own, peers), self._settings.peer_region, self._settings.rpo_sec)
         why = self._host.unwritable() or ". ".join(plan["refusals"])
-        if not view or not asked or silence < self._settings.detection_sec or has_quorum(status["peers"], other):
+        if not view or not peers or not (loss := self._loss(own, peers)):
             self._tell(BLOCKED if why else "", why)
             return ticks.PERIOD_SEC
         why = why or auto.missing_agents(view, list(own))
         self._tell(REFUSED if why else "", why)
         if why or auto.standby_readiness(view, list(own))[0] != lease.ARMED:
             return ticks.PERIOD_SEC
-        return self._claim(view, plan, silence, lease.DRILL if is_drill else lease.AGENT)
+        return self._claim(view, plan, loss, lease.DRILL if is_drill else lease.AGENT)
 
-    def _status(self, own: Statuses, asked: Asked | None) -> dict[str, Any]:
+    def _loss(self, own: Statuses, peers: Statuses) -> Loss | None:
+        loss = self._detector.loss(own, peers)
+        if loss and loss.cause == NO_LEASE and unreported_lease(self._witness.clients(), self._own.clients().values()):
+            return None
+        return loss
+
+    def _status(self, own: Statuses, peers: Statuses | None) -> dict[str, Any]:
         """Without a poll of the other region, the plan is the one for its sudden loss."""
-        peers = asked.wait() if asked else dict.fromkeys(own, Status(False, "not polled"))
+        peers = peers or dict.fromkeys(own, Status(False, "not polled"))
         return status_json.document(self._settings, own, peers)
 
-    def _claim(self, view: View, plan: dict[str, Any], silence: float, by: str) -> float:
-        note = {"at": time.time(), "agent": self._name, "from": self._settings.peer_region}
-        note |= {"silence_seconds": round(silence, 1), "plan": plan["loss"] + plan["behind"]}
+    def _claim(self, view: View, plan: dict[str, Any], loss: Loss, by: str) -> float:
+        note = {"at": time.time(), "agent": self._name, "from": self._settings.peer_region, "cause": loss.cause}
+        note |= {"silence_seconds": round(loss.seconds, 1), "plan": plan["loss"] + plan["behind"]}
         epoch = max(plan["epoch"], view.record.epoch + UNSEEN)
         try:
             self._perform(lease.claim(self._region, epoch, by, json.dumps(note)))
@@ -160,19 +179,19 @@ class Agent:
             time.sleep(delay)
             own = self._own.ask().wait()
             if len(lease.voters(own, self._region)) < len(own):
-                self._check_plan(own, asked, lease.WAIT_SEC + delay)
+                self._check_plan(own, asked.wait(), lease.WAIT_SEC + delay)
                 self._promote(claim, waited)
         except RegionRefused as why:
             self._tell(REFUSED, f"the takeover stopped: {why}")
             return ticks.PERIOD_SEC
         return ticks.SLACK_SEC
 
-    def _check_plan(self, own: Statuses, asked: Asked | None, detached_sec: float = 0) -> None:
+    def _check_plan(self, own: Statuses, peers: Statuses | None, detached_sec: float = 0) -> None:
         """Again, because any time may have passed since the claim.
 
         The lag also grows during ``detached_sec``, but the plan already allows for the last lease.
         """
-        plan = auto.plan(self._status(own, asked), self._settings.peer_region, self._settings.rpo_sec + detached_sec)
+        plan = auto.plan(self._status(own, peers), self._settings.peer_region, self._settings.rpo_sec + detached_sec)
         if plan["refusals"]:
             raise RegionRefused(". ".join(plan["refusals"]))
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+import shutil
 import time
 from pathlib import Path
 
@@ -36,6 +37,8 @@ class Host:
         for directory in self._directories():
             if not (os.access(directory, os.W_OK) and os.access(directory / "replication.conf", os.R_OK)):
                 return f"the agent cannot write the role of {directory.name}. Run playbooks/site.yml"
+            if not shutil.disk_usage(directory).free:
+                return f"the agent cannot write the role of {directory.name}. Free disk space for /etc/holdfast there"
         return ""
 
     def perform(self, step: Step) -> None:

@@ -11,6 +11,7 @@ from ..evidence import drill, files
 from ..evidence.drill_page import drill_page
 from ..evidence.judge import judge, updated
 from ..probe.records import stamp
+from ..region.detection import NO_LEASE
 from ..region.lease import DRILL, Record
 
 
@@ -22,7 +23,8 @@ def write(root: Path, claim: Record, now: float) -> None:
     directory = root / time.strftime("%Y%m%dT%H%M%SZ-dr_failover", time.gmtime(claimed))
     if (directory / drill.RECORD).exists():
         return
-    reason = f"no heartbeat from {note['from']} for {note['silence_seconds']:.0f} s"
+    cause = "no lease in" if note.get("cause") == NO_LEASE else "no heartbeat from"
+    reason = f"{cause} {note['from']} for {note['silence_seconds']:.0f} s"
     record = {
         "format": drill.FORMAT,
         "runbook": "dr_failover",

@@ -40,6 +40,7 @@ _FIELDS = (
     "nodes",
     "failover",
     "switchover",
+    "no_lease",
 )
 _LOOK: tuple[tuple[Any, ...], ...] = (
     ("INFO", "server", "replication", "persistence", "memory"),
@@ -48,8 +49,8 @@ _LOOK: tuple[tuple[Any, ...], ...] = (
     ("DBSIZE",),
     ("TIME",),
 )
-#: Role and guard only: enough to tell whether the other region serves.
-_BRIEF: tuple[tuple[Any, ...], ...] = (("INFO", "replication"), _LOOK[1])
+#: Enough to tell whether the other region serves. It must not end with HMGET: see ``detection.unreported_lease``.
+_BRIEF: tuple[tuple[Any, ...], ...] = (("INFO", "replication"), *_LOOK[1:3])
 _NOT_ASKED = Failed("not_asked", True)
 
 
@@ -79,7 +80,7 @@ class RegionNodes:
     def ask(self, seconds: float = 0, brief: bool = False) -> Asked:
         """Start polling all nodes; ``Asked.wait`` collects the replies, so two regions can be polled in parallel.
 
-        ``brief``: read only each node's role and guard.
+        ``brief``: read only each node's role, guard and heartbeat.
         """
         return Asked(self._links, seconds or self._timeout, _BRIEF if brief else _LOOK)
 
@@ -119,20 +120,28 @@ class RegionNodes:
         [outcome] = self._links.run([(guard.node, scripts.REGION_SWITCH, [scripts.GUARD], args)], self._timeout)
         return isinstance(outcome, Answer) and outcome.value[0] == b"OK"
 
+    def clients(self) -> dict[str, list[dict[str, str]] | None]:
+        return list_clients(self._links, self._timeout)
+
     def leaseless_clients(self) -> dict[str, list[str] | None]:
         """For each node, the addresses of the service's processes that know no witness; None if it did not say."""
-        outcomes = self._links.plain([(name, ("CLIENT", "LIST")) for name in self.names], self._timeout).wait()
-        return {
-            n: self._leaseless(o.value) if isinstance(o, Answer) else None
-            for n, o in zip(self.names, outcomes, strict=True)
-        }
+        return {n: None if clients is None else self._leaseless(clients) for n, clients in self.clients().items()}
 
-    def _leaseless(self, listing: bytes) -> list[str]:
-        lines = listing.decode("utf-8", "replace").splitlines()
-        clients = [dict(word.partition("=")[::2] for word in line.split()) for line in lines]
+    def _leaseless(self, clients: list[dict[str, str]]) -> list[str]:
         # A connection whose last command is AUTH has had no time to give its name.
         found = [c for c in clients if c["user"] == self._username and c["name"] != LEASED and c["cmd"] != "auth"]
         return sorted({client["addr"].rpartition(":")[0] for client in found})
+
+
+def list_clients(links: Links, seconds: float) -> dict[str, list[dict[str, str]] | None]:
+    """Each server's CLIENT LIST; None if it did not answer."""
+
+    def parse(listing: bytes) -> list[dict[str, str]]:
+        lines = listing.decode("utf-8", "replace").splitlines()
+        return [dict(word.partition("=")[::2] for word in line.split()) for line in lines]
+
+    outcomes = links.plain([(name, ("CLIENT", "LIST")) for name in links], seconds).wait()
+    return {n: parse(o.value) if isinstance(o, Answer) else None for n, o in zip(links, outcomes, strict=True)}
 
 
 def as_counted(settings: NodeSettings) -> NodeSettings:
@@ -204,7 +213,13 @@ def _status(
         failover=fields[17],
         switchover=fields[18],
         replication_id=about.get("master_replid", ""),
+        no_lease=_period(fields[19]),
     )
+
+
+def _period(text: str) -> tuple[int, int] | None:
+    first, _, last = text.partition(" ")
+    return (int(first), int(last)) if first.isdecimal() and last.isdecimal() else None
 
 
 def _trouble(about: Mapping[str, str]) -> str:

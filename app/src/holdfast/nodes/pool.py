@@ -88,6 +88,8 @@ class Nodes:
         self._silent: set[str] = set()
         #: The nodes that were above their ``maxmemory`` at the monitor's last check.
         self.full: set[str] = set()
+        #: The nodes that had a report of no lease (region/detection.py) at that check.
+        self.no_lease: set[str] = set()
         self._refused = dict.fromkeys(self.names, float("-inf"))
         self._jobs: list[tuple[Callable[[], None], str]] = []
         self._jobs_due = 0.0
@@ -337,6 +339,7 @@ class Nodes:
                         self.on_switch_off(sent)
                     self._record(name)
                     (self.full.add if outcome.value[10] else self.full.discard)(name)
+                    (self.no_lease.add if outcome.value[12] else self.no_lease.discard)(name)
                 record(True, done, None)
             then(name)
 

@@ -56,6 +56,8 @@ class Status:
     switchover: str = ""
     #: Changes each time that the node stops being a replica.
     replication_id: str = ""
+    #: From when until when no worker had a lease, by the primary's clock (region/detection.py).
+    no_lease: tuple[int, int] | None = None
 
     @property
     def primary(self) -> bool:

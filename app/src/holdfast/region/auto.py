@@ -1,4 +1,4 @@
-"""Whether automatic failover is armed, when a region counts as lost, and what forbids a takeover. Pure: no I/O.
+"""Whether automatic failover is armed, and what forbids a takeover. Pure: no I/O.
 
 None of this affects which region may acknowledge requests: that is region/lease.py.
 """
@@ -6,12 +6,11 @@ None of this affects which region may acknowledge requests: that is region/lease
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
 from ..nodes.guard import FENCED
-from ..nodes.status import Statuses, majority
+from ..nodes.status import Statuses
 from ..nodes.switch import Switch
 from .lease import AGENT, ARMED, CLAIMED, LEASE_SEC, NO_WITNESS, OFF, RESET, Record, is_reset, switch
 from .plan import region_plan
@@ -20,8 +19,6 @@ PAUSED, BLOCKED, REFUSED, FAILED_OVER, UNREACHABLE = "paused", "blocked", "refus
 STATES = (ARMED, OFF, PAUSED, BLOCKED, REFUSED, FAILED_OVER, UNREACHABLE)
 #: An agent renews its report every five seconds, except while it waits out the leases.
 REPORT_STALE_MS = 20_000
-#: The most that one round adds to a silence. A longer gap means that the observer itself was stalled.
-MAX_STEP_SEC = 2.0
 #: The default of evidence_lock_stale_seconds.
 LOCK_STALE_SEC = 1800
 ARM = "Arm it on a host of the active region: holdfast region auto on"
@@ -78,34 +75,18 @@ def missing_agents(view: View, nodes: list[str]) -> str:
     return missing and f"no agent reports for the standby's {missing}. Run `docker logs failover` there"
 
 
-class Silence:
-    """For how long each heartbeat has been seen not to change. Time in which it could not be read does not count."""
-
-    def __init__(self) -> None:
-        self._seen: dict[str, tuple[int, float]] = {}
-
-    def observe(self, name: str, value: int | None, elapsed_sec: float) -> float:
-        if value is None:
-            return 0.0
-        before, seconds = self._seen.get(name, (None, 0.0))
-        seconds = seconds + min(elapsed_sec, MAX_STEP_SEC) if value == before else 0.0
-        self._seen[name] = value, seconds
-        return seconds
-
-
-def region_silence(witness_sec: float, replicas_sec: Mapping[str, float]) -> float:
-    """For how long neither the witness nor a majority of the replicas has had a heartbeat."""
-    return min(witness_sec, sorted(replicas_sec.values())[-majority(len(replicas_sec))])
-
-
 def plan(status: dict[str, Any], other: str, rpo_sec: float) -> dict[str, Any]:
     """The runbook's plan with no node given up and no loss accepted, and the refusals that only a person may overrule.
 
     The old region can acknowledge writes for one more lease after the replicas are detached.
     """
     found = region_plan(status, other, rpo_sec - LEASE_SEC)
-    copies = {n: node for n, node in status["nodes"].items() if node.get("region") == other}
-    if held := [n for n, node in copies.items() if node.get("state") == FENCED or node.get("restored_to")]:
+    nodes = list(status["nodes"].items())
+    # A fence may not have been replicated. But once a node is promoted, the old region fences itself.
+    if all(node.get("region") != status["region"] for _, node in nodes):
+        nodes += status["peers"].items()
+    theirs = [(n, node) for n, node in nodes if node.get("region") == other]
+    if held := sorted({n for n, node in theirs if node.get("state") == FENCED or node.get("restored_to")}):
         found["refusals"].append(f"{', '.join(held)}: its primary in {other} is fenced or being restored")
     if status.get("changing"):
         found["refusals"].append("a zone change is in progress")

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import os
+import sys
 import time
 from typing import Any
 
@@ -15,6 +17,28 @@ from .witness import Witness, perform
 NOT_CONFIGURED = "there is no witness. Set witness_wanted in the inventory (docs/automatic-failover.md)"
 #: Agents take a moment to report that a runbook has ended or that the nodes have changed roles.
 REPORT_SEC = 6.0
+_SUMMARIES = {
+    lease.ARMED: "is armed: the standby takes over if the active region is lost",
+    lease.OFF: "is off",
+    auto.PAUSED: "is paused",
+    auto.BLOCKED: "is blocked",
+    auto.REFUSED: "was refused, so an operator must decide",
+    auto.FAILED_OVER: "has taken place",
+    auto.UNREACHABLE: "is in an unknown state",
+}
+
+
+def on_terminal() -> bool:
+    """Whether both output streams go to a terminal. The host's wrapper says so for a container, which has none."""
+    return os.environ.get("HOLDFAST_TERMINAL") == "1" or (sys.stdout.isatty() and sys.stderr.isatty())
+
+
+def describe(result: dict[str, Any]) -> str:
+    """The command's result as text."""
+    if "state" not in result:
+        return "Nothing was changed."
+    summary, reason = f"Automatic failover {_SUMMARIES[result['state']]}", result["reason"]
+    return f"{summary}. {reason}" if reason == auto.ARM else f"{summary}: {reason}" if reason else f"{summary}."
 
 
 class Auto:

@@ -30,6 +30,7 @@ from ..nodes.status import Status, served_by, superseded_by, with_last_heartbeat
 from ..settings import Settings
 from ..telemetry.logs import LOG, event
 from ..telemetry.metrics import Metrics
+from .detection import REPORT_GAP_MS
 from .lease import Lease, replicas_grant
 from .serving import may_confirm, to_close
 from .witness import Witness
@@ -156,6 +157,7 @@ class LeaseWatch(PeerWatch):
     def start(self) -> None:
         self._witness.links.start()
         super().start()
+        self._nodes.every_second(self._report_lease, "REGION_WATCH_ERROR")
 
     def stop(self) -> None:
         super().stop()
@@ -180,6 +182,15 @@ class LeaseWatch(PeerWatch):
         if self._standby_grants:
             self._lease.renew(sent)
         self._learn(peers)
+
+    def _report_lease(self) -> None:
+        """See region/detection.py. Never blocks, and sends nothing while every worker has a lease."""
+        held = ticks.boottime() < self._lease.until
+        deadline = time.monotonic() + self._settings.network_timeout_sec
+        for node in self._nodes.names:
+            if (not held or node in self._nodes.no_lease) and (guard := self._nodes.guards.usable(node)):
+                args = [*guard.expectation(), int(held), REPORT_GAP_MS]
+                self._nodes.send(node, scripts.REGION_LEASE_REPORT, [scripts.GUARD], args, deadline, lambda _: None)
 
 
 class RegionWatch(PeerWatch):

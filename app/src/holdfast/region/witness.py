@@ -10,7 +10,7 @@ from typing import Any
 from ..nodes import scripts
 from ..nodes.command import Answer, Outcome
 from ..nodes.links import Gathering, Links, drive
-from ..nodes.look import RegionNodes
+from ..nodes.look import RegionNodes, list_clients
 from ..settings import NodeSettings
 from .auto import REPORT_STALE_MS, Report, View
 from .lease import Action, R, Record, SetSwitch, Sleep, Step, Steps, Swap
@@ -47,6 +47,9 @@ class Witness:
         )
         fresh = [Report(*json.loads(text)[:4]) for at, text in reports if abs(now_ms - int(at)) < REPORT_STALE_MS]
         return View(record, int(held.get("beat", 0)), fresh)
+
+    def clients(self) -> list[dict[str, str]] | None:
+        return list_clients(self.links, self._timeout).get(NAME)
 
     def swap(self, old: Record, new: Record) -> bool:
         arguments = [old.state, old.region, old.term, new.state, new.region, new.term, new.epoch, new.by, new.note]

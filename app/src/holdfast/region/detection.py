@@ -1,0 +1,112 @@
+"""When a standby agent considers the active region lost. Pure: no I/O, no clock.
+
+It is lost when one of these has lasted for the detection time:
+
+* NO_HEARTBEAT: neither the witness nor a majority of the replicas gets a heartbeat, and the region shows no quorum.
+* NO_LEASE: a majority of its nodes report that no worker has a lease. A region that accepts connections but cannot open
+  any still has its quorum and replicates its heartbeats, yet serves nothing.
+
+Each second, a worker without a lease extends the report on its region's nodes, and a worker with one deletes it
+(region_lease_report.lua). So a report grows old only while some worker runs and none has a lease.
+
+A wrong verdict costs a needless failover or an outage, never two active regions: that is up to region/lease.py.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Mapping
+from typing import NamedTuple
+
+from ..nodes.guard import VOTING
+from ..nodes.status import Status, Statuses, majority
+from ..settings import LEASED
+from .lease import LEASE_SEC, switch, voters
+
+NO_HEARTBEAT, NO_LEASE = "no_heartbeat", "no_lease"
+#: The most that one round adds to a silence. A longer gap means that the observer itself was stalled.
+MAX_STEP_SEC = 2.0
+#: After this much silence the active region's nodes are polled too.
+SUSPECT_SEC = 2.0
+#: A report that was not extended for this long is stale. Less than the shortest detection time.
+REPORT_GAP_MS = 3000
+#: A server's CLIENT LIST; None if it did not answer.
+Clients = Iterable[Mapping[str, str]] | None
+
+
+class Loss(NamedTuple):
+    cause: str
+    seconds: float
+
+
+class Silence:
+    """For how long each heartbeat has been seen not to change. Time in which it could not be read does not count."""
+
+    def __init__(self) -> None:
+        self._seen: dict[str, tuple[int, float]] = {}
+
+    def observe(self, name: str, value: int | None, elapsed_sec: float) -> float:
+        if value is None:
+            return 0.0
+        before, seconds = self._seen.get(name, (None, 0.0))
+        seconds = seconds + min(elapsed_sec, MAX_STEP_SEC) if value == before else 0.0
+        self._seen[name] = value, seconds
+        return seconds
+
+
+class Detector:
+    """Call ``observe`` once a round. While ``suspicious``, poll the active region and pass the result to ``loss``."""
+
+    def __init__(self, active_region: str, detection_sec: float) -> None:
+        self._region, self._detection_sec = active_region, detection_sec
+        self._silence, self._silent_sec = Silence(), 0.0
+        self.suspicious = False
+
+    def observe(self, own: Statuses, witness_beat: int | None, elapsed_sec: float) -> dict[str, float]:
+        """Returns the seconds for which each replica has had no new heartbeat."""
+        unchanged = {n: self._silence.observe(n, s.heartbeat_ms, elapsed_sec) for n, s in own.items()}
+        replicas_sec = _of_majority(unchanged.values())
+        self._silent_sec = min(replicas_sec, self._silence.observe("", witness_beat, elapsed_sec))
+        self.suspicious = replicas_sec >= SUSPECT_SEC or any(s.no_lease for s in own.values())
+        return unchanged
+
+    def loss(self, own: Statuses, peers: Statuses) -> Loss | None:
+        if self._silent_sec >= self._detection_sec and not _has_quorum(peers, self._region):
+            return Loss(NO_HEARTBEAT, self._silent_sec)
+        # A replica may lag, so it counts only in place of a primary that does not answer.
+        nodes = {n: peers[n] if peers[n].reachable else replica for n, replica in own.items()}
+        seconds = _of_majority([_reported_sec(node) for node in nodes.values()])
+        return Loss(NO_LEASE, seconds) if seconds >= self._detection_sec and not switch(nodes).off else None
+
+
+def _has_quorum(nodes: Statuses, region: str) -> bool:
+    """A restarted node votes only once it is confirmed, which may need a connection to the standby."""
+    confirmed = [g for g in voters(nodes, region) if nodes[g.node].is_confirmed or not nodes[g.node].confirmed]
+    return len(confirmed) >= majority(len(nodes))
+
+
+def _reported_sec(node: Status) -> float:
+    """For how long the node has reported that no worker has a lease; 0 if the report is missing or stale."""
+    if node.no_lease is None or node.clock_ms is None or node.guard is None or node.guard.state not in VOTING:
+        return 0.0
+    first_ms, last_ms = node.no_lease
+    return (last_ms - first_ms) / 1000 if abs(node.clock_ms - last_ms) <= REPORT_GAP_MS else 0.0
+
+
+def _of_majority(seconds: Collection[float]) -> float:
+    """The longest time that a majority has reached."""
+    return sorted(seconds)[-majority(len(seconds))]
+
+
+def unreported_lease(witness: Clients, replicas: Collection[Clients]) -> bool:
+    """Whether a worker may hold a lease although the report stands, as those of 76714929 do not delete it.
+
+    They show as clients of the servers that grant leases: their last command is HGET on the witness, and HMGET on a
+    replica. The polls of later releases end with another command (nodes/look.py).
+    """
+
+    def polled(clients: Clients, command: str) -> bool:
+        return clients is None or any(
+            (c["name"], c["cmd"]) == (LEASED, command) and int(c["idle"]) < LEASE_SEC for c in clients
+        )
+
+    return polled(witness, "hget") or sum(polled(clients, "hmget") for clients in replicas) >= majority(len(replicas))

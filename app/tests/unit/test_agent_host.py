@@ -1,0 +1,14 @@
+"""The failover agent's checks of its own host."""
+
+from types import SimpleNamespace
+
+from holdfast.agent.host import Host
+
+
+def test_a_full_disk_blocks_a_takeover_before_the_claim(tmp_path, monkeypatch):
+    (tmp_path / "redis/db_g1").mkdir(parents=True)
+    (tmp_path / "redis/db_g1/replication.conf").touch()
+    host = Host(SimpleNamespace(host_directory=tmp_path, nodes={"db_g1": None}, local_nodes=["db_g1"], redis=None), 1)
+    assert not host.unwritable()
+    monkeypatch.setattr("shutil.disk_usage", lambda _path: SimpleNamespace(free=0))
+    assert "db_g1" in host.unwritable()
