@@ -122,3 +122,14 @@ def test_backups_of_no_node_are_refused_with_those_there_are(tmp_path):
     code, said = ask(tmp_path, ALL, "backup", "list")
     assert code == 2 and said.endswith(": db_g1 db_g2")
     assert ask(tmp_path, ["app_cp_1"], "backup", "list")[1].endswith(": none")
+
+
+def test_the_container_is_told_of_a_terminal_unless_the_output_is_piped(tmp_path):
+    assert "HOLDFAST_TERMINAL" not in ask(tmp_path, ALL, "region", "auto")[1]
+    env = os.environ | {"PATH": f"{tmp_path}:{os.environ['PATH']}", "RUNNING": str(tmp_path / "running")}
+    command = ["sh", tmp_path / "holdfast", "region", "auto"]
+    screen, tty = os.openpty()
+    with os.fdopen(screen) as shown, os.fdopen(tty, "w") as stream:
+        assert b"HOLDFAST_TERMINAL" not in subprocess.check_output(command, env=env, stderr=stream)
+        subprocess.run(command, env=env, stdout=stream, stderr=stream, check=True)
+        assert "--env HOLDFAST_TERMINAL=1 " in shown.readline()

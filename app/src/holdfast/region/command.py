@@ -28,7 +28,7 @@ from ..settings import NodeSettings
 from ..telemetry.audit import Audit
 from . import lease, switchover
 from .adoption import PutBack, adopt_plan, without_earlier_sets
-from .auto_command import Auto
+from .auto_command import Auto, describe, on_terminal
 from .fence import Fenced, await_copies, fence_region
 from .opening import opening
 from .promotion import Promotion, giving_up, marked_guard, promote_plan
@@ -258,20 +258,28 @@ class RegionCommand:
             _complain(f"cannot switch automatic failover off, so {self._region} needs a lease to serve: {why}")
 
     def _auto(self, arguments: Namespace) -> int:
-        told: dict[str, Any] = {}
+        """On a terminal, a sentence replaces both the JSON result and the audit line."""
+        as_json = arguments.json or not on_terminal()
+        result: dict[str, Any] = {}
         try:
             if arguments.switch == "on":
                 self._failover.arm()
-                self._audit.record("FAILOVER_ARMED", region=self._region)
+                if as_json:
+                    self._audit.record("FAILOVER_ARMED", region=self._region)
             elif arguments.switch == "off":
                 confirmed = self._typed(arguments.confirm)
-                told["changed"] = bool(self._failover.disarm(confirmed, arguments.if_new))
-                if not told["changed"]:
-                    return self._end(Exit.OK, told)
-                self._audit.record("FAILOVER_DISARMED", region=self._region, confirmed=confirmed)
+                result["changed"] = bool(self._failover.disarm(confirmed, arguments.if_new))
+                if as_json and result["changed"]:
+                    self._audit.record("FAILOVER_DISARMED", region=self._region, confirmed=confirmed)
         except RegionRefused as why:
-            return self._end(Exit.REFUSED, {}, f"cannot switch automatic failover {arguments.switch}: {why}")
-        return self._end(Exit.OK, told | self._failover.status())
+            _complain(f"cannot switch automatic failover {arguments.switch}: {why}")
+            return self._end(Exit.REFUSED, {}) if as_json else Exit.REFUSED
+        if result.get("changed", True):
+            result |= self._failover.status()
+        if as_json:
+            return self._end(Exit.OK, result)
+        sys.stdout.write(describe(result) + "\n")
+        return Exit.OK
 
     def _adopt(self, arguments: Namespace) -> int:
         epoch, without, grace = arguments.epoch, frozenset(arguments.without), self._settings.tombstone_grace_sec
