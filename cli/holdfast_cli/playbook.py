@@ -1,12 +1,13 @@
 """Runs a playbook, a line for each play, and says what failed where."""
 
+import collections
 import json
 import os
 import re
 import time
 from pathlib import Path
 
-from . import paths
+from . import failures, paths
 from .paths import LAB
 from .progress import Problem, Report, Step, last_lines
 
@@ -69,8 +70,10 @@ class Watcher:
         self.cause = ""  # of the task that fails next: with no_log Ansible says it only there
         self.changed: dict[str, int] = {}
         self.failed: list[str] = []
+        self.tail: collections.deque[str] = collections.deque(maxlen=20)
 
     def line(self, text: str) -> None:
+        self.tail.append(text)
         if text.startswith(("PLAY [", "PLAY RECAP")):
             self._end_play()
             self.play, self.task = text[6 : text.rfind("]")] if text.startswith("PLAY [") else "", ""
@@ -107,6 +110,9 @@ def play(report: Report, step: Step, arguments: list[str], again: str, password:
     if code != 0:
         where = f" on {', '.join(watcher.failed)}" if watcher.failed else ""
         name = next(paths.shown(Path(word)) for word in arguments if word.endswith(".yml"))
+        if code < 0 or not watcher.errors:  # Ansible itself failed, not a task
+            reason, cure = failures.explain(code, "\n".join(watcher.tail))
+            raise Problem(f"{name} failed{where}: {reason}", cure, code=code)
         cure = f"fix the error above, then run {again} again"
         raise Problem(f"{name} failed{where}", cure, "\n".join(watcher.errors[-5:]), code)
     return f"changed={sum(watcher.changed.values())}"

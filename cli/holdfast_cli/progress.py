@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import TextIO
 
-from . import paths
+from . import failures, paths
 
 WIDTH = 58
 #: How long a command that was interrupted may take to end by itself.
@@ -26,6 +26,36 @@ class Problem(Exception):
         super().__init__(cause)
         self.cause, self.cure, self.detail, self.code = cause, cure, detail, code
 
+    @classmethod
+    def of(cls, what: str, done: "subprocess.CompletedProcess[str]", fix: str = failures.UNKNOWN) -> "Problem":
+        """A program failed. `what` is what could not be done; the reason comes from the program."""
+        output = f"{done.stdout}\n{done.stderr}"
+        reason, fix = failures.explain(done.returncode, output, fix)
+        return cls(f"{what}: {reason}", fix, "" if output.strip() == reason else last_lines(output))
+
+    def show(self) -> None:
+        for line in self.detail.splitlines():
+            print(f"    {line}")
+        print(f"Cause: {self.cause}\nFix:   {self.cure}")
+
+
+@contextlib.contextmanager
+def explained(what: str, fix: str = failures.UNKNOWN) -> Iterator[None]:
+    """Turns an error of the operating system, such as a missing program, or a program's timeout into a Problem."""
+    try:
+        yield
+    except BrokenPipeError:
+        raise
+    except subprocess.TimeoutExpired as late:
+        raise Problem(f"{what}: {late.cmd[0]} did not finish within {late.timeout:.0f} s", fix) from None
+    except OSError as error:
+        reason, fix = failures.explain(1, str(error), fix)
+        raise Problem(f"{what}: {reason}", fix) from None
+
+
+def starting(program: str) -> contextlib.AbstractContextManager[None]:
+    return explained(f"cannot run {program}", f"check that {program} is installed and executable, {failures.AGAIN}")
+
 
 def answered(command: Callable[[], int]) -> int:
     """The exit code of a command, whose Problem is printed."""
@@ -33,7 +63,7 @@ def answered(command: Callable[[], int]) -> int:
         try:
             return command()
         except Problem as problem:
-            print(f"Cause: {problem.cause}\nFix:   {problem.cure}")
+            problem.show()
             return problem.code
         finally:
             sys.stdout.flush()
@@ -46,10 +76,11 @@ class Report:
     """Prints steps to the terminal and everything else to one log file, named when a step fails."""
 
     def __init__(self, name: str, total: int, log_dir: Path = paths.LOGS) -> None:
-        log_dir.mkdir(parents=True, exist_ok=True)
         stamp = datetime.datetime.now(datetime.UTC).strftime("%Y%m%dT%H%M%SZ")
         self.log_path = log_dir / f"{stamp}-{name}.log"
-        self.log: TextIO = self.log_path.open("a", encoding="utf-8")
+        with explained("cannot write the log"):
+            log_dir.mkdir(parents=True, exist_ok=True)
+            self.log: TextIO = self.log_path.open("a", encoding="utf-8")
         self.total, self.number = total, 0
         self.started = time.monotonic()
         self.live = sys.stdout.isatty()
@@ -73,23 +104,25 @@ class Report:
             raise
         step.finish(step.note)
 
-    def command(self, argv: list[str], *, cure: str, cause: str = "", **options: object) -> str:
+    def command(self, argv: list[str], *, cure: str = failures.UNKNOWN, cause: str = "", **options: object) -> str:
         """Run a command with its output in the log; returns its standard output, raises Problem when it fails."""
         self.log.write(f"$ {' '.join(argv)}\n")
         self.log.flush()
-        done = subprocess.run(argv, text=True, capture_output=True, errors="replace", **options)  # type: ignore[call-overload]
+        with starting(argv[0]):
+            done = subprocess.run(argv, text=True, capture_output=True, errors="replace", **options)  # type: ignore[call-overload]
         self.log.write(done.stdout + done.stderr)
         self.log.flush()
         if done.returncode != 0:
-            raise Problem(cause or f"`{' '.join(argv[:4])}` failed", cure, last_lines(done.stdout + done.stderr))
+            raise Problem.of(cause or f"`{' '.join(argv[:4])}` failed", done, cure)
         return str(done.stdout)
 
     def stream(self, argv: list[str], on_line: Callable[[str], None], **options: object) -> int:
         """Run a command, write each line of its output to the log and hand it to `on_line`; returns its exit code."""
         self.log.write(f"$ {' '.join(argv)}\n")
-        process = subprocess.Popen(  # type: ignore[call-overload]
-            argv, text=True, errors="replace", stdout=subprocess.PIPE, stderr=subprocess.STDOUT, **options
-        )
+        with starting(argv[0]):
+            process = subprocess.Popen(  # type: ignore[call-overload]
+                argv, text=True, errors="replace", stdout=subprocess.PIPE, stderr=subprocess.STDOUT, **options
+            )
         self.streaming.add(process)
         try:
             for line in process.stdout:
@@ -110,9 +143,8 @@ class Report:
 
     def fail(self, problem: Problem) -> None:
         """Print the cause, the fix and the log's path."""
-        if problem.detail:
-            print("\n".join("    " + line for line in problem.detail.splitlines()))
-        print(f"Cause: {problem.cause}\nFix:   {problem.cure}\nLog:   {self.log_path}")
+        problem.show()
+        print(f"Log:   {self.log_path}")
 
 
 class Step:

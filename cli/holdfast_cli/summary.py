@@ -6,7 +6,7 @@ from typing import Any
 
 Row = tuple[str, str]
 #: Files in a run's directory that have a row of their own, or that only the report reads.
-UNLISTED = ("record.json", "report.html", "probe.*", "group_vars")
+UNLISTED = ("record.json", "report.html", "probe.*", "group_vars", "callback_plugins")
 
 
 def rows(record: Mapping[str, Any], directory: Path) -> list[Row]:

@@ -17,7 +17,7 @@ ZONES = ["a1,192.0.2.11,east,a", "b1,192.0.2.12,east,b", "c1,192.0.2.13,east,c"]
 SUDO = """#!/bin/sh
 case $1 in
     -n) exit 1 ;;
-    -S) read -r given; [ "$given" = "right one" ]; exit ;;
+    -S) read -r given; [ "$given" = "right one" ] && exit; echo "sudo: 1 incorrect password attempt" >&2; exit 1 ;;
 esac
 while [ "$1" != -- ]; do [ "$1" = -p ] && prompt=$2; shift; done
 shift

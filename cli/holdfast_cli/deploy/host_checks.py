@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from . import ssh
+from . import ssh, ssh_failures
 from .ssh import Seen
 
 #: Who, what is wrong, what to do.
@@ -63,10 +63,10 @@ def of_hosts(seen: Sequence[Seen], needs: Mapping[str, Needs]) -> list[Row]:
         own = needs[host.way.name]
         call = f"print(json.dumps(look{(own.address, own.ports, own.directory)!r}))"
         code, said, problem = ssh.run(host.way, "python3 -", f"{program}\nimport json\n{call}\n")
+        if code == 255:
+            return [(host.way.name, *ssh_failures.explain(host.way.ssh(), host.way.name, host.way.address, problem))]
         if code != 0:
-            return [
-                (host.way.name, f"cannot be checked: {problem.strip().rpartition(chr(10))[2]}", "make sure that python3 runs on the host")
-            ]
+            return [(host.way.name, f"cannot be checked: {problem.strip().rpartition(chr(10))[2]}", "fix that error on the host")]
         return [(host.way.name, *row) for row in _judge(json.loads(said.splitlines()[-1]), own)]
 
     with concurrent.futures.ThreadPoolExecutor(max_workers=32) as pool:

@@ -2,6 +2,7 @@
 
 import base64
 import concurrent.futures
+import contextlib
 import hashlib
 import subprocess
 import tempfile
@@ -40,7 +41,8 @@ def _fetch(way: Way) -> Key | None:
         draft = Path(place, "known")
         options = ["StrictHostKeyChecking=accept-new", f"UserKnownHostsFile={draft}", "GlobalKnownHostsFile=/dev/null", "HashKnownHosts=no"]
         command = [*way.ssh(*options, "PreferredAuthentications=none"), way.address, "true"]
-        subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, timeout=LOOK_SECONDS, start_new_session=True)
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, timeout=LOOK_SECONDS, start_new_session=True)
         line = draft.read_text().strip() if draft.exists() else ""
     return Key(way.name, line, _file(way)) if line else None
 

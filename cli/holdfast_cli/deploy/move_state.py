@@ -110,7 +110,10 @@ def _checked_ca(state: State) -> dict[str, bytes]:
         cure = "run this on the machine that deployed the inventory, or set production_state_dir to a copy of its state directory"
         raise Problem(f"cannot read {error.filename}: {error.strerror}", cure) from None
     decrypt = [f"{paths.VENV}/bin/python", "-c", DECRYPT, str(state.ca_key_file)]
-    if subprocess.run(decrypt, input=state.ca_passphrase.encode(), capture_output=True).returncode != 0:
+    done = subprocess.run(decrypt, input=state.ca_passphrase, capture_output=True, encoding="utf-8")
+    if done.returncode != 0:
+        if not any(error in done.stderr for error in ("ValueError", "TypeError")):  # how cryptography rejects a key or passphrase
+            raise Problem.of(f"cannot check {state.ca_key_file}", done)
         cause = f"{state.ca_key_file} is not a key encrypted with this inventory's pki_ca_passphrase. Nothing was changed"
         raise Problem(cause, "set production_state_dir to the state directory of this inventory")
     target = state.inventory / "pki"

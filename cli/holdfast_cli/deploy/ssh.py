@@ -103,6 +103,8 @@ def run(way: Way, command: str, given: str) -> tuple[int, str, str]:
         )
     except subprocess.TimeoutExpired:
         return 255, "", f"no answer within {LOOK_SECONDS} s"
+    except OSError as error:
+        raise Problem(f"cannot run ssh: {error.strerror}", "check that the OpenSSH client is installed and on PATH") from None
     return done.returncode, done.stdout, done.stderr
 
 
@@ -110,11 +112,16 @@ def try_password(found: Sequence[Seen], password: str) -> list[Seen]:
     """The hosts that want a password of sudo; wrong where they refuse this one."""
 
     def attempt(seen: Seen) -> Seen:
-        code, _, problem = run(seen.way, "sudo -S -k -p '' true", f"{password}\n")
+        code, _, problem = run(seen.way, "env LC_ALL=C sudo -S -k -p '' true", f"{password}\n")
         if code == 0:
             return seen
-        reason = "rejected the sudo password" if "not in the sudoers" not in problem else f"{seen.way.user} may not use sudo"
-        return replace(seen, wrong=reason, cure="set the host's ansible_become_password in the vault, or allow the user in sudoers")
+        if code == 255:
+            wrong, fix = ssh_failures.explain(seen.way.ssh(), seen.way.name, seen.way.address, problem)
+        elif re.search("incorrect password|try again", problem, re.I):
+            wrong, fix = "rejected the sudo password", "type it again, or set the host's ansible_become_password in the vault"
+        else:
+            wrong, fix = f"sudo failed: {ssh_failures.summary(problem)}", "check the user's account and sudoers entry on the host"
+        return replace(seen, wrong=wrong, cure=fix)
 
     with concurrent.futures.ThreadPoolExecutor(max_workers=32) as pool:
         return list(pool.map(attempt, found))

@@ -70,7 +70,7 @@ class Node:
     def ask(self, *arguments: str, stdin: bytes | None = None) -> str:
         done = subprocess.run([*self._cli, *arguments], input=stdin, capture_output=True, timeout=60)
         if done.returncode != 0:
-            raise Problem(f"{self.name} does not answer", "bin/lab repairs the lab", done.stderr.decode(errors="replace")[-300:])
+            raise Problem(f"redis-cli failed on {self.name}", "bin/lab repairs the lab", done.stderr.decode(errors="replace")[-300:])
         return done.stdout.decode().strip()
 
     def guard(self) -> Guard:
@@ -135,6 +135,8 @@ def nodes_of(lab: hosts.Lab, region: str) -> list[Node]:
             reach = [*hosts.ssh_command(lab, host), "sudo", "docker"]
             listing = [*reach, "ps", "--format", "'{{.Names}}'", "--filter", "name=^db_g"]
             listed = subprocess.run(listing, capture_output=True, text=True, timeout=60)
+            if listed.returncode != 0:
+                raise Problem.of(f"cannot list the nodes of {host.name}", listed, "bin/lab repairs the lab")
             found += [Node(name, [*reach, "exec", "-i", name]) for name in sorted(listed.stdout.split())]
     return found
 

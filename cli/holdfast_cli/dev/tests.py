@@ -16,7 +16,7 @@ from typing import NamedTuple
 
 from .. import paths, playbook
 from ..lab import machine
-from ..progress import Problem, Report, Step, last_lines
+from ..progress import Problem, Report, Step, answered, explained, last_lines
 from . import lint, programs, proofs
 from .commands import TOOLING, molecule, pytest, tool
 
@@ -87,12 +87,16 @@ def main(arguments: list[str], usage: str) -> int:
         print(f"Cause: bin/test has no stage or proof group {unknown[0]!r}")
         print(f"Fix:   choose from {', '.join(ALL)}, proofs or --fast. bin/test proofs --list shows the groups")
         return 2
+    return answered(lambda: _run_stages(chosen))
+
+
+def _run_stages(chosen: list[str]) -> int:
     report = Report("test", len(chosen) + 1)
     passed, failed = [], []
     seconds: defaultdict[str, float] = defaultdict(float)
     beside = ThreadPoolExecutor(2)
     try:
-        with report.step("Install what the tests need") as step:
+        with report.step("Install what the tests need") as step, explained("cannot install what the tests need"):
             step.note = programs.prepare(report)
         begun: dict[str, list[Future[Ran]]] = {}
         for number, name in enumerate(chosen):

@@ -17,7 +17,7 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 
 from .. import paths
-from ..progress import Report
+from ..progress import Problem, Report
 from . import hosts, machine
 
 MAX_MS = 1000
@@ -126,7 +126,9 @@ class Link:
                 os.kill(pid, signal.SIGKILL)
         for device in (self.bridge, self.inner, self.outer):
             if (DEVICES / device).exists():
-                subprocess.run(["ip", "link", "delete", device], check=True)
+                done = subprocess.run(["ip", "link", "delete", device], capture_output=True, text=True)
+                if done.returncode != 0:
+                    raise Problem.of(f"the device {device} could not be removed", done)
         shutil.rmtree(self.directory, ignore_errors=True)
 
     def _start(self, report: Report, program: str, options: str) -> None:

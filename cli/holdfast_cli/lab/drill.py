@@ -15,7 +15,7 @@ from typing import Any
 
 from .. import paths, playbook, smoke_test, summary
 from ..paths import DEPLOY, LAB
-from ..progress import Problem, Report, last_lines
+from ..progress import Problem, Report, explained, last_lines
 from . import edges, hosts, inventory
 
 EVIDENCE = paths.STATE / "evidence"
@@ -75,9 +75,10 @@ def arm(lab: hosts.Lab, region: str) -> None:
     if not inventory.WITNESS.exists():
         raise Problem("the lab has no witness", f"{LAB} up --witness adds one")
     command = [*hosts.ssh_command(lab, host_in(lab, region)), "sudo", "holdfast", "region", "auto", "on"]
-    done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60)
+    with explained("automatic failover cannot be armed", REPAIR):
+        done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60)
     if done.returncode != 0:
-        raise Problem("automatic failover cannot be armed", f"{LAB} repairs the lab", last_lines(done.stderr, 3))
+        raise Problem.of("automatic failover cannot be armed", done, REPAIR)
 
 
 def regions() -> tuple[hosts.Lab, str, str]:

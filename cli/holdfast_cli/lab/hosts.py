@@ -17,6 +17,7 @@ LABEL = "io.holdfast.lab"
 NETWORK = "holdfast-lab"
 #: How long a host may take until all its services were started, and then until it lets us in. A busy machine needs most of it.
 BOOT_SECONDS, SSH_SECONDS = 240, 60
+TIMED_OUT = 124  # the exit code of timeout(1)
 
 
 @dataclass(frozen=True)
@@ -48,7 +49,7 @@ def read_inventory() -> Lab:
     done = subprocess.run(command, capture_output=True, text=True, cwd=paths.ROOT, env=playbook_environment())
     if done.returncode != 0:
         fix = f"undo your changes to inventories/lab or {paths.shown(paths.DEPLOYMENT)}, or start over with {LAB} down"
-        raise Problem("the lab's inventory cannot be read", fix, done.stderr.strip())
+        raise Problem.of("the lab's inventory cannot be read", done, fix)
     data = json.loads(done.stdout)
     variables = data["_meta"]["hostvars"]
     zones = _members(data, "zones")
@@ -129,7 +130,7 @@ def _make_key(report: Report) -> None:
         if not key.exists():
             report.command(
                 ["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", f"holdfast-{name}", "-f", str(key)],
-                cure=f"remove {paths.shown(key.parent)} and try again",
+                cause=f"the SSH key {paths.shown(key)} could not be created",
             )
         (operators / f"{name}.pub").write_text(key.with_suffix(".pub").read_text())
 
@@ -143,10 +144,11 @@ def _make_network(report: Report, lab: Lab) -> None:
     try:
         report.command(
             ["docker", "network", "create", "--label", LABEL, "--subnet", lab.subnet, NETWORK],
-            cause=f"the address range {lab.subnet} is already in use on this machine",
-            cure=f"choose another range: sudo HOLDFAST_LAB_PREFIX=172.30.99 {LAB}",
+            cause=f"the network {lab.subnet} could not be created",
         )
-    except Problem:
+    except Problem as problem:
+        if "overlap" in problem.cause:
+            problem.cure = f"choose another range: sudo HOLDFAST_LAB_PREFIX=172.30.99 {LAB}"
         inventory.forget_addresses()
         raise
 
@@ -191,14 +193,16 @@ def _prepare_ssh(lab: Lab, host: Host) -> str:
             kind, key = done.stdout.split()[:2]
             return f"{host.name},{host.address} {kind} {key}\n"
         time.sleep(1)
-    raise Problem(f"the host {host.name} did not start its SSH server", f"docker logs {host.name}; or {LAB} down, then {LAB}", done.stderr)
+    raise Problem.of(f"SSH could not be set up on {host.name}", done, f"docker logs {host.name}; or {LAB} down, then {LAB}")
 
 
 def _wait_until_usable(lab: Lab, host: Host) -> None:
     """Wait until the host's services were started, and a command can be run there as Ansible does it."""
     # Joins the start that is under way, and ends with it. Services that fail do not hold it up.
     booted = docker("exec", host.name, "timeout", str(BOOT_SECONDS), "systemctl", "start", "multi-user.target")
-    if booted.returncode != 0:
+    if booted.returncode not in (0, TIMED_OUT):
+        raise Problem.of(f"the host {host.name} did not boot", booted, f"docker logs {host.name}; or {LAB} down, then {LAB}")
+    if booted.returncode == TIMED_OUT:
         waiting = docker("exec", host.name, "systemctl", "list-jobs", "--no-pager").stdout
         raise Problem(
             f"the host {host.name} has not started all its services after {BOOT_SECONDS} s",
@@ -211,7 +215,7 @@ def _wait_until_usable(lab: Lab, host: Host) -> None:
     while (answer := subprocess.run(command, capture_output=True, text=True, stdin=subprocess.DEVNULL)).returncode != 0:
         if time.monotonic() > end:
             raise Problem(
-                f"the host {host.name} is running but does not answer SSH at {host.address} after {SSH_SECONDS} s",
+                f"the host {host.name} is running, but SSH to {host.address} still fails after {SSH_SECONDS} s",
                 f"docker exec {host.name} journalctl -u ssh shows why; fix that, then run the same command again",
                 answer.stderr.strip(),
             )

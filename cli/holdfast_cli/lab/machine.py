@@ -13,7 +13,7 @@ import threading
 import time
 from pathlib import Path
 
-from .. import paths, unsupported_python
+from .. import failures, paths, unsupported_python
 from ..paths import LAB
 from ..progress import Problem, Report
 
@@ -26,7 +26,6 @@ ENGINE_LOG = paths.STATE / "dockerd.log"
 OVERCOMMIT = Path("/proc/sys/vm/overcommit_memory")
 KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg"
 INSTALLING = threading.Lock()  # `apt-get update` does not wait for another one
-MIRROR_CURE = "check that this machine reaches its Debian mirror (apt-get update), then run the same command again"
 
 
 def check() -> None:
@@ -56,8 +55,8 @@ def install(report: Report, packages: list[str]) -> None:
     cause = f"Debian packages could not be installed: {' '.join(packages)}"
     apt = ["apt-get", "-q", "-o", "Acquire::Retries=3", "-o", "DPkg::Lock::Timeout=120"]
     with INSTALLING:
-        report.command([*apt, "update"], cause=cause, cure=MIRROR_CURE, env=env)
-        report.command([*apt, "install", "-y", "--no-install-recommends", *packages], cause=cause, cure=MIRROR_CURE, env=env)
+        report.command([*apt, "update"], cause=cause, env=env)
+        report.command([*apt, "install", "-y", "--no-install-recommends", *packages], cause=cause, env=env)
 
 
 @functools.cache
@@ -68,13 +67,11 @@ def _debian(report: Report, suite: str) -> tuple[tempfile.TemporaryDirectory[str
     apt = ["apt-get", "-q", "-o", "Acquire::Retries=3", "-o", f"Dir::State::Lists={kept.name}/lists", "-o", "APT::Sandbox::User=root"]
     cause = "Debian's list of packages could not be fetched"
     if suite:
-        mirrors = report.command(
-            ["apt-get", "indextargets", "--format", "$(REPO_URI)", "Created-By: Packages"], cause=cause, cure=MIRROR_CURE
-        )
+        mirrors = report.command(["apt-get", "indextargets", "--format", "$(REPO_URI)", "Created-By: Packages"], cause=cause)
         mirror = next((line for line in mirrors.splitlines() if "security" not in line), "")
         Path(kept.name, "sources.list").write_text(f"deb [signed-by={KEYRING}] {mirror} {suite} main\n")
         apt += ["-o", f"Dir::Etc::SourceList={kept.name}/sources.list", "-o", "Dir::Etc::SourceParts=/dev/null"]
-    report.command([*apt, "update"], cause=cause, cure=MIRROR_CURE)
+    report.command([*apt, "update"], cause=cause)
     return kept, apt
 
 
@@ -89,9 +86,9 @@ def unpacked(report: Report, package: str, suite: str = "", libraries: tuple[str
     cause = f"Debian's package {package} could not be fetched"
     _kept, apt = _debian(report, suite)
     with tempfile.TemporaryDirectory() as draft:
-        report.command([*apt, "download", package, *libraries], cause=cause, cure=MIRROR_CURE, cwd=Path(draft))
+        report.command([*apt, "download", package, *libraries], cause=cause, cwd=Path(draft))
         for archive in Path(draft).glob("*.deb"):
-            report.command(["dpkg-deb", "--extract", str(archive), f"{draft}/files"], cause=cause, cure=MIRROR_CURE)
+            report.command(["dpkg-deb", "--extract", str(archive), f"{draft}/files"], cause=cause)
         place.parent.mkdir(exist_ok=True)
         # As closed as the home directory that a checkout may lie in: what runs as another user must be copied out of it, everywhere.
         place.parent.chmod(0o700)
@@ -130,7 +127,7 @@ def _create_environment(report: Report, python: str) -> None:
     for old in (paths.VENV / ".requirements", *paths.VENV.glob("bin/python*"), *paths.VENV.glob("bin/pip*")):
         old.unlink(missing_ok=True)
     shutil.rmtree(paths.VENV / "lib", ignore_errors=True)
-    report.command([python, "-m", "venv", str(paths.VENV)], cure="remove .venv, then run the same command again")
+    report.command([python, "-m", "venv", str(paths.VENV)], cause="the Python environment could not be created")
 
 
 def python_environment(report: Report) -> str:
@@ -148,20 +145,24 @@ def python_environment(report: Report) -> str:
     stamp, digest = paths.VENV / ".requirements", hashlib.sha256((paths.ROOT / "requirements.txt").read_bytes()).hexdigest()
     if stamp.exists() and stamp.read_text() == digest:
         return "there"
-    pip_cure = "check that this machine reaches its Python package index (pip config list), then run the same command again"
     stamp.unlink(missing_ok=True)
     pip = [f"{paths.VENV}/bin/pip", "install", "--disable-pip-version-check", "--no-compile"]  # most of it is never run
     report.command(
         [*pip, "--require-hashes", "-r", f"{paths.ROOT}/requirements.txt"],
         cause="the Python requirements could not be installed",
-        cure=pip_cure,
     )
     stamp.write_text(digest)
     return "installed"
 
 
 def engine_answers() -> bool:
-    return bool(shutil.which("docker")) and subprocess.run(["docker", "version"], capture_output=True).returncode == 0
+    """Raises a Problem if this user may not ask: an engine and a lab may well be running."""
+    if not shutil.which("docker"):
+        return False
+    done = subprocess.run(["docker", "version"], capture_output=True, text=True)
+    if done.returncode != 0 and failures.DENIED.search(done.stderr):
+        raise Problem.of("cannot use Docker", done)
+    return done.returncode == 0
 
 
 def engine(report: Report) -> str:
@@ -236,9 +237,8 @@ def base_image(report: Report) -> str:
         report.command(
             ["mmdebstrap", "--variant=minbase", "--include=ca-certificates", *SLIM, "trixie", str(archive)],
             cause="the Debian base image could not be pulled, nor built from packages",
-            cure=MIRROR_CURE,
         )
-        report.command(["docker", "import", "-c", 'CMD ["bash"]', str(archive), BASE_IMAGE], cure=MIRROR_CURE)
+        report.command(["docker", "import", "-c", 'CMD ["bash"]', str(archive), BASE_IMAGE])
     finally:
         archive.unlink(missing_ok=True)
     return "built"
@@ -246,7 +246,7 @@ def base_image(report: Report) -> str:
 
 def share_base_image(report: Report, host: str) -> None:
     """A base image that could not be pulled here cannot on an empty host either. Its files go where the role images would make them."""
-    pulled = report.command(["docker", "image", "inspect", "-f", "{{len .RepoDigests}}", BASE_IMAGE], cure="run the same command again")
+    pulled = report.command(["docker", "image", "inspect", "-f", "{{len .RepoDigests}}", BASE_IMAGE])
     if pulled.strip() != "0" or subprocess.run(["docker", "exec", host, "test", "-e", "/usr/bin/docker"]).returncode == 0:
         return
     pack = f"made=$(docker create {BASE_IMAGE} true); trap 'docker rm $made' EXIT; docker export $made"
@@ -254,14 +254,13 @@ def share_base_image(report: Report, host: str) -> None:
     report.command(
         ["sh", "-ec", f"{pack} | docker exec -i {host} sh -c '{keep} && mv base.part base.tar'"],
         cause=f"the base image could not be copied to {host}",
-        cure="run the same command again",
     )
 
 
 def host_image(report: Report) -> tuple[str, str]:
     """Build the image of a lab host, named by the hash of what it is made from; returns (image, note)."""
     packages = (paths.HOST_IMAGE / "cached-packages.txt").read_text().split()
-    base = report.command(["docker", "image", "inspect", "-f", "{{.Id}}", BASE_IMAGE], cure="run the same command again").strip()
+    base = report.command(["docker", "image", "inspect", "-f", "{{.Id}}", BASE_IMAGE]).strip()
     made_from = base + " ".join(packages) + (paths.HOST_IMAGE / "Dockerfile").read_text()
     name = "holdfast-lab-host:" + hashlib.sha256(made_from.encode()).hexdigest()[:12]
     if has_image(name):
@@ -270,6 +269,5 @@ def host_image(report: Report) -> tuple[str, str]:
         ["docker", "build", "-t", name, "--build-arg", f"BASE_IMAGE={BASE_IMAGE}",
          "--build-arg", f"CACHED_PACKAGES={' '.join(packages)}", str(paths.HOST_IMAGE)],
         cause="the image of the lab's hosts could not be built",
-        cure=MIRROR_CURE,
     )  # fmt: skip
     return name, "built"

@@ -22,7 +22,7 @@ def make(report: Report) -> str:
     environment = playbook_environment() | COLLECTIONS | {"ANSIBLE_CONFIG": f"{paths.ROOT}/ansible.cfg"}
     options, fix = ["-i", str(paths.INVENTORY)], f"{paths.LAB} down, then {paths.LAB}"
     command = [str(ansible("ansible-playbook")), f"{paths.ROOT}/playbooks/secrets.yml", *options]
-    report.command(command, cause="the lab's secrets could not be generated", cure=fix, env=environment)
+    report.command(command, cause="the lab's secrets could not be generated", env=environment)
     if not (password := evaluate("vault_monitoring_password", [], options, environment)):
         raise Problem(f"{paths.shown(inventory.VAULT)} cannot be read", fix)
     inventory.write_private(MONITORING_PASSWORD, password)
