@@ -2,13 +2,14 @@
 shape_backup_minutes: "{{ lookup('ansible.builtin.vars', 'backup_aof_minutes', default=4) | int if backup_wanted | bool else 0 }}"
 shape_endpoints: >-
   {{ load_balancer_names or (['cp.' ~ public_domain, 'ap.' ~ public_domain] if public_domain else drill_edge_addresses) }}
-shape_summary: >-
+shape_layout: >-
   {{ lookup('topology', 'table', regions=regions, monitors=monitors_there, backup_server=backup_server_wanted | bool,
             witness=witness_host if witness_wanted | bool else '')
      + ['', 'Clients connect to ' ~ shape_endpoints | join(', ') ~ ' on ports 5001 (CP) and 5002 (AP).']
      + lookup('topology', 'risks', regions=regions, active=region_active_at_first, backup_minutes=shape_backup_minutes,
-              backup_risk=lookup('recovery_kit', 'site').risk)
-     + ['', 'You can add a standby region or an operations host at any time. To add or remove zones, use the runbook change_zones.'] }}
+              backup_risk=lookup('recovery_kit', 'site').risk) }}
+shape_summary: >-
+  {{ shape_layout + ['', 'You can add a standby region or an operations host at any time. To add or remove zones, use the runbook change_zones.'] }}
 
 # Settings that follow from the order of the hosts or from the directory's name, unless the inventory pins them.
 shape_unpinned: >-
@@ -25,7 +26,10 @@ shape_advice: >-
         if not state_in_inventory and pki_ca_file == ca_directory ~ '/ca.pem' else [])
      + ([] if shape_notifies else ['WARNING: nobody is notified of alerts. ' ~ shape_notify_fix ~ ' See docs/monitoring.md.'])
      + (['given_groups is no longer read. You can remove it from the inventory.'] if given_groups is defined else []) }}
-shape_lines: "{{ shape_summary + shape_advice + ['', 'To deploy, and after each edit of the inventory: holdfast-deploy site -i ' ~ inventory_dir | quote] }}"
+# A runbook that imports preflight gives its own next step.
+shape_lines: >-
+  {{ shape_layout if lookup('ansible.builtin.env', 'HOLDFAST_RUN')
+     else shape_summary + shape_advice + ['', 'To deploy, and after each edit of the inventory: holdfast-deploy site -i ' ~ inventory_dir | quote] }}
 
 backup_kind: "{{ backup_repository.split(':') | first if backup_wanted | bool else '' }}"
 backup_accesses: "{{ (groups.zones + groups.operations) | map('extract', hostvars) | map(attribute='backup_access', default={}) }}"

@@ -37,6 +37,8 @@ class Gate:
     def __init__(self, passed: Callable[[Outcome], bool], over: Callable[[], bool]) -> None:
         self._passed, self._over = passed, over
         self._shut = False
+        #: The run's SSH and become passwords, from the first play on. Ansible shows them to no callback.
+        self.passwords: dict[str, str | None] = {}
 
     def put_up(self) -> None:
         """Call `require_tested` first."""
@@ -46,6 +48,7 @@ class Gate:
 
         @functools.wraps(run)
         def guarded(manager: TaskQueueManager, play: Any) -> int:
+            self.passwords.update(manager.passwords)
             if self._shut:
                 return int(manager.RUN_FAILED_BREAK_PLAY)
             if self._over():

@@ -47,6 +47,7 @@ from ansible_patches.runbook_data import custom_stats, load_extra_vars
 from holdfast_cli import paths, summary
 from holdfast_cli.version import commit
 from runbook_support import drill_evidence, runbook_arguments, runbook_cleanup, runbook_record, runbook_stop
+from runbook_support.runbook_child import Launcher
 from runbook_support.runbook_console import Console
 from runbook_support.runbook_record import HIDDEN, Phase, Task, now, without_secrets
 
@@ -126,7 +127,10 @@ class CallbackModule(CallbackBase):
             raise SystemExit("--start-at-task would skip the runbook's lock and checks. Run it from the start, which is safe to repeat.")
         stamp = datetime.datetime.now(datetime.UTC).strftime("%Y%m%dT%H%M%SZ")
         operator = f"{os.environ.get('SUDO_USER') or getpass.getuser()}@{socket.gethostname()}"
-        runbook_gate.Gate(self._passed, over=lambda: self.closed).put_up()
+        gate = runbook_gate.Gate(self._passed, over=lambda: self.closed)
+        gate.put_up()
+        self.launcher = Launcher(playbook._loader, gate.passwords)
+        self._start_module = functools.partial(runbook_cleanup.start_module, self.launcher, self._display.warning)
         given = dict(load_extra_vars(playbook._loader))
         self.run = {"name": f"{stamp}-{path.stem}", "runbook": path.stem, "operator": operator, "pid": os.getpid(), "gate": True}
         self.run["given"] = sorted(given)
@@ -155,8 +159,8 @@ class CallbackModule(CallbackBase):
         self.task = Task(str(task.get_name()), bool(OWN.fullmatch(task.action)), task.action == LOCK, moment, moment)
         if self.phase:
             self.phase.tasks.append(self.task)
-            doing = f"{self.phase.number} {self.phase.title} ... {moment - self.phase.began:.0f} s  {self.task.name}"
-            self.console.status("" if task.action.endswith("pause") else doing)
+            title = "" if task.action.endswith("pause") else f"{self.phase.number} {self.phase.title}"
+            self.console.status(title, self.task.name, self.phase.began)
 
     def v2_playbook_on_handler_task_start(self, task: Any) -> None:
         self.v2_playbook_on_task_start(task, False)
@@ -204,12 +208,12 @@ class CallbackModule(CallbackBase):
             self._free()
             self._write()
         if self.place and self.record["drill"]:
-            self.console.status("Writing the report ...")
+            self.console.status("Writing the report")
             drill_evidence.stop_client(self.place.parent)
             self._after_a_drill()
         elif self.place:
             with self._sharing():
-                self.console.status("Sending the record to the monitors ...")
+                self.console.status("Sending the record to the monitors")
         checked = [("Verdict", "dry run passed; nothing was changed")] if context.CLIARGS.get("check") and not self.stop else []
         self.console.summary(self._result() or checked, failure)
 
@@ -227,7 +231,8 @@ class CallbackModule(CallbackBase):
         state = runbook_stop.state(stop, begun, rolled_back=bool(undo))
         if undo and self.place:
             self.console.say("Cleaning up ..." if begun else "Rolling back ...")
-            state = runbook_cleanup.roll_back(self.place.parent, undo, set(self.away)) or state
+            self.console.status("Running put_back.yml")
+            state = runbook_cleanup.roll_back(self.launcher, self.place.parent, undo, set(self.away)) or state
         if (self.record["fault"] or {}).get("kind") == "power" and not begun:
             state += f" The drill's hosts are still powered off: start them (in the lab: {paths.LAB} create)."
         self.record |= {"failed_phase": stop.title, "failed_hosts": list(stop.failures), "stopped": stop.recorded(state)}
@@ -246,17 +251,13 @@ class CallbackModule(CallbackBase):
         assert self.place
         hosts = self.shared.get("hosts", [])
         given = {"local": str(self.place.parents[1]), "directory": self.shared.get("directory", "")}
-        wait = runbook_cleanup.start_module(
-            [host for host in hosts if host not in self.away], self.metrics["become"], "share_records", given
-        )
+        wait = self._start_module([host for host in hosts if host not in self.away], self.metrics["become"], "share_records", given)
         yield
         if left := wait() + [host for host in hosts if host in self.away]:
             self._display.warning(f"Could not send the record to {', '.join(left)}. The next runbook or `holdfast-deploy site` sends it.")
 
     def _bring_metrics(self, hosts: list[str], text: str) -> list[str]:
-        return runbook_cleanup.run_module(
-            hosts, self.metrics["become"], "drill_metrics", {"directory": self.metrics["directory"], "text": text}
-        )
+        return self._start_module(hosts, self.metrics["become"], "drill_metrics", {"directory": self.metrics["directory"], "text": text})()
 
     # What role `evidence` tells.
 
@@ -330,6 +331,7 @@ class CallbackModule(CallbackBase):
         """The process ends before the run has. The lock stays, because a step may be half done."""
         if self.done or os.getpid() != self.run["pid"]:
             return
+        self.console.status()
         self.console.progress("")
         self._end_phase(result="interrupted")
         self._finish("interrupted")
@@ -357,7 +359,7 @@ class CallbackModule(CallbackBase):
         left = []
         for become, path in sorted(set(self.locked.values())):
             hosts = [host for host, where in self.locked.items() if where == (become, path)]
-            left += runbook_cleanup.run_module(hosts, become, "runbook_lock", {"state": "free", "path": path, "run": self.run["name"]})
+            left += self._start_module(hosts, become, "runbook_lock", {"state": "free", "path": path, "run": self.run["name"]})()
         if left:
             self.record["facts"]["lock_left_on"] = left
             self._display.warning(f"Could not release the lock on {', '.join(left)}. Your next run of this runbook takes it over.")

@@ -5,23 +5,21 @@ No play runs after one that failed, so each of these is a new Ansible process wi
 
 from __future__ import annotations
 
-import contextlib
 import dataclasses
 import json
-import os
 import re
 import shlex
 import subprocess
-import sys
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 import yaml
-from ansible import context
+
+from .runbook_child import Launcher, wait
 
 ROOT = Path(__file__).resolve().parents[2]
-PLAYBOOK, ROLLBACK_SECONDS = "put_back.yml", 600
+PLAYBOOK, ROLLBACK_SECONDS, MODULE_SECONDS = "put_back.yml", 600, 90
 
 
 @dataclasses.dataclass(frozen=True)
@@ -73,61 +71,59 @@ def write(file: Path, undo: list[Undo]) -> None:
         plays.append(play | {"tasks": [task]})
     plain = json.loads(json.dumps(plays))  # Ansible's own kinds of text are none to YAML
     file.write_text(yaml.dump(plain, Dumper=LiteralDumper, sort_keys=False, width=140))
-    if not (given := file.with_name("group_vars")).is_symlink():  # what the roles are given, as beside the runbooks
-        given.symlink_to(ROOT / "playbooks/group_vars")
+    for name in ("group_vars", "callback_plugins"):  # the same variables and settings as a runbook
+        if not (link := file.with_name(name)).is_symlink():
+            link.symlink_to(ROOT / "playbooks" / name)
 
 
-def roll_back(directory: Path, undo: list[Undo], unreachable: set[str]) -> str:
+def roll_back(launcher: Launcher, directory: Path, undo: list[Undo], unreachable: set[str]) -> str:
     """Returns what the operator must do if the rollback is incomplete, else nothing."""
     file, log = directory / PLAYBOOK, directory / "put_back.log"
     away = {host for one in undo for host in one.hosts} & unreachable
     limit = ["--limit", ":".join(["all", *(f"!{host}" for host in sorted(away))])] if away else []
-    command = [str(Path(sys.argv[0]).with_name("ansible-playbook")), str(file), *_options(), *limit]
-    env = os.environ | {"ANSIBLE_CALLBACKS_ENABLED": "holdfast_evidence", "ANSIBLE_NOCOLOR": "1"}
-    with contextlib.suppress(OSError, subprocess.SubprocessError):
+    causes = [f"{', '.join(sorted(away))} did not answer"] if away else []
+    try:
         write(file, undo)
         with log.open("w") as output:
-            done = subprocess.run(command, env=env, stdin=subprocess.DEVNULL, stdout=output, stderr=output, timeout=ROLLBACK_SECONDS)
-        if done.returncode == 0 and not away:
-            return ""
-    why = f"{', '.join(sorted(away))} did not answer" if away else f"see {log}"
+            code, _ = wait(launcher.start("ansible-playbook", [str(file), *limit], output), ROLLBACK_SECONDS)
+        if code != 0:
+            causes.append(f"it {f'timed out after {ROLLBACK_SECONDS} s' if code is None else 'failed'}, see {log}")
+    except OSError as error:
+        causes.append(str(error))
+    if not causes:
+        return ""
     again = shlex.join(["ansible-playbook", str(file)])
-    return f"The rollback is INCOMPLETE: {why}. Fix that, then run {again} with this run's -i and -e options."
+    return f"The rollback is INCOMPLETE: {'; '.join(causes)}. Fix that, then run {again} with this run's options."
 
 
-def run_module(hosts: list[str], become: bool, module: str, arguments: dict[str, str]) -> list[str]:
-    """Run a module or action of role `evidence`; returns the hosts on which it did not succeed."""
-    return start_module(hosts, become, module, arguments)()
+def start_module(
+    launcher: Launcher, warn: Callable[[str], None], hosts: list[str], become: bool, module: str, arguments: dict[str, str]
+) -> Callable[[], list[str]]:
+    """Start a module or action of role `evidence`. The returned function waits for it, and returns the hosts on which it failed.
 
-
-def start_module(hosts: list[str], become: bool, module: str, arguments: dict[str, str]) -> Callable[[], list[str]]:
-    """The same in the background; returns the function that waits for it. No thread, because this also runs in exit handlers."""
+    No thread, because this also runs in exit handlers.
+    """
     if not hosts:
         return list
-    command = [str(Path(sys.argv[0]).with_name("ansible")), ",".join(hosts), *_options(), *(["--become"] if become else [])]
+    # Without a playbook directory, the vars plugin team_ssh would not add the inventory's known_hosts.
+    command = [",".join(hosts), f"--playbook-dir={ROOT}/runbooks", *(["--become"] if become else [])]
     command += ["-m", module, "-a", json.dumps(arguments)]
-    env = os.environ | {
-        "ANSIBLE_LIBRARY": f"{ROOT}/roles/evidence/library",
-        "ANSIBLE_ACTION_PLUGINS": f"{ROOT}/roles/evidence/action_plugins",
-    }
+    role = ROOT / "roles/evidence"
     try:
-        process = subprocess.Popen(command, env=env, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
-    except OSError:
+        process = launcher.start(
+            "ansible", command, subprocess.PIPE, ANSIBLE_LIBRARY=f"{role}/library", ANSIBLE_ACTION_PLUGINS=f"{role}/action_plugins"
+        )
+    except OSError as error:
+        warn(f"{module}: {error}")
         return lambda: hosts
 
-    def wait() -> list[str]:
-        try:
-            output = process.communicate(timeout=90)[0]
-        except subprocess.TimeoutExpired:
-            process.kill()
-            return hosts
-        return [host for host in hosts if not re.search(rf"^{re.escape(host)} \| (SUCCESS|CHANGED)", output, re.MULTILINE)]
+    def failed_hosts() -> list[str]:
+        code, output = wait(process, MODULE_SECONDS)
+        failed = [host for host in hosts if not re.search(rf"^{re.escape(host)} \| (SUCCESS|CHANGED)", output, re.MULTILINE)]
+        if failed:
+            ending = f"timed out after {MODULE_SECONDS} s" if code is None else f"exit code {code}"
+            errors = re.findall(r"^\[ERROR\]: (.*)", output, re.MULTILINE)
+            warn(f"{module}: {errors[0] if errors else ending}")
+        return failed
 
-    return wait
-
-
-def _options() -> list[str]:
-    lists = {"-i": "inventory", "-e": "extra_vars", "--vault-password-file": "vault_password_files", "--vault-id": "vault_ids"}
-    given = [part for option, name in lists.items() for value in context.CLIARGS.get(name) or () for part in (option, str(value))]
-    single = {"-u": "remote_user", "--private-key": "private_key_file"}
-    return given + [part for option, name in single.items() if context.CLIARGS.get(name) for part in (option, str(context.CLIARGS[name]))]
+    return failed_hosts

@@ -7,18 +7,37 @@ import json
 import os
 import shutil
 import sys
+import threading
+import time
 from typing import Any
 
 from ansible import constants
 from holdfast_cli import summary
+
+#: Without a terminal, as in CI, the status is printed after this long without output.
+QUIET_SECONDS = 15.0
+
+
+def _value(value: Any) -> str:
+    return f"({_fields(value)})" if isinstance(value, dict) else json.dumps(value, ensure_ascii=False, default=str)
+
+
+def _fields(fields: dict[str, Any]) -> str:
+    """A mapping as one line, headed by its event name if it has one. Values stay quoted: a user's key may contain a comma."""
+    pairs = [f"{str(name).replace('_', ' ')} {_value(value)}" for name, value in fields.items() if name != "event" and value != []]
+    title = str(fields.get("event", "")).replace("_", " ").capitalize()
+    return ": ".join(filter(None, [title, ", ".join(pairs)]))
 
 
 def lines(value: Any) -> list[str]:
     """A task's message as text, whatever its type. Control characters are escaped: messages quote users' keys."""
     if isinstance(value, list):
         return [line for item in value for line in lines(item)]
+    if isinstance(value, str) and value.startswith('{"event":'):  # a line from one of the service's commands
+        with contextlib.suppress(ValueError):
+            value = json.loads(value)
     if isinstance(value, dict):
-        value = json.dumps(value, ensure_ascii=False, default=str)
+        value = _fields(value)
     return ["".join(char if char.isprintable() else ascii(char)[1:-1] for char in line) for line in str(value).rstrip().split("\n")]
 
 
@@ -31,12 +50,39 @@ class Console:
         self._live = bool(self.log) and sys.stdout.isatty()
         # Another stdout callback may print JSON or XML, which a summary on stdout would corrupt.
         self._stderr = constants.DEFAULT_STDOUT_CALLBACK.rpartition(".")[2] not in ("default", "holdfast_log")
+        self._status = ("", "", 0.0)
+        self._printed_at = time.monotonic()
+        self._lock = threading.RLock()
+        if self.log:
+            threading.Thread(target=self._tick, daemon=True).start()
 
-    def status(self, text: str = "") -> None:
-        """A line that the next output replaces; on a terminal only."""
+    def status(self, title: str = "", task: str = "", since: float | None = None) -> None:
+        """What is running, and since when. Without a title nothing is shown, as a prompt requires."""
+        with self._lock:
+            self._status = (title, task, since or time.monotonic())
+            self._show_status()
+
+    def _tick(self) -> None:
+        """Ansible sends no event while a task runs."""
+        while True:
+            time.sleep(1)
+            with self._lock:
+                if self._status[0]:
+                    self._show_status()
+
+    def _show_status(self) -> None:
+        title, task, since = self._status
+        text = title and lines(f"{title} ... {time.monotonic() - since:.0f} s  {task}")[0]
         if self._live:
-            with contextlib.suppress(OSError):
-                print(f"\033[K{lines(text)[0][: shutil.get_terminal_size().columns - 1]}", end="\r", flush=True)
+            self._write(f"\033[K{text[: shutil.get_terminal_size().columns - 1]}\r")
+        elif self.log and text and time.monotonic() - self._printed_at >= QUIET_SECONDS:
+            self._write(f"    {text}\n")
+            self._printed_at = time.monotonic()
+
+    def _write(self, text: str) -> None:
+        """Unbuffered: a worker that is forked meanwhile must not inherit the lock of sys.stdout."""
+        with contextlib.suppress(OSError):
+            os.write(sys.stdout.fileno(), text.encode(errors="replace"))
 
     def progress(self, text: str) -> None:
         if self.log:
@@ -54,13 +100,16 @@ class Console:
         self._previous = text
 
     def summary(self, rows: list[summary.Row], failure: list[summary.Row]) -> None:
+        self.status()
         if rows := rows + ([("Log", self.log)] if self.log else []):
             self.say("\n" + summary.text(rows))
         if failure:
             self.say("\n" + summary.text(failure), color="red")
 
     def say(self, text: str, color: str | None = None) -> None:
-        self.status()
-        with contextlib.suppress(OSError):
+        with self._lock, contextlib.suppress(OSError):
+            if self._live:
+                self._write("\033[K")
+            self._printed_at = time.monotonic()
             self._display.display(text, color=color, stderr=self._stderr)
             sys.stdout.flush()

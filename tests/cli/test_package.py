@@ -12,6 +12,7 @@ import pytest
 import yaml
 from holdfast import __version__
 from loaded_ansible import ROOT
+from operator_setup import VAULT_PASSWORD, FailingRunbook
 from plays import run
 
 #: What nobody needs who deploys. A new folder at the top belongs here or into the package.
@@ -137,6 +138,13 @@ def test_records_of_runbooks_name_its_version(deploy):
 @pytest.mark.parametrize("typed", ["--version", "lab --version"])
 def test_it_prints_its_version(deploy, typed):
     assert (deploy.place / f"holdfast_deploy-{deploy(*typed.split()).split()[1]}.dist-info").is_dir()
+
+
+@pytest.mark.long
+def test_a_runbook_rolls_back_under_ansible_runner(deploy, tmp_path):
+    runbook = FailingRunbook(tmp_path, deploy.place / "holdfast_deploy")
+    runbook.env["PYTHONPATH"] = str(deploy.place)
+    runbook.assert_cleaned_up(runbook.run(runbook.runner("--ask-vault-pass", {"Vault password:": VAULT_PASSWORD})))
 
 
 def test_it_says_where_it_is(deploy):

@@ -184,5 +184,8 @@ def test_control_with_the_gate_open_a_later_phase_is_reached(tmp_path):
     gate.write_text(gate.read_text().replace("if self._shut:", "if False:"))
     assert "if False:" in gate.read_text()
     ungated = Stage(tmp_path / "stage", ANSIBLE_CALLBACK_PLUGINS=str(tmp_path / "open/plugins/callback"))
+    shutil.copytree(ROOT / "runbooks", tmp_path / "open/runbooks", symlinks=True)  # the callbacks next to a playbook come first
+    (tmp_path / "open/playbooks").symlink_to(ROOT / "playbooks")
+    ungated._file = lambda runbook: tmp_path / f"open/runbooks/{runbook}.yml"
     ended = ungated.run("dr_failback", dead=("a1", "b1"))
     assert "dns_failover/point" in [entry for _, entry, _ in ended.called], ended.said

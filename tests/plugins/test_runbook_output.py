@@ -1,6 +1,8 @@
 """What `holdfast-deploy run` prints: progress, the runbook's findings and its result, with Ansible's own output in a log."""
 
 import json
+import os
+import pty
 import re
 import shlex
 import signal
@@ -9,6 +11,8 @@ import sys
 from pathlib import Path
 
 import pytest
+import yaml
+from init_arguments import ZONES, arguments
 from programs import write_program
 from runs import ROOT, Runs
 
@@ -28,12 +32,19 @@ SHORT = """
   tasks:
     - ansible.builtin.debug: {msg: [first finding, "key \\e[2J"]}
     - ansible.builtin.debug: {msg: "{{ item }}"}
-      loop: [from a loop]
+      loop: [from a loop, '{"event": "REPAIR_PROGRESS", "node": "db_g1", "absent": []}', {key: "a, b", now: {value: null}}]
     - ansible.builtin.assert: {that: true, success_msg: 3 backups restored}
     - ansible.builtin.raw: test -e {{ inventory_dir }}/fixed || ls /no-such-file
       when: broken is defined
     - ansible.builtin.fail: {msg: [Two nodes are down., Start them.]}
       when: refused is defined
+"""
+SLOW = """
+- name: 5 Switch
+  hosts: one
+  tasks:
+    - name: Copy
+      ansible.builtin.raw: timeout 45 sh -c 'until test -e {{ inventory_dir }}/go; do sleep 0.1; done'
 """
 
 
@@ -79,11 +90,30 @@ def test_at_a_terminal_the_plan_is_confirmed_and_the_run_ends_with_its_result(de
 def test_findings_are_text_and_a_failure_ends_with_its_cause_and_a_command_that_works(deploy):
     done = deploy.short("-e", "broken=1")
     assert done.returncode == 2 and phases(done.stdout) == [("2", "FAILED")], done
-    assert re.findall(r"^    one: (.*)", done.stdout, re.M) == ["first finding", "key \\x1b[2J", "from a loop", "3 backups restored"]
+    looped = ["from a loop", 'Repair progress: node "db_g1"', 'key "a, b", now (value null)']
+    assert re.findall(r"^    one: (.*)", done.stdout, re.M) == ["first finding", "key \\x1b[2J", *looped, "3 backups restored"]
     assert re.search(r"Cause: .*\n.*\n +ls: .*no-such-file", done.stdout), done.stdout
     (deploy.place / "fixed").touch()
     again = subprocess.run(shlex.split(done.stdout.splitlines()[-1]), env=deploy.environment(), capture_output=True, text=True)
     assert again.returncode == 0 and phases(again.stdout) == [("2", "ok")], again
+
+
+@pytest.mark.timeout(120)
+@pytest.mark.parametrize("terminal", [True, pytest.param(False, marks=pytest.mark.long)])
+def test_a_long_task_keeps_showing_its_time(deploy, terminal):
+    (deploy.place / "runbooks/slow.yml").write_text(SLOW)
+    reader, writer = pty.openpty() if terminal else os.pipe()
+    pipes = {"stdin": subprocess.DEVNULL, "stdout": writer}
+    with subprocess.Popen(deploy.command(runbook="slow"), env=deploy.environment(), **pipes) as process:
+        os.close(writer)
+        output = b""
+        while len(set(re.findall(rb"5 Switch ... (\d+) s  Copy", output))) < 2:
+            more = os.read(reader, 4096)
+            assert more, output
+            output += more
+        (deploy.place / "go").touch()
+    os.close(reader)
+    assert process.returncode == 0
 
 
 def test_another_stdout_callback_keeps_stdout_to_itself(deploy):
@@ -124,3 +154,15 @@ def test_a_dry_run_shows_the_plan_and_asks_nothing(deploy):
     process = deploy.start("--check", confirm="")
     output = process.communicate(timeout=120)[0]
     assert process.returncode == 0 and "nothing is lost" in output and "Verdict:" in output and not deploy.records(), output
+
+
+@pytest.mark.long
+def test_preflight_within_a_runbook_shows_the_hosts_without_suggesting_site(deploy):
+    place = deploy.place / "prod"
+    subprocess.run([ROOT / "bin/holdfast-deploy", "init", *arguments(place, ZONES)], check=True)
+    first = yaml.safe_load((ROOT / "playbooks/preflight.yml").read_text())[:1]  # it contacts no host
+    for name in ("group_vars", "vars"):
+        (deploy.place / "runbooks" / name).symlink_to(ROOT / "playbooks" / name)
+    (deploy.place / "runbooks/first.yml").write_text(yaml.safe_dump(first))
+    output = subprocess.check_output([deploy.place / "holdfast-deploy", "run", "first", "-i", place], env=deploy.environment(), text=True)
+    assert "a1.example.net" in output and "holdfast-deploy site" not in output, output

@@ -3,7 +3,7 @@
     that: __evidence_run.gate | default(false)
     fail_msg: >-
       The callback plugin holdfast_evidence is not enabled, so nothing would be recorded, and a failed phase would not stop the run. Use
-      holdfast-deploy run, or run ansible-playbook from the root of the checkout with ANSIBLE_CALLBACKS_ENABLED and ANSIBLE_CONFIG unset.
+      holdfast-deploy run, or add holdfast_evidence to ANSIBLE_CALLBACKS_ENABLED. Run the runbook itself, not a playbook that imports it.
     quiet: true
 
 - name: Reject partial runs

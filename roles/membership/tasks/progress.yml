@@ -7,7 +7,7 @@
 
 - name: Show the progress
   ansible.builtin.debug:
-    msg: "{{ __membership_progress.stdout_lines }}"
+    msg: "{{ __membership_progress.stdout_lines | reject('match', 'MEMBERS_ENDED') }}"
 
 - name: Renew the lock
   ansible.builtin.include_role: {name: evidence, tasks_from: renew}

@@ -1,0 +1,40 @@
+"""Gives Holdfast's plays the settings of our ansible.cfg that decide their result. Call `is_tested` before changing any."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable
+from typing import Any
+
+from ansible import constants
+from ansible.plugins.loader import lookup_loader, vars_loader
+
+from . import ROOT
+
+CONFIGURED_PRECEDENCE = list(constants.VARIABLE_PRECEDENCE)
+PLAYBOOK_SOURCES = ["all_plugins_play", "groups_plugins_play"]
+
+
+def precedence() -> list[str]:
+    """Holdfast's group_vars are defaults, so they rank lowest. The inventory's sources keep their configured order."""
+    return PLAYBOOK_SOURCES + [source for source in CONFIGURED_PRECEDENCE if source not in PLAYBOOK_SOURCES]
+
+
+def select_precedence(ours: bool) -> None:
+    constants.VARIABLE_PRECEDENCE = precedence() if ours else CONFIGURED_PRECEDENCE
+
+
+def apply(plays: list[Any], warn: Callable[[str], None]) -> None:
+    select_precedence(ours=True)
+    for loader, directory in ((lookup_loader, f"{ROOT}/plugins/lookup"), (vars_loader, f"{ROOT}/plugins/vars")):
+        if directory not in map(os.path.realpath, loader.config):
+            loader.add_directory(directory)
+    for play in plays:
+        play.force_handlers = True  # or a failed run leaves a changed file that no later run reloads
+        if play.gather_facts is None:  # gathering would stop a failover at the first lost host
+            play.gather_facts = False
+        for role in play.roles:  # runbooks read the variables of the roles that they import
+            role.public = True
+        if play.strategy.endswith(("free", "host_pinned")):
+            warn(f"Holdfast's plays use the linear strategy, because {play.strategy} ignores run_once and any_errors_fatal.")
+            play.strategy = "ansible.builtin.linear"

@@ -1,0 +1,75 @@
+"""Makes Holdfast's plays work under another ansible.cfg, or refuses it before the first task.
+
+Ansible always loads the directory callback_plugins next to a playbook, so this runs whatever the configuration says.
+"""
+
+from __future__ import annotations
+
+DOCUMENTATION = """
+name: holdfast_config
+type: notification
+short_description: Supplies the settings that Holdfast's plays depend on
+description: See "Your own ansible.cfg" in docs/deploy.md. Changes nothing under Holdfast's own configuration.
+author: Holdfast
+"""
+
+import os
+import shlex
+import sys
+from pathlib import Path
+from typing import Any
+
+from ansible import constants
+from ansible.plugins.callback import CallbackBase
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "plugins"))
+
+from ansible_patches import ROOT, is_tested, play_settings
+
+#: Two directories in the wheel, which has no links.
+DEFAULTS = {ROOT / "playbooks/group_vars", ROOT / "runbooks/group_vars"}
+
+
+def is_ours(play: Any) -> bool:
+    """Whether the play reads Holdfast's group_vars. An operator's playbook may import ours among plays of its own."""
+    return (Path(play.get_path().rpartition(":")[0]).parent / "group_vars").resolve() in DEFAULTS
+
+
+def unmet_requirements() -> list[str]:
+    """Without these, Ansible would skip Holdfast's group_vars or let them override the inventory."""
+    vars_plugins = [name.rpartition(".")[2] for name in constants.VARIABLE_PLUGINS_ENABLED]
+    precedence = play_settings.precedence()
+    met = {
+        "playbook_vars_root = top": constants.PLAYBOOK_VARS_ROOT in ("top", "all"),
+        "run_vars_plugins = demand": constants.RUN_VARS_PLUGINS == "demand",
+        "host_group_vars in vars_plugins_enabled": "host_group_vars" in vars_plugins,
+        ".yml in yaml_valid_extensions": ".yml" in constants.YAML_FILENAME_EXTENSIONS,
+        f"precedence = {', '.join(precedence)}": is_tested() or precedence == constants.VARIABLE_PRECEDENCE,
+    }
+    return [requirement for requirement, holds in met.items() if not holds]
+
+
+class CallbackModule(CallbackBase):
+    CALLBACK_VERSION = 2.0
+    CALLBACK_TYPE = "notification"
+    CALLBACK_NAME = "holdfast_config"
+    CALLBACK_NEEDS_ENABLED = False
+
+    def v2_playbook_on_start(self, playbook: Any) -> None:
+        if not (plays := list(filter(is_ours, playbook.get_plays()))):
+            return
+        if unmet := unmet_requirements():
+            self._display.error(
+                f"Holdfast's variables would not load correctly without {'; '.join(unmet)}. Nothing was changed. Correct that in "
+                f"{constants.CONFIG_FILE or 'ansible.cfg'} or your ANSIBLE_* variables, or use Holdfast's configuration: "
+                f"export ANSIBLE_CONFIG={shlex.quote(str(ROOT / 'ansible.cfg'))}"
+            )
+            raise SystemExit(2)  # Ansible turns any other exception into a warning
+        if constants.DEFAULT_STDOUT_CALLBACK == "awx_display" and os.environ.get("ANSIBLE_HOST_KEY_CHECKING") == "False":
+            self._display.warning("ansible-runner turns off SSH host key checking. Set ANSIBLE_HOST_KEY_CHECKING=True in its environment.")
+        if is_tested():
+            play_settings.apply(plays, self._display.warning)
+
+    def v2_playbook_on_play_start(self, play: Any) -> None:
+        if is_tested():
+            play_settings.select_precedence(ours=is_ours(play))
