@@ -87,6 +87,8 @@ class StrategyModule(ThreadsMixin, StrategyMixin, Linear):
         gc.set_threshold(50_000)  # a single template allocates more than the default of 700 objects
         # Ansible has one worker slot per host, so a task would wait for the previous task's process to exit.
         self._workers.extend([None] * (self._tqm._forks - len(self._workers)))
+        # --playbook-dir is a subclass of str, which Mitogen cannot send to a local connection as its working directory.
+        self._loader.set_basedir("".join(self._loader.get_basedir()))
         for ours in ROOT.glob("playbooks/vars/*.yml"):  # as vars_files they would be parsed again for each task and host
             self._loader.load_from_file(str(ours), unsafe=True, trusted_as_template=True)
         try:

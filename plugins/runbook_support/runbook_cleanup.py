@@ -123,7 +123,7 @@ def start_module(
         if failed:
             ending = f"timed out after {MODULE_SECONDS} s" if code is None else f"exit code {code}"
             errors = re.findall(r"^\[ERROR\]: (.*)", output, re.MULTILINE)
-            warn(f"{module}: {errors[0] if errors else ending}")
+            warn(f"{module}: {errors[-1][:400] if errors else ending}")
         return failed
 
     return failed_hosts

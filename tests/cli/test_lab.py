@@ -62,7 +62,7 @@ def test_failing_command_becomes_cause_cure_and_log(state, capsys):
             log.command(["sh", "-c", "echo E: Failed to fetch; exit 100"], cause="the mirror failed", cure="try again")
     log.fail(caught.value)
     out = capsys.readouterr().out
-    assert "FAILED" in out and "E: Failed to fetch" in out and "Cause: the mirror failed\nFix:   try again" in out
+    assert "FAILED" in out and "Cause: the mirror failed: E: Failed to fetch\nFix:   try again" in out
     assert str(log.log_path) in out and "E: Failed to fetch" in log.log_path.read_text()
 
 
@@ -116,7 +116,7 @@ def host_programs(tmp_path, monkeypatch):
     for name in ("docker", "ssh"):
         (tmp_path / name).write_text(
             f'#!/bin/sh\necho "{name} $*" >> {tmp_path}/asked; read left < {tmp_path}/{name}.fails; [ "$left" = 0 ] && exit 0\n'
-            f'echo $((left - 1)) > {tmp_path}/{name}.fails; echo "{name} is not there yet" >&2; exit 1\n'
+            f'echo $((left - 1)) > {tmp_path}/{name}.fails; echo "{name} is not there yet" >&2; exit 124\n'
         )
         (tmp_path / name).chmod(0o755)
         (tmp_path / f"{name}.fails").write_text("0\n")
@@ -132,9 +132,7 @@ def test_a_host_is_made_when_it_has_booted_and_answers_ssh(state, host_programs)
     assert "systemctl start multi-user.target" in asked[0] and len(asked) == 4 and asked[-1].endswith("admin@192.0.2.1 true")
 
 
-@pytest.mark.parametrize(
-    ("program", "cause"), [("docker", "has not started all its services"), ("ssh", "does not answer SSH at 192.0.2.1")]
-)
+@pytest.mark.parametrize(("program", "cause"), [("docker", "has not started all its services"), ("ssh", "SSH to 192.0.2.1")])
 def test_a_host_that_cannot_be_used_is_named_with_a_cure(state, host_programs, monkeypatch, program, cause):
     monkeypatch.setattr(hosts, "SSH_SECONDS", 0)
     (host_programs / f"{program}.fails").write_text("99\n")
