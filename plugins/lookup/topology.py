@@ -75,6 +75,8 @@ def place_nodes(hosts_by_region: Mapping[str, Mapping[str, Variables]], main: st
     """
     edges = {region: numbered_edges(hosts) for region, hosts in hosts_by_region.items()}
     if main not in edges:
+        if str(main).replace("-", "_") in edges:
+            raise AnsibleError(f"The group region_{main} has _ for -. If Ansible renamed it, set force_valid_group_names = ignore.")
         raise AnsibleError(f"main_region is {main}, but no host is in the group region_{main}. Set it to one of: {', '.join(edges)}.")
     regions = {}
     for region in sorted(edges, key=lambda name: name != main):

@@ -9,7 +9,7 @@
 
 - name: Show the repair's progress
   ansible.builtin.debug:
-    msg: "{{ __restore_progress.stdout_lines }}"
+    msg: "{{ __restore_progress.stdout_lines | reject('match', 'REPAIR_ENDED') }}"
 
 - name: Keep waiting for the repair
   ansible.builtin.include_tasks: repair_progress.yml
