@@ -43,6 +43,7 @@
   tasks:
     - name: Skip hosts that are down or broken
       ansible.builtin.import_role: {name: region, tasks_from: skip_broken}
+      vars: {region_probe_hosts: []}  # a monitor may be in the lost region, and clients are waiting
 
     - name: Open the run and take the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: open}

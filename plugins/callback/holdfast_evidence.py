@@ -99,6 +99,7 @@ class CallbackModule(CallbackBase):
         self.task: Task | None = None
         self.wrong: dict[str, runbook_stop.Failure] = {}  # host -> its last failure in this play, even if rescued
         self.away: dict[str, runbook_stop.Failure] = {}  # host -> where it stopped answering
+        self.down: set[str] = set()  # hosts that did not answer a probe
         self.stop: runbook_stop.Stop | None = None  # once a play was not passed
         self.undo: list[runbook_cleanup.Undo] = []  # how to take back what the run changes, in the order of the changes
         self.locked: dict[str, tuple[bool, str]] = {}  # host with our lock -> whether become is needed there, and the lock's path
@@ -251,9 +252,10 @@ class CallbackModule(CallbackBase):
         assert self.place
         hosts = self.shared.get("hosts", [])
         given = {"local": str(self.place.parents[1]), "directory": self.shared.get("directory", "")}
-        wait = self._start_module([host for host in hosts if host not in self.away], self.metrics["become"], "share_records", given)
+        down = self.down.union(self.away)
+        wait = self._start_module([host for host in hosts if host not in down], self.metrics["become"], "share_records", given)
         yield
-        if left := wait() + [host for host in hosts if host in self.away]:
+        if left := wait() + [host for host in hosts if host in down]:
             self._display.warning(f"Could not send the record to {', '.join(left)}. The next runbook or `holdfast-deploy site` sends it.")
 
     def _bring_metrics(self, hosts: list[str], text: str) -> list[str]:
@@ -275,6 +277,7 @@ class CallbackModule(CallbackBase):
         if self.place and "close" in said:
             self.locked.pop(host, None)
             self.closed = True
+        self.down.update(said.get("down") or ())
         for one in said.get("undo") or []:
             runbook_cleanup.remember(self.undo, host, one, become)
         for name in ("facts", "targets") if self.place else ():

@@ -71,6 +71,8 @@ match verb:
         subprocess.run(["redis-server", *options, *own], check=True)
     case "run":
         holdfast(words[words.index(told["image"]) + 1 :])
+    case "exec" if "compare" in words and (place / "no_compare").exists():
+        sys.exit("the comparison crashed")
     case "exec" if words[0].startswith(("app_cp_", "backup_")):
         holdfast(words[2:])
     case "exec":
@@ -83,7 +85,7 @@ match verb:
     case "inspect" if "HostConfig.Memory" in words[1]:
         print(told["image"], 0)
     case "inspect" if "State.Status" in words[1]:
-        looks = words[-1].startswith("backup_") and not (place / "no_watch").exists()
+        looks = words[-1].startswith("backup_")
         print("running" if looks or running(words[-1]) else "exited")
     case "inspect":
         print("/app_cp_1 then")

@@ -69,11 +69,11 @@ def test_a_region_goes_back_and_forth(east: RestoredRegion) -> None:
     assert "is before the first" in said, said
     assert (code != 0, east.region.states(), east.kept()) == (True, ["member"] * 3, [])
 
-    (east.place / "no_watch").touch()
+    (east.place / "no_compare").touch()
     code, said = east.play("restore_region", to=to, confirm="east")
-    assert "Container backup_db_g1 is not running" in said, said
+    assert "the comparison crashed" in said, said
     assert (code != 0, east.made()) == (True, []), "no copy of the data is left behind"
-    (east.place / "no_watch").unlink()
+    (east.place / "no_compare").unlink()
     code, said = east.play("restore_region", to=to, confirm="west")
     assert "'west' is not 'east'" in said, said
     assert (code != 0, east.region.states(), east.made()) == (True, ["member"] * 3, [])

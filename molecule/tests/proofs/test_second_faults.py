@@ -71,18 +71,18 @@ def gets_through(lab, faults, name, *options, **arguments):
     seconds = time.monotonic() - began
     if done.returncode:
         output = " ".join(done.stdout.split())
-        assert faults in LOSES_A_NODE and re.search("ended in phase [12]", output), done.stdout
+        assert faults in LOSES_A_NODE and re.search("ended in phase [12]", output), done.stdout[-3000:]
         if without := re.search(r"-e without=([\w,-]+)", output):
             advice, arguments["without"] = without[0], without[1]
         else:
             advice = "docker start db_g1"
-            assert advice in output, done.stdout
+            assert advice in output, done.stdout[-3000:]
             if faults == "host":  # no command makes a quorum of one node
                 return print(f"RESULT {name}, {faults}: refused in {seconds:.0f} s")
             lab.host(FIRST).check_output(advice)
             until("the node votes", 60, lambda: region_status(lab, FIRST)["nodes"]["db_g1"].get("confirmed"))
         done, _ = runbook(name, *options, **arguments)
-    assert done.returncode == 0, done.stdout
+    assert done.returncode == 0, done.stdout[-3000:]
     return print(f"RESULT {name}, {faults}: {advice} ({seconds:.0f} s)")
 
 

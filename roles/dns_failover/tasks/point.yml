@@ -23,7 +23,7 @@
     - name: Fail and report what each name server answers
       ansible.builtin.fail:
         msg: >-
-          {{ ansible_failed_result.msg | default('The DNS change failed on another name server.') }}
+          {{ ansible_failed_result.msg | default('The DNS change failed.') }}
           Current answers: {% for a in __dns_failover_left.answers -%}
           {{ a.server }} {{ 'region ' ~ a.region ~ ', epoch ' ~ a.epoch if a.answers else 'nothing' }}{{ '; ' if not loop.last else '.' }}
           {%- endfor %}
@@ -34,6 +34,7 @@
           {%- elif ansible_failed_result.msg is defined -%}
           Fix this server, run playbooks/names.yml, which brings every name server to the highest epoch, then run the same runbook again to resume.
           {%- endif %}
+      when: ansible_failed_task is defined  # any_errors_fatal also sends the other hosts here
       vars:
         __dns_failover_free: >-
           {{ ([ansible_failed_result.taken_epoch | default(0)] + __dns_failover_left.answers | map(attribute='epoch') | list) | max + 1 }}

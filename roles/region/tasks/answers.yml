@@ -7,3 +7,8 @@
   delegate_to: localhost
   become: false
   register: __region_answers
+
+- name: Record the hosts that are down, so that the run does not wait for them at its end
+  ansible.builtin.set_stats:
+    data: {holdfast_evidence: {down: "{{ __region_asked | difference(__region_answers.answering) }}"}}
+  when: __region_asked is not subset(__region_answers.answering)

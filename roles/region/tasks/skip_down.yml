@@ -4,12 +4,6 @@
   run_once: true
   vars: {__region_asked: "{{ __region_probed }}", __region_patience_seconds: "{{ region_probe_timeout_seconds | int }}"}
 
-- name: Record the hosts that are down
-  ansible.builtin.set_stats:
-    data: {holdfast_evidence: {down: "{{ __region_down }}"}}
-  run_once: true
-  when: __region_down | length > 0
-
 - name: Skip the hosts that are down
   region_unreachable:
     msg: "No answer to SSH within {{ region_probe_timeout_seconds | int }} s. If the host is only slow, add -e region_probe_timeout_seconds=30."

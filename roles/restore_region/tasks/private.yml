@@ -1,23 +1,4 @@
 # A private Redis without a network on each of the directories that role restore has made. End it with private_stop.yml.
-- name: Read the state of the backup containers
-  ansible.builtin.command: docker inspect --format {{ '{{.State.Status}}' | quote }} backup_{{ item }}
-  loop: "{{ restore_region_private_nodes }}"
-  register: __restore_region_lookers
-  changed_when: false
-  # 1: there is none.
-  failed_when: __restore_region_lookers.rc | default(0) not in [0, 1]
-
-- name: Check that the backup containers are running
-  ansible.builtin.assert:
-    that: item.stdout == 'running'
-    fail_msg: >-
-      Container backup_{{ item.item }} is not running on {{ inventory_hostname }}. It is needed to read the staged data, even when the backups come from the
-      repository. Run `holdfast-deploy backup -i INVENTORY`.
-    quiet: true
-  loop: "{{ __restore_region_lookers.results }}"
-  loop_control:
-    label: "{{ item.item }}"
-
 - name: Read the nodes' image and memory limit
   ansible.builtin.command: docker inspect --format {{ '{{.Image}} {{.HostConfig.Memory}}' | quote }} {{ item }}
   loop: "{{ restore_region_private_nodes }}"
@@ -29,6 +10,8 @@
   loop: "{{ restore_region_private_nodes }}"
   register: __restore_region_memory
   changed_when: false
+  # 1: the node is stopped, so its memory is free.
+  failed_when: __restore_region_memory.rc not in [0, 1]
 
 - name: Read the available memory
   ansible.builtin.command: grep ^MemAvailable /proc/meminfo
@@ -45,8 +28,8 @@
   vars:
     __restore_region_free: "{{ (__restore_region_available.stdout | split)[1] | int * 1024 }}"
     __restore_region_used: >-
-      {{ __restore_region_memory.results | map(attribute='stdout') | map('regex_search', 'used_memory:[0-9]+') | map('split', ':') | map('last')
-         | map('int') | sum }}
+      {{ __restore_region_memory.results | map(attribute='stdout') | map('regex_search', 'used_memory:[0-9]+') | select | map('split', ':')
+         | map('last') | map('int') | sum }}
 
 - name: Remove leftovers of an interrupted run
   ansible.builtin.import_tasks: private_stop.yml
