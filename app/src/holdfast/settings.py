@@ -25,6 +25,7 @@ ROLES = ("read", "write", "admin")
 MIN_SECRET_KEY = 32
 MIN_PASSWORD = 16
 TOMBSTONE_GRACE_SEC = 86_400
+EXPIRY_GRACE_SEC = 1800
 DEFAULT_LISTEN = "0.0.0.0:8000"
 #: The Redis client name of every process that has a witness, and therefore serves only under a lease.
 LEASED = "holdfast-leased"
@@ -75,6 +76,8 @@ class NodeSettings:
     network_timeout_sec: float
     max_clock_drift_ms: int
     tombstone_grace_sec: float = TOMBSTONE_GRACE_SEC
+    #: Never above the tombstone grace.
+    expiry_grace_sec: float = EXPIRY_GRACE_SEC
     #: The newest format that this process may create. 1 keeps a rollback to older releases safe.
     data_format: int = 1
     redis: RedisAccess
@@ -323,6 +326,7 @@ def load_nodes(environ: Mapping[str, str]) -> NodeSettings:
     """Raises SettingsError."""
     env = _Env(environ)
     nodes = parse_nodes(env.text("NODES", None, "list every node of the region as name=host:port,..."))
+    tombstone_grace = env.number("TOMBSTONE_GRACE_SEC", TOMBSTONE_GRACE_SEC, 0.1, 31_536_000)
     return NodeSettings(
         region=env.name("REGION"),
         nodes=nodes,
@@ -332,7 +336,8 @@ def load_nodes(environ: Mapping[str, str]) -> NodeSettings:
         changing=parse_changing(env.text("CHANGING_NODES", ""), nodes),
         network_timeout_sec=env.number("NETWORK_TIMEOUT_SEC", 1.0, 0.05, 60),
         max_clock_drift_ms=env.whole("MAX_CLOCK_DRIFT_MS", 500, 1, 3_600_000),
-        tombstone_grace_sec=env.number("TOMBSTONE_GRACE_SEC", TOMBSTONE_GRACE_SEC, 0.1, 31_536_000),
+        tombstone_grace_sec=tombstone_grace,
+        expiry_grace_sec=min(tombstone_grace, env.number("EXPIRY_GRACE_SEC", EXPIRY_GRACE_SEC, 0.1, 31_536_000)),
         data_format=env.whole("DATA_FORMAT", 1, 1, MAX_DATA_FORMAT),
         redis=load_redis(environ),
     )

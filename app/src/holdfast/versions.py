@@ -97,6 +97,11 @@ class WriterIds:
             return f"{self._process}{next(self._count):012x}"
 
 
+def sealed(writer: str) -> str:
+    """The writer id for a ballot that seals a tombstone (cp/collect.py). No process's sequence gets that high."""
+    return f"{writer[:16]}e{writer[17:]}"
+
+
 def hlc_of(version: str) -> str:
     """The HLC of an AP version. Raises ValueError unless ``version`` is one."""
     if not _VERSION.fullmatch(version):

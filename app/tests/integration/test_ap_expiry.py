@@ -63,7 +63,7 @@ def test_digests_cover_deadlines_and_leave_out_what_may_be_collected(cluster: Cl
     for key, (written, expires) in entries.items():
         plant(cluster, ZONES[:1], key, written, f"v e={expires}", BINARY)
         plant(cluster, ZONES[1:2], key, written, f"v e={expires + (key == 'lasting')}", BINARY)
-    args = [0, 100, f"{ended:012x}", "1", f"{collected:012x}", ended]
+    args = [0, 100, f"{ended:012x}", "1", f"{collected:012x}", ended, f"{collected:012x}"]
     rows = [run(cluster, zone, scripts.AP_DIGEST, [scripts.GUARD], args)[3] for zone in ZONES[:2]]
     first, second = (dict(zip(flat[::4], flat[3::4], strict=True)) for flat in rows)
     assert {key: first[key] == second[key] for key in first} == {b"young": True, b"lasting": False}

@@ -16,13 +16,19 @@ from holdfast.versions import TOMBSTONE, VALUE, epoch_of
 
 
 class Request(Operation):
-    """``change`` None is a read; with ``promise``, the collector's ballot. ``decision`` is set before ``done``."""
+    """``change`` None is a read; with ``promise``, the collector's. ``decision`` is set before ``done``."""
 
     def __init__(
-        self, instance: Instance, key: str, change: Change | None, done: Callable[[Request], None], promise: str = ""
+        self,
+        instance: Instance,
+        key: str,
+        change: Change | None,
+        done: Callable[[Request], None],
+        promise: str = "",
+        seal: bool = False,
     ) -> None:
         self.change, self.controls = change, instance.controls
-        self.proposal = Proposal(change, promise) if promise or (change and change.condition) else None
+        self.proposal = Proposal(change, promise, seal) if promise or (change and change.condition) else None
         self.decision = self._concluded = None
         super().__init__(instance, key, "write" if change else "read", change and change.value, done, False)
 

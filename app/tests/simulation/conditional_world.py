@@ -125,7 +125,11 @@ class ConditionalWorld(CpWorld):
             for key in self.keys:
                 held, promise = node.registers.get(key, EMPTY), node.promises.get(key, "")
                 if promise > held.tag or kinds.parse(held.kind).expired(node.clock()):
-                    Request(self.instances[0], key, None, lambda _done: None, promise if promise > held.tag else "")
+                    seal = (
+                        all(other.registers.get(key) == held for other in self.nodes.values()) and promise <= held.tag
+                    )
+                    above = held.tag if seal else promise if promise > held.tag else ""
+                    Request(self.instances[0], key, None, lambda _done: None, above, seal)
             self.events.at(self.random.uniform(30, 90), self._sweep)
 
     def _read_at_the_end(self, reader, key) -> None:

@@ -2,7 +2,7 @@
 
 WORLD: cp, edited (CP with an edited list of nodes), changing (CP while nodes join and leave), ap, promoted (CP after a
 promotion), promoted-ap, ap-fallback (AP writes that go on to another node), conditional, conditional-changing and
-conditional-promoted (CP in data format 2).
+conditional-promoted (CP in data format 2), expiry (early collection, then a failover or recovery).
 """
 
 from __future__ import annotations
@@ -22,6 +22,7 @@ def main() -> int:
     from conditional_world import WORLDS
     from cp_world import CpWorld
     from edited_world import EditedWorld
+    from expiry_world import ExpiryWorld
     from promoted_ap_world import PromotedApWorld
     from promoted_world import PromotedWorld
 
@@ -33,6 +34,7 @@ def main() -> int:
         "ap-fallback": ApFallbackWorld,
         "promoted": PromotedWorld,
         "promoted-ap": PromotedApWorld,
+        "expiry": ExpiryWorld,
         **WORLDS,
     }
     world = worlds[sys.argv[1]]

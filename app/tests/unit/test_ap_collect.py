@@ -71,7 +71,7 @@ def test_what_all_nodes_hold_is_marked_everywhere_and_then_removed() -> None:
     kinds = [type(s) for _, s in region.asked]
     assert kinds == [Look] * 3 + [Mark] * 3 + [Drop] * 3
     assert region.of(Mark) == [Mark(GUARDS[n], NOW, OLD) for n in NODES]
-    assert region.of(Drop) == [Drop(GUARDS[n], NOW, ROWS) for n in NODES]
+    assert region.of(Drop) == [Drop(GUARDS[n], NOW, ROWS, NOW) for n in NODES]
 
 
 @pytest.mark.parametrize(

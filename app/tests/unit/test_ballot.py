@@ -3,10 +3,10 @@
 import pytest
 
 from holdfast import kinds
-from holdfast.cp.ballot import LINEAGE, LINEAGE_MS, Change, Proposal
+from holdfast.cp.ballot import LINEAGE, LINEAGE_MS, SEAL_SKEW_MS, Change, Proposal
 from holdfast.cp.contract import NotDone, Register, Reply
 from holdfast.cp.registers import Read, Verdict, Write
-from holdfast.versions import Tag
+from holdfast.versions import Tag, sealed
 
 NODES, NOW = ("a", "b", "c"), 100_000
 
@@ -57,3 +57,17 @@ def test_a_floor_alone_starts_no_ballot_so_format_1_stays_format_1():
         write.on_reply(node, 2, Reply(held, floor=tag(9)))
     assert write.decision.verdict is Verdict.UNKNOWN
     assert read.on_reply("b", 2, Reply(held, floor=tag(9))).request == read.start().request
+
+
+@pytest.mark.parametrize(
+    ("found", "clock", "seals"), [(tag(1), NOW, True), (tag(2), NOW, False), (tag(1), NOW + SEAL_SKEW_MS + 1, False)]
+)
+def test_a_seal_needs_the_checked_register_and_the_right_time(found, clock, seals):
+    proposal, writer = Proposal(None, tag(1), seal=True), "1" * 28
+    for _attempt in range(2):
+        ballot = proposal.begin(NODES, 1, 0, writer, NOW)
+        _, store = (ballot.on_reply(n, 1, Reply(Register(found, "v e=5", b"x"), found, "", clock)) for n in "ab")
+        if store or proposal.conclude(ballot.decision):
+            break
+    assert store.request.register.value is None
+    assert store.request.register.tag.endswith(sealed(writer)) is seals

@@ -19,7 +19,7 @@ PACKAGE = Path(cli.__file__).parent
 PURE = (
     *("errors", "keys", "versions", "nodes/breaker", "nodes/guard"),
     *("cp/contract", "cp/registers", "ap/positions", "ap/sessions", "ap/collect", "ap/divergence", "nodes/status"),
-    *("kinds", "listing", "cp/ballot", "cp/listing"),
+    *("kinds", "listing", "cp/ballot", "cp/listing", "nodes/horizon"),
     *("escaping", "locks", "moments", "compare/judge", "compare/report"),
 )
 

@@ -38,6 +38,11 @@ The digests leave out tombstones that may have been collected (ap/divergence.py)
 
 A value that has expired by every node's clock goes the same way, as the argument uses only its version. It is never
 turned into a tombstone: that would be a second content under t, and under a new version it could beat a renewal.
+It need not wait for the grace if its version is below the horizon (nodes/horizon.py).
+
+Replicas or backups from just before a batch have a mark below its ``done``, and after a promotion they would be refused
+until repaired. For a batch below the horizon that is needless: data marked after the horizon's checkpoint has all its
+versions. Step 4 notes that time as ``safe``, and a promotion lowers ``done`` to it (nodes/lua/region_move.lua).
 """
 
 from __future__ import annotations
@@ -46,9 +51,10 @@ from collections.abc import Generator, Iterable
 from dataclasses import dataclass
 from enum import Enum
 
-from ..kinds import is_gone
+from ..kinds import is_gone, is_value
 from ..nodes.guard import Guard
-from ..versions import Version
+from ..nodes.horizon import CLOSED, Checkpoint
+from ..versions import Version, hlc_of
 from .positions import Position
 
 #: Looks at the positions before a batch is put off, and the rest before each in seconds.
@@ -137,9 +143,12 @@ class Mark:
 
 @dataclass(frozen=True, slots=True)
 class Drop:
+    """``safe``: data with at least this mark holds no older version of these keys."""
+
     guard: Guard
     mark: int
     rows: tuple[tuple[str, str], ...]
+    safe: int
 
 
 @dataclass(frozen=True, slots=True)
@@ -193,6 +202,7 @@ def collect(
     enough: int = 0,
     wait_for_positions: bool = True,
     expired: frozenset[str] = frozenset(),
+    horizon: Checkpoint = CLOSED,
 ) -> Collecting:
     """One batch of (key, version), tombstones of one node. ``members``: the nodes that vote, with their guards.
     ``expired``: the keys among them that are expired values instead.
@@ -212,7 +222,7 @@ def collect(
     before = ", ".join(n for n, look in looks.items() if look.mark < done)
     if before:
         return Collected(0, Reason.OLD_DATA, f"data predates a collection: holdfast repair {before} --suspect")
-    ready, waits = _ready(rows, looks, members, grace_ms)
+    ready, waits = _ready(rows, looks, members, grace_ms, horizon.ap_hlc)
     if missing := _missing(rows, expired, looks, members):
         yield missing
     if not ready:
@@ -232,7 +242,8 @@ def collect(
     told = yield [(n, Mark(g, mark, floor)) for n, g in members.items()]
     if not all(isinstance(t, Done) for t in told):
         return Collected(0, Reason.OVERTAKEN, "a node changed during the pass, or another collector ran first")
-    told = yield [(n, Drop(g, mark, ready)) for n, g in members.items()]
+    safe = min(mark, horizon.at_ms + 1) if all(hlc_of(v) <= horizon.ap_hlc for _, v in ready) else mark
+    told = yield [(n, Drop(g, mark, ready, safe)) for n, g in members.items()]
     counts = [t.count for t in told if isinstance(t, Done)]
     if len(counts) < len(members):
         return _silent(members, told)
@@ -245,7 +256,7 @@ def _silent(members: dict[str, Guard], told: list[Told]) -> Collected:
 
 
 def _ready(
-    rows: tuple[tuple[str, str], ...], looks: dict[str, Looked], members: dict[str, Guard], grace_ms: int
+    rows: tuple[tuple[str, str], ...], looks: dict[str, Looked], members: dict[str, Guard], grace_ms: int, horizon: str
 ) -> tuple[tuple[tuple[str, str], ...], Collected]:
     """The rows that pass step 1, and what holds up the others (the last reason found)."""
     ready: list[tuple[str, str]] = []
@@ -254,9 +265,10 @@ def _ready(
     epoch = min(g.region_epoch for g in members.values())
     for i, (key, raw) in enumerate(rows):
         version = Version.parse(raw)
+        early = version.hlc <= horizon and any(is_value(look.held[i][1]) for look in looks.values())
         if any(look.more_parked or key in look.parked for look in looks.values()):
             waits = Collected(0, Reason.PARKED, "future-dated entries are parked: see holdfast parked list")
-        elif version.milliseconds > limit or version.region_epoch > epoch:
+        elif (version.milliseconds > limit and not early) or version.region_epoch > epoch:
             waits = Collected(0, Reason.CLOCK, "by one node's clock, the tombstone is still within its grace period")
         elif any(look.held[i][0] != raw or not is_gone(look.held[i][1], look.now_ms) for look in looks.values()):
             waits = Collected(0, Reason.NOT_EVERYWHERE, "some nodes do not have these tombstones, or have newer writes")

@@ -1,8 +1,8 @@
 """Drives ap/collect.py in `holdfast replicate`: scans the nodes for old AP tombstones, page by page, one node a pass.
 
 One in the region: of the replicators that hold their zone's lease, the one that holds the collector's lease, which is
-kept on the node whose name comes first (all nodes are needed anyway). The lease only saves work. At most one page of
-tombstones is looked up and removed at a time, with a rest after each.
+kept on the node whose name comes first (all nodes are needed anyway). The lease only saves work. It rests after each
+page. A batch waits for replication, so it is filled from several pages.
 """
 
 from __future__ import annotations
@@ -17,6 +17,7 @@ from prometheus_client import Counter
 from ..kinds import is_value
 from ..nodes import scripts
 from ..nodes.command import Answer
+from ..nodes.horizon import Horizon
 from ..nodes.links import drive
 from ..nodes.pool import Nodes, Refused, Result
 from ..settings import Settings
@@ -56,6 +57,7 @@ class ApTombstoneCollector:
         settings: Settings,
         nodes: Nodes,
         metrics: Metrics,
+        horizon: Horizon,
         collected: Counter,
         owner: str,
         held: threading.Event,
@@ -63,11 +65,11 @@ class ApTombstoneCollector:
     ) -> None:
         self._grace_ms, self._drift = int(settings.tombstone_grace_sec * 1000), settings.max_clock_drift_ms
         self._timeout = max(2.0, settings.network_timeout_sec * 3)
-        self._pause = min(PASS_PAUSE_SEC, max(0.5, settings.tombstone_grace_sec / 4))
+        self._pause = min(PASS_PAUSE_SEC, max(0.5, settings.expiry_grace_sec / 4))
         self._nodes, self._owner, self._held, self._stop = nodes, owner, held, stop
         self._keeper, self._leading, self._asked = min(nodes.names), False, float("-inf")
         self._passes, self._waits = 0, Collected()
-        self._collected = collected
+        self._horizon, self._collected = horizon, collected
         self._merging = Merging(settings, nodes, lambda _node, _twins: 0)
         self._waiting = metrics.gauge(
             "ap_tombstones_waiting",
@@ -118,22 +120,25 @@ class ApTombstoneCollector:
     def _pass(self, node: str) -> None:
         """All old tombstones of one node."""
         cursor, waiting, waits = b"0", 0, Collected()
+        text: list[str] = []
         while self._held.is_set() and not self._stop.is_set() and self._lead():
             members = self._nodes.guards.voters()
             if node not in members:
                 self._show(waiting, Collected(0, Reason.MEMBER_AWAY, f"all nodes are required; not voting: {node}"))
                 return
-            args = [*members[node].expectation(), cursor, PAGE_KEYS, self._grace_ms]
+            horizon = self._horizon(members[node].region_epoch)
+            args = [*members[node].expectation(), cursor, PAGE_KEYS, self._grace_ms, horizon.ap_hlc]
             reply = self._ask(node, scripts.AP_COLLECT_SCAN, [scripts.GUARD, scripts.AP_STATE], args)
             if isinstance(reply, str):
                 self._show(waiting, Collected(0, Reason.MEMBER_AWAY, f"all nodes are required; {node}: {reply}"))
                 return
             cursor, _seen, flat = reply
-            text = [field.decode() for field in flat]
+            text += [field.decode() for field in flat]
             rows = tuple(zip(text[::3], text[1::3], strict=True))
-            expired = frozenset(key for key, kind in zip(text[::3], text[2::3], strict=True) if is_value(kind))
-            if rows:
-                result = drive(collect(rows, members, self._nodes.names, self._grace_ms, expired=expired), self._round)
+            if len(rows) >= PAGE_KEYS or (rows and cursor == b"0"):
+                expired = frozenset(key for key, kind in zip(text[::3], text[2::3], strict=True) if is_value(kind))
+                steps = collect(rows, members, self._nodes.names, self._grace_ms, expired=expired, horizon=horizon)
+                result, text = drive(steps, self._round), []
                 waiting += len(rows) - result.count
                 waits = result if result.reason else waits
                 if result.count:
@@ -206,7 +211,7 @@ def _command(step: Look | Send | Mark | Drop, drift_ms: int) -> tuple[scripts.Sc
         return scripts.AP_COLLECT_MARK, keys, [*believed, step.mark, step.floor]
     named = [scripts.ap_key(key) for key, _ in step.rows]
     if isinstance(step, Drop):
-        return scripts.AP_COLLECT_DROP, [*keys, *named], [*believed, step.mark, *(v for _, v in step.rows)]
+        return scripts.AP_COLLECT_DROP, [*keys, *named], [*believed, step.mark, *(v for _, v in step.rows), step.safe]
     keys = [scripts.GUARD, scripts.PEERS, scripts.AP_STATE, scripts.PARKED, *named]
     args: list[Any] = [*believed, step.guard.node, "*", step.mark, drift_ms, len(step.rows)]
     for key, version in step.rows:

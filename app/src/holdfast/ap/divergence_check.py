@@ -15,6 +15,7 @@ from typing import Any
 
 from ..nodes import scripts
 from ..nodes.guard import Guard
+from ..nodes.horizon import CLOSED, Horizon
 from ..nodes.pool import Nodes
 from ..settings import Settings
 from ..telemetry.logs import LOG, event
@@ -34,11 +35,18 @@ class DivergenceCheck:
     """``run`` until ``stop``; works only while ``held`` (the zone's lease)."""
 
     def __init__(
-        self, settings: Settings, nodes: Nodes, metrics: Metrics, twins: Twins, lag_ms: int = divergence.LAG_MS
+        self,
+        settings: Settings,
+        nodes: Nodes,
+        metrics: Metrics,
+        horizon: Horizon,
+        twins: Twins,
+        lag_ms: int = divergence.LAG_MS,
     ) -> None:
         self._settings, self._nodes, self._local, self._lag = settings, nodes, settings.local_node, lag_ms
         self._period_ms = int(settings.divergence_check_sec * 1000)
         self._grace_ms = int(settings.tombstone_grace_sec * 1000)
+        self._horizon, self._expiry_grace_ms = horizon, int(settings.expiry_grace_sec * 1000)
         self._merging = Merging(settings, nodes, twins.note, self._rest)
         self._others = tuple(n for n in nodes.names if n != self._local)
         self._stop, self._held = threading.Event(), threading.Event()
@@ -175,11 +183,14 @@ class DivergenceCheck:
         """Every page of one scan of ``node``, with rests. Raises Broken when it is no longer the same history."""
         youngest = f"{max(0, divergence.cutoff_ms(cycle, self._period_ms, self._lag)):012x}"
         collected = f"{max(0, divergence.collected_ms(cycle, self._period_ms, self._grace_ms)):012x}"
-        ended = divergence.ended_ms(cycle, self._period_ms, self._grace_ms)
+        # While nothing is collected early, expired values stay in the digest, as they do in older replicators'.
+        grace_ms = self._grace_ms if self._horizon(guard.region_epoch) == CLOSED else self._expiry_grace_ms
+        ended = divergence.ended_ms(cycle, self._period_ms, grace_ms)
+        expired = f"{max(0, divergence.collected_ms(cycle, self._period_ms, grace_ms)):012x}"
         cursor, run_id, keys = b"0", b"", 1
         while True:
             fields, cursor, page, server, hashed = self._merging.ask(
-                node, scripts.AP_DIGEST, [scripts.GUARD], [cursor, keys, youngest, wanted, collected, ended]
+                node, scripts.AP_DIGEST, [scripts.GUARD], [cursor, keys, youngest, wanted, collected, ended, expired]
             )
             keys = divergence.page_keys(keys, hashed)
             if self._merging.admit(node, fields) != guard or run_id not in (b"", server):

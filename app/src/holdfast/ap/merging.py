@@ -44,11 +44,12 @@ class Merging:
     def take(self, target: str, ours: Guard, other: str, keys: list[bytes]) -> int:
         """Merge the other node's present entries of ``keys`` into ``target``, whose guard is ``ours``. Returns how many
         changed something. Raises Broken."""
-        mine, theirs = self._marks(target), self._marks(other)
-        if theirs.before(mine):
-            raise Broken(f"{other} has data older than a tombstone collection: run holdfast repair {other} --suspect")
         taken, at, chunk = 0, 0, 8
         while at < len(keys):
+            # For each part: while keys keep expiring, the mark changes about once a second.
+            mine, theirs = self._marks(target), self._marks(other)
+            if theirs.before(mine):
+                raise Broken(f"{other} has data that predates a collection: run holdfast repair {other} --suspect")
             part = keys[at : at + chunk]
             at += len(part)
             flat = self.some(other, part, values=True)

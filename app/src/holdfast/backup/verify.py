@@ -4,6 +4,9 @@ Compared with the newest census that ended before the moment, of the same line. 
 and content, or a younger version: it was written between the census and the moment, of which an AP version's clock must
 be before the moment. One that lacks a version which the census saw, or has another content under the same version,
 fails, unless it was deleted or had expired and was collected. Keys that came after the census are not looked at.
+
+A key may also have been rewritten with a TTL after the census, and collected early (nodes/horizon.py). That leaves no
+trace but the floor, so a missing key passes if its mode has collected a version from after the census began.
 """
 
 from __future__ import annotations
@@ -21,6 +24,7 @@ from ..nodes.guard import RECOVERING
 from ..versions import Version
 from . import census as censuses
 from .census import BATCH, Census, Row
+from .compare import milliseconds
 from .plan import Plan
 from .refusals import Refused
 from .scratch_node import ScratchNode
@@ -83,7 +87,7 @@ def verify(store: Path, sets: Sequence[Set], plan: Plan, directory: Path) -> Ver
             verdict.sizes.append(_lasting(node.ask((("INFO", "keyspace"),))[0]))
             if number in (0, STARTS - 1):
                 seen = Verdict()
-                _compare(node, censuses.rows(store, census), before, ended_ms, seen)
+                _compare(node, censuses.rows(store, census), before, ended_ms, _floors(node, census), seen)
                 _guard(node, plan, seen_beats[-1] if seen_beats else None, seen)
                 verdict.keys, verdict.same, verdict.younger = seen.keys, seen.same, seen.younger
                 verdict.collected = seen.collected
@@ -100,25 +104,36 @@ def _lasting(keyspace: bytes) -> int:
     return int(found[1]) - int(found[2]) if found else 0
 
 
-def _compare(node: ScratchNode, expected: Iterator[Row], before: float, ended_ms: int, verdict: Verdict) -> None:
+def _floors(node: ScratchNode, census: Census) -> dict[bytes, str]:
+    """By key prefix, the largest collected version, if it is newer than the census."""
+    held = node.ask((("HGET", scripts.CP_STATE, "floor"), ("HGET", scripts.AP_STATE, "floor")))
+    floors = {prefix: floor.decode() for prefix, floor in zip((b"cp:", b"ap:"), held, strict=True) if floor}
+    return {prefix: floor for prefix, floor in floors.items() if milliseconds(prefix, floor) >= census.began * 1000}
+
+
+def _compare(
+    node: ScratchNode, expected: Iterator[Row], before: float, ended_ms: int, floors: dict[bytes, str], verdict: Verdict
+) -> None:
     """``before``: milliseconds that no AP version may have reached. What expired by ``ended_ms`` may be missing."""
     batch: list[Row] = []
     for row in expected:
         batch.append(row)
         if len(batch) == BATCH:
-            _judge(node, batch, before, ended_ms, verdict)
+            _judge(node, batch, before, ended_ms, floors, verdict)
             batch = []
     if batch:
-        _judge(node, batch, before, ended_ms, verdict)
+        _judge(node, batch, before, ended_ms, floors, verdict)
 
 
-def _judge(node: ScratchNode, batch: list[Row], before: float, ended_ms: int, verdict: Verdict) -> None:
+def _judge(
+    node: ScratchNode, batch: list[Row], before: float, ended_ms: int, floors: dict[bytes, str], verdict: Verdict
+) -> None:
     for was, now in zip(batch, censuses.look(node, [r.key for r in batch]), strict=True):
         verdict.keys += 1
         if now == was:
             verdict.same += 1
         elif not now.version:
-            if kinds.is_gone(was.kind, ended_ms):
+            if kinds.is_gone(was.kind, ended_ms) or was.version < floors.get(was.key[:3], ""):
                 verdict.collected += 1
             else:
                 verdict.reject(was.key, "is missing")

@@ -23,10 +23,11 @@ deadline. Only what is stored decides later answers, so linearizability trusts n
 
 from __future__ import annotations
 
+import math
 from dataclasses import dataclass, replace
 
 from ..kinds import BOUND, Kind, is_value, parse
-from ..versions import NO_TAG, TOMBSTONE, VALUE, epoch_of, next_tag
+from ..versions import NO_TAG, TOMBSTONE, VALUE, epoch_of, next_tag, sealed
 from .contract import Condition, Floored, NotDone, Prepare, Register, Reply
 from .registers import Decision, Operation, Read, Send, Verdict
 
@@ -35,9 +36,13 @@ from .registers import Decision, Operation, Read, Send, Verdict
 LINEAGE, LINEAGE_MS = 16, 5000
 #: So often a read gives way to another request's ballot before it runs one of its own.
 REREADS = 3
+#: What one more read and then a ballot take, in durations of a read.
+REREAD_AND_BALLOT = 3
 #: The longest pause, in durations of the last attempt. A request that has sent its value must return before the
 #: lineage has moved past it.
 BACKOFF, BACKOFF_SENT = 16, 4
+#: How far the time of a seal may be behind the nodes' clocks.
+SEAL_SKEW_MS = 60_000
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,17 +64,18 @@ class Proposal:
 
     The caller runs the operation from ``begin``, passes its decision to ``conclude``, and repeats that after a
     ``pause`` until there is a result; at its deadline it calls ``give_up``. ``change`` None is a read. ``promise``: one
-    that a ballot is to close, without reading first.
+    that a ballot is to close, without reading first. With ``seal`` it is instead a tag that every node holds, and the
+    first ballot seals that register (cp/collect.py).
     """
 
-    def __init__(self, change: Change | None, promise: str = NO_TAG) -> None:
+    def __init__(self, change: Change | None, promise: str = NO_TAG, seal: bool = False) -> None:
         self.change = change
         #: The kinds that this request has sent, by version, oldest first.
         self.sent: dict[str, str] = {}
         #: The largest tag or promise seen.
         self.top = promise
         self._reading, self._rereads, self._conflicts = not promise, 0, 0
-        self._waits = False
+        self._waits, self._seal, self._proposed = False, seal, False
 
     def after_write(self, blocked: Decision) -> Proposal:
         """Continue a plain write, whose value may have been read already."""
@@ -82,6 +88,12 @@ class Proposal:
             return Read(nodes, unsettled_epoch=unsettled_epoch)
         # Without voters the epoch is 0, and nothing is sent.
         above = self.top if epoch_of(self.top) <= epoch else NO_TAG
+        self._proposed = True
+        if self._seal:
+            expected, self._seal = self.top, False
+            tag = next_tag(above, epoch, sealed(writer), clock_ms)
+            self.top = max(self.top, tag)
+            return Ballot(nodes, tag, self, unsettled_epoch, expected)
         return Ballot(nodes, next_tag(above, epoch, writer, clock_ms), self, unsettled_epoch)
 
     def conclude(self, decision: Decision) -> Decision | None:
@@ -103,21 +115,32 @@ class Proposal:
         self._reading = False
         return None
 
-    def pause(self, draw: float) -> float:
-        """How long to wait, in durations of the last attempt. ``draw``: random, from 0 to 1."""
+    def pause(self, draw: float, left: float = math.inf) -> float:
+        """How long to wait. That and the time ``left`` are in durations of the last attempt; ``draw`` is from 0 to 1.
+
+        The promise in the way may be a dead proposer's, so rereads end while there is still time for a ballot.
+        """
+        if not self._proposed:
+            left -= REREAD_AND_BALLOT
+            self._reading = self._reading and left > 0
         longest: int = min(2**self._conflicts, BACKOFF_SENT if self.sent else BACKOFF)
-        return draw * longest if self._waits else 0.0
+        return max(0.0, min(draw * longest, left / 2)) if self._waits else 0.0
 
     def give_up(self, last: Decision) -> Decision:
         return replace(last, verdict=Verdict.UNKNOWN if self.sent else Verdict.NO_QUORUM)
 
 
 class Ballot(Operation):
-    """One attempt under one set of guards. NO_QUORUM and BLOCKED end the attempt only: see ``Proposal.sent``."""
+    """One attempt under one set of guards. NO_QUORUM and BLOCKED end the attempt only: see ``Proposal.sent``.
 
-    def __init__(self, nodes: tuple[str, ...], tag: str, proposal: Proposal, unsettled_epoch: int = 0) -> None:
+    ``expected``: for a seal, the tag that must still be the largest.
+    """
+
+    def __init__(
+        self, nodes: tuple[str, ...], tag: str, proposal: Proposal, unsettled_epoch: int = 0, expected: str = NO_TAG
+    ) -> None:
         super().__init__(nodes, unsettled_epoch)
-        self._tag, self._proposal = tag, proposal
+        self._tag, self._proposal, self._expected = tag, proposal, expected
         self._floor = NO_TAG
         self._verdict, self._result = Verdict.SUCCESS, self._target
 
@@ -135,6 +158,8 @@ class Ballot(Operation):
         return super().on_reply(node, phase, reply)
 
     def _after_query(self) -> Send | None:
+        if self._expected and not self._may_seal():
+            return self._block(NO_TAG)
         sent, change = self._proposal.sent, self._proposal.change
         self._result = stored = self._kept()
         past = parse(stored.kind).lineage
@@ -150,6 +175,10 @@ class Ballot(Operation):
         elif change is not None:
             self._verdict = Verdict.REJECTED
         return self._begin_store(stored, self._nodes, ())
+
+    def _may_seal(self) -> bool:
+        """A seal from a slow clock would shorten the grace."""
+        return self._largest().tag == self._expected and _counter(self._tag) >= max(self._clocks) - SEAL_SKEW_MS
 
     def _kept(self) -> Register:
         """The latest register with its version, under this ballot's tag. Absent or expired, it becomes a tombstone."""

@@ -22,6 +22,11 @@ collected later; a lock that is left is taken over by the next batch. A delayed 
 right. A node that lost its data is no member, so no batch passes step 3 without it, and its repair gets the floor
 (repair/heal.py). The clock in tags and the grace decide only *when* a tombstone is looked at: with a grace of zero,
 delayed stores and lagging nodes are refused more often, and nothing else happens.
+
+An expired key may go sooner, once every node has been without older values of it for the expiry grace
+(nodes/horizon.py). A tag's age does not show that, as a node that missed a write keeps the older value indefinitely. So
+the collector checks that all nodes hold the expired value or its tombstone, and then *seals* it: a ballot stores the
+tombstone under a tag with a marked writer id, whose counter is the time of that check. A later ballot breaks the seal.
 """
 
 from __future__ import annotations
@@ -29,9 +34,10 @@ from __future__ import annotations
 from collections.abc import Generator
 from dataclasses import dataclass
 
-from ..kinds import is_tombstone
+from ..kinds import is_tombstone, is_value
 from ..nodes.guard import Guard
 from ..versions import NO_TAG
+from .ballot import Proposal
 from .contract import Ask, Differs, NotDone, Register, Reply, Store
 
 
@@ -136,6 +142,23 @@ def collect(
         rows = tuple((key, tag) for i, (key, tag) in enumerate(rows) if all(_agrees(h[i], tag) for h in holds))
     yield [(n, Drop(g, batch, rows)) for n, g in members.items()]
     return Collected(len(rows))
+
+
+def expire(
+    rows: tuple[tuple[str, str], ...], members: dict[str, Guard], names: tuple[str, ...]
+) -> Generator[list[tuple[str, CollectStep]], list[CollectTold], dict[str, Proposal]]:
+    """The proposals to run for ``rows``: (key, tag) of one node's expired values and their unsealed tombstones."""
+    replies = yield [(n, Hold(g, "", tuple(k for k, _ in rows))) for n, g in members.items()]
+    held = [reply.registers for reply in replies if isinstance(reply, Held)]
+    proposals = {}
+    for i, (key, tag) in enumerate(rows):
+        tags = {h[i][0] for h in held}
+        if len(held) == len(names) and max(tags) == tag:
+            # Without a seal, the ballot updates the nodes that are behind, and the next scan seals the key.
+            proposals[key] = Proposal(None, tag, seal=tags == {tag})
+        elif any(is_value(h[i][1]) for h in held):
+            proposals[key] = Proposal(None)
+    return proposals
 
 
 def _ready(

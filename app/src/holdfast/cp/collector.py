@@ -3,7 +3,8 @@
 One active per zone by the replicator's lease, which only saves work: collectors of several zones keep apart by the lock
 of a batch, and a lock that stays for ``STALE_SEC`` is taken over. Nothing is collected unless every node votes.
 
-The same scan finds expired values that nobody reads, and promises that a dead proposer left. A majority will do there.
+The same scan expires values that nobody reads and closes dead proposers' promises, for which a majority will do. It
+also seals the tombstones of expired keys.
 """
 
 from __future__ import annotations
@@ -18,11 +19,13 @@ from ..errors import ServiceError
 from ..nodes import scripts
 from ..nodes.command import Answer
 from ..nodes.guard import Guard
+from ..nodes.horizon import Horizon
 from ..nodes.links import drive
 from ..nodes.pool import Nodes, Refused, Result
 from ..settings import Settings
 from ..telemetry.logs import LOG, event
 from ..telemetry.metrics import Metrics
+from .ballot import Proposal
 from .collect import (
     Busy,
     Collected,
@@ -35,6 +38,7 @@ from .collect import (
     Lock,
     Locked,
     collect,
+    expire,
 )
 from .contract import Differs, NotDone
 from .service import CpService
@@ -53,12 +57,18 @@ class TombstoneCollector:
     """A thread; works while ``held`` is set and until ``stop`` is."""
 
     def __init__(
-        self, settings: Settings, nodes: Nodes, metrics: Metrics, held: threading.Event, stop: threading.Event
+        self,
+        settings: Settings,
+        nodes: Nodes,
+        metrics: Metrics,
+        horizon: Horizon,
+        held: threading.Event,
+        stop: threading.Event,
     ) -> None:
         self._local, self._grace_ms = settings.local_node, int(settings.tombstone_grace_sec * 1000)
         self._timeout = max(2.0, settings.network_timeout_sec * 3)
-        self._pause = min(SCAN_PAUSE_SEC, max(0.5, settings.tombstone_grace_sec / 4))
-        self._nodes, self._held, self._stop = nodes, held, stop
+        self._pause = min(SCAN_PAUSE_SEC, max(0.5, settings.expiry_grace_sec / 4))
+        self._nodes, self._horizon, self._held, self._stop = nodes, horizon, held, stop
         self._registers = CpService(nodes, self._timeout)
         self.collected = metrics.counter(
             "tombstones_collected_total", "Tombstones removed from all nodes.", {"mode": ("cp", "ap")}
@@ -81,44 +91,50 @@ class TombstoneCollector:
 
     def _scan(self) -> None:
         cursor, seen, gone = b"0", 0, 0
+        rows: tuple[tuple[str, str], ...] = ()
+        members = self._nodes.guards.voters()
         while self._held.is_set() and not self._stop.is_set():
-            members = self._nodes.guards.voters()
+            before, members = members, self._nodes.guards.voters()
+            rows = rows if members == before else ()  # they may be below another region epoch's horizon
             if self._local not in members or self._nodes.guards.unsettled_epoch():
                 return
-            args = [*members[self._local].expectation(), cursor, PAGE_KEYS, self._grace_ms]
+            guard = members[self._local]
+            args = [*guard.expectation(), cursor, PAGE_KEYS, self._grace_ms, self._horizon(guard.region_epoch).cp_ms]
             keys = [scripts.GUARD, scripts.CP_STATE]
             deadline = time.monotonic() + self._timeout
             result = self._nodes.call(self._local, scripts.CP_COLLECT_SCAN, keys, args, deadline)
             if not isinstance(result, Answer):
                 return
-            cursor, locked, count, flat, due = result.value
-            if due:
-                self._resolve([field.decode() for field in due])
-            text = [field.decode() for field in flat]
-            batch = Collected(busy=locked.decode())
-            rows = tuple(zip(text[::2], text[1::2], strict=True))
-            if rows or batch.busy:
-                batch = self._batch(rows, members, batch.busy)
-            seen, gone = seen + count, gone + batch.count
+            cursor, locked, count, old, unsealed, promises = result.value
+            if unsealed:
+                self._resolve(drive(expire(_pairs(unsealed), members, self._nodes.names), self._round))
+            if promises:
+                self._resolve({key: Proposal(None, promise) for key, promise in _pairs(promises)})
+            seen, rows = seen + count, rows + _pairs(old)
+            # A batch locks every node for four round trips, so it is filled from several pages.
+            if len(rows) >= PAGE_KEYS or cursor == b"0":
+                gone, rows = gone + self._batch(rows, members, locked.decode()).count, ()
+            elif locked:
+                self._batch((), members, locked.decode())
             if cursor == b"0":
                 self._waiting.set(seen - gone)
                 return
             self._stop.wait(PAGE_PAUSE_SEC)
 
-    def _resolve(self, flat: list[str]) -> None:
-        """``flat``: keys and their promises. After a failure the rest is left to the next scan."""
+    def _resolve(self, proposals: dict[str, Proposal]) -> None:
+        """After a failure the rest is left to the next scan."""
         pool = ThreadPoolExecutor(BALLOTS_AT_ONCE)
         try:
-            list(pool.map(self._registers.resolve, flat[::2], flat[1::2]))
+            list(pool.map(self._registers.resolve, proposals, proposals.values()))
         except ServiceError as why:
-            event(LOG, 20, "TOMBSTONES_WAIT", mode="cp", count=len(flat) // 2, why=str(why))
+            event(LOG, 20, "TOMBSTONES_WAIT", mode="cp", count=len(proposals), why=str(why))
         finally:
             pool.shutdown(cancel_futures=True)
 
     def _batch(self, rows: tuple[tuple[str, str], ...], members: dict[str, Guard], locked: str) -> Collected:
         over = self._stale(locked)
         if not rows:
-            if over:  # nobody is there to end it
+            if over and locked:  # nobody is there to end it
                 self._round([(n, Drop(g, over, ())) for n, g in members.items()])
             return Collected(busy=locked)
         result = drive(collect(rows, members, self._nodes.names, secrets.token_hex(8), over), self._round)
@@ -143,6 +159,11 @@ class TombstoneCollector:
     def _round(self, wanted: list[tuple[str, CollectStep]]) -> list[CollectTold]:
         results = self._nodes.run([(node, *_command(step)) for node, step in wanted], self._timeout)
         return [_told(step, result) for (_, step), result in zip(wanted, results, strict=True)]
+
+
+def _pairs(flat: list[bytes]) -> tuple[tuple[str, str], ...]:
+    text = [field.decode() for field in flat]
+    return tuple(zip(text[::2], text[1::2], strict=True))
 
 
 def _command(step: CollectStep) -> tuple[scripts.Script, list[Any], list[Any]]:
@@ -170,8 +191,7 @@ def _told(step: CollectStep, result: Result) -> CollectTold:
     if isinstance(step, Lock):
         return Locked()
     if isinstance(step, Hold):
-        text = [field.decode() for field in value[0]]
-        return Held(tuple(zip(text[::2], text[1::2], strict=True)))
+        return Held(_pairs(value[0]))
     if isinstance(step, Drop):
         return Dropped(value[0])
     return stored(step.request.register, *value)  # type: ignore[union-attr]

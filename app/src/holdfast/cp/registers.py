@@ -244,7 +244,8 @@ class Write(Operation):
 
     def _after_query(self) -> Send | None:
         tag = next_tag(self._largest().tag, self._epoch, self._writer, self._clock_ms)
-        kind = str(Kind(self._kind, self._expiry(self._ttl_ms))) if self._ttl_ms else self._kind
+        # The lineage is implied. Storing it now means that the tombstone will need no more memory than the value.
+        kind = str(Kind(self._kind, self._expiry(self._ttl_ms), (tag,))) if self._ttl_ms else self._kind
         return self._begin_store(Register(tag, kind, self._value), self._nodes, ())
 
     def again(self, nodes: tuple[str, ...] = ()) -> Send | None:

@@ -111,9 +111,9 @@ class CpService:
                 size += len(register.value) if values else 0
         return Listing(items, examined if page.more else None)
 
-    def resolve(self, key: str, promise: str) -> None:
-        """Replace an expired value by its tombstone, and close ``promise`` if one is given. Raises NoQuorum, Fenced."""
-        decision = self._propose(key, Proposal(None, promise), None, self._deadline())
+    def resolve(self, key: str, proposal: Proposal) -> None:
+        """Run a proposal of the collector, which expires a value or closes a promise. Raises NoQuorum, Fenced."""
+        decision = self._propose(key, proposal, None, self._deadline())
         if decision.verdict is not Verdict.SUCCESS:
             raise self._failure(NoQuorum, "no quorum", "a key could not be expired", decision)
 
@@ -157,9 +157,10 @@ class CpService:
         return deadline - self._timeout * CLOSING_SHARE - time.monotonic()
 
     def _read(self, key: str, deadline: float, admit: Admit | None) -> Decision:
+        began = time.monotonic()
         decision = self._decide(key, _new_read, deadline, admit)
         if decision.verdict is Verdict.BLOCKED:
-            decision = self._propose(key, Proposal(None), decision, deadline, admit)
+            decision = self._propose(key, Proposal(None), decision, deadline, admit, began)
         if decision.verdict is not Verdict.SUCCESS:
             raise self._failure(NoQuorum, "no quorum", "the read failed", decision)
         return decision
@@ -201,19 +202,29 @@ class CpService:
         )
 
     def _propose(
-        self, key: str, proposal: Proposal, last: Decision | None, deadline: float, admit: Admit | None = None
+        self,
+        key: str,
+        proposal: Proposal,
+        last: Decision | None,
+        deadline: float,
+        admit: Admit | None = None,
+        began: float | None = None,
     ) -> Decision:
-        """The slow path: attempts until there is a result, or no time. ``last``: of the plain operation before."""
+        """The slow path: attempts until there is a result, or no time.
+
+        ``last``, ``began``: the decision and the start of the plain operation before.
+        """
 
         def begin(names: tuple[str, ...], epoch: int, copies: int) -> Operation:
             return proposal.begin(names, epoch, copies, self._writers.next(), _clock_ms())
 
-        reading, took = proposal.change is None, LEAST_ATTEMPT_SEC
+        reading, began = proposal.change is None, began or time.monotonic()
         # A first attempt is a read, or a ballot that has no value to send.
         last = last or self._decide(key, begin, deadline, admit, reading)
         while (result := proposal.conclude(last)) is None:
-            if pause := proposal.pause(random.random()) * took:  # noqa: S311
-                time.sleep(max(0.0, min(pause, self._time_left(deadline) / 2)))
+            took = max(LEAST_ATTEMPT_SEC, time.monotonic() - began)
+            if pause := proposal.pause(random.random(), self._time_left(deadline) / took):  # noqa: S311
+                time.sleep(pause * took)
             if self._time_left(deadline) <= 0:
                 return proposal.give_up(last)
             began = time.monotonic()
@@ -223,7 +234,6 @@ class CpService:
                 if not proposal.sent:  # both errors say that nothing was written
                     raise
                 return proposal.give_up(last)
-            took = max(LEAST_ATTEMPT_SEC, time.monotonic() - began)
         return result
 
     def _decide(

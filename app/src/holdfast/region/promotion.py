@@ -56,7 +56,9 @@ def promote_plan(
     check_histories(own, taken, copies)
     _check_moments({n: own[n].restored_to for n in taken if n not in promoted})
     # A guard that is a copy holds copied_ms of another promotion.
-    check_ages({n: own[n].copied_ms if n in ours else own[n].heartbeat_ms for n in taken}, grace_sec)
+    beats = {n: own[n].copied_ms if n in ours else own[n].heartbeat_ms for n in taken}
+    check_ages(beats, grace_sec)
+    check_horizon(own, beats)
     _check_peers(peers, region, epoch)
     marked = {n: g for n, g in ours.items() if g.state == RECOVERING}
     wrong = [n for n in ours if n not in marked and n not in promoted]
@@ -161,6 +163,22 @@ def check_ages(beats: Mapping[str, int | None], grace_sec: float) -> None:
             late,
             f"{', '.join(late)}: {seconds:.0f} s behind the newest replica, so it would resurrect deleted keys",
             f" (tombstones expire after {grace_sec:g} s, TOMBSTONE_GRACE_SEC). Exclude it with {giving_up(node)}",
+        )
+
+
+def check_horizon(own: Statuses, times_ms: Mapping[str, int | None]) -> None:
+    """Refuse a copy from before another one's horizon (nodes/horizon.py). ``times_ms``: when each copy's data ends.
+
+    A replica that merely lags passes, because it holds the horizon back. This finds old disks and backups.
+    """
+    known = {n: ms for n, ms in times_ms.items() if ms}
+    # A time below the node's own horizon is a heartbeat that had stopped, as in a region without a standby.
+    horizon = max((own[n].horizon_ms for n, ms in known.items() if own[n].horizon_ms <= ms), default=0)
+    if old := [n for n, ms in known.items() if ms < horizon]:
+        raise UnfitNodes(
+            old,
+            f"{', '.join(old)}: its data predates a collection of expired keys, so it could resurrect replaced values",
+            f". Exclude it with {giving_up(old[0])}",
         )
 
 

@@ -3,13 +3,18 @@
 -- include _kind
 -- include _index
 -- AP collection: remove the tombstones and expiring values that still have exactly the given version. KEYS: guard, AP
--- state, then the value's key of each. ARGV[7]: the batch's mark, which this node must have; ARGV[8...]: the versions.
+-- state, then the value's key of each. ARGV[7]: the batch's mark, which this node must have; ARGV[8...]: the versions,
+-- then the safe mark (ap/collect.py). That is stored as '<done> <safe>', and is void once anything else has raised done.
 -- Returns {'OK', number removed} or {'LATE', mark}.
 local refusal = guard_refusal()
 if refusal then return refusal end
-local st = redis.call('HMGET', KEYS[2], 'mark', 'done')
+local st = redis.call('HMGET', KEYS[2], 'mark', 'done', 'safe')
 if not st[1] or tonumber(st[1]) < tonumber(ARGV[7]) then return {'LATE', st[1] or '0'} end
-if not st[2] or tonumber(st[2]) < tonumber(ARGV[7]) then redis.call('HSET', KEYS[2], 'done', ARGV[7]) end
+local done = st[2] or '0'
+local safe = string.match(st[3] or '', '^' .. done .. ' (%d+)$') or done
+if tonumber(done) < tonumber(ARGV[7]) then done = ARGV[7] end
+if tonumber(safe) < tonumber(ARGV[#ARGV]) then safe = ARGV[#ARGV] end
+redis.call('HSET', KEYS[2], 'done', done, 'safe', done .. ' ' .. safe)
 local removed = 0
 for i = 3, #KEYS do
   local r = redis.call('HMGET', KEYS[i], 'ver', 'k')

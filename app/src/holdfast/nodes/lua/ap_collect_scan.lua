@@ -2,7 +2,7 @@
 -- include _guard
 -- include _ap
 -- AP collection, on any node: one page of old tombstones and expired values. KEYS: guard, AP state.
--- ARGV[7..9]: SCAN cursor, COUNT, the grace in ms.
+-- ARGV[7..10]: SCAN cursor, COUNT, the grace in ms, and the HLC up to which expired values need not wait for it ('' for none).
 -- Returns {'OK', next cursor, how many this page has, {key, version, kind, ...} the old ones}.
 local refusal = guard_refusal()
 if refusal then return refusal end
@@ -13,7 +13,7 @@ for _, key in ipairs(page[2]) do
   local r = redis.call('HMGET', key, 'ver', 'k')
   if is_tombstone(r[2]) or expired(r[2], now) then
     seen = seen + 1
-    if version_ms(r[1]) <= now - grace then
+    if version_ms(r[1]) <= now - grace or (is_value(r[2]) and string.sub(r[1], 10, 25) <= ARGV[10]) then
       out[#out + 1] = string.sub(key, 4)
       out[#out + 1] = r[1]
       out[#out + 1] = r[2]

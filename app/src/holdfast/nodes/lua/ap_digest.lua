@@ -3,7 +3,7 @@
 -- Divergence, on any node: one page of hashes of AP entries. KEYS: guard. ARGV: SCAN cursor, COUNT, the youngest
 -- version wanted (12 hex digits of milliseconds), buckets wanted: '' for hashes only, otherwise one character '0' or '1'
 -- for each bucket; versions of tombstones up to the one in ARGV[5] (the same form) are left out: they are collected.
--- So are values of that age that have expired by ARGV[6], in ms.
+-- So are values that have expired by ARGV[6], in ms, with versions up to ARGV[7].
 -- A hash is the first 16 hex digits of SHA-1 over key, version, kind and value; its last three digits
 -- modulo the number of buckets are the bucket (ap/divergence.py). Changes nothing; not guarded: the caller judges.
 -- Returns {'OK', {guard's seven fields}, next cursor, the hashes in one string, or {key, version, rank, hash, ...} of the
@@ -18,8 +18,8 @@ local youngest, wanted, collected, ended = ARGV[3], ARGV[4], ARGV[5], tonumber(A
 local hashes, rows, n, bytes = {}, {}, 0, 0
 for _, key in ipairs(page[2]) do
   local r = redis.call('HMGET', key, 'ver', 'k', 'v')
-  if r[1] and string.sub(r[1], 10, 21) <= youngest
-      and (not (is_tombstone(r[2]) or expired(r[2], ended)) or string.sub(r[1], 10, 21) > collected) then
+  local omitted = is_tombstone(r[2]) and collected or expired(r[2], ended) and ARGV[7] or ''
+  if r[1] and string.sub(r[1], 10, 21) <= youngest and string.sub(r[1], 10, 21) > omitted then
     local name, kind, value = string.sub(key, 4), r[2] or '', r[3] or ''
     bytes = bytes + #value
     local hash = string.sub(redis.sha1hex(name .. '\n' .. r[1] .. '\n' .. kind .. '\n' .. value), 1, 16)

@@ -2,30 +2,47 @@
 -- include _guard
 -- include _clock
 -- include _kind
--- Collection, on the zone's own node: one page of old CP tombstones. KEYS: guard, CP state. ARGV[7..9]: SCAN cursor,
--- COUNT, the grace in ms.
--- Returns {'OK', next cursor, locked batch ('' if none), tombstones seen on this page, {key, tag, ...} the old ones,
--- {key, promise, ...} those that need a ballot: an old promise above the tag, or '' for a value that has expired here}.
+-- Collection, on the zone's own node: one page of CP keys. KEYS: guard, CP state. ARGV[7..10]: SCAN cursor, COUNT, the
+-- tombstone grace in ms, and the time in ms up to which sealed tombstones may go (cp/collect.py).
+-- Returns {'OK', next cursor, locked batch ('' if none), tombstones seen on this page, {key, tag, ...} those to collect,
+-- {key, tag, ...} expired keys that are not sealed, {key, promise, ...} old promises above the tag}.
 local refusal = guard_refusal()
 if refusal then return refusal end
 local now = now_ms()
 local state = redis.call('HMGET', KEYS[2], 'batch', 'locked')
 local limit = string.format('%016x', math.max(0, now - tonumber(ARGV[9])))
+local horizon = string.format('%016x', tonumber(ARGV[10]))
+
+-- A tag is '<epoch 8>.<counter 16>.<process 16><sequence 12>'; the counter is milliseconds.
+local function counter(tag) return string.sub(tag, 10, 25) end
+local function is_sealed(tag) return string.sub(tag, 43, 43) == 'e' end
+
+-- A delete is a version of its own, whereas expiry keeps the value's.
+local function keeps_version(tag, kind)
+  local version = string.match(kind, '^d l=([^,]+)')
+  return version and #version == #tag and version ~= tag
+end
+
+local function add(list, key, text)
+  list[#list + 1] = string.sub(key, 4)
+  list[#list + 1] = text
+end
+
 local page = redis.call('SCAN', ARGV[7], 'MATCH', 'cp:*', 'COUNT', ARGV[8])
-local out, due, seen = {}, {}, 0
+local old, unsealed, promises, seen = {}, {}, {}, 0
 for _, key in ipairs(page[2]) do
-  local r = redis.call('HMGET', key, 't', 'k', 'p')
-  local open = r[3] and r[3] > (r[1] or '') and string.sub(r[3], 10, 25) <= limit
-  if open or expired(r[2], now) then
-    due[#due + 1] = string.sub(key, 4)
-    due[#due + 1] = open and r[3] or ''
-  elseif is_tombstone(r[2]) then
+  local tag, kind, promise = unpack(redis.call('HMGET', key, 't', 'k', 'p'))
+  if promise and promise > (tag or '') and counter(promise) <= limit then
+    add(promises, key, promise)
+  elseif expired(kind, now) then
+    add(unsealed, key, tag)
+  elseif is_tombstone(kind) then
     seen = seen + 1
-    -- A tag is '<epoch 8>.<counter 16>.<writer>'; the counter is milliseconds.
-    if string.sub(r[1], 10, 25) <= limit then
-      out[#out + 1] = string.sub(key, 4)
-      out[#out + 1] = r[1]
+    if counter(tag) <= limit or (is_sealed(tag) and counter(tag) <= horizon) then
+      add(old, key, tag)
+    elseif not is_sealed(tag) and keeps_version(tag, kind) then
+      add(unsealed, key, tag)
     end
   end
 end
-return {'OK', page[1], state[2] and state[1] or '', seen, out, due}
+return {'OK', page[1], state[2] and state[1] or '', seen, old, unsealed, promises}

@@ -1,6 +1,7 @@
 #!lua
 -- include _guard
 -- include _index
+-- include _kind
 -- CP phase 2, for one operation or many (nodes/group.py): keep the larger tag. KEYS: guard, CP state, registers. ARGV[7...]: for
 -- each register tag, kind (see _kind), value, and the batch under which somebody vouched that the key was not collected ('' for none).
 -- Tags are fixed-width hexadecimal, so the text order is the tag order in every locale.
@@ -28,6 +29,8 @@ for i = 3, #KEYS do
   else
     if not held then index_add(KEYS[i]) end
     redis.call('HSET', KEYS[i], 't', tag, 'k', ARGV[at + 1], 'v', ARGV[at + 2])
+    -- A promise below every tag takes the memory now that expiry will need later, when the node may be full.
+    if not r[2] and expires_ms(ARGV[at + 1]) then redis.call('HSET', KEYS[i], 'p', (string.gsub(tag, '%x', '0'))) end
     out[n + 1], out[n + 2], out[n + 3] = tag, promise, ''
   end
   n = n + 3

@@ -1,0 +1,26 @@
+"""Expired keys are collected early, and no replaced value returns; each rule has a control that must fail."""
+
+from __future__ import annotations
+
+from collections import Counter
+
+import pytest
+from expiry_world import CONTROLS, run
+from seeds import WANTED, find_violation
+
+SEEDS = WANTED // 40 if WANTED >= 10_000 else 8
+
+
+def test_no_replaced_value_returns_and_every_expired_key_is_collected() -> None:
+    seen: Counter[str] = Counter()
+    for seed in range(SEEDS):
+        result = run(seed, frozenset())
+        assert not result.problem, f"python app/tests/simulation/replay.py expiry {seed}"
+        seen += result.seen
+    for what in ("cp collection", "ap collection", "repair", "promotion", "recovery", "adoption", "failover", "replay"):
+        assert seen[what] > SEEDS / 10, what
+
+
+@pytest.mark.parametrize("control", sorted(CONTROLS))
+def test_negative_control(control: str) -> None:
+    print(find_violation("expiry", run, control, *CONTROLS[control]))

@@ -1,0 +1,89 @@
+"""The horizon of early collection under wrong clocks and other states that tests/simulation does not reach."""
+
+from dataclasses import replace
+
+import pytest
+from test_region_adopt import GRACE, NAMES, T, node, restored
+
+from holdfast import moments
+from holdfast.nodes.guard import MEMBER, PROMOTED, RECOVERING
+from holdfast.nodes.horizon import LEASE_SUFFIX, Blocked, Blocker, Checkpoint, Progress, advance, checkpoint
+from holdfast.region import status_json
+from holdfast.region.adoption import NEWEST, PutBack, adopt_plan
+from holdfast.region.promotion import UnfitNodes, promote_plan
+
+NOW = 10_000_000
+
+
+def taken(primary=None, replica=None):
+    """A checkpoint, with these changes to one node and its replica."""
+    replicas = {n: node(n, MEMBER, role="replica", heartbeat_ms=NOW) for n in NAMES}
+    nodes = {n: Progress(replicas[n].guard, NOW, f"zone-1{LEASE_SUFFIX}", "f" * 16, 0) for n in NAMES}
+    nodes["b"], replicas["b"] = replace(nodes["b"], **primary or {}), replace(replicas["b"], **replica or {})
+    return checkpoint(NAMES, nodes, replicas)
+
+
+@pytest.mark.parametrize(
+    ("primary", "replica", "blocker"),
+    [
+        ({"guard": node("b", PROMOTED).guard}, {}, Blocker.NODE),
+        ({"replicator": "zone-0123456789abcdef"}, {}, Blocker.REPLICATOR),
+        ({"replicator": ""}, {}, Blocker.REPLICATOR),
+        ({}, {"role": "primary"}, Blocker.STANDBY),
+        ({}, {"guard": node("b", RECOVERING).guard}, Blocker.STANDBY),
+        ({}, {"heartbeat_ms": None}, Blocker.STANDBY),
+        ({}, {"heartbeat_ms": NOW - 61_000}, Blocker.STANDBY),
+        ({"clock_ms": NOW - 61_000}, {}, Blocker.STANDBY),
+    ],
+)
+def test_what_blocks_a_checkpoint(primary, replica, blocker):
+    with pytest.raises(Blocked) as blocked:
+        taken(primary, replica)
+    assert blocked.value.blocker is blocker
+
+
+def test_a_checkpoint_claims_only_what_the_slowest_copy_has():
+    assert taken({"ap_lag_ms": 7}, {"heartbeat_ms": NOW - 20}) == (1, NOW, NOW - 20, f"{NOW - 27:012x}0000")
+    assert taken({"ap_lag_ms": None}) == (1, NOW, NOW, "")
+    assert taken({"hlc": f"{5:016x}"}).ap_hlc == f"{5:016x}"
+
+
+@pytest.mark.parametrize(
+    ("now", "cp_ms"),
+    [((1, 200, 200), 90), ((1, 199, 199), 0), ((1, 9000, 199), 0), ((2, 200, 200), 0), ((1, 50, 50), 0)],
+    ids=["aged", "young", "one fast clock", "new region epoch", "clocks stepped back"],
+)
+def test_a_checkpoint_ages_by_the_slowest_clock_within_its_epoch(now, cp_ms):
+    assert advance([Checkpoint(1, 100, 90)], Checkpoint(*now), 100)[0].cp_ms == cp_ms
+
+
+def test_checkpoints_do_not_pile_up_under_a_fast_clock():
+    kept = []
+    for ms in range(200):
+        _, kept = advance(kept, Checkpoint(1, NOW + ms, ms), 30)
+    assert len(kept) < 100
+
+
+def test_promotion_and_its_preflight_refuse_a_copy_from_before_the_horizon():
+    def plan(heartbeat_ms):
+        own = {n: node(n, MEMBER, heartbeat_ms=NOW, horizon_ms=NOW - 5000) for n in NAMES}
+        own["c"] = node("c", RECOVERING, heartbeat_ms=heartbeat_ms)
+        printed = {n: status_json.load(n, status_json.dump(status)) for n, status in own.items()}
+        return promote_plan(printed, {}, frozenset(), "west", 2, GRACE)
+
+    assert set(plan(NOW - 5000).mark) == set(NAMES)
+    with pytest.raises(UnfitNodes) as unfit:
+        plan(NOW - 5001)
+    assert unfit.value.nodes == {"c"}
+
+
+def test_adoption_refuses_a_backup_from_before_the_horizon():
+    horizon = moments.parse(T) - 1800
+    own = {n: restored(n, horizon_ms=horizon * 1000) for n in NAMES}
+    own |= {
+        "b": restored("b", restored_to=moments.shown(horizon)),
+        "c": restored("c", restored_to=moments.shown(horizon - 1)),
+    }
+    with pytest.raises(UnfitNodes) as unfit:
+        adopt_plan(own, {}, frozenset(), "east", 3, PutBack(NEWEST), GRACE)
+    assert set(adopt_plan(own, {}, unfit.value.nodes, "east", 3, PutBack(NEWEST), GRACE).mark) == {"a", "b"}
