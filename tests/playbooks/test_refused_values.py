@@ -59,6 +59,7 @@ CASES = {
     "nothing": ("app", {"app_replicas": None}, "app_replicas"),
     "memory": ("app", {"app_memory_limit": "a lot"}, "app_memory_limit is a lot.* 256M"),
     "workers": ("app", {"app_workers": "4", "app_cpus": "3.5", "app_memory_limit": "0.5 GiB"}, "^passed$"),
+    "short-grace": ("app", {"app_expiry_grace_seconds": 900}, "^app_expiry_grace_seconds is 900: .* 1200"),
     "no-workers": ("app", {"app_workers": 0}, "^app_workers is 0: .* 1 to 32"),
     "workers-without-cores": ("app", {"app_workers": 2}, "app_cpus to 2 "),
     "workers-without-memory": ("app", {"app_workers": 4, "app_cpus": "4"}, "app_memory_limit to at least 512M"),

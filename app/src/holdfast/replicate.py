@@ -28,7 +28,9 @@ from .cp.collector import TombstoneCollector
 from .nodes import scripts
 from .nodes.command import Answer
 from .nodes.guard import Guard
+from .nodes.horizon import LEASE_SUFFIX
 from .nodes.pool import Nodes, Result
+from .region.horizon_watch import HorizonWatch
 from .region.settler import BackgroundSettle
 from .region.watch import RegionWatch
 from .settings import AgentSettings, NodeSettings, Settings
@@ -54,19 +56,21 @@ class Replicator:
         self._counters = Counters(metrics, origins, audit)
         self._pullers = [Puller(o, settings, nodes, self._counters, audit) for o in origins]
         self._outboxes = {o: OutboxWatch(o, settings) for o in origins}
-        self._owner = f"{settings.zone}-{secrets.token_hex(8)}"
+        self._owner = f"{settings.zone}-{secrets.token_hex(8)}{LEASE_SUFFIX}"
         self._held, self._expires = threading.Event(), 0.0
         self._lease_lock = threading.Lock()
         self._unparking = self._indexing = False
         self._stop = threading.Event()
-        cp = TombstoneCollector(settings, nodes, metrics, self._held, self._stop)
-        ap = ApTombstoneCollector(settings, nodes, metrics, cp.collected, self._owner, self._held, self._stop)
-        collectors = [] if settings.changing else [cp.thread, ap.thread]  # see repair/membership.py
+        watch = HorizonWatch(settings, nodes, metrics, self._held, self._stop)
+        horizon = watch.horizon
+        cp = TombstoneCollector(settings, nodes, metrics, horizon, self._held, self._stop)
+        ap = ApTombstoneCollector(settings, nodes, metrics, horizon, cp.collected, self._owner, self._held, self._stop)
+        collectors = [] if settings.changing else [watch.thread, cp.thread, ap.thread]  # see repair/membership.py
         self._threads = collectors + [
             threading.Thread(target=self._pull, args=(p,), name=f"pull-{p.origin}", daemon=True) for p in self._pullers
         ]
         self._threads.append(BackgroundSettle(settings, nodes, self._stop).thread)
-        check = DivergenceCheck(settings, nodes, metrics, self._counters.twins)
+        check = DivergenceCheck(settings, nodes, metrics, horizon, self._counters.twins)
         self._threads.append(
             threading.Thread(target=check.run, args=(self._held, self._stop), name="divergence", daemon=True)
         )

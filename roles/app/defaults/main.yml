@@ -9,6 +9,7 @@ app_max_staleness_ms: 5000
 app_max_value_bytes: 1048576
 app_outbox_max_bytes: 268435456
 app_max_clock_drift_ms: 500
+app_expiry_grace_seconds: 1800
 app_log_level: INFO
 app_rate_limits: 1000 per hour;100 per minute
 app_token_rate_limits: ""

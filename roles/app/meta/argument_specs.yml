@@ -100,6 +100,10 @@ argument_specs:
         type: int
         default: 500
         description: How far another zone's clock may be ahead before its writes are parked.
+      app_expiry_grace_seconds:
+        type: int
+        default: 1800
+        description: How long an expired key takes memory while all nodes and replicas are up to date, from 1200 to 86400.
       app_log_level:
         type: str
         default: INFO

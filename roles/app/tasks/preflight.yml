@@ -41,6 +41,14 @@
     fail_msg: app_cpus is {{ app_cpus }} and app_memory_limit is {{ app_memory_limit }}. Use a number of cores such as 1.5 and a size such as 256M or 1G.
     quiet: true
 
+- name: Validate the expiry grace
+  ansible.builtin.assert:
+    that: 1200 <= app_expiry_grace_seconds | int <= 86400
+    fail_msg: >-
+      app_expiry_grace_seconds is {{ app_expiry_grace_seconds }}: set it to a number from 1200 to 86400. A recovery merges backups that are up to 15 minutes
+      apart, and the grace must be longer than that.
+    quiet: true
+
 - name: Validate the settings with the service's own code
   ansible.builtin.command:
     argv: [env, "PYTHONPATH={{ role_path }}/../../app/src", "{{ ansible_playbook_python }}", "{{ role_path }}/files/refused.py"]

@@ -16,7 +16,7 @@ from typing import Any
 Version = dict[str, Any]
 KEPT = 10
 #: Settings that a version records only if they differ from these values.
-IMPLIED = {"app_workers": 1}
+IMPLIED = {"app_workers": 1, "app_expiry_grace_seconds": 1800}
 
 
 def settings_of(version: Version, host: str) -> dict[str, Any]:

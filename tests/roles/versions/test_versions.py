@@ -50,17 +50,17 @@ def test_a_version_is_named_after_image_and_settings_and_gives_itself_again(tmp_
     assert rendered(tmp_path / "4", app_image=image("a"), **tuned["settings"]) == tuned, "what is recorded brings it back"
 
 
-def test_workers_are_part_of_the_version_and_a_rollback_restores_them(tmp_path):
-    several = {"app_image": image("a"), "app_workers": 2}
+def test_optional_settings_are_part_of_the_version_and_a_rollback_restores_them(tmp_path):
+    several = {"app_image": image("a"), "app_workers": 2, "app_expiry_grace_seconds": 3600}
     two = rendered(tmp_path / "two", **several)
-    assert two["settings"]["app_workers"] == "2"
-    recorded = {name: value for name, value in two["settings"].items() if name != "app_workers"}
+    assert (two["settings"]["app_workers"], two["settings"]["app_expiry_grace_seconds"]) == ("2", "3600")
+    recorded = {name: value for name, value in two["settings"].items() if name not in several}
     before = version({"app": image("a")}, since="1", settings={"all": recorded})
     back = rendered(tmp_path / "back", **several | VERSIONS.versions_values(before, "one"))
     assert back["settings"] == recorded
     assert back["version"] == "aaaaaaaa-8978a0" != two["version"], "the name that releases without app_workers gave the defaults"
     known = VERSIONS.versions_left([before], version(OLD, settings={"all": two["settings"]}), "2", "run", "slow")
-    assert VERSIONS.versions_again(known, two["settings"], "one")["runs"] == {"app_workers": 1}
+    assert VERSIONS.versions_again(known, two["settings"], "one")["runs"] == {"app_workers": 1, "app_expiry_grace_seconds": 1800}
 
 
 def test_a_change_of_zones_is_no_version(tmp_path):
@@ -126,7 +126,7 @@ def test_what_ran_before_is_known_after_an_interrupted_run():
 
 def test_settings_of_one_host_stay_its_own():
     made = VERSIONS.versions_made({"a": host(OLD), "b": host(OLD, app_log_level="ERROR")}, OLD, LOCKED)
-    assert VERSIONS.versions_values(made, "a") == {"app_image": OLD["app"], "edge_image": "edge", "app_workers": 1, **TUNED}
+    assert VERSIONS.versions_values(made, "a") == {"app_image": OLD["app"], "edge_image": "edge", **VERSIONS.IMPLIED, **TUNED}
     assert VERSIONS.versions_values(made, "b")["app_log_level"] == "ERROR"
 
 

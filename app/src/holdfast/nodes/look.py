@@ -41,6 +41,7 @@ _FIELDS = (
     "failover",
     "switchover",
     "no_lease",
+    "horizon_ms",
 )
 _LOOK: tuple[tuple[Any, ...], ...] = (
     ("INFO", "server", "replication", "persistence", "memory"),
@@ -210,6 +211,7 @@ def _status(
         history_before=_number(fields[13]),
         promoted_epoch=_number(fields[14]),
         adopted_ms=_number(fields[15]),
+        horizon_ms=_number(fields[20]) or 0,
         failover=fields[17],
         switchover=fields[18],
         replication_id=about.get("master_replid", ""),

@@ -50,6 +50,8 @@ class Status:
     promoted_epoch: int | None = None
     #: Of a node that was adopted with its region's own data (region/adoption.py): the last heartbeat in these.
     adopted_ms: int | None = None
+    #: Expired keys that all nodes had by this time may have been collected here (nodes/horizon.py).
+    horizon_ms: int = 0
     #: The automatic failover switch, as stored (nodes/switch.py).
     failover: str = ""
     #: The record of the latest planned switchover, as stored (region/switchover.py).

@@ -32,9 +32,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
+from .. import moments
 from ..nodes.guard import FENCED, MEMBER, PROMOTED, RECOVERING, VOTING, Guard
 from ..nodes.status import Status, Statuses, majority, superseded_by
-from .promotion import Promotion, check_ages, check_histories, check_nodes, giving_up
+from .promotion import Promotion, check_ages, check_histories, check_horizon, check_nodes, giving_up
 from .serving import RegionRefused
 
 #: Each node was restored to its own newest backup. The nodes are merged like replicas with different lag.
@@ -110,6 +111,7 @@ def adopt_plan(
     if put_back.fenced_at:
         _check_served_last(own, mark)
     check_ages({n: own[n].adopted_ms if n in ours else own[n].heartbeat_ms for n in taken}, grace_sec)
+    check_horizon(own, {n: moments.parse(own[n].restored_to) * 1000 for n in taken if own[n].restored_to})
     marked = {n: g for n, g in ours.items() if g.state == RECOVERING}
     wrong = [n for n in ours if n not in marked and n not in promoted]
     if wrong:
