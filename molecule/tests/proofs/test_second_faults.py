@@ -10,6 +10,7 @@ from contextlib import ExitStack, contextmanager
 
 import pytest
 from clients import play, wait_until_ready
+from programs import succeeded
 from regions import region_status, runbook, switch_to, until
 
 #: The first host, because tasks that run once run there.
@@ -65,11 +66,16 @@ def broken(lab, faults):
     until("all nodes answer", 60, lambda: all(node.get("state") for node in region_status(lab, FIRST)["nodes"].values()))
 
 
+def passed(done):
+    """Ansible exits with 4 if a host was skipped."""
+    return done.returncode in (0, 4) and re.search("Verdict: +(dry run )?passed", done.stdout)
+
+
 def gets_through(lab, faults, name, *options, **arguments):
     began, advice = time.monotonic(), "passes"
     done, _ = runbook(name, *options, **arguments)
     seconds = time.monotonic() - began
-    if done.returncode:
+    if not passed(done):
         output = " ".join(done.stdout.split())
         assert faults in LOSES_A_NODE and re.search("ended in phase [12]", output), done.stdout[-3000:]
         if without := re.search(r"-e without=([\w,-]+)", output):
@@ -82,7 +88,7 @@ def gets_through(lab, faults, name, *options, **arguments):
             lab.host(FIRST).check_output(advice)
             until("the node votes", 60, lambda: region_status(lab, FIRST)["nodes"]["db_g1"].get("confirmed"))
         done, _ = runbook(name, *options, **arguments)
-    assert done.returncode == 0, done.stdout[-3000:]
+    assert passed(done), done.stdout[-3000:]
     return print(f"RESULT {name}, {faults}: {advice} ({seconds:.0f} s)")
 
 
@@ -107,35 +113,38 @@ def test_health_and_the_restores(lab, restore_point, faults):
         gets_through(lab, faults, "restore_node", "--check", to="newest", host="lab-c1", node="db_g3")
 
 
-class TestOpenRegion:
-    @pytest.fixture(scope="class", autouse=True)
-    def fenced(self, lab):
-        lab.host(FIRST).check_output(f"holdfast region fence --epoch {region_status(lab, FIRST)['epoch'] + 1} --reason test")
-
-    @each_fault
-    def test_dry_run(self, lab, faults):
-        with broken(lab, faults):
-            gets_through(lab, faults, "open_region", "--check", to="east")
-
-    def test_real_run(self, lab):
-        with broken(lab, faults := "frozen_instance replicator edge operations_host"):
-            gets_through(lab, faults, "open_region", to="east", confirm="east")
-        assert play("playbooks/names.yml").returncode == 0
+@pytest.fixture(scope="module")
+def fenced(lab):
+    lab.host(FIRST).check_output(f"holdfast region fence --epoch {region_status(lab, FIRST)['epoch'] + 1} --reason test")
 
 
-class TestFailover:
-    @pytest.fixture(scope="class", autouse=True)
-    def west_is_active(self, lab):
+@each_fault
+def test_open_region_dry_run(lab, fenced, faults):
+    with broken(lab, faults):
+        gets_through(lab, faults, "open_region", "--check", to="east")
+
+
+def test_open_region(lab, fenced):
+    with broken(lab, faults := "frozen_instance replicator edge operations_host"):
+        gets_through(lab, faults, "open_region", to="east", confirm="east")
+    succeeded(play("playbooks/names.yml"))
+
+
+@pytest.fixture(scope="module")
+def west_is_active(lab):
+    if region_status(lab, FIRST)["serving_epoch"]:
         switch_to(lab, "west")
 
-    @each_fault
-    def test_dry_run(self, lab, faults):
-        with broken(lab, faults):
-            gets_through(lab, faults, "dr_failover", "--check", to="east")
 
-    def test_real_run(self, lab):
-        with broken(lab, faults := "docker monitor registry witness"):
-            lab.host(OPERATIONS).check_output("systemctl stop gdnsd")
-            lab.host("lab-b1").check_output(f"docker stop --time 1 {INSTANCES}")
-            gets_through(lab, faults, "dr_failover", to="east", confirm="east", without=FIRST)
-        assert play("playbooks/names.yml").returncode == 0
+@each_fault
+def test_failover_dry_run(lab, west_is_active, faults):
+    with broken(lab, faults):
+        gets_through(lab, faults, "dr_failover", "--check", to="east")
+
+
+def test_failover(lab, west_is_active):
+    with broken(lab, faults := "docker monitor registry witness"):
+        lab.host(OPERATIONS).check_output("systemctl stop gdnsd")  # its start gate refuses it until names.yml has run
+        lab.host("lab-b1").check_output(f"docker stop --time 1 {INSTANCES}")
+        gets_through(lab, faults, "dr_failover", to="east", confirm="east", without=FIRST)
+    succeeded(play("playbooks/names.yml"))
