@@ -96,6 +96,18 @@
       ansible.builtin.include_role: {name: recovery, tasks_from: record}
       when: not ansible_check_mode
 
+- name: "4 Prepare: restore the public certificate"
+  hosts: name_servers
+  become: true
+  any_errors_fatal: true
+  tags: always
+  vars: *recovery
+  tasks:
+    - name: Restore the certificate from the backups
+      ansible.builtin.include_role: {name: acme, tasks_from: restore}
+      vars: {acme_restored_chain: "{{ recovery_plan.certificate }}"}
+      when: restores | bool and acme_orders_here | bool and recovery_plan.certificate != ''
+
 - name: "4 Prepare: set up the hosts"
   ansible.builtin.import_playbook: ../playbooks/hosts.yml
   when: not ansible_check_mode
@@ -108,6 +120,17 @@
     - &renew
       name: Renew the lock
       ansible.builtin.import_role: {name: evidence, tasks_from: renew}
+
+- name: "4 Prepare: connect to the repository"
+  hosts: zones
+  become: true
+  any_errors_fatal: true
+  tags: always
+  vars: *recovery
+  tasks:
+    - name: Download the repository's index while the images are built
+      ansible.builtin.include_role: {name: backup, tasks_from: prefetch}
+      when: restores | bool and own_nodes | length > 0
 
 - name: "4 Prepare: images"
   ansible.builtin.import_playbook: ../playbooks/images.yml
@@ -252,6 +275,17 @@
 - name: "7 Release: monitoring"
   ansible.builtin.import_playbook: ../playbooks/monitoring.yml
   when: not ansible_check_mode
+
+# The client test also trusts the private CA. This comes last, so that a failed order does not hold up backups and monitoring.
+- name: "7 Release: check the public certificate"
+  hosts: zones
+  become: true
+  any_errors_fatal: true
+  tags: always
+  tasks:
+    - name: Check that the edges have a publicly trusted certificate
+      ansible.builtin.include_role: {name: acme, tasks_from: verify}
+      when: acme_names | length > 0 and not ansible_check_mode
 
 - name: "8 Close: release the lock"
   hosts: *all

@@ -18,6 +18,7 @@ PASSWORD = "the password of the repositories, 32 and more"
 DOCKER = """#!/bin/sh
 case " $* " in
 *" collect "*) echo '{"event": "BACKUP_COLLECTED", "moment": "2026-05-01T10:14:59Z"}' ;;
+*" tee "*) shift 3; exec "$@" ;;
 *" --into "*)
     for word in "$@"; do case "$word" in *:/scratch) cp -a "${word%:/scratch}/store" "$0.drilled" ;; esac; done
     echo '{"event": "BACKUP_RESTORED", "moment": "2026-05-01T10:14:59Z", "bytes": 5, "seconds": 0.1}' ;;
@@ -81,7 +82,7 @@ class Host:
         (self.place / "settings.json").write_text(json.dumps(settings))
         (self.place / "password").write_text(PASSWORD)
         places = {"SETTINGS": "settings.json", "STATE": "state", "PASSWORD": "password", "LOCK": "lock", "SCRATCH": "scratch"}
-        for constant, file in places.items():
+        for constant, file in (places | {"PUBLIC": "public.pem"}).items():
             monkeypatch.setattr(module, constant, self.place / file, raising=False)
         monkeypatch.setattr(module, "ACCESS", str(self.access), raising=False)
         monkeypatch.setattr(module, "RESTIC", str(self.programs / "holdfast-restic"), raising=False)

@@ -16,7 +16,7 @@ from holdfast_cli.deploy import init
 from host_variables import add_vault
 from init_arguments import ZONES, arguments
 from loaded_ansible import ROOT, playbook
-from programs import succeeded
+from programs import succeeded, write_program
 from role_modules import load_file
 from servers import served
 
@@ -128,14 +128,17 @@ def test_bad_input_is_refused_and_nothing_is_written(operator):
         assert VAULT_PASSWORD not in done.stdout
 
     def having(field: str, value: str) -> str:
-        return re.sub(rf"(?m)^{field} = .*", f"{field} = {value}", kit)
+        return re.sub(rf"(?m)^{field} = .*(\n  .*)*", f"{field} = {value}", kit.partition("[checksums]")[0])
 
     refused(having("vault_password", "another"), "vault_password")
     refused(having("repository_password", "that of another deployment"), "repository_password")
     refused(having("hosts", "x1, y1, z1"), "x1, y1, z1")
     refused(having("repository", f"{operator.server.url}/empty"), "/empty/_inventory")
     refused(kit[: kit.index("ssh_key")], "ssh_key")
-    refused(kit.replace("\n  ", "\n"), "kit.ini")
+    key = kit.splitlines().index("ssh_key = " + (operator.place / "key").read_text().splitlines()[0]) + 2
+    mistyped = kit.replace(kit.splitlines()[key], kit.splitlines()[key].swapcase())
+    refused(mistyped, f"line {key + 1} (ssh_key)")
+    refused(mistyped.partition("[checksums]")[0], "ssh_key")
     refused(kit, "prod", folder="prod")
     with operator.server.another():
         refused(kit, operator.server.stranger)
@@ -144,6 +147,14 @@ def test_bad_input_is_refused_and_nothing_is_written(operator):
         for file in filter(Path.is_file, (operator.server.repositories / "_inventory" / part).rglob("*")):
             file.write_bytes(file.read_bytes()[::-1])
         refused(kit, "damaged")
+
+
+@pytest.mark.long
+def test_an_edited_kit_and_a_password_script_are_accepted(operator):
+    kit = succeeded(operator.types("old", "kit", "-i", "prod")).stdout.replace("hosts = ", "hosts = another, ", 1)
+    for script, code in (("echo another", 1), ("exit 3", 1), (f"echo '{VAULT_PASSWORD}'", 0)):
+        write_program(operator.place / "new/.holdfast-vault-password", f"#!/bin/sh\n{script}\n")
+        assert operator.fetches(kit).returncode == code
 
 
 @pytest.mark.long

@@ -12,15 +12,16 @@ import pytest
 from loaded_ansible import ROOT, playbook
 from programs import write_program
 
-sys.path.insert(0, str(ROOT / "app/tests/integration"))
+sys.path[:0] = [str(ROOT / "app/tests/integration"), str(ROOT / "tests/repositories")]
 
 from backups import moment
+from history import History
 from restored_regions import RestoredRegion, wait_for
 
 pytestmark = pytest.mark.long
 PASSWORD, EPOCH = "the password of the repositories", 12
 #: Tasks that need a deployed host. Those of `redis_node/observe` are the real ones.
-LEFT_OUT = {"redis_node": ["main"], "app": ["install", "configure"], "backup": ["connect"], "drill": ["client", "credentials"]}
+LEFT_OUT = {"redis_node": ["main"], "app": ["install", "configure"], "backup": ["connect", "prefetch"], "drill": ["client", "credentials"]}
 
 
 class Lost:
@@ -77,6 +78,7 @@ class Lost:
             "regions": {"east": {"nodes": inventory["all"]["vars"]["region_nodes"]}},
             "redis_node_nodes": "{{ restore_host_nodes }}",
             "redis_node_follows_at_first": False,
+            "acme_names": [],
             "backup_wanted": True,
             "backup_repository": "rest:https://127.0.0.1:1/",
             "backup_server_directory": str(self.repositories),
@@ -126,6 +128,7 @@ def test_every_key_of_the_last_backup_comes_back_across_interruptions(lost):
     assert lost.east.cp.delete("deleted").status == 200
     wait_for("db_g1 has the delete", lambda: lost.region.nodes["db_g1"].client().hget("cp:deleted", "v") != b"deleted")
     lost.uploads("db_g1")
+    History(lost.repositories / "host-db_g1", PASSWORD).prepend(lost.root / "history", 20)
     stored = lost.stored()
     code, said = lost.recover()
     assert code == 2 and "dr_failover.yml" in said and lost.region.states() == ["member"] * 3, said

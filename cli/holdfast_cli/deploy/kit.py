@@ -2,7 +2,6 @@
 
 import argparse
 import codecs
-import configparser
 import os
 import re
 import shlex
@@ -20,36 +19,15 @@ from ..version import commit
 from . import extra_vars, inventory_archive, repository, site, ssh
 from .inventory import evaluate, read_inventory
 from .inventory_archive import Archive
+from .kit_page import Kit, parse, render, typos
 
-PAGE = """\
-# Holdfast recovery kit for {name}, printed on {date}.
-# It opens every backup and secret. Keep it offline, away from the hosts and the control machine.
-# Print it again after changing the backup repository, its keys or password, or the vault password.
-#
-# If every host and the control machine are lost:
-#  1. Create empty Debian 13 servers for: {hosts}
-#  2. On a new control machine, install restic and Holdfast {holdfast}, or a later version.
-#  3. Save this page as kit.ini, keeping the indentation; lines that start with # can be left out.
-#  4. holdfast-deploy fetch-inventory kit.ini {folder}
-#  5. In {folder}, enter the new addresses and your SSH key. Keep the hosts' names.
-#  6. holdfast-deploy run recover -i {folder} -e 'reason="every host was lost"'
-
-[kit]
-"""
 NEXT = """Wrote {folder}: the inventory of {hosts}, backed up at {stored} by Holdfast {holdfast}.
 The vault password is in {password}.{notes}
 
 Enter the new hosts' addresses, your SSH key and firewall_admin_networks in it, and keep the hosts' names. Then run:
   {name} run recover -i {folder} -e 'reason="every host was lost"'"""
-REQUIRED = ("hosts", "repository", "repository_password", "vault_password")
+OTHER_PASSWORD_FILE = "export ANSIBLE_VAULT_PASSWORD_FILE=<a new file>, then run this again"
 STORE = "while the deployment runs, `holdfast-deploy backup -i INVENTORY` stores the inventory"
-CURES = {
-    repository.Unreachable: "install restic on this machine, and check the network, the repository's address and its credentials",
-    repository.Empty: f"check the repository's address; {STORE}",
-    repository.WrongPassword: "use the kit of the deployment that owns this repository, and check repository_password for typos",
-    repository.Damaged: "restore the repository from the bucket's old versions or the server's snapshots",
-}
-Kit = dict[str, str]
 
 
 def print_kit(arguments: Sequence[str], name: str, environment: dict[str, str]) -> int:
@@ -61,7 +39,7 @@ def print_kit(arguments: Sequence[str], name: str, environment: dict[str, str]) 
     try:
         kit = _from_inventory(arguments, environment)
         page = render(kit)
-        _stored_inventory(parse(page, "the kit"), environment)
+        _open(page, "the kit", environment)
     except Problem as problem:
         print(f"Cause: {problem.cause}\nFix:   {problem.cure}", file=sys.stderr)
         return problem.code
@@ -77,10 +55,10 @@ def fetch_inventory(arguments: Sequence[str], name: str, environment: dict[str, 
     given = parser.parse_args(arguments)
     password = Path(os.environ.get("ANSIBLE_VAULT_PASSWORD_FILE") or default_password).expanduser()
     try:
-        kit = parse(_text(given.kit.read_bytes()), str(given.kit))
+        page = _text(given.kit.read_bytes())
         if given.folder.exists() and any(given.folder.iterdir()):
             raise Problem(f"{given.folder} is not empty", "choose a new directory")
-        archive, stored = _stored_inventory(kit, environment)
+        kit, archive, stored = _open(page, str(given.kit), environment)
         _save_password(password, kit["vault_password"])
         _unpack(archive, given.folder.resolve())
     except OSError as problem:
@@ -106,25 +84,6 @@ def trust_new_hosts(arguments: Sequence[str], environment: dict[str, str]) -> li
     return rest
 
 
-def render(kit: Kit) -> str:
-    about = {"date": time.strftime("%Y-%m-%d"), "holdfast": commit(), "hosts": kit["hosts"], "folder": shlex.quote(kit["name"])}
-    fields = {key: value.strip().replace("\n", "\n  ") for key, value in kit.items() if value and key != "name"}
-    return PAGE.format(name=kit["name"], **about) + "".join(f"{key} = {value}\n" for key, value in fields.items())
-
-
-def parse(text: str, source: str) -> Kit:
-    parser = configparser.ConfigParser(interpolation=None, delimiters=("=",))
-    try:
-        parser.read_string(text)
-        kit = dict(parser["kit"])
-    except (configparser.Error, KeyError):  # their messages would quote secrets
-        raise Problem(f"{source} is not a recovery kit", "copy it from the line [kit] on, with the indentation of its keys") from None
-    needed = (*REQUIRED, *repository.CREDENTIALS.get(kit.get("repository", "").partition(":")[0], ()))
-    if missing := [key for key in needed if not kit.get(key)]:
-        raise Problem(f"{source} lacks {', '.join(missing)}", "copy every line from [kit] to the end of the page")
-    return kit
-
-
 def _text(data: bytes) -> str:
     """PowerShell saves text as UTF-16."""
     encoding = "utf-16" if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8-sig"
@@ -140,22 +99,39 @@ def _from_inventory(arguments: Sequence[str], environment: dict[str, str]) -> Ki
     return kit
 
 
+def _open(page: str, source: str, environment: dict[str, str]) -> tuple[Kit, Archive, str]:
+    kit = parse(page, source)
+    if changed := ", ".join(typos(page)):
+        print(f"Warning: {source} does not match its checksums in {changed}. Trying it as it is.", file=sys.stderr)
+    try:
+        return kit, *_stored_inventory(kit, environment)
+    except Problem as problem:
+        if not changed:
+            raise
+        raise Problem(problem.cause, f"compare {changed} of {source} with the printed page; if that is right, {problem.cure}") from None
+
+
 def _stored_inventory(kit: Kit, environment: dict[str, str]) -> tuple[Archive, str]:
     """The newest copy, and when it was stored."""
-    source = repository.Repository(kit, inventory_archive.REPOSITORY)
     try:
-        snapshot = source.snapshots()[-1]
-        encrypted = source.read(snapshot["id"], f"/{inventory_archive.FILE}")
+        with repository.opened(kit, inventory_archive.REPOSITORY) as source:
+            snapshot = source.snapshots()[-1]
+            encrypted = source.run("dump", snapshot["id"], f"/{inventory_archive.FILE}")
     except repository.RepositoryError as problem:
-        raise Problem(str(problem), CURES[type(problem)]) from None
+        login, identity = ("s3_key_id and s3_secret_key", "ca") if "s3_key_id" in kit else ("ssh_key and the user name", "host_keys")
+        fix = problem.fix.format(repository="repository", repository_password="repository_password", login=login, identity=identity)
+        raise Problem(str(problem), f"{fix}; {STORE}" if isinstance(problem, repository.Empty) else fix) from None
     stored = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(repository.seconds(snapshot["time"])))
     with tempfile.TemporaryDirectory() as directory:
         Path(directory, "password").write_text(kit["vault_password"])
         Path(directory, "archive").write_bytes(encrypted)
         own = {key: value for key, value in environment.items() if not key.startswith("ANSIBLE_VAULT_")}
         command = [str(ansible("ansible-vault")), "decrypt", "--vault-password-file=password", "archive"]
-        if subprocess.run(command, env=own, cwd=directory, stdin=subprocess.DEVNULL, capture_output=True).returncode != 0:
-            cure = f"set vault_password in the kit to the vault password of that time; {STORE} under the current one"
+        done = subprocess.run(command, env=own, cwd=directory, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+        if done.returncode != 0 and "Decryption failed" not in done.stderr:
+            raise Problem(f"ansible-vault exited with {done.returncode}: {done.stderr.strip()[-600:]}", repository.RepositoryError.fix)
+        if done.returncode != 0:
+            cure = f"check vault_password for typos, or set it to the vault password of that time; {STORE} under the current one"
             raise Problem(f"the vault password does not open the inventory that was backed up at {stored}", cure)
         archive = Archive.loads(Path(directory, "archive").read_bytes())
     if set(archive.hosts).isdisjoint(kit["hosts"].replace(",", " ").split()):
@@ -168,8 +144,19 @@ def _save_password(path: Path, password: str) -> None:
     if not path.exists():
         path.touch(mode=0o600)
         path.write_text(f"{password}\n")
-    elif path.read_text(errors="replace").strip() != password:
-        raise Problem(f"{path} holds another vault password", "export ANSIBLE_VAULT_PASSWORD_FILE=<a new file>, then run this again")
+    elif path.read_text(errors="replace").strip() != password and _script_output(path) != password:
+        raise Problem(f"{path} holds another vault password", OTHER_PASSWORD_FILE)
+
+
+def _script_output(path: Path) -> str | None:
+    """Ansible runs a password file that is executable. The script may prompt, and its errors go to the terminal."""
+    if not os.access(path, os.X_OK):
+        return None
+    options = ["--vault-id", "default"] if path.stem.endswith("-client") else []
+    done = subprocess.run([path.absolute(), *options], stdout=subprocess.PIPE, text=True, errors="replace")
+    if done.returncode != 0:
+        raise Problem(f"the password script {path} exited with {done.returncode}", OTHER_PASSWORD_FILE)
+    return done.stdout.strip()
 
 
 def _unpack(archive: Archive, folder: Path) -> None:

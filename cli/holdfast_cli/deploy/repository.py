@@ -5,21 +5,26 @@ Role recovery links to this file as its module_utils, so it imports only the sta
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import re
 import shutil
 import subprocess
 import tempfile
-from collections.abc import Mapping
+import threading
+import time
+from collections.abc import Iterator, Mapping
 from datetime import datetime
 from pathlib import Path
 from typing import Any
 
-#: restic by itself retries for 15 minutes.
-OPEN_SECONDS, READ_SECONDS = 60, 600
-#: restic's exit code, from 0.17 on.
-NO_REPOSITORY = 10
+#: How long restic may go without downloading anything. By itself it retries for 15 minutes.
+OPEN_SECONDS, STALL_SECONDS = 60, 300
+#: Three days of one node's backups are 3,700 small files to read, each costing up to four round trips. restic's default is 5.
+CONCURRENT_REQUESTS = 64
+#: sshd drops connections beyond ten that are still logging in.
+PROCESSES = threading.Semaphore(8)
 SFTP = re.compile(r"sftp:(?://)?(?P<user>[^@]+)@(?P<host>[^:/]+)(?::(?P<port>\d+))?")
 SSH_CONFIG = """Host repository
   HostName {host}
@@ -35,29 +40,61 @@ SSH_CONFIG = """Host repository
   UpdateHostKeys no
   BatchMode yes
   ConnectTimeout 20
+  ServerAliveInterval 15
 """
 #: What `access` must have besides `repository` and `repository_password`. S3 may also have `ca`, a certificate in PEM format.
 CREDENTIALS = {"s3": ("s3_key_id", "s3_secret_key"), "sftp": ("ssh_key", "host_keys")}
 
 
 class RepositoryError(Exception):
-    """The message names the repository and the cause."""
+    """The message names the repository and quotes restic. `fix` may name {repository}, {repository_password}, {login} and {identity}."""
+
+    summary, fix = "cannot be read", "resolve that error, then run the same command again"
+
+
+class NotInstalled(RepositoryError):
+    fix = "install it on this machine; restic must be 0.14 or later"
+
+
+class NoSpace(RepositoryError):
+    summary, fix = "cannot be downloaded", "free some space in this machine's temporary directory, or set TMPDIR to another"
 
 
 class Unreachable(RepositoryError):
-    """restic is missing, or the server is down or refuses the credentials."""
+    summary, fix = "is unreachable", "check the server, the network, and the address in {repository}"
+
+
+class UnknownServer(RepositoryError):
+    summary, fix = "failed the identity check", "compare {identity} with the server's, and check the address in {repository}"
+
+
+class AccessDenied(RepositoryError):
+    summary, fix = "denied access", "check {login}, and their permissions on the server"
 
 
 class Empty(RepositoryError):
-    """There is no repository, or no snapshot in it."""
+    summary, fix = "is not a repository", "check the path in {repository}"
 
 
 class WrongPassword(RepositoryError):
-    pass
+    summary, fix = "has another password", "check {repository_password}: it is mistyped, was changed, or belongs to another deployment"
 
 
 class Damaged(RepositoryError):
-    pass
+    summary, fix = "is damaged", "restore the repository from the bucket's old versions or the server's snapshots"
+
+
+#: restic exits with 1 for most failures, so its output and ssh's decide. The first match wins: later ones are often its consequences.
+SYMPTOMS: dict[type[RepositoryError], str] = {
+    NotInstalled: r"executable file not found|unsupported repository version",
+    NoSpace: r"no space left|quota exceeded",
+    UnknownServer: r"host key verification failed|x509:|cannot parse root certificate",
+    AccessDenied: r"load key|permission denied|access denied|access key id|request signature",
+    Unreachable: r"connection (refused|reset|closed|lost)|timed out|timeout\b|could not resolve|dial tcp|ssh command exited|broken pipe",
+    WrongPassword: r"wrong password",
+    Empty: r"repository does not exist|unable to open config file.*(does not exist|no such file)",
+    Damaged: r"is damaged|ciphertext verification|invalid data|does not match|too short|not found in|does not exist|no such file",
+}
 
 
 def seconds(stamp: str) -> float:
@@ -65,60 +102,75 @@ def seconds(stamp: str) -> float:
     return datetime.fromisoformat(re.sub(r"(\.\d{6})\d*", r"\1", stamp)).timestamp()
 
 
+@contextlib.contextmanager
+def opened(access: Mapping[str, str], name: str) -> Iterator[Repository]:
+    """The repository `name` below access["repository"], which is an s3: or sftp: URL or a local directory. Raises RepositoryError."""
+    with tempfile.TemporaryDirectory(prefix="holdfast-restic-") as directory:
+        repository = Repository(access, name, Path(directory))
+        repository.run("cat", "config", timeout=OPEN_SECONDS)
+        yield repository
+
+
 class Repository:
-    """The repository `name` below access["repository"], which is an s3: or sftp: URL or a local directory. Never takes a lock."""
+    """Never takes a lock, and may be shared by threads. restic's cache and all downloads are kept in `directory`."""
 
-    def __init__(self, access: Mapping[str, str], name: str) -> None:
-        self._access, self.url = access, f"{access['repository'].rstrip('/')}/{name}"
+    def __init__(self, access: Mapping[str, str], name: str, directory: Path) -> None:
+        self._access, self.url, self.directory = access, f"{access['repository'].rstrip('/')}/{name}", directory
 
-    def snapshots(self, tag: str = "") -> list[dict[str, Any]]:
+    def snapshots(self) -> list[dict[str, Any]]:
         """Oldest first, and at least one."""
-        self._restic("cat", "config", timeout=OPEN_SECONDS, failure=Unreachable)
-        found = json.loads(self._restic("snapshots", "--json", *(["--tag", tag] if tag else [])) or "[]")
-        if not found:
-            raise Empty(f"{self.url} has no snapshot{f' of {tag}' if tag else ''}")
+        if not (found := json.loads(self.run("snapshots", "--json") or "[]")):
+            raise Empty(f"{self.url} has no snapshot")
         return sorted(found, key=lambda snapshot: seconds(snapshot["time"]))
 
-    def read(self, snapshot: str, path: str) -> bytes:
-        """A file, or a directory as a tar archive."""
-        return self._restic("dump", snapshot, path)
-
-    def check(self, snapshot: str) -> None:
-        """Download the whole snapshot, which verifies its checksums."""
-        self._restic("dump", snapshot, "/", stdout=subprocess.DEVNULL)
-
-    def _restic(
-        self, *arguments: str, timeout: int = READ_SECONDS, failure: type[RepositoryError] = Damaged, stdout: int = subprocess.PIPE
-    ) -> bytes:
+    def run(self, *arguments: str, timeout: float | None = None) -> bytes:
+        """restic's output. It is stopped when nothing in `directory` has changed for `timeout` seconds."""
         if not shutil.which("restic"):
-            raise Unreachable("restic is not installed")
+            raise NotInstalled("restic is not installed")
+        timeout = timeout or STALL_SECONDS
         environment = {name: value for name, value in os.environ.items() if not name.startswith(("RESTIC_", "AWS_", "MINIO_"))}
-        with tempfile.TemporaryDirectory(prefix="holdfast-restic-") as directory:
-            command = ["restic", "--no-lock", "--no-cache", "--repo", self.url, *self._options(Path(directory)), *arguments]
-            environment["AWS_SHARED_CREDENTIALS_FILE"] = f"{directory}/s3_credentials"
-            try:
-                done = subprocess.run(
-                    command, env=environment, stdin=subprocess.DEVNULL, stdout=stdout, stderr=subprocess.PIPE, timeout=timeout, cwd="/"
-                )
-            except subprocess.TimeoutExpired as late:
-                raise Unreachable(f"{self.url} did not answer within {timeout} s: {_summary(late.stderr or b'')}") from None
-            errors = done.stderr + Path(directory, "ssh.log").read_bytes()
-        if done.returncode == NO_REPOSITORY:
-            raise Empty(f"there is no repository at {self.url}")
-        if b"wrong password" in errors:
-            raise WrongPassword(f"the repository password does not open {self.url}")
+        with PROCESSES, tempfile.TemporaryDirectory(prefix="holdfast-restic-") as private:
+            command = ["restic", "--no-lock", "--cache-dir", f"{self.directory}/cache", "--repo", self.url, *self._options(Path(private))]
+            environment["AWS_SHARED_CREDENTIALS_FILE"] = f"{private}/s3_credentials"
+            with subprocess.Popen(
+                [*command, *arguments], env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, cwd="/"
+            ) as process:
+                output, stderr = self._wait(process, timeout)
+            errors = (Path(private, "ssh.log").read_bytes() + stderr).decode(errors="replace")
+        if output is None:
+            raise self._failure(f"{errors}\nnothing arrived for {timeout:g} s", Unreachable)
         # restic skips a snapshot that it cannot load and still succeeds. That snapshot may be the newest.
-        if done.returncode != 0 or b"Ignoring" in errors:
-            failure = Damaged if b"is damaged" in errors else failure
-            raise failure(f"{self.url} {'is damaged' if failure is Damaged else 'cannot be opened'}: {_summary(errors)}")
-        return done.stdout or b""
+        if process.returncode != 0 or re.search("Ignoring|could not load snapshot", errors):
+            raise self._failure(f"{errors}\nrestic exited with {process.returncode}", RepositoryError)
+        return output
+
+    def _wait(self, process: subprocess.Popen[bytes], timeout: float) -> tuple[bytes | None, bytes]:
+        """Its stdout, or None if it stalled, and its stderr."""
+        left = timeout
+        try:
+            while True:
+                try:
+                    return process.communicate(timeout=left)
+                except subprocess.TimeoutExpired as late:
+                    if (left := _last_change(self.directory) + timeout - time.time()) <= 0:
+                        return None, late.stderr or b""
+        finally:
+            process.kill()
+
+    def _failure(self, errors: str, otherwise: type[RepositoryError]) -> RepositoryError:
+        lines = list(dict.fromkeys(line.strip() for line in errors.splitlines() if line.strip()))
+        for kind, symptom in SYMPTOMS.items():
+            if matching := [line for line in lines if re.search(symptom, line, re.IGNORECASE)]:
+                return kind(f"{self.url} {kind.summary}: {' / '.join(matching[:2])[:600]}")
+        return otherwise(f"{self.url} {otherwise.summary}: {' / '.join(lines[-5:])[-600:]}")
 
     def _options(self, directory: Path) -> list[str]:
         """Write the credentials into `directory`, so that they appear in no command line."""
         access, kind = self._access, self.url.partition(":")[0]
         if missing := [name for name in CREDENTIALS.get(kind, ()) if not access.get(name)]:
-            raise Unreachable(f"{self.url} needs {' and '.join(missing)}")
+            raise AccessDenied(f"{self.url} needs {' and '.join(missing)}")
         files, options = {"password": access["repository_password"], "ssh.log": ""}, ["--password-file", f"{directory}/password"]
+        options += [f"--option={backend}.connections={CONCURRENT_REQUESTS}" for backend in CREDENTIALS]
         if kind == "s3":
             files["s3_credentials"] = f"[default]\naws_access_key_id={access['s3_key_id']}\naws_secret_access_key={access['s3_secret_key']}"
             files["ca.pem"] = access.get("ca", "")
@@ -134,6 +186,10 @@ class Repository:
         return options
 
 
-def _summary(errors: bytes) -> str:
-    lines = [line.strip() for line in errors.decode(errors="replace").splitlines() if line.strip()]
-    return " / ".join(lines[-3:])[:600] or "no output"
+def _last_change(directory: Path) -> float:
+    newest = 0.0
+    for parent, _, names in os.walk(directory):
+        for name in names:
+            with contextlib.suppress(FileNotFoundError):
+                newest = max(newest, os.lstat(f"{parent}/{name}").st_ctime)
+    return newest

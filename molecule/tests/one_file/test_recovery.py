@@ -1,6 +1,7 @@
 """Every host and the control machine's files are destroyed, and the service is recovered from the kit and an SFTP server.
 
 The standby region is the active one when they are lost. Two hosts come back at other addresses, and the operator has a new SSH key.
+By then the repository holds three days of backups, and is 90 ms away.
 Each test continues from the one before. Their state is in PLACE, so after a failure the rest can be run again with -k.
 """
 
@@ -17,13 +18,17 @@ from pathlib import Path
 import pytest
 from clients import ROOT, USERS_ENVIRONMENT
 from conftest import PORTS
+from holdfast_cli.deploy import kit_page
 from holdfast_cli.lab.inventory import address_prefix
+from local_servers import free_port
 from own_servers import SITE, UNCHANGED, Own, _have_all, make_hosts
 from regions import region_status, until
 from stored import Stored
 
 sys.path.insert(0, str(ROOT / "tests" / "repositories"))
 
+from delayed_link import delayed
+from history import History
 from servers import Sshd, new_key
 
 PLACE = Path(tempfile.gettempdir(), "holdfast-recovery-proof")
@@ -31,6 +36,7 @@ PLACE = Path(tempfile.gettempdir(), "holdfast-recovery-proof")
 MOVED = {"lab-a1": "lab-ops1", "lab-c1": "lab-e1"}
 REASON = "reason='a test of the lab'"
 RTO_SECONDS, RPO_SECONDS = 900, 300
+ROUND_TRIP_SECONDS = 0.09
 NODES = ("db_g1", "db_g2", "db_g3")
 
 
@@ -92,13 +98,20 @@ def backed_up_until(user) -> list[float]:
 
 
 @pytest.fixture
-def user():
+def link():
+    """To the SFTP server. Only the tests that measure something delay it."""
     server = recall("server")
     server.start()
     try:
-        yield Survivor()
+        with delayed(server, 0, recall("port")) as relay:
+            yield relay
     finally:
         server.stop()
+
+
+@pytest.fixture
+def user(link):
+    return Survivor()
 
 
 def test_there_are_empty_servers_and_an_sftp_server():
@@ -107,14 +120,15 @@ def test_there_are_empty_servers_and_an_sftp_server():
     PLACE.mkdir(mode=0o700)
     make_hosts()
     remember("server", Sshd(f"{address_prefix()}.1"))
+    remember("port", free_port())
     Survivor().installs()
 
 
-def test_a_deployment_prints_its_kit_and_moves_to_the_standby(user):
+def test_a_deployment_prints_its_kit_and_moves_to_the_standby(user, link):
     server = recall("server")
     user.inits()
     user.adds_standby()
-    user.says("backup", backup_repository=server.url, backup_access=server.let_in(user.home))
+    user.says("backup", backup_repository=link.url, backup_access=server.let_in(user.home))
     user.types(*SITE)
     (PLACE / "kit.ini").write_text(user.types("kit", "-i", "mine"))
     for kept in (user.kept / "tokens/write", user.place / "mine/pki/ca.pem"):
@@ -139,8 +153,14 @@ def test_everything_is_destroyed_while_a_client_writes(user):
     last = {"epoch": region_status(user, "lab-dr1")["epoch"], "backup": max(backed_up_until(user)), "lost": time.time()}
     user.loses_every_host()
     remember("before", last | {"expected": stored.expected, "acknowledged": acknowledged})
-    remember("files", stored_files())
     _have_all()
+
+
+def test_the_repository_gets_three_days_of_earlier_backups():
+    kit = kit_page.parse((PLACE / "kit.ini").read_text(), "kit.ini")
+    for host in kit["hosts"].split(", "):
+        History(recall("server").repositories / host, kit["repository_password"]).prepend(PLACE / "history" / host)
+    remember("files", stored_files())
 
 
 def test_bad_input_and_a_plain_site_are_refused(user):
@@ -158,7 +178,8 @@ def test_bad_input_and_a_plain_site_are_refused(user):
     assert stored_files() == recall("files")
 
 
-def test_the_service_is_recovered_in_time(user):
+def test_the_service_is_recovered_in_time(user, link):
+    link.round_trip = ROUND_TRIP_SECONDS
     user.starts_from_nothing()
     began = time.monotonic()
     user.fetches_the_inventory()

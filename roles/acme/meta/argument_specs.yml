@@ -34,3 +34,13 @@ argument_specs:
   preflight: *main
   key: *main
   edge: *main
+  verify:
+    short_description: Fail unless the host's edge has a publicly trusted certificate
+    options: {}
+  restore:
+    short_description: Offer the edges a certificate from a backup until the first order succeeds
+    options:
+      acme_restored_chain:
+        type: str
+        required: true
+        description: The certificate and its intermediates, in PEM format.

@@ -151,6 +151,9 @@ argument_specs:
   connect:
     short_description: Install restic and the host's credentials, without creating a repository or a timer
     options: *client
+  prefetch:
+    short_description: Connect, and fill restic's cache in the background for a restore that follows
+    options: *client
   inventory:
     short_description: Store an encrypted copy of the inventory in an off-site repository, if it has changed
     options: *client

@@ -463,8 +463,14 @@ groups:
           first: "holdfast-deploy names -i INVENTORY --check --diff"
           runbook_url: docs/alerts/NameServersDisagree.md
       # Hosts renew what has fewer than 60 days left. certificate="given" is edge_certificate_file, which Holdfast does not renew.
+      # One from an ACME server is renewed at half of its lifetime, which may be a single day.
       - alert: CertificateEnds
-        expr: min by (region, zone, instance, port, certificate) (probe_ssl_earliest_cert_expiry{part_of="holdfast"}) - time() < 21 * 86400
+        expr: |
+          min by (region, zone, instance, port, certificate) (probe_ssl_earliest_cert_expiry{part_of="holdfast"}) - time() < 21 * 86400
+          unless on (instance, port, certificate)
+            probe_ssl_earliest_cert_expiry{part_of="holdfast", certificate="acme"} - time() > on (instance) group_left max by (instance) (
+              holdfast_certificate_public_end_timestamp_seconds{part_of="holdfast"}
+              - holdfast_certificate_public_start_timestamp_seconds{part_of="holdfast"}) / 3
         for: 1h
         labels: {severity: warning, part_of: holdfast}
         annotations:
@@ -480,7 +486,12 @@ groups:
             {{- end }}"
           runbook_url: docs/alerts/CertificateEnds.md
       - alert: CertificateEndsThisWeek
-        expr: min by (region, zone, instance, port, certificate) (probe_ssl_earliest_cert_expiry{part_of="holdfast"}) - time() < 7 * 86400
+        expr: |
+          min by (region, zone, instance, port, certificate) (probe_ssl_earliest_cert_expiry{part_of="holdfast"}) - time() < 7 * 86400
+          unless on (instance, port, certificate)
+            probe_ssl_earliest_cert_expiry{part_of="holdfast", certificate="acme"} - time() > on (instance) group_left max by (instance) (
+              holdfast_certificate_public_end_timestamp_seconds{part_of="holdfast"}
+              - holdfast_certificate_public_start_timestamp_seconds{part_of="holdfast"}) / 6
         for: 10m
         labels: {severity: critical, part_of: holdfast}
         annotations:
@@ -510,17 +521,20 @@ groups:
             {{- else if eq $labels.reason `reload` }}a service did not load the new one
             {{- else if eq $labels.reason `public` }}it has been offered no usable certificate from the ACME server
             {{- else }}its timer has stopped, or its clock is wrong{{ end }}."
-          notice: "None for weeks: the host keeps the certificates that it has."
+          notice: "None until the host's certificates expire. An edge that has no public certificate yet serves only clients with the private CA."
           first: "{{ if eq $labels.reason `mismatch` }}holdfast-deploy site -i INVENTORY
             {{- else }}journalctl -u holdfast-certificates-renew -n 20{{ end }}"
           runbook_url: docs/alerts/CertificateRenewalFails.md
+      # The range bridges each retry, during which the unit is not failed.
       - alert: AcmeOrderFails
-        expr: max by (region, zone, instance) (node_systemd_unit_state{part_of="holdfast", job="host", name="holdfast-acme.service", state="failed"}) == 1
+        expr: |
+          max by (region, zone, instance) (
+            max_over_time(node_systemd_unit_state{part_of="holdfast", job="host", name="holdfast-acme.service", state="failed"}[5m])) == 1
         for: 10m
         labels: {severity: warning, part_of: holdfast}
         annotations:
           summary: "The ACME server refused the edges' certificate to {{ $labels.instance }}, or could not be reached."
-          notice: "None for weeks: the edges keep their certificate. Before the first order, clients need the private CA."
+          notice: "Clients without the private CA cannot connect if the edges have no public certificate yet. Otherwise none until it expires."
           first: "journalctl -u holdfast-acme -n 50"
           runbook_url: docs/alerts/AcmeOrderFails.md
       # 13 months, so that a deployment without these two alerts can be left alone for a year. No supply outlasts the CA.

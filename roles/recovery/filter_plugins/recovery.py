@@ -24,12 +24,7 @@ from holdfast.nodes.status import majority
 STALE_SECONDS = 900
 #: A failover or restore after the last backup used epochs that no backup shows. Clients may still hold versions from them.
 EPOCH_MARGIN = 10
-CURES = {
-    "Unreachable": "Install restic on the control machine, and check the network, backup_repository and backup_access",
-    "Empty": "Check backup_repository, and that the hosts have their old names",
-    "WrongPassword": "This inventory belongs to another deployment, or vault_backup_repository_password was changed",
-    "Damaged": "Restore the repository from the bucket's old versions or the server's snapshots, or choose an earlier -e to=<time>",
-}
+MORE_ADVICE = {"Empty": ", and that the hosts have their old names", "Damaged": ", or choose an earlier -e to=<time>"}
 Record = dict[str, Any]
 
 
@@ -118,6 +113,7 @@ def recovery_plan(found: Sequence[Record], regions: Mapping[str, Record], to: st
         "emptied": emptied,
         "replicas": [node["name"] for name, other in regions.items() if name != region for node in other["nodes"]],
         "uploaded": max(node["uploaded"] for node in found),
+        "certificate": max(((node["uploaded"], node["certificate"]) for node in found if node.get("certificate")), default=(0, ""))[1],
         "activated": False,
         "lines": lines,
     }
@@ -139,7 +135,7 @@ def _majority(backups: list[Backup], regions: Mapping[str, Record]) -> list[Back
 def _unreadable(found: Sequence[Record], without: list[str]) -> str:
     failed = [node for node in found if "problem" in node]
     problems = "; ".join(dict.fromkeys(node["problem"] for node in failed))
-    cures = [CURES[kind] for kind in dict.fromkeys(node["kind"] for node in failed)]
+    cures = list(dict.fromkeys(node["fix"][0].upper() + node["fix"][1:] + MORE_ADVICE.get(node["kind"], "") for node in failed))
     if len(failed) < len(found):
         hosts = dict.fromkeys([*without, *(node["host"] for node in failed)])
         cures.append(f"To recover from the other backups, add -e without={','.join(hosts)}")

@@ -8,6 +8,7 @@
     access: "{{ recovery_access }}"
     nodes: "{{ recovery_regions | recovery_nodes(recovery_without) }}"
     contents: false
+    earlier: "{{ __recovery_found.backups | default([]) }}"
   register: __recovery_again
   delegate_to: "{{ inventory_hostname if __recovery_is_local else 'localhost' }}"
   become: "{{ __recovery_is_local }}"
@@ -15,7 +16,8 @@
 - name: Assert that the backups are still readable
   ansible.builtin.assert:
     that: __recovery_problems | length == 0
-    fail_msg: "{{ __recovery_problems | join('; ') }}. Check the backup server, then run the same command again."
+    fail_msg: >-
+      {{ __recovery_problems | join('; ') }}. Fix: {{ __recovery_again.backups | map(attribute='fix', default='') | select | unique | join('; ') }}.
     quiet: true
   vars:
     __recovery_problems: "{{ __recovery_again.backups | map(attribute='problem', default='') | select | unique }}"

@@ -3,6 +3,7 @@
 import contextlib
 import http.server
 import json
+import os
 import shutil
 import socket
 import ssl
@@ -204,6 +205,42 @@ def test_a_chain_that_clients_would_reject_is_not_installed(acme):
     acme.chain.write_text(pem(trusted.issue(NAMES, key=key)[0]))
     assert acme.delivered() != before, "the control"
     acme.chain.write_text(good)
+
+
+def test_a_restored_certificate_serves_until_an_order_succeeds(acme, monkeypatch):
+    before, chain, c1 = acme.delivered(), acme.chain.read_text(), acme.hosts[2]
+    monkeypatch.setenv("SSL_CERT_FILE", c1.env["SSL_CERT_FILE"])
+    shutil.rmtree(acme.chain.parent)
+    (c1.root / "etc/holdfast/edge/public/public.pem").unlink()
+    with pytest.raises(AssertionError, match="systemctl start holdfast-acme"):
+        acme.deploy("acme/verify", limit="c1")
+    acme.deploy("acme/restore", limit="a1", acme_restored_chain=chain)
+    assert acme.delivered() == before
+    assert f"public_start_timestamp_seconds {before.not_valid_before_utc.timestamp():.0f}" in c1.metrics()
+    acme.deploy("acme/verify", limit="c1")
+    succeeded(acme.order())
+    acme.deploy("acme/restore", limit="a1", acme_restored_chain=chain)
+    assert acme.delivered() != before
+
+
+def test_the_timer_backs_off_only_while_there_is_a_certificate(acme, monkeypatch):
+    a1 = acme.hosts[0]
+
+    def reaches_the_server(trigger: str = "holdfast-acme.timer") -> bool:
+        monkeypatch.setitem(a1.env, "TRIGGER_UNIT", trigger)
+        logged = [log.read_text() for log in a1.root.glob("pebble*.log")]
+        done = acme.order()
+        assert done.returncode != 0 and "rejectedIdentifier" in done.stderr, done.stderr
+        return logged != [log.read_text() for log in a1.root.glob("pebble*.log")]
+
+    acme.use_server(acme.start_pebble(domainBlocklist=NAMES))
+    assert reaches_the_server() and not reaches_the_server() and reaches_the_server(trigger="")
+    os.utime(acme.chain.with_name("attempted"), (0, 0))
+    assert reaches_the_server() and not reaches_the_server()
+    acme.chain.unlink()
+    assert reaches_the_server() and reaches_the_server()
+    acme.use_server(acme.url)
+    succeeded(acme.order())
 
 
 def test_a_new_key_takes_effect_with_its_certificate(acme):

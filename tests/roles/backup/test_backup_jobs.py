@@ -57,7 +57,7 @@ class Machine:
 
     def did(self) -> list[str]:
         """The verbs, in order."""
-        verbs = {"collect", "prune", "backup", "unlock", "forget", "snapshots", "check", "restore"}
+        verbs = {"collect", "prune", "backup", "unlock", "forget", "snapshots", "check", "restore", "stats"}
         return [next(w for w in call if w in verbs - ({"backup"} if call[0] == "docker" else set())) for call in self.calls]
 
 
@@ -88,8 +88,8 @@ def number(machine: Machine, name: str) -> float | None:
 
 def test_the_first_backup_takes_a_census_prunes_and_uploads(host, machine):
     assert host.main("db_g1") == 0
-    assert machine.did() == ["collect", "prune", "backup"]
-    collect, prune, copy = machine.calls
+    assert machine.did() == ["collect", "prune", "stats", "backup"]
+    collect, prune, _, copy = machine.calls
     assert collect[-1] == "--census" and copy[-2:] == [f"{machine.place}/store/db_g1/{part}" for part in ("sets", "files")]
     assert "--ignore-ctime" in copy and prune[-2:] == ["--keep-hours", "72"]
     assert abs((number(machine, "last_success_timestamp_seconds") or 0) - time.time()) < 60
@@ -140,7 +140,8 @@ def test_a_node_that_does_not_answer_is_no_success_and_what_was_collected_is_cop
 def test_a_backup_outlasts_the_replacement_of_its_container(host, machine, monkeypatch, failure):
     monkeypatch.setattr(host, "REPLACEMENT_SECONDS", 0)
     machine.answer(("collect", *failure))
-    assert host.main("db_g1") == 1 and machine.did() == ["collect", "collect", "backup"], "a container that stays away is a failure"
+    assert host.main("db_g1") == 1, "a container that stays away is a failure"
+    assert machine.did() == ["collect", "collect", "stats", "backup"]
     monkeypatch.setattr(host, "time", SimpleNamespace(**vars(time) | {"sleep": lambda _: machine.answer(("collect", 0, COLLECTED))}))
     assert host.main("db_g1") == 0
 
@@ -149,7 +150,7 @@ def test_a_failed_upload_is_no_success_and_repeats_no_census(host, machine):
     machine.answer(("collect", 0, COLLECTED), ("--ignore-ctime", 1, "Fatal: no such host"))
     assert host.main("db_g1") == 1
     assert host.main("db_g1") == 1
-    assert machine.did() == ["collect", "prune", "backup", "collect", "backup"]
+    assert machine.did() == ["collect", "prune", "stats", "backup", "collect", "stats", "backup"]
     assert number(machine, "last_success_timestamp_seconds") is None
 
 

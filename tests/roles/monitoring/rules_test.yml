@@ -34,6 +34,30 @@ tests:
           - {labels: '{alertname="CertificateSupplyLow"}', value: 1}
           - {labels: '{alertname="AcmeOrderFails", instance="ops1"}', value: 1}
 
+  - name: one-day ACME certificates have 13, 7 and 3 hours left, the lifetime of a fourth is unknown, and an order is being retried
+    interval: 1m
+    input_series:
+      - {series: 'probe_ssl_earliest_cert_expiry{instance="a1", port="5001", certificate="acme"}', values: "51000x70"}
+      - {series: 'holdfast_certificate_public_start_timestamp_seconds{instance="a1"}', values: "-35400x70"}
+      - {series: 'holdfast_certificate_public_end_timestamp_seconds{instance="a1"}', values: "51000x70"}
+      - {series: 'probe_ssl_earliest_cert_expiry{instance="b1", port="5001", certificate="acme"}', values: "28700x70"}
+      - {series: 'holdfast_certificate_public_start_timestamp_seconds{instance="b1"}', values: "-57700x70"}
+      - {series: 'holdfast_certificate_public_end_timestamp_seconds{instance="b1"}', values: "28700x70"}
+      - {series: 'probe_ssl_earliest_cert_expiry{instance="c1", port="5001", certificate="acme"}', values: "15000x70"}
+      - {series: 'holdfast_certificate_public_start_timestamp_seconds{instance="c1"}', values: "-71400x70"}
+      - {series: 'holdfast_certificate_public_end_timestamp_seconds{instance="c1"}', values: "15000x70"}
+      - {series: 'probe_ssl_earliest_cert_expiry{instance="d1", port="5001", certificate="acme"}', values: "900000x70"}
+      - {series: 'node_systemd_unit_state{job="host", instance="ops1", name="holdfast-acme.service", state="failed"}', values: "1x65 0 1x4"}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing", alertname=~"Certificate.*|Acme.*"})
+        eval_time: 70m
+        exp_samples:
+          - {labels: '{alertname="CertificateEnds", instance="b1"}', value: 1}
+          - {labels: '{alertname="CertificateEnds", instance="c1"}', value: 1}
+          - {labels: '{alertname="CertificateEndsThisWeek", instance="c1"}', value: 1}
+          - {labels: '{alertname="CertificateEnds", instance="d1"}', value: 1}
+          - {labels: '{alertname="AcmeOrderFails", instance="ops1"}', value: 1}
+
   - name: the CA ends within 13 months, and the supply with it
     interval: 1m
     input_series:

@@ -66,7 +66,7 @@ def test_a_minority_is_refused_instead_of_falling_back_to_old_data():
 
 
 def test_a_damaged_repository_is_left_out_only_on_request():
-    east = [*ACTIVE[:2], {"problem": "c1 is damaged", "kind": "Damaged"}]
+    east = [*ACTIVE[:2], {"problem": "c1 is damaged", "kind": "Damaged", "fix": "restore it"}]
     assert "-e without=c1" in plan(east, STANDBY)["refusal"]
     assert plan(east, STANDBY, without="c1")["emptied"] == ["db_g3"]
     assert plan(east, STANDBY, without="b1,c1")["region"] == "west"
