@@ -12,7 +12,8 @@ import pytest
 from loaded_ansible import ROOT, playbook
 from programs import write_program
 
-sys.path[:0] = [str(ROOT / "app/tests/integration"), str(ROOT / "tests/repositories")]
+sys.path.insert(0, str(ROOT / "app/tests/integration"))
+sys.path.insert(0, str(ROOT / "tests/repositories"))
 
 from backups import moment
 from history import History

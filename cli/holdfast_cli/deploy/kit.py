@@ -26,7 +26,7 @@ The vault password is in {password}.{notes}
 
 Enter the new hosts' addresses, your SSH key and firewall_admin_networks in it, and keep the hosts' names. Then run:
   {name} run recover -i {folder} -e 'reason="every host was lost"'"""
-OTHER_PASSWORD_FILE = "export ANSIBLE_VAULT_PASSWORD_FILE=<a new file>, then run this again"
+USE_ANOTHER_FILE = "export ANSIBLE_VAULT_PASSWORD_FILE=<a new file>, then run this again"
 STORE = "while the deployment runs, `holdfast-deploy backup -i INVENTORY` stores the inventory"
 
 
@@ -119,7 +119,7 @@ def _stored_inventory(kit: Kit, environment: dict[str, str]) -> tuple[Archive, s
             encrypted = source.run("dump", snapshot["id"], f"/{inventory_archive.FILE}")
     except repository.RepositoryError as problem:
         login, identity = ("s3_key_id and s3_secret_key", "ca") if "s3_key_id" in kit else ("ssh_key and the user name", "host_keys")
-        fix = problem.fix.format(repository="repository", repository_password="repository_password", login=login, identity=identity)
+        fix = problem.fix.format(**{name: name for name in kit}, login=login, identity=identity)
         raise Problem(str(problem), f"{fix}; {STORE}" if isinstance(problem, repository.Empty) else fix) from None
     stored = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(repository.seconds(snapshot["time"])))
     with tempfile.TemporaryDirectory() as directory:
@@ -145,7 +145,7 @@ def _save_password(path: Path, password: str) -> None:
         path.touch(mode=0o600)
         path.write_text(f"{password}\n")
     elif path.read_text(errors="replace").strip() != password and _script_output(path) != password:
-        raise Problem(f"{path} holds another vault password", OTHER_PASSWORD_FILE)
+        raise Problem(f"{path} holds another vault password", USE_ANOTHER_FILE)
 
 
 def _script_output(path: Path) -> str | None:
@@ -155,7 +155,7 @@ def _script_output(path: Path) -> str | None:
     options = ["--vault-id", "default"] if path.stem.endswith("-client") else []
     done = subprocess.run([path.absolute(), *options], stdout=subprocess.PIPE, text=True, errors="replace")
     if done.returncode != 0:
-        raise Problem(f"the password script {path} exited with {done.returncode}", OTHER_PASSWORD_FILE)
+        raise Problem(f"the password script {path} exited with {done.returncode}", USE_ANOTHER_FILE)
     return done.stdout.strip()
 
 
