@@ -468,7 +468,7 @@ groups:
         expr: |
           min by (region, zone, instance, port, certificate) (probe_ssl_earliest_cert_expiry{part_of="holdfast"}) - time() < 21 * 86400
           unless on (instance, port, certificate)
-            probe_ssl_earliest_cert_expiry{part_of="holdfast", certificate="acme"} - time() > on (instance) group_left max by (instance) (
+            probe_ssl_earliest_cert_expiry{part_of="holdfast", certificate="acme"} - time() > on (instance) group_left () max by (instance) (
               holdfast_certificate_public_end_timestamp_seconds{part_of="holdfast"}
               - holdfast_certificate_public_start_timestamp_seconds{part_of="holdfast"}) / 3
         for: 1h
@@ -489,7 +489,7 @@ groups:
         expr: |
           min by (region, zone, instance, port, certificate) (probe_ssl_earliest_cert_expiry{part_of="holdfast"}) - time() < 7 * 86400
           unless on (instance, port, certificate)
-            probe_ssl_earliest_cert_expiry{part_of="holdfast", certificate="acme"} - time() > on (instance) group_left max by (instance) (
+            probe_ssl_earliest_cert_expiry{part_of="holdfast", certificate="acme"} - time() > on (instance) group_left () max by (instance) (
               holdfast_certificate_public_end_timestamp_seconds{part_of="holdfast"}
               - holdfast_certificate_public_start_timestamp_seconds{part_of="holdfast"}) / 6
         for: 10m
