@@ -10,6 +10,7 @@ import subprocess
 
 import pytest
 from loaded_ansible import playbook
+from local_servers import until
 from programs import write_program
 from restores import KINDS, moment, next_second, repository, running, west_fenced
 from role_modules import load_file
@@ -275,6 +276,32 @@ def test_the_host_has_lost_its_backups_too(restores, kept):
         assert code == 0, told
         assert restores.node.client().exists("cp:younger") == there and restores.state() == "recovering"
         assert [path.name for path in (restores.data / ".restore").iterdir()] == []
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("damaged", ["the older base's pack", "the newer base"])
+def test_an_older_base_is_downloaded_only_if_the_newer_one_is_damaged(restores, tmp_path, damaged):
+    client, store = restores.node.client(), restores.store / "db_g1"
+    with restores.backups.watched():
+        restores.backups.collect()
+        [older] = store.glob("files/*/*.base.*")
+        client.set("cp:younger", "1")
+        next_second()
+        client.bgrewriteaof()
+        until(lambda: not list(restores.own.rglob(older.name)), "the rewrite does not end")
+        restores.backups.collect()
+    [newer] = set(store.glob("files/*/*.base.*")) - {older}
+    with repository("here", tmp_path / "restic") as kept:
+        if damaged == "the newer base":
+            newer.write_bytes(newer.read_bytes()[::-1])
+        subprocess.run([*kept.restic()[:-1], "backup", older], check=True)
+        packs = list(tmp_path.glob("restic/**/data/*/*"))
+        kept.keep(store)
+        assert packs
+        for pack in packs if damaged == "the older base's pack" else []:
+            pack.unlink()
+        code, told = restores.play("find", "make", "swap", restore_from="repository", __restore_restic=kept.restic())
+    assert code == 0 and restores.node.client().exists("cp:younger"), told
 
 
 def test_a_follower_is_refused(restores, tmp_path):

@@ -13,8 +13,8 @@ import time
 from collections.abc import Sequence
 from pathlib import Path
 
-from ..playbook import ansible
 from ..progress import Problem
+from ..vault import pipe
 from ..version import commit
 from . import extra_vars, inventory_archive, repository, site, ssh
 from .inventory import evaluate, read_inventory
@@ -39,7 +39,7 @@ def print_kit(arguments: Sequence[str], name: str, environment: dict[str, str]) 
     try:
         kit = _from_inventory(arguments, environment)
         page = render(kit)
-        _open(page, "the kit", environment)
+        _open(page, "the kit")
     except Problem as problem:
         print(f"Cause: {problem.cause}\nFix:   {problem.cure}", file=sys.stderr)
         return problem.code
@@ -47,7 +47,7 @@ def print_kit(arguments: Sequence[str], name: str, environment: dict[str, str]) 
     return 0
 
 
-def fetch_inventory(arguments: Sequence[str], name: str, environment: dict[str, str], default_password: Path) -> int:
+def fetch_inventory(arguments: Sequence[str], name: str, default_password: Path) -> int:
     """`name` is the command as it is typed here. Writes nothing unless every check passes."""
     parser = argparse.ArgumentParser(f"{name} fetch-inventory", description="Download the inventory from the backup repository.")
     parser.add_argument("kit", type=Path, help=f"the page that `{name} kit` printed, as a file")
@@ -58,7 +58,7 @@ def fetch_inventory(arguments: Sequence[str], name: str, environment: dict[str, 
         page = _text(given.kit.read_bytes())
         if given.folder.exists() and any(given.folder.iterdir()):
             raise Problem(f"{given.folder} is not empty", "choose a new directory")
-        kit, archive, stored = _open(page, str(given.kit), environment)
+        kit, archive, stored = _open(page, str(given.kit))
         _save_password(password, kit["vault_password"])
         _unpack(archive, given.folder.resolve())
     except OSError as problem:
@@ -99,19 +99,19 @@ def _from_inventory(arguments: Sequence[str], environment: dict[str, str]) -> Ki
     return kit
 
 
-def _open(page: str, source: str, environment: dict[str, str]) -> tuple[Kit, Archive, str]:
+def _open(page: str, source: str) -> tuple[Kit, Archive, str]:
     kit = parse(page, source)
     if changed := ", ".join(typos(page)):
         print(f"Warning: {source} does not match its checksums in {changed}. Trying it as it is.", file=sys.stderr)
     try:
-        return kit, *_stored_inventory(kit, environment)
+        return kit, *_stored_inventory(kit)
     except Problem as problem:
         if not changed:
             raise
         raise Problem(problem.cause, f"compare {changed} of {source} with the printed page; if that is right, {problem.cure}") from None
 
 
-def _stored_inventory(kit: Kit, environment: dict[str, str]) -> tuple[Archive, str]:
+def _stored_inventory(kit: Kit) -> tuple[Archive, str]:
     """The newest copy, and when it was stored."""
     try:
         with repository.opened(kit, inventory_archive.REPOSITORY) as source:
@@ -122,18 +122,11 @@ def _stored_inventory(kit: Kit, environment: dict[str, str]) -> tuple[Archive, s
         fix = problem.fix.format(**{name: name for name in kit}, login=login, identity=identity)
         raise Problem(str(problem), f"{fix}; {STORE}" if isinstance(problem, repository.Empty) else fix) from None
     stored = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(repository.seconds(snapshot["time"])))
-    with tempfile.TemporaryDirectory() as directory:
-        Path(directory, "password").write_text(kit["vault_password"])
-        Path(directory, "archive").write_bytes(encrypted)
-        own = {key: value for key, value in environment.items() if not key.startswith("ANSIBLE_VAULT_")}
-        command = [str(ansible("ansible-vault")), "decrypt", "--vault-password-file=password", "archive"]
-        done = subprocess.run(command, env=own, cwd=directory, stdin=subprocess.DEVNULL, capture_output=True, text=True)
-        if done.returncode != 0 and "Decryption failed" not in done.stderr:
-            raise Problem(f"ansible-vault exited with {done.returncode}: {done.stderr.strip()[-600:]}", repository.RepositoryError.fix)
-        if done.returncode != 0:
-            cure = f"check vault_password for typos, or set it to the vault password of that time; {STORE} under the current one"
-            raise Problem(f"the vault password does not open the inventory that was backed up at {stored}", cure)
-        archive = Archive.loads(Path(directory, "archive").read_bytes())
+    try:
+        archive = Archive.loads(pipe.run("decrypt", encrypted, kit["vault_password"].encode()))
+    except pipe.Rejected as problem:
+        cure = f"check vault_password for typos, or set it to the vault password of that time; {STORE} under the current one"
+        raise Problem(f"cannot decrypt the inventory that was backed up at {stored}: {problem.cause}", cure) from None
     if set(archive.hosts).isdisjoint(kit["hosts"].replace(",", " ").split()):
         cause = f"the kit is for {kit['hosts']}, but {source.url} holds the inventory of {', '.join(archive.hosts)}"
         raise Problem(cause, "use that deployment's kit, or correct the repository's address; each deployment needs its own")

@@ -108,7 +108,7 @@ def _run(words: list[str]) -> int:
     elif given.command == "kit":
         return kit.print_kit(rest, NAME, os.environ | _environment(rest))
     elif given.command == "fetch-inventory":
-        return kit.fetch_inventory(rest, NAME, os.environ | _environment(rest), PASSWORD)
+        return kit.fetch_inventory(rest, NAME, PASSWORD)
     elif given.command == "run":
         _runbook(given.runbook, rest)
     else:

@@ -1,8 +1,9 @@
-"""Which backups in the repository are too old for a restore to a point in time."""
+"""Which backups in the repository are too old for a restore to a point in time, and what to download."""
 
 from __future__ import annotations
 
 import contextlib
+import shlex
 import time
 from datetime import datetime
 from typing import Any
@@ -25,6 +26,12 @@ def _seconds(stamp: str) -> float:
     return 0.0
 
 
+def restore_download(found: dict[str, Any], place: str, whole: bool) -> str:
+    """restic's arguments for one result of restore_find, quoted for xargs."""
+    patterns = [f"--include={found['store']}/{pattern}" for pattern in (["*"] if whole else found["files"])]
+    return shlex.join(["restore", found["snapshot"], f"--target={place}/{found['node']}.store", *patterns])
+
+
 class FilterModule:
     def filters(self) -> dict[str, Any]:
-        return {"restore_outdated": restore_outdated}
+        return {"restore_outdated": restore_outdated, "restore_download": restore_download}

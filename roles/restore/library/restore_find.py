@@ -1,5 +1,5 @@
 #!/usr/bin/python
-"""What there is to restore for one node, and whether it can be. Takes a fresh backup for a time that the backups do not reach yet."""
+"""What there is to restore for each node, and whether it can be. Takes a fresh backup for a time that the backups do not reach yet."""
 
 from __future__ import annotations
 
@@ -13,6 +13,7 @@ import subprocess
 import tempfile
 import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
@@ -26,7 +27,7 @@ description: >-
   Changes nothing on the node. Takes a fresh backup if the moment is after the newest one; in check mode it only reports that.
   Of a backup in the repository only the list of its files is read, into a directory that is removed again.
 options:
-  node: {type: str, required: true, description: Name of the node.}
+  nodes: {type: list, elements: str, required: true, description: Names of the nodes.}
   to: {type: str, required: true, description: "A moment as 2026-05-01T10:14:59Z, newest, or nothing for an empty node."}
   source: {type: str, choices: [host, repository], required: true, description: Where to look first.}
   data: {type: path, required: true, description: Directory with the nodes' data directories.}
@@ -38,13 +39,15 @@ options:
   restic: {type: list, elements: str, required: true, description: How restic is called.}
 author: Holdfast
 """
-EXAMPLES = "- restore_find: {node: db_g1, to: newest, source: host, data: /srv/holdfast/redis, ...}"
+EXAMPLES = "- restore_find: {nodes: [db_g1], to: newest, source: host, data: /srv/holdfast/redis, ...}"
 RETURN = """
 found:
-  type: dict
+  type: list
   returned: success
   description: >-
-    node, source (host, repository, nothing), snapshot and its store, moment, bytes, region_epoch, needed_bytes, free_bytes, fresh_backup.
+    For each node:
+    node, source (host, repository, nothing), snapshot and its store, moment, bytes, region_epoch, needed_bytes, free_bytes, fresh_backup,
+    and files (patterns below the store that match what this restore reads).
 """
 
 OWNER = 10002
@@ -188,7 +191,9 @@ class Find:
         if done.returncode != 0:
             raise self.refusal(newest_set(store))(*last_words(done))
         told = json.loads(done.stdout.splitlines()[-1])
-        return {"moment": told["moment"], "bytes": told["bytes"], "region_epoch": region_epoch(store, told["moment"])}
+        names = [told["base"], *(f"{part['incr']}.*" for part in told["files"])]
+        files = ["sets", *(f"files/{told['line']}/{name}" for name in names if name)]
+        return {"moment": told["moment"], "bytes": told["bytes"], "region_epoch": region_epoch(store, told["moment"]), "files": files}
 
     def restic(self, *arguments: str) -> str:
         done = run([*self.wanted["restic"], *arguments])
@@ -262,17 +267,18 @@ def scratch() -> Iterator[Path]:
 
 
 def main() -> None:
-    texts = {name: {"type": "str", "required": True} for name in ("node", "to", "image")}
+    texts = {name: {"type": "str", "required": True} for name in ("to", "image")}
     paths = {name: {"type": "path", "required": True} for name in ("data", "store", "place")}
-    lists = {name: {"type": "list", "elements": "str", "required": True} for name in ("container", "restic")}
+    lists = {name: {"type": "list", "elements": "str", "required": True} for name in ("nodes", "container", "restic")}
     source = {"source": {"type": "str", "choices": ["host", "repository"], "required": True}}
     records = {"records": {"type": "path", "default": "/etc/holdfast/redis"}}
     module = AnsibleModule(argument_spec={**texts, **paths, **lists, **source, **records}, supports_check_mode=True)
-    try:
-        found = Find(module.params, module.check_mode).look()
-        module.exit_json(changed=found["fresh_backup"], found=found)
-    except Refused as why:
-        module.fail_json(msg=str(why))
+    with ThreadPoolExecutor(max_workers=3) as pool:  # most of the time goes into round trips to the repository
+        searches = {node: pool.submit(Find(module.params | {"node": node}, module.check_mode).look) for node in module.params["nodes"]}
+    if refusals := [f"{node}: {search.exception()}" for node, search in searches.items() if isinstance(search.exception(), Refused)]:
+        module.fail_json(msg=" ".join(refusals))
+    found = [search.result() for search in searches.values()]
+    module.exit_json(changed=any(backup["fresh_backup"] for backup in found), found=found)
 
 
 if __name__ == "__main__":

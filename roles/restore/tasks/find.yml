@@ -5,7 +5,7 @@
 
 - name: Find a backup for the target time, or take a fresh one
   restore_find:
-    node: "{{ item }}"
+    nodes: "{{ restore_nodes }}"
     to: "{{ restore_to }}"
     source: "{{ restore_from }}"
     data: "{{ restore_data_directory }}"
@@ -14,12 +14,11 @@
     container: "{{ __restore_container }}"
     image: "{{ restore_image }}"
     restic: "{{ __restore_restic }}"
-  loop: "{{ restore_nodes }}"
   register: __restore_looked
 
 - name: Record the backups
   ansible.builtin.set_fact:
-    __restore_found: "{{ __restore_looked.results | map(attribute='found') | list }}"
+    __restore_found: "{{ __restore_looked.found }}"
 
 - name: Show which nodes need a fresh backup
   ansible.builtin.debug:

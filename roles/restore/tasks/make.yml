@@ -17,32 +17,23 @@
       loop_control:
         label: "{{ item.0.node }}{{ item.1 }}"
 
-    - name: Download the backups from the repository
-      ansible.builtin.command:
-        argv: "{{ __restore_restic + ['restore', item.snapshot, '--include', item.store, '--target', __restore_place ~ '/' ~ item.node ~ '.store'] }}"
-      loop: "{{ __restore_found | selectattr('source', 'eq', 'repository') }}"
-      loop_control:
-        label: "{{ item.node }}"
-      changed_when: true
-
-    - name: Set their owner
-      ansible.builtin.command:
-        argv: [chown, -R, "10002:10002", "{{ __restore_place }}/{{ item.node }}.store"]
-      loop: "{{ __restore_found | selectattr('source', 'eq', 'repository') }}"
-      loop_control:
-        label: "{{ item.node }}"
-      changed_when: true
-
-    - name: Build the data directories for the target time
-      ansible.builtin.command:
-        argv: "{{ ['docker', 'run', '--rm'] + __restore_container + ['--volume=' ~ __restore_store ~ ':' ~ __restore_store, restore_image, 'backup', 'restore',
-          '--store', __restore_store, '--to', restore_to, '--into', __restore_place ~ '/' ~ item.node] }}"
+    # A snapshot holds three days of base files and writes, which can be many times the node's data.
+    - name: Build the data directories from the files that the target time needs
+      ansible.builtin.import_tasks: build.yml
       vars:
-        __restore_store: "{{ '' if item.source == 'host' else __restore_place ~ '/' ~ item.node ~ '.store' }}{{ item.store }}"
-      loop: "{{ __restore_found | rejectattr('source', 'eq', 'nothing') }}"
-      loop_control:
-        label: "{{ item.node }} at {{ item.moment }}"
-      changed_when: true
+        __restore_building: "{{ __restore_found | rejectattr('source', 'eq', 'nothing') }}"
+        __restore_whole: false
+
+    - name: Record the nodes with a damaged file
+      ansible.builtin.set_fact:
+        __restore_damaged: "{{ __restore_built.results | selectattr('rc', 'defined') | selectattr('rc') | map(attribute='item') | list }}"
+
+    - name: Build those from the whole snapshot, which may have an older base file
+      ansible.builtin.include_tasks: build.yml
+      vars:
+        __restore_building: "{{ __restore_damaged }}"
+        __restore_whole: true
+      when: __restore_damaged | length > 0
 
     - name: Create empty data directories and set permissions
       ansible.builtin.file:

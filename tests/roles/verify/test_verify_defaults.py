@@ -122,7 +122,7 @@ def test_every_compose_service_meets_the_container_rules(inventory, tmp_path):
 def test_every_docker_run_meets_the_container_rules():
     found = [(name, run_faults(command)) for name, command in docker_runs()]
     assert [(name, wrong) for name, wrong in found if wrong != EXEMPT.get(name, set())] == []
-    assert {name for name, _ in found} > set(EXEMPT) | {"restore/tasks/make.yml", "backup/files/holdfast-backup-keep"}
+    assert {name for name, _ in found} > set(EXEMPT) | {"restore/tasks/build.yml", "backup/files/holdfast-backup-keep"}
     assert len(run_faults("docker run --rm --user 0 image")) == 7, "the control"
 
 
