@@ -96,3 +96,4 @@
           {{ (ansible_failed_result.results | default([ansible_failed_result])) | map(attribute='stderr', default='') | join(' ') }}
           This run stopped no node and swapped no data, and the staged files were removed. Fix the cause and run again. If an earlier run was interrupted,
           the nodes are as it left them.
+      when: ansible_failed_task is defined  # any_errors_fatal also sends the other hosts here
