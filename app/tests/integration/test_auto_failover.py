@@ -196,13 +196,13 @@ def test_a_terminal_gets_text_and_a_program_gets_json(world):
     piped = run("on")
     assert json.loads(piped.stdout) == {"result": "ok", "state": "armed", "reason": "", "claimable": False}
     assert "FAILOVER_ARMED" in piped.stderr
-    assert run("--json", terminal="1").stdout == piped.stdout
+    assert run("on", "--json", terminal="1").stdout == run(terminal="1").stdout == piped.stdout
     for arguments, code in ((["on"], 0), (["off", "--if-new"], 0), (["off", "--confirm", "north"], 6)):
         done = run(*arguments, terminal="1")
         [line] = (done.stdout + done.stderr).splitlines()
         assert (done.returncode, "{" in line) == (code, False)
     screen, tty = os.openpty()
     with os.fdopen(screen) as shown, os.fdopen(tty, "w") as stream:
-        assert run(stderr=stream).stdout == piped.stdout
+        assert run("on", stderr=stream).stdout == piped.stdout
         assert run("off", stdout=stream, stderr=stream).returncode == 0
         assert shown.readline().endswith("holdfast region auto on\n")

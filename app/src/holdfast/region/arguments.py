@@ -41,7 +41,7 @@ def add_arguments(parser: ArgumentParser) -> None:
     auto = actions.add_parser("auto", help="show, arm or disarm automatic failover")
     auto.add_argument("switch", nargs="?", choices=("status", "on", "off"), default="status")
     auto.add_argument("--if-new", action="store_true", help="with off: only if the nodes have no valid setting")
-    auto.add_argument("--json", action="store_true", help="print JSON (the default, except on a terminal)")
+    auto.add_argument("--json", action="store_true", help="with on or off: print JSON on a terminal too")
     adopt = actions.add_parser("adopt", help="activate this region after a point-in-time restore of all nodes")
     adopt.add_argument("--reason", default="adopted by hand", help="recorded in the audit log and the guards")
     put_back = adopt.add_mutually_exclusive_group(required=True)

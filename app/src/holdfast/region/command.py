@@ -258,8 +258,8 @@ class RegionCommand:
             _complain(f"cannot switch automatic failover off, so {self._region} needs a lease to serve: {why}")
 
     def _auto(self, arguments: Namespace) -> int:
-        """On a terminal, a sentence replaces both the JSON result and the audit line."""
-        as_json = arguments.json or not on_terminal()
+        """On a terminal, `on` and `off` print a sentence instead of the JSON result and the audit line."""
+        as_json = arguments.json or arguments.switch == "status" or not on_terminal()
         result: dict[str, Any] = {}
         try:
             if arguments.switch == "on":
