@@ -4,7 +4,8 @@
     # With the user and credentials of the nodes, whose roles it changes.
     cmd: >-
       docker compose run --detach --name switchover --no-deps --user 10002:10002
-      --volume /etc/holdfast/redis:/host/redis --volume /etc/holdfast/tls/redis_node:/etc/holdfast/tls:ro
+      --volume /etc/holdfast/redis:/host/redis --volume /etc/holdfast/tls/redis_node:/host/tls:ro
+      --env REDIS_TLS_CA_FILE=/host/tls/ca.pem --env REDIS_TLS_CERT_FILE=/host/tls/tls.crt --env REDIS_TLS_KEY_FILE=/host/tls/tls.key
       --env LOCAL_NODES={{ __region_local_nodes | join(',') }} --env SECRETS_DIR=/host/redis/{{ __region_local_nodes | first }}/secrets
       --env REDIS_USERNAME=operator --env REDIS_PASSWORD_SECRET=operator_password --env PEER_REGION={{ region_other | quote }}
       app_cp_1 switchover --epoch={{ region_epoch | int }} --reason={{ region_reason | quote }} --advertise={{ region_advertise_address | quote }}
