@@ -38,8 +38,8 @@ def test_what_was_there_before_a_restore_in_place_is_not_asked_for_after_it():
 class Restored:
     """Answers as a restored node."""
 
-    def __init__(self, version: str, floors: dict[str, bytes]) -> None:
-        self.version, self.floors = version, floors
+    def __init__(self, version: str) -> None:
+        self.version = version
 
     def __enter__(self):
         return self
@@ -55,8 +55,6 @@ class Restored:
     def _one(self, verb: str, *words):
         if verb == "INFO":
             return b"db0:keys=1,expires=0"
-        if words[-1] == "floor":
-            return self.floors.get(words[0])
         if verb == "HMGET":
             return [self.version.encode(), b"v", b"x"]
         return b"recovering" if verb == "HGET" else str(int(START + 5) * 1000).encode()
@@ -70,10 +68,9 @@ def verdict(
     to: float,
     newest: bool = False,
     kind: str = "v",
-    floors: dict[str, bytes] | None = None,
 ):
     row = census.Row(key.encode(), "00000001.0000000000000001.a", kind, "c")
-    monkeypatch.setattr(backup_verify, "ScratchNode", lambda _directory: Restored(version, floors or {}))
+    monkeypatch.setattr(backup_verify, "ScratchNode", lambda _directory: Restored(version))
     monkeypatch.setattr(backup_verify.censuses, "rows", lambda *_what: iter([row]))
     # The heartbeat of the older line is younger than what was restored: it is not asked for.
     sets = [noted(OLD, START + 7000, str(int(START + 7000) * 1000)), noted(NEW, START + 7290, str(int(START) * 1000))]
@@ -99,12 +96,6 @@ def test_only_a_key_that_had_expired_may_be_missing(tmp_path: Path, monkeypatch:
     to = math.floor(START) + 7295
     found = [verdict(tmp_path, monkeypatch, "ap:a", "", to, kind=f"v e={(to + sec) * 1000}") for sec in (0, 2)]
     assert [(one.collected, one.wrong_count) for one in found] == [(1, 0), (0, 1)]
-
-
-@pytest.mark.parametrize(("key", "collected_sec", "wrong"), [("cp:a", 7291, 0), ("cp:a", 7000, 1), ("ap:a", 7291, 1)])
-def test_a_key_may_have_been_rewritten_and_collected_since_the_census(tmp_path, monkeypatch, key, collected_sec, wrong):
-    floors = {"holdfast:cp": f"00000001.{int(START + collected_sec) * 1000:016x}.{0:028x}".encode()}
-    assert verdict(tmp_path, monkeypatch, key, "", START + 9999, floors=floors).wrong_count == wrong
 
 
 def piece(incr: str, take: int) -> Part:

@@ -8,6 +8,7 @@ the node's clock at the start of the command: what stands before ``#TS:n`` ran b
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import BinaryIO
 
@@ -167,6 +168,14 @@ def scan(file: BinaryIO, start: int, end: int) -> Scanned:
         else:
             raise NoCommand(walk.at + pos)
     return Scanned(whole, tuple(m for m in marks if m[1] < whole), commands, first_unmarked)
+
+
+def commands(file: BinaryIO, end: int) -> Iterator[list[bytes]]:
+    """The commands before offset ``end``, one at a time. Validates nothing: ``scan`` must have accepted the file."""
+    while file.tell() < end:
+        header = file.readline()
+        if header[0] == _STAR:
+            yield [file.read(int(file.readline()[1:]) + 2)[:-2] for _ in range(int(header[1:]))]
 
 
 def _second(number: bytes, offset: int) -> int:

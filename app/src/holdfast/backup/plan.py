@@ -245,6 +245,14 @@ def _shortened(part: Part, at: int) -> Part:
     return Part(part.incr, at, tuple(p for p in part.pieces if p.start < at))
 
 
+def leading_to(sets: Sequence[Set], plan: Plan) -> list[Part]:
+    """The plan's parts, preceded by those from before its base, back to the last gap."""
+    for chain in _all(sets, frozenset()):
+        if (chain.line, chain.base) == (plan.line, plan.base):
+            return [*chain.run.parts[: chain.at], *plan.parts]
+    return list(plan.parts)
+
+
 def windows(sets: Sequence[Set]) -> str:
     """What can be restored, for people: "2026-05-01T10:00:00Z to 2026-05-01T10:20:00Z, ..."."""
     return _windows(chains(sets))

@@ -5,16 +5,17 @@ and content, or a younger version: it was written between the census and the mom
 be before the moment. One that lacks a version which the census saw, or has another content under the same version,
 fails, unless it was deleted or had expired and was collected. Keys that came after the census are not looked at.
 
-A key may also have been rewritten with a TTL after the census, and collected early (nodes/horizon.py). That leaves no
-trace but the floor, so a missing key passes if its mode has collected a version from after the census began.
+A missing key that the census expects to be live passes only if the AOF shows its collection (backup/history.py).
 """
 
 from __future__ import annotations
 
+import functools
 import math
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
+from itertools import islice
 from pathlib import Path
 from typing import Any
 
@@ -24,7 +25,7 @@ from ..nodes.guard import RECOVERING
 from ..versions import Version
 from . import census as censuses
 from .census import BATCH, Census, Row
-from .compare import milliseconds
+from .history import History
 from .plan import Plan
 from .refusals import Refused
 from .scratch_node import ScratchNode
@@ -32,6 +33,8 @@ from .sets import Set
 
 STARTS = 3  # loaded, and then restarted twice
 SHOWN = 20
+#: Missing keys that are looked up in one pass over the AOF. This bounds the memory.
+MISSING_PER_PASS = 50_000
 #: A write may carry a clock that is ahead of the node's by so much (MAX_CLOCK_DRIFT_MS is 500 unless it is set).
 AHEAD_SEC = 1
 #: A tombstone may be collected a day after the delete: an older census can no longer say what must be there.
@@ -81,13 +84,17 @@ def verify(store: Path, sets: Sequence[Set], plan: Plan, directory: Path) -> Ver
     ended_ms = (math.floor(plan.moment) + AHEAD_SEC) * 1000
     before = math.inf if plan.newest else ended_ms
     verdict = Verdict(census=census.path)
+    history = History(store, sets, plan, census)
+    # Both comparisons normally miss the same keys.
+    collected = functools.lru_cache(maxsize=1)(lambda rows: history.collected(rows, ended_ms))
     for number in range(STARTS):
         with ScratchNode(directory) as node:
             verdict.load_sec.append(round(node.load_sec, 3))
             verdict.sizes.append(_lasting(node.ask((("INFO", "keyspace"),))[0]))
             if number in (0, STARTS - 1):
                 seen = Verdict()
-                _compare(node, censuses.rows(store, census), before, ended_ms, _floors(node, census), seen)
+                missing = _compare(node, censuses.rows(store, census), before, ended_ms, seen)
+                _check_missing(missing, collected, history.has_gap, seen)
                 _guard(node, plan, seen_beats[-1] if seen_beats else None, seen)
                 verdict.keys, verdict.same, verdict.younger = seen.keys, seen.same, seen.younger
                 verdict.collected = seen.collected
@@ -104,39 +111,43 @@ def _lasting(keyspace: bytes) -> int:
     return int(found[1]) - int(found[2]) if found else 0
 
 
-def _floors(node: ScratchNode, census: Census) -> dict[bytes, str]:
-    """By key prefix, the largest collected version, if it is newer than the census."""
-    held = node.ask((("HGET", scripts.CP_STATE, "floor"), ("HGET", scripts.AP_STATE, "floor")))
-    floors = {prefix: floor.decode() for prefix, floor in zip((b"cp:", b"ap:"), held, strict=True) if floor}
-    return {prefix: floor for prefix, floor in floors.items() if milliseconds(prefix, floor) >= census.began * 1000}
+def _check_missing(
+    missing: Iterator[Row], collected: Callable[[tuple[Row, ...]], set[bytes]], has_gap: bool, verdict: Verdict
+) -> None:
+    why = "is missing"
+    if has_gap:
+        why += ", and a gap in the backups hides whether it was collected: run `holdfast backup collect --census`"
+    while rows := tuple(islice(missing, MISSING_PER_PASS)):
+        # After a massive loss, further passes would take hours only to refine the count.
+        found = collected(rows) if verdict.wrong_count < MISSING_PER_PASS else set()
+        for row in rows:
+            if row.key in found:
+                verdict.collected += 1
+            else:
+                verdict.reject(row.key, why)
 
 
 def _compare(
-    node: ScratchNode, expected: Iterator[Row], before: float, ended_ms: int, floors: dict[bytes, str], verdict: Verdict
-) -> None:
-    """``before``: milliseconds that no AP version may have reached. What expired by ``ended_ms`` may be missing."""
-    batch: list[Row] = []
-    for row in expected:
-        batch.append(row)
-        if len(batch) == BATCH:
-            _judge(node, batch, before, ended_ms, floors, verdict)
-            batch = []
-    if batch:
-        _judge(node, batch, before, ended_ms, floors, verdict)
+    node: ScratchNode, expected: Iterator[Row], before: float, ended_ms: int, verdict: Verdict
+) -> Iterator[Row]:
+    """Yields the missing keys that should be live at ``ended_ms``, and counts all others in ``verdict``.
+
+    ``before``: milliseconds that no AP version may have reached.
+    """
+    while batch := list(islice(expected, BATCH)):
+        yield from _judge(node, batch, before, ended_ms, verdict)
 
 
-def _judge(
-    node: ScratchNode, batch: list[Row], before: float, ended_ms: int, floors: dict[bytes, str], verdict: Verdict
-) -> None:
+def _judge(node: ScratchNode, batch: list[Row], before: float, ended_ms: int, verdict: Verdict) -> Iterator[Row]:
     for was, now in zip(batch, censuses.look(node, [r.key for r in batch]), strict=True):
         verdict.keys += 1
         if now == was:
             verdict.same += 1
         elif not now.version:
-            if kinds.is_gone(was.kind, ended_ms) or was.version < floors.get(was.key[:3], ""):
+            if kinds.is_gone(was.kind, ended_ms):
                 verdict.collected += 1
             else:
-                verdict.reject(was.key, "is missing")
+                yield was
         elif now.version > was.version:  # fixed width: the order of the text is the order of versions
             written = _milliseconds(now)
             if written >= before:

@@ -1,0 +1,115 @@
+"""`holdfast backup verify` tells keys that were collected since the census from keys that a restore lost."""
+
+from __future__ import annotations
+
+import itertools
+import os
+import shutil
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+from backups import Backups, Ran, next_second, rewrite
+from cluster import Cluster, wait_for
+from redis.connection import Connection
+from test_early_collection import MODES, SETTINGS, replicators, stored
+
+from holdfast.backup import sets
+
+DAMAGED, DIFFERS = 5, 6
+
+
+def resp(*words: str) -> bytes:
+    return b"".join(Connection().pack_command(*words))
+
+
+def both(*keys: str) -> set[str]:
+    return {f"{mode}:{key}" for mode in MODES for key in keys}
+
+
+@pytest.fixture(scope="module")
+def history(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Backups, float]]:
+    """A store whose newest base file is from after the collection, and a time before the collection."""
+    directory = tmp_path_factory.mktemp("collected")
+    cluster = Cluster(directory)
+    for node in cluster.nodes.values():
+        node.extra = ["aof-timestamp-enabled yes"]
+    try:
+        cluster.start()
+        cluster.bootstrap()
+        backups = Backups(cluster, directory / "store")
+        client = backups.node.client()
+        apps = [cluster.run("serve", mode, **SETTINGS) for mode in MODES]
+        replicators(cluster)
+
+        def put(*keys: str, value: bytes = b"x", query: str = "") -> None:
+            for app, key in itertools.product(apps, keys):
+                assert app.kv("PUT", key, value, query).status == 200
+            wait_for("stored", lambda: query or all(client.hget(key, "v") == value for key in both(*keys)))
+
+        with backups.watched():
+            put("plain", "collected", "recreated", "dropped")
+            assert backups.collect("--census").code == 0
+            before = next_second()
+            put("collected", "recreated", query="?ttl=0.001")
+            wait_for("collected", lambda: stored(cluster) == both("plain", "dropped"), pause=0.1)
+            lookalike = resp("HSET", "cp:plain", "t", "f", "k", "d", "v", "") + resp("HDEL", "cp:plain", "t", "k", "v")
+            put("recreated", "dropped", value=lookalike)
+            assert backups.collect().code == 0
+            rewrite(client)
+            assert backups.collect().code == 0
+        yield backups, before
+    finally:
+        cluster.stop()
+
+
+def verify(backups: Backups, into: Path, lost: set[str], to: float | str = "newest") -> Ran:
+    assert backups.restore(to, into).code == 0
+    with max(into.glob("appendonlydir/*.incr.aof")).open("ab") as file:
+        file.writelines(resp("DEL", key) for key in lost)
+    return backups.verify(to, into)
+
+
+def rejected(result: Ran) -> set[str]:
+    assert result.code == DIFFERS
+    return {key for key, _ in result.event("BACKUP_DIFFERS")["wrong"]}
+
+
+@pytest.fixture
+def copy(history, tmp_path: Path) -> Backups:
+    return Backups(history[0].cluster, shutil.copytree(history[0].store, tmp_path / "store"))
+
+
+def test_keys_that_were_rewritten_and_collected_pass(copy, tmp_path, monkeypatch) -> None:
+    monkeypatch.setattr("holdfast.backup.verify.MISSING_PER_PASS", 1)
+    assert verify(copy, tmp_path / "r", set()).event("BACKUP_VERIFIED")["collected"] == 2
+
+
+def test_lost_keys_fail_although_others_were_collected(copy, tmp_path) -> None:
+    lost = both("plain", "recreated")
+    assert rejected(verify(copy, tmp_path / "r", lost)) == lost
+
+
+def test_a_collection_after_the_restore_point_does_not_count(history, tmp_path) -> None:
+    backups, before = history
+    assert rejected(verify(backups, tmp_path / "r", both("collected"), before)) == both("collected")
+
+
+def test_the_removal_of_a_live_value_does_not_count(history, tmp_path) -> None:
+    store = shutil.copytree(history[0].store, tmp_path / "store", copy_function=os.link)
+    backups = Backups(history[0].cluster, store)
+    backups.node.client().hdel("cp:dropped", "t", "k", "v")
+    assert backups.collect().code == 0
+    assert rejected(verify(backups, tmp_path / "r", set())) == {"cp:dropped"}
+
+
+def test_a_gap_in_the_history_excuses_nothing(copy, tmp_path) -> None:
+    sets.paths(copy.store)[1].unlink()
+    assert rejected(verify(copy, tmp_path / "r", both("plain"))) == both("plain", "collected")
+
+
+@pytest.mark.parametrize("damage", [Path.unlink, lambda path: path.write_bytes(path.read_bytes().lower())])
+def test_an_unreadable_piece_is_named(copy, tmp_path, damage) -> None:
+    piece = copy.store / "files" / sets.read(sets.paths(copy.store)[1]).pieces[0].path
+    damage(piece)
+    assert verify(copy, tmp_path / "r", set()).refused(str(piece), DAMAGED)
