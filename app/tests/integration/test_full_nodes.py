@@ -7,6 +7,9 @@ from collections.abc import Iterable
 import pytest
 from cluster import App, Cluster, Reply, wait_for
 from test_ap import ZONES, converged
+from test_cp_format_2 import service, tag
+
+from holdfast.errors import NoQuorum
 
 VALUE = "x" * 50_000
 PATIENT = {"NETWORK_TIMEOUT_SEC": "5"}
@@ -65,6 +68,27 @@ def test_a_key_that_two_full_nodes_missed_can_be_read_and_deleted(cluster: Clust
     assert app.read("deleted").status == 404
     cluster.nodes["db_g3"].kill()  # so that the read cannot do without the first node's value
     assert app.read("read").json["value"] == "v"
+
+
+def test_read_repair_beyond_the_reserve_fails_only_if_it_needs_memory(cluster: Cluster) -> None:
+    first, second, third = clients = [node.client() for node in cluster.nodes.values()]
+    new = {"t": tag(2), "k": "v", "v": "new"}
+    for key in ("acknowledged", "same size", "larger", "missed"):
+        first.hset(f"cp:{key}", mapping=new)
+    third.hset("cp:acknowledged", mapping=new)
+    second.hset("cp:same size", mapping={**new, "t": tag(1), "v": "old"})
+    second.hset("cp:larger", mapping={**new, "t": tag(1), "v": ""})
+    for client in clients:
+        client.config_set("maxmemory", 1)
+    with service(cluster) as cp:
+        third.client_pause(300)  # its reply comes last, so it is sent the value that it already has
+        assert cp.read("acknowledged").value == b"new"
+        cluster.nodes[ZONES[2]].kill()
+        assert cp.read("same size").value == second.hget("cp:same size", "v") == b"new"
+        for key in ("larger", "missed"):
+            with pytest.raises(NoQuorum):
+                cp.read(key)
+            assert not second.hget(f"cp:{key}", "v")
 
 
 @pytest.mark.parametrize("mode", ["cp", "ap"])

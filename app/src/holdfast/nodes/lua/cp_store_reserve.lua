@@ -1,9 +1,15 @@
 #!lua flags=allow-oom
 -- include _room
 -- cp_store for one register on a full node: a tombstone, or a value that a read must write back before it can answer.
--- A ballot that was promised here may finish unless it brings a larger value; otherwise the key would stay unreadable.
-if not room_for(ARGV[8], KEYS[3]) then
-  local held = redis.call('HMGET', KEYS[3], 'p', 'v')
-  if held[1] ~= ARGV[7] or #ARGV[9] > #(held[2] or '') then return out_of_memory() end
+-- Beyond the reserve it still takes a store that needs no memory. A ballot that was promised here may also finish, unless it
+-- brings a larger value; otherwise the key would stay unreadable.
+local function fits_in_place(tag, kind, value)
+  local held_tag, held_kind, held_value, promise = unpack(redis.call('HMGET', KEYS[3], 't', 'k', 'v', 'p'))
+  local growth = #value - #(held_value or '')
+  if promise == tag and growth <= 0 then return true end
+  if not held_tag then return false end
+  if not promise and expires_ms(kind) then growth = growth + #tag end -- cp_store adds a promise
+  return held_tag >= tag or growth + #kind - #held_kind <= 0
 end
+if not room_for(ARGV[8], KEYS[3]) and not fits_in_place(ARGV[7], ARGV[8], ARGV[9]) then return out_of_memory() end
 -- include cp_store
