@@ -87,3 +87,18 @@ def test_adoption_refuses_a_backup_from_before_the_horizon():
     with pytest.raises(UnfitNodes) as unfit:
         adopt_plan(own, {}, frozenset(), "east", 3, PutBack(NEWEST), GRACE)
     assert set(adopt_plan(own, {}, unfit.value.nodes, "east", 3, PutBack(NEWEST), GRACE).mark) == {"a", "b"}
+
+
+def test_adoption_refuses_a_recent_backup_of_old_data():
+    """At the restore point, c had been restored from an older backup and was not yet repaired."""
+
+    def plan(*minutes_old):
+        now = moments.parse(T) * 1000
+        beats = {n: now - age * 60_000 for n, age in zip(NAMES, minutes_old, strict=True)}
+        own = {n: restored(n, heartbeat_ms=beats[n], horizon_ms=0 if n == "c" else now - 1_800_000) for n in NAMES}
+        return adopt_plan(own, {}, frozenset(), "east", 3, PutBack(T), 86_400)
+
+    assert set(plan(121, 121, 120).mark) == set(NAMES)  # heartbeats stop when the standby is removed
+    with pytest.raises(UnfitNodes) as unfit:
+        plan(0, 0, 120)
+    assert unfit.value.nodes == {"c"}

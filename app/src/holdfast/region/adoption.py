@@ -110,7 +110,9 @@ def adopt_plan(
     check_histories(own, taken, mark, cure="")
     if put_back.fenced_at:
         _check_served_last(own, mark)
-    check_ages({n: own[n].adopted_ms if n in ours else own[n].heartbeat_ms for n in taken}, grace_sec)
+    beats = {n: own[n].adopted_ms if n in ours else own[n].heartbeat_ms for n in taken}
+    check_ages(beats, grace_sec)
+    check_horizon(own, beats)  # the backup of a node that was awaiting repair is newer than its data
     check_horizon(own, {n: moments.parse(own[n].restored_to) * 1000 for n in taken if own[n].restored_to})
     marked = {n: g for n, g in ours.items() if g.state == RECOVERING}
     wrong = [n for n in ours if n not in marked and n not in promoted]
