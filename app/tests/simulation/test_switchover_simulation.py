@@ -21,7 +21,8 @@ def test_both_regions_never_serve_whatever_an_operator_does_meanwhile():
 def test_one_surviving_worker_commits_or_reopens_every_node():
     for seed in range(SEEDS // 3):
         world = World(seed, connected=True).run()
-        assert not world.problem and (world.promoted_by or world.voters() == world.names), f"seed {seed}"
+        assert not world.problem, f"seed {seed}"
+        assert world.promoted_by or world.voters() == world.names, f"seed {seed}"
 
 
 @pytest.mark.parametrize("control", CONTROLS)

@@ -96,9 +96,7 @@ def test_a_region_that_cannot_be_opened_again_is_said_to_refuse(tmp_path, monkey
     assert "holdfast region unfence --epoch 7 --confirm east" in said and "east is serving" not in said
 
 
-@pytest.mark.parametrize(
-    "answer", [[2, "", "holdfast: unrecognized arguments: --copies 10"], SHUT], ids=["old service", "refused"]
-)
+@pytest.mark.parametrize("answer", [[2, "", "holdfast: unrecognized arguments: --copies 10"], SHUT], ids=["old service", "refused"])
 def test_a_fence_that_was_never_begun_closes_nothing(tmp_path, monkeypatch, answer):
     code, asked, said = hand_over(tmp_path, monkeypatch, fence=answer)
     assert code != 0 and asked == ["fence"], said

@@ -58,7 +58,7 @@ class Worker:
                 self._promote()
                 self._demote()
             except (RegionRefused, TimeoutError) as why:
-                print(f"holdfast switchover: {why}", file=sys.stderr)
+                sys.stderr.write(f"holdfast switchover: {why}\n")
                 return Exit.INCOMPLETE if isinstance(why, TimeoutError) else failure
         return Exit.OK
 

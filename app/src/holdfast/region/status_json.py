@@ -11,7 +11,16 @@ from ..nodes.status import Status, Statuses, serving_epoch
 from ..settings import NodeSettings
 
 #: Attributes of Status that are printed under their own name, and only if they are set.
-_OPTIONAL = ("restored_to", "history", "history_before", "fenced_epoch", "copied_ms", "horizon_ms", "note", "switchover")
+_OPTIONAL = (
+    "restored_to",
+    "history",
+    "history_before",
+    "fenced_epoch",
+    "copied_ms",
+    "horizon_ms",
+    "note",
+    "switchover",
+)
 
 
 def document(settings: NodeSettings, own: Statuses, peers: Statuses, foreign_epoch: int = 0) -> dict[str, Any]:
