@@ -1,8 +1,5 @@
 # Whether this host's region serves, or is being restored by a run that did not end: the fact __restore_region_side, "restored" or "standing_by".
 # Also __restore_region_epoch, under which it serves. Changes nothing, and refuses unless that is so of one region.
-- name: Run preflight checks
-  ansible.builtin.import_tasks: preflight.yml
-
 - name: Read the records of earlier restores
   ansible.builtin.command: find {{ __restore_region_records }} -maxdepth 1 -name *.json -exec cat {} +
   register: __restore_region_read
@@ -48,3 +45,7 @@
     __restore_region_meant: >-
       {{ __restore_region_sides | selectattr('__restore_region_side', 'eq', 'restored') | map(attribute='__restore_region_status.stdout')
          | map('from_json') | map(attribute='region') | unique }}
+
+- name: Run preflight checks
+  ansible.builtin.import_tasks: preflight.yml
+  when: __restore_region_side == 'restored'  # without may name hosts, and the standby has other ones

@@ -134,7 +134,7 @@ def test_a_full_disk_leaves_everything(server, monkeypatch):
 
 def test_a_server_that_is_down_is_not_moved_but_made_ready(server):
     server.unit = "inactive"
-    with pytest.raises(MODULE.Refused, match=r"systemctl status gdnsd"):
+    with pytest.raises(MODULE.Refused, match=r"systemctl start gdnsd"):
         server.serve("west", 2, moves=True)
     assert server.state() == EAST
     assert server.serve(config="more edges\n")["changed"]
