@@ -148,7 +148,7 @@
   tags: always
   tasks:
     - name: Start services that an abandoned switchover stopped
-      ansible.builtin.import_role: {name: region, tasks_from: start}
+      ansible.builtin.import_role: {name: region, tasks_from: start_available}
 
 - name: "5 Switch: DNS"
   hosts: name_servers_reached

@@ -25,6 +25,12 @@ def containers(host, names):
     return host, f"docker stop --time 1 {names}", f"docker start {names}"
 
 
+def silent(host):
+    """`docker pause` would leave the host's own containers running."""
+    rules = "table inet silent { chain in { type filter hook prerouting priority -400; iifname eth0 drop; }; }"
+    return None, f"docker exec {host} nft -- {rules}", f"docker exec {host} nft delete table inet silent"
+
+
 def units(host, names):
     return host, f"systemctl stop {names}", f"systemctl start {names}"
 
@@ -39,12 +45,12 @@ FAULTS = {
     "node": containers(FIRST, "db_g1"),
     "docker": units(FIRST, "docker.socket docker"),
     "disk": (FIRST, FILL, "umount --lazy /etc/holdfast /mnt"),
-    "host": (None, f"docker pause {FIRST}", f"docker unpause {FIRST}"),
+    "host": silent(FIRST),
     "name_server": units(OPERATIONS, "gdnsd"),
     "monitor": units(OPERATIONS, "prometheus prometheus-alertmanager"),
     "registry": units(OPERATIONS, "docker-registry"),
     "witness": containers(OPERATIONS, "witness"),
-    "operations_host": (None, f"docker pause {OPERATIONS}", f"docker unpause {OPERATIONS}"),
+    "operations_host": silent(OPERATIONS),
 }
 #: These take a node out, which only an operator may accept.
 LOSES_A_NODE = ("node", "docker", "disk", "host")

@@ -66,6 +66,7 @@ argument_specs:
   opening: *main
   closed: *main
   start: *main
+  start_available: *main
   open: *main
   fence: *main
   unfence: *main

@@ -3,10 +3,7 @@
   ansible.builtin.import_tasks: skip_down.yml
 
 - name: Check Docker and the disk
-  region_host:
-    directory: "{{ evidence_lock_file | default('/etc/holdfast/runbook.lock') | dirname }}"
-    timeout_seconds: "{{ region_probe_timeout_seconds | int }}"
-  register: __region_host
+  ansible.builtin.import_tasks: check_host.yml
 
 - name: Skip a broken host
   when: __region_host.problem != ''
