@@ -76,7 +76,7 @@ def test_what_the_lines_say_of_each_node() -> None:
             "promotion of east to region epoch 2 .*dr_failover.yml -e to=east",
         ),
         ({n: copy(n, "east") for n in NAMES}, GONE, r"replicas of east.*dr_failover.yml -e to=west"),
-        (started() | {"c": AWAY}, GONE, r"c in west: unreachable.*without.*\"c\""),
+        (started() | {"c": AWAY}, GONE, r"c in west: unreachable.*without=c"),
         (started() | {"c": primary("c", trouble="loading")}, GONE, "c in west: loading"),
         (
             {n: primary(n, state=RECOVERING, restored_to="a moment") for n in NAMES},

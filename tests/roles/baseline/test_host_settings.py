@@ -153,7 +153,7 @@ def test_sshd_gives_nothing_to_a_revoked_key_that_googles_agent_restored(host, k
     try:
         for use in (["echo in"], ["-W127.0.0.1:2222"]):
             logins = [[*keys, "-n", "-oIdentitiesOnly=yes", f"-oIdentityFile={host.place}/key{number}", *use] for number in (0, 1)]
-            assert [host.run(*login).returncode == 0 for login in logins] == [False, True]
+            assert [host.run(*login, input="\n").returncode == 0 for login in logins] == [False, True]
     finally:
         server.terminate()
         server.wait()
