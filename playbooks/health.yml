@@ -51,7 +51,8 @@
       {%- set errors = {} -%}
       {%- for name in groups.zones -%}
       {%- set result = hostvars[name].health_seen | default({}) -%}
-      {%- set _ = errors.update({name: result.stderr | default('', true) or result.module_stderr | default('', true) or result.msg | default('SSH timed out')}) -%}
+      {%- set _ = errors.update({name: result.stderr | default('', true) or result.module_stderr | default('', true)
+                                       or result.msg | default('SSH timed out')}) -%}
       {%- endfor -%}
       {{ errors }}
     health_input:

@@ -320,7 +320,7 @@ def test_without_a_majority_of_the_others_nothing_is_changed(restores):
     restores.cluster.nodes["db_g2"].kill()
     before = restores.tree()
     code, said = restores.play("find", "others")
-    assert code != 0 and "Without db_g1 the region has no quorum" in said and "Start db_g2, db_g3" in said, said
+    assert code != 0 and "Without db_g1 the region has no quorum" in said and "docker start db_g2" in said, said
     assert restores.tree() == before and restores.state() == "member"
     restores.cluster.nodes["db_g2"].start()
     assert restores.play("find", "others")[0] == 0

@@ -9,6 +9,7 @@ from contextlib import contextmanager
 
 import pytest
 import rotations
+from applications import running
 from clients import ROOT, play, wait_until_ready
 from regions import EVIDENCE, assert_passed, region_status, runbook, start_hosts, until
 
@@ -50,6 +51,28 @@ def test_timed_drill(lab, number, fault):
     records = [json.loads(path.read_text()) for path in EVIDENCE.glob("*-dr_failover/record.json")]
     assert any(one["operator"].startswith("automatic@") and one["ended"] > record["started"] for one in records)
     assert auto(lab, standby)["state"] == "off"
+
+
+def test_timed_one_way_partition(lab):
+    """The active region accepts connections, but can open none to the standby or the witness."""
+    active, standby = arm(lab)
+    inside = {name: host["address"] for name, host in lab.hosts.items() if host["region"] == active}
+    outside = [lab.host(name) for name in lab.hosts if name not in inside]
+    rule = f"ct original ip saddr {{ {', '.join(inside.values())} }} drop"
+    with running(lab) as applications:
+        since = time.time()
+        try:
+            for host in outside:
+                host.check_output("nft %s", f"table inet cut {{ chain in {{ type filter hook prerouting priority -150; {rule}; }}; }}")
+            until("the standby takes over", 60, lambda: region_status(lab, HOST[standby])["serving_epoch"])
+            opened = time.time()
+            until("every application is served", 30, lambda: all(one.acknowledged(opened) for one in applications))
+        finally:
+            for host in outside:
+                host.run("nft delete table inet cut")
+        print(f"one-way partition: down for {max(one.downtime(since) for one in applications):.1f} s")
+        assert not [write for one in applications for write in one.missing(lab, lab.hosts[HOST[standby]]["address"], since)]
+    follow(lab, active)
 
 
 @contextmanager
