@@ -1,6 +1,7 @@
 # Runs before containers are replaced, so that a run that fails halfway leaves the previous images protected too.
 - name: Protect the rollback images from docker image prune
-  ansible.builtin.script: tag.sh {{ __versions_kept | map('dict2items') | flatten | map(attribute='value') | map('quote') | join(' ') }}
+  ansible.builtin.script:
+    cmd: tag.sh {{ __versions_kept | map('dict2items') | flatten | map(attribute='value') | map('quote') | join(' ') }}
   vars:
     __versions_kept: "{{ versions_known | map(attribute='images') | list + [versions_images] }}"
   changed_when: false
