@@ -150,10 +150,10 @@ class Switchover:
                 return
             guards = self._guards(old)
             if not self.begun(old) and not self.begun(new):
-                why = self._unready(old, new) or ("the fence could not be written" if elapsed >= CATCH_UP_SEC else "")
-                if why and elapsed >= CATCH_UP_SEC:
-                    raise RegionRefused(why)
-                if why:
+                why = self._unready(old, new)
+                if elapsed >= CATCH_UP_SEC:
+                    raise RegionRefused(why or "the fence was not written in time")
+                if why or elapsed >= CATCH_UP_SEC / 2:  # a worker that has given up would not promote its nodes
                     continue
             if missed := {name: guard for name, guard in guards.items() if guard.region_epoch < self.epoch}:
                 fences = {name: replace(guard, state=FENCED, region_epoch=self.epoch) for name, guard in missed.items()}
