@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from .endpoint import Endpoint, Response
 from .errors import ConditionFailed, HoldfastError, OutcomeUnknown, RateLimited, Refused, Unavailable
 
-#: Outlasts a planned switchover between distant regions (about 15 s, plus the DNS TTL), even from a busy control machine.
+#: Outlasts a planned switchover between distant regions (about 6 s), even on busy hosts.
 DEFAULT_TIMEOUT_SECONDS = 60
 MAX_BACKOFF_SECONDS = 1.0
 #: With these codes the service promises that nothing was written.

@@ -17,9 +17,9 @@ HOST = {"east": "lab-a1", "west": "lab-dr1"}
 GUARD = "docker exec db_g1 redis-cli --raw -r -1 -i 0.05 hget holdfast:guard"
 #: Each command, on a host of the new region, ends when the switchover has come that far.
 STAGES = {
-    "fenced": f"grep -qx fenced < <(timeout 300 {GUARD} state)",
-    "first worker created": "grep -q . < <(timeout 300 docker events --filter container=switchover --filter event=create)",
-    "promoted": f"grep -qx REGION < <(timeout 300 {GUARD} region)",
+    "fenced": f"grep -qx fenced < <(timeout 300 {GUARD} state 2>&1)",
+    "first worker created": "grep -q . < <(timeout 300 docker events --filter container=switchover --filter event=create 2>&1)",
+    "promoted": f"grep -qx REGION < <(timeout 300 {GUARD} region 2>&1)",
 }
 
 
