@@ -114,7 +114,8 @@ class Sshd(Server):
     def start(self) -> None:
         owner = pwd.getpwnam(USER)
         for path in [self.place, *self.place.rglob("*")]:
-            os.chown(path, owner.pw_uid, owner.pw_gid)
+            with contextlib.suppress(FileNotFoundError):  # a client that is still connected may remove its lock
+                os.chown(path, owner.pw_uid, owner.pw_gid)
         command = [str(self.programs / "sbin/sshd"), "-D", "-e", "-f", str(self.place / "sshd_config")]
         self._run(command, user=owner.pw_uid, group=owner.pw_gid, extra_groups=[])
 

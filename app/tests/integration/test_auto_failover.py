@@ -204,5 +204,6 @@ def test_a_terminal_gets_text_and_a_program_gets_json(world):
     screen, tty = os.openpty()
     with os.fdopen(screen) as shown, os.fdopen(tty, "w") as stream:
         assert run("on", stderr=stream).stdout == piped.stdout
+        assert "FAILOVER_ARMED" in shown.readline()
         assert run("off", stdout=stream, stderr=stream).returncode == 0
         assert shown.readline().endswith("holdfast region auto on\n")
