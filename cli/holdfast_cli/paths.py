@@ -18,6 +18,7 @@ OWNER = STATE if INSTALLED else ROOT
 LAB = f"{VENV}/bin/holdfast-deploy lab" if INSTALLED else "bin/lab"
 DEPLOY = f"{VENV}/bin/holdfast-deploy" if INSTALLED else "bin/holdfast-deploy"
 LOGS = STATE / "log"
+SNAPSHOTS = STATE / "snapshots"
 #: Ansible's output under `holdfast-deploy run`. Not beside the records, which get passed around: it can contain users' keys.
 RUN_LOGS = Path(os.environ.get("XDG_STATE_HOME") or os.path.expanduser("~/.local/state")).absolute() / "holdfast/log"
 SECRETS = STATE / "secrets"

@@ -4,8 +4,16 @@ import re
 import subprocess
 import sys
 
+import pytest
 from holdfast_cli import paths, progress
-from holdfast_cli.dev import programs, proofs, tests
+from holdfast_cli.dev import affected, programs, proofs, results, tests
+
+
+@pytest.fixture(autouse=True)
+def isolated(tmp_path, monkeypatch):
+    monkeypatch.setattr(results, "FILE", tmp_path / "results.jsonl")
+    monkeypatch.setattr(tests, "Report", lambda name, total: progress.Report(name, total, tmp_path))
+    monkeypatch.setattr(programs, "prepare", lambda _report: "there")
 
 
 def test_a_failure_is_named_though_much_was_printed_after_it():
@@ -33,8 +41,6 @@ def test_the_slowest_tests_are_named_with_all_their_time(tmp_path, monkeypatch, 
         "def test_quick(): pass\n"
     )
     monkeypatch.setattr(paths, "LOGS", tmp_path)
-    monkeypatch.setattr(tests, "Report", lambda name, total: progress.Report(name, total, tmp_path))
-    monkeypatch.setattr(programs, "prepare", lambda _report: "there")
     monkeypatch.setitem(tests.STAGES, "unit", [[sys.executable, "-m", "pytest", "-q", "--durations=20", str(tmp_path)]])
     assert tests.main(["unit"], "") == 0
     said = capsys.readouterr().out
@@ -47,8 +53,6 @@ def test_the_slowest_tests_are_named_with_all_their_time(tmp_path, monkeypatch, 
 def test_a_stage_beside_the_others_fails_the_run_and_ends_before_what_measures(tmp_path, monkeypatch, capsys):
     alone = ["test", "-e", f"{tmp_path}/ended"]
     lint = f"cd {tmp_path}; until [ -e begun ]; do sleep 0.1; done; sleep 0.5; touch ended; chrt --pid $$; exit 3"
-    monkeypatch.setattr(tests, "Report", lambda name, total: progress.Report(name, total, tmp_path))
-    monkeypatch.setattr(programs, "prepare", lambda _report: "there")
     monkeypatch.setattr(tests, "ALONE", alone)
     monkeypatch.setattr(tests, "STAGES", {"integration": [["touch", f"{tmp_path}/begun"], alone], "lint": [["sh", "-c", lint]]})
     assert tests.main(["integration", "lint"], "") == 1
@@ -61,8 +65,6 @@ def test_in_a_whole_run_lint_and_simulation_are_beside_molecule(tmp_path, monkey
     pairs = [("molecule", "lint"), ("lint", "simulation"), ("simulation", "molecule")]
     said = {name: meet.format(name, other) for name, other in pairs} | dict.fromkeys(("unit", "integration"), "test ! -e lint")
     said["molecule"] += f" && ({meet.format('molecule', 'simulation')})"
-    monkeypatch.setattr(tests, "Report", lambda name, total: progress.Report(name, total, tmp_path))
-    monkeypatch.setattr(programs, "prepare", lambda _report: "there")
     monkeypatch.setattr(tests, "_images_ahead", lambda: None)
     monkeypatch.setattr(tests, "STAGES", {name: [["sh", "-c", f"cd {tmp_path}; {said.get(name, 'true')}"]] for name in tests.ALL})
     assert tests.main([], "") == 0
@@ -75,6 +77,7 @@ def test_proof_groups_are_chosen_by_name():
     assert tests.stages(["proofs"]) == everything
     assert tests.stages(["policy", "proofs", "lint"]) == ["policy", *everything, "lint"]
     assert tests.stages(["proofs", "backup", "edge"]) == ["proofs backup", "proofs edge"]
+    assert tests.stages(["proofs", "more_zones", "fewer_zones"]) == ["proofs change_zones"]
     listed = subprocess.check_output([paths.ROOT / "bin/test", "proofs", "--list"], text=True)
     assert [line.split()[0] for line in listed.splitlines()] == list(proofs.GROUPS)
     assert tests.main(["proofs", "bakup"], "") == 2
@@ -87,3 +90,39 @@ def test_every_test_that_the_gate_leaves_out_is_in_a_proof_group():
     for file in (file for top in ("app/tests", "molecule/tests", "tests") for file in (paths.ROOT / top).rglob("test_*.py")):
         if file.parent.name in ("proofs", "one_file", "upgrade") or re.search(r"pytest\.mark\.(long|first_is_enough)", file.read_text()):
             assert any(file.is_relative_to(paths.ROOT / word) for word in named), file
+
+
+def test_resume_repeats_only_groups_that_failed_or_whose_files_changed(tmp_path, monkeypatch, capsys):
+    fingerprints = dict.fromkeys(("edge", "acme", "year"), "old")
+    monkeypatch.setattr(affected, "fingerprint", fingerprints.get)
+    for name in fingerprints:
+        monkeypatch.setitem(tests.STAGES, f"proofs {name}", [["sh", "-c", f"cd {tmp_path}; echo {name} >> ran; test ! -e {name}.broken"]])
+
+    def run(*options):
+        (tmp_path / "ran").write_text("")
+        code = tests.main(["proofs", *options, *fingerprints], "")
+        table = dict(re.findall(rf"^\| (\w+) +\| {results.current_commit()} .*\| (\w+) +\|$", capsys.readouterr().out, re.M))
+        return code, (tmp_path / "ran").read_text().split(), table
+
+    passed = dict.fromkeys(fingerprints, "passed")
+    (tmp_path / "acme.broken").touch()
+    assert run() == (1, ["edge", "acme", "year"], passed | {"acme": "failed"})
+    (tmp_path / "acme.broken").unlink()
+    fingerprints["year"] = "new"
+    results.FILE.write_text('{"stage": "proofs ac\n' + results.FILE.read_text())
+    assert run("--resume") == (0, ["acme", "year"], passed)
+    assert run("--resume") == (0, [], passed)
+    assert run() == (0, ["edge", "acme", "year"], passed)
+
+
+@pytest.mark.parametrize(
+    ("arguments", "base", "changed", "groups"),
+    [
+        ("--changed", "", "README.md", []),
+        ("--changed v1 --resume", "v1", "roles/acme/tasks/main.yml", ["tooling", "acme"]),
+        ("year --changed --list", "", "README.md", ["year"]),
+    ],
+)
+def test_changed_selects_groups_in_addition_to_the_named_ones(monkeypatch, arguments, base, changed, groups):
+    monkeypatch.setattr(affected, "changed_files", {base: [changed]}.get)
+    assert tests.stages(["proofs", *arguments.split()]) == [f"proofs {name}" for name in groups]

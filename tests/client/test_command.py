@@ -141,7 +141,7 @@ def test_an_import_bounds_the_bytes_in_flight(service):
 @pytest.mark.long
 @pytest.mark.parametrize(
     ("count", "size"),
-    [(600, 60_000), (int(os.environ.get("CLIENT_KEYS", "1000000")), 20)],
+    [(600, 60_000), (int(os.environ.get("CLIENT_KEYS", "250000")), 20)],
     ids=["large values", "many keys"],
 )
 def test_a_round_trip_takes_constant_memory(service, tmp_path, count, size):

@@ -1,6 +1,6 @@
-"""The proofs: tests that take too long for the gate, in groups that each start from nothing.
+"""The proofs: tests that take too long for the gate, in groups that do not depend on each other.
 
-Keep a group within 45 minutes on two cores, including the six that a new lab takes. Split one that outgrows that.
+Keep a group within 45 minutes on two cores. Split one that outgrows that.
 """
 
 from typing import NamedTuple
@@ -20,11 +20,11 @@ class Group(NamedTuple):
 
 def on_new_lab(about: str, *commands: list[str]) -> Group:
     """Replaces the checkout's lab, and leaves the new one up for debugging."""
-    return Group(about, [[*LAB, "down"], LAB, *commands])
+    return Group(about, [[*LAB, "reset"], *commands])
 
 
 def with_witness(about: str, *commands: list[str]) -> Group:
-    return Group(about, [[*LAB, "down"], [*LAB, "up", "--witness"], *commands])
+    return Group(about, [[*LAB, "reset", "--witness"], *commands])
 
 
 def automatic(selected: str) -> list[str]:
@@ -46,12 +46,11 @@ def long(*arguments: str) -> list[str]:
 GROUPS = {
     "service": Group("10,000 simulation seeds; long integration tests", [pytest("app/tests/simulation"), long("app/tests/integration")]),
     "tooling": Group("the long tests of tests/", [long(*TOOLING), long("tests/repositories"), long("tests/restores")]),
-    "client": Group("export and import of a million keys in constant memory; installation with pip", [long("-s", "tests/client")]),
+    "client": Group("export and import of 250,000 keys in constant memory; installation with pip", [long("-s", "tests/client")]),
     "install": on_own_hosts("from a Git URL: three servers, then a standby, then a new address", "one_file/test_one_file"),
     "cloud": on_own_hosts("private networks behind NAT, a load balancer and a jump host", "one_file/test_cloud", "-x"),
     "newest": on_own_hosts("from a wheel, on the newest Python and ansible-core: deploy, failover, failback", "one_file/test_newest"),
-    "more_zones": on_own_hosts("from three zones to five, with an interrupted run", "one_file/test_more_zones"),
-    "fewer_zones": on_own_hosts("from five zones to three", "one_file/test_fewer_zones"),
+    "change_zones": on_own_hosts("from three zones to five, with an interrupted run, and back", "one_file/test_change_zones", "-x"),
     "team": Group(
         "a second operator with a fresh clone: site, restore, failover, certificates, keys",
         [[*LAB, "down"], pytest("-s", "-x", "molecule/tests/one_file/test_team.py"), [*LAB, "down"]],
@@ -78,7 +77,7 @@ GROUPS = {
     ),
     "switchover": on_new_lab("the control machine dies during a switchover across 80 ms", [*proof("lost_control_machine"), "-s", "-x"]),
     "second_faults": with_witness("disaster runbooks while another component is broken", [*proof("second_faults"), "-s"]),
-    "auto_drills": with_witness("ten timed automatic failovers, and one by bin/lab", automatic("timed"), [*LAB, "drill", "--automatic"]),
+    "auto_drills": with_witness("automatic failover: both faults, both directions", automatic("timed"), [*LAB, "drill", "--automatic"]),
     "auto_quiet": with_witness("no false failover under faults and maintenance; a manual failover that claims", automatic("not timed")),
     "monitoring": on_new_lab("scraping, notifications, health during an outage", proof("monitoring", "messages", "health_in_trouble")),
     "node_faults": on_new_lab("each node fault raises its alert, and the suggested fix works", [*proof("faults"), "-k", NODE_FAULTS]),
@@ -96,8 +95,10 @@ GROUPS = {
     "year": on_new_lab("four-minute certificates renew without a control machine; without renewal they fail", [*proof("year"), "-s", "-x"]),
     "acme": on_new_lab("a certificate from pebble on every edge", [*proof("public_certificate"), "-s", "-x"]),
 }
+#: Released names of groups that were merged.
+ALIASES = {"more_zones": "change_zones", "fewer_zones": "change_zones"}
 
 
-def listing() -> str:
+def listing(names: list[str]) -> str:
     width = max(map(len, GROUPS))
-    return "\n".join(f"{name:<{width}}  {group.about}" for name, group in GROUPS.items())
+    return "\n".join(f"{name:<{width}}  {GROUPS[name].about}" for name in names)

@@ -8,7 +8,7 @@ import subprocess
 import threading
 import time
 from collections import defaultdict
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor, wait
 from itertools import takewhile
 from pathlib import Path
@@ -17,7 +17,7 @@ from typing import NamedTuple
 from .. import paths, playbook
 from ..lab import machine
 from ..progress import Problem, Report, Step, answered, explained, last_lines
-from . import lint, programs, proofs
+from . import affected, lint, programs, proofs, results
 from .commands import TOOLING, molecule, pytest, tool
 
 NAMED = re.compile(r"(FAILED|ERROR) \S+::|E {3}|fatal: |failed: \[")  # how pytest and Ansible begin a line that names a failure
@@ -30,7 +30,7 @@ def processes(count: int) -> tuple[str, ...]:
     return "-n", str(count), "--dist", "loadfile"
 
 
-#: Those that measure.
+#: Tests that measure time, and so need the machine to themselves.
 ALONE = pytest("-m", "alone", "app/tests/integration")
 
 
@@ -53,11 +53,11 @@ ALL = ["policy", "unit", "integration", "molecule", "simulation", "lint"]
 #: Two of their commands run at a time. The longest stands first.
 IN_PAIRS = ("lint", "unit", "proofs tooling")
 #: These only compute, and have no limit of time. Right after one of WAITING they run beside it, on what it leaves of the processors.
-PATIENT = ("lint", "simulation")
+BACKGROUND = ("lint", "simulation")
 #: Each leaves about a fifth: tests wait for what the service does in its own time, and molecule for one image after the other.
 WAITING = ("integration", "molecule")
 #: Linux may share the processors out among terminals (autogroup) first, and only then look at a process's class.
-LAST_OF_ALL = ("setsid", "sh", "-c", '{ echo 19 > /proc/self/autogroup; } 2> /dev/null; exec chrt --idle 0 "$@"', "sh")
+IDLE_PRIORITY = ("setsid", "sh", "-c", '{ echo 19 > /proc/self/autogroup; } 2> /dev/null; exec chrt --idle 0 "$@"', "sh")
 
 
 class Ran(NamedTuple):
@@ -67,11 +67,18 @@ class Ran(NamedTuple):
 
 
 def stages(arguments: list[str]) -> list[str]:
-    """`proofs` stands for the groups that are named beside it, or for all of them."""
+    """`proofs` stands for the groups that are named or that `--changed [BASE]` selects, or else for all of them."""
     if "proofs" not in arguments:
         return FAST if arguments == ["--fast"] else arguments or ALL
-    groups = [f"proofs {name}" for name in [word for word in arguments if word in proofs.GROUPS] or proofs.GROUPS]
-    return [name for word in arguments if word not in proofs.GROUPS for name in (groups if word == "proofs" else [word])]
+    words, selected = [word for word in arguments if word not in ("--list", "--resume")], None
+    if "--changed" in words[words.index("proofs") :]:
+        position = words.index("--changed")
+        selected = affected.groups(affected.changed_files("".join(words[position + 1 : position + 2])))
+        del words[position : position + 2]
+    words = [proofs.ALIASES.get(word, word) for word in words]
+    named = [word for word in words if word in proofs.GROUPS]
+    groups = [f"proofs {name}" for name in dict.fromkeys(named or proofs.GROUPS if selected is None else named + selected)]
+    return [name for word in words if word not in proofs.GROUPS for name in (groups if word == "proofs" else [word])]
 
 
 def main(arguments: list[str], usage: str) -> int:
@@ -79,18 +86,50 @@ def main(arguments: list[str], usage: str) -> int:
     if {"-h", "--help"} & set(arguments):
         print(usage)
         return 0
-    if arguments == ["proofs", "--list"]:
-        print(proofs.listing())
-        return 0
+    return answered(lambda: _main(arguments))
+
+
+def _main(arguments: list[str]) -> int:
     chosen = stages(arguments)
     if unknown := [name for name in chosen if name not in STAGES]:
-        print(f"Cause: bin/test has no stage or proof group {unknown[0]!r}")
-        print(f"Fix:   choose from {', '.join(ALL)}, proofs or --fast. bin/test proofs --list shows the groups")
-        return 2
-    return answered(lambda: _run_stages(chosen))
+        fix = f"choose from {', '.join(ALL)}, proofs or --fast. bin/test proofs --list shows the groups"
+        raise Problem(f"bin/test has no stage or proof group {unknown[0]!r}", fix, code=2)
+    earlier = results.latest() if "--resume" in arguments else {}
+    reused = [one for name in chosen if (one := earlier.get(name)) and one.result == "passed" and one.fingerprint]
+    reused = [one for one in reused if one.fingerprint == _fingerprint(one.stage)]
+    chosen = [name for name in chosen if name not in {one.stage for one in reused}]
+    if "--list" in arguments:
+        print(proofs.listing([name.removeprefix("proofs ") for name in chosen if name not in ALL]))
+    elif chosen:
+        return _run_stages(chosen, reused)
+    else:
+        print(results.table(reused) if reused else "The changed files call for no proof group.")
+    return 0
 
 
-def _run_stages(chosen: list[str]) -> int:
+def _fingerprint(stage: str) -> str:
+    """Empty if the result cannot be reused: for a stage of the gate, or outside Git."""
+    with contextlib.suppress(Problem):
+        return affected.fingerprint(stage.removeprefix("proofs ")) if stage.startswith("proofs ") else ""
+    return ""
+
+
+@contextlib.contextmanager
+def _recorded(stage: str, finished: list[results.Result]) -> Iterator[None]:
+    result = results.Result(stage, results.current_commit(), time.strftime("%F %H:%M", time.gmtime()), _fingerprint(stage))
+    started = time.monotonic()
+    try:
+        yield
+        result = result._replace(result="passed")
+    except Problem:
+        result = result._replace(result="failed")
+        raise
+    finally:
+        finished.append(result._replace(seconds=round(time.monotonic() - started, 1)))
+        results.record(finished[-1])
+
+
+def _run_stages(chosen: list[str], finished: list[results.Result]) -> int:
     report = Report("test", len(chosen) + 1)
     passed, failed = [], []
     seconds: defaultdict[str, float] = defaultdict(float)
@@ -102,12 +141,12 @@ def _run_stages(chosen: list[str]) -> int:
         for number, name in enumerate(chosen):
             ahead = _images_ahead() if name == "integration" and "molecule" in chosen[number:] else None
             if name in WAITING:
-                for later in takewhile(PATIENT.__contains__, chosen[number + 1 :]):
-                    begun[later] = [beside.submit(_command, report, one, before=LAST_OF_ALL) for one in STAGES[later]]
+                for later in takewhile(BACKGROUND.__contains__, chosen[number + 1 :]):
+                    begun[later] = [beside.submit(_command, report, one, before=IDLE_PRIORITY) for one in STAGES[later]]
             try:
-                with report.step(name) as step:
+                with _recorded(name, finished), report.step(name) as step:
                     ran = _run(report, step, name, begun, ahead)
-                    step.note = _judge(name, ran, defaultdict(float) if name in begun else seconds)
+                    step.note = _summarize(name, ran, defaultdict(float) if name in begun else seconds)
                 passed.append(f"{name} beside them" if name in begun else f"{name} {step.seconds:.0f} s")
             except Problem as problem:
                 failed.append(f"{name} {step.seconds:.0f} s")
@@ -116,7 +155,7 @@ def _run_stages(chosen: list[str]) -> int:
         report.fail(problem)
         failed = failed or ["preparation"]
     except KeyboardInterrupt:
-        print("\nStopped.")
+        print("\nStopped." + ("" if set(chosen) <= set(ALL) else " To continue, run the same command with --resume."))
         return 130
     finally:
         beside.shutdown(wait=False, cancel_futures=True)
@@ -128,6 +167,8 @@ def _run_stages(chosen: list[str]) -> int:
             *(f"{taken:7.1f} s  {test}" for taken, test in sorted(((taken, test) for test, taken in seconds.items()), reverse=True)[:10]),
             sep="\n",
         )
+    if any(one.stage not in ALL for one in finished):
+        print(f"\n{results.table(finished)}")
     minutes = (time.monotonic() - report.started) / 60
     print(f"\npassed: {', '.join(passed) or 'nothing'}; failed: {', '.join(failed) or 'nothing'}; {minutes:.0f} min in all")
     print(f"{len(passed)} passed, {len(failed)} failed")
@@ -187,7 +228,7 @@ def _run(report: Report, step: Step, name: str, begun: dict[str, list[Future[Ran
     return ThreadPoolExecutor(2).map(run, STAGES[name]) if name in IN_PAIRS else map(run, STAGES[name])
 
 
-def _judge(name: str, ran: Iterable[Ran], seconds: defaultdict[str, float]) -> str:
+def _summarize(name: str, ran: Iterable[Ran], seconds: defaultdict[str, float]) -> str:
     """Returns what a stage counted, and adds to ``seconds`` what its slowest tests took."""
     broken, counts = [], []
     for command, code, lines in ran:

@@ -114,7 +114,7 @@ def make(report: Report, lab: Lab, image: str) -> str:
         remove(report, any_owner=True)  # of a checkout that is gone, and its keys with it: nobody can use it
     check_owner()
     _make_key(report)
-    _make_network(report, lab)
+    make_network(report, lab)
     with concurrent.futures.ThreadPoolExecutor() as pool:
         made = sum(pool.map(lambda host: _make_host(report, host, image), lab.hosts))
         keys = list(pool.map(lambda host: _prepare_ssh(lab, host), lab.hosts))
@@ -135,7 +135,7 @@ def _make_key(report: Report) -> None:
         (operators / f"{name}.pub").write_text(key.with_suffix(".pub").read_text())
 
 
-def _make_network(report: Report, lab: Lab) -> None:
+def make_network(report: Report, lab: Lab) -> None:
     done = docker("network", "inspect", "-f", "{{(index .IPAM.Config 0).Subnet}}", NETWORK)
     if done.returncode == 0 and done.stdout.strip() == lab.subnet:
         return
@@ -153,15 +153,19 @@ def _make_network(report: Report, lab: Lab) -> None:
         raise
 
 
+def create_host(report: Report, host: Host, image: str) -> None:
+    report.command(
+        ["docker", "create", "--name", host.name, "--hostname", host.name, "--network", NETWORK, "--ip", host.address,
+         "--label", f"{LABEL}={paths.OWNER}", *_systemd_options(), image],
+        cause=f"the host {host.name} could not be created", cure=f"{LAB} down, then {LAB}",
+    )  # fmt: skip
+
+
 def _make_host(report: Report, host: Host, image: str) -> bool:
     if running(host.name):
         return False
     if inspect(host.name) is None:
-        report.command(
-            ["docker", "create", "--name", host.name, "--hostname", host.name, "--network", NETWORK, "--ip", host.address,
-             "--label", f"{LABEL}={paths.OWNER}", *_systemd_options(), image],
-            cause=f"the host {host.name} could not be created", cure=f"{LAB} down, then {LAB}",
-        )  # fmt: skip
+        create_host(report, host, image)
     report.command(["docker", "start", host.name], cause=f"the host {host.name} did not start", cure=f"{LAB} down, then {LAB}")
     return True
 

@@ -4,6 +4,7 @@ import argparse
 import fcntl
 import json
 import os
+import shutil
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
@@ -14,7 +15,7 @@ from ..progress import Problem, Report, answered
 from ..version import version
 from . import delay as delays
 from . import drill as drills
-from . import edges, hosts, inventory, machine, migration, nodes, rollout, secrets_files
+from . import edges, hosts, inventory, machine, migration, nodes, rollout, secrets_files, snapshot
 from .secrets_files import MONITORING_PASSWORD
 
 
@@ -34,6 +35,7 @@ def _run(words: list[str], description: str) -> int:
     for command, text in {
         up: "create or repair the lab, then test a write and a read through every zone (default)",
         create: "create or start the hosts, with their keys and secrets; run no playbook",
+        reset: "replace the lab and its data with a newly deployed one, from a snapshot if the code is unchanged",
         status: "show the hosts, their state and their addresses",
         ssh: "open a shell on a host, or run a command there",
         drill: "cut power to the active region, fail over, fail back, and show both reports",
@@ -41,7 +43,8 @@ def _run(words: list[str], description: str) -> int:
         down: "remove the hosts, network, volumes and secrets, and stop Docker if the lab started it",
     }.items():
         commands.add_parser(command.__name__, help=text, description=text, allow_abbrev=False).set_defaults(command=command)
-    commands.choices["up"].add_argument("--witness", action="store_true", help="add a witness for automatic failover, until down")
+    for name in ("up", "reset"):
+        commands.choices[name].add_argument("--witness", action="store_true", help="add a witness for automatic failover, until down")
     commands.choices["drill"].add_argument("--automatic", action="store_true", help="let the standby take over by itself")
     for option, text in (("regions", "the regions (default: as between zones)"), ("zones", "the zones of east (default: 0)")):
         commands.choices["delay"].add_argument(f"--{option}", type=_milliseconds, metavar="MS", help=f"round-trip time between {text}")
@@ -62,6 +65,8 @@ def _run(words: list[str], description: str) -> int:
     given.remote = words[2:]  # argparse would take the remote command's options for ours
     if unknown and given.command is drill:
         parser.error(f"drill takes no arguments but --automatic: {' '.join(unknown)}")
+    if unknown and given.command is reset:
+        parser.error(f"reset takes no arguments but --witness: {' '.join(unknown)}")
     if given.command is delay and (unknown or given.regions is given.zones is None):
         commands.choices["delay"].error("give --regions MS, --zones MS or both; --regions 0 removes all delay")
     if unknown:
@@ -79,7 +84,7 @@ def _milliseconds(text: str) -> int:
 def up(given: argparse.Namespace) -> int:
     report = _checked_report("up", 10)
     try:
-        lab = _create(report)
+        lab = _create(report, _prepare_machine(report))
         if given.witness:
             inventory.add_witness()
         serving = any(edges.health(edge, "cp") == "ready" for edge in edges.active(lab)) if paths.CA_FILE.exists() else False
@@ -97,10 +102,43 @@ def up(given: argparse.Namespace) -> int:
     return 0
 
 
+def reset(given: argparse.Namespace) -> int:
+    report = _checked_report("reset", 8)
+    try:
+        image = _prepare_machine(report)
+        with report.step("Remove the lab") as step:
+            step.note = hosts.remove(report, any_owner=False)
+            delays.remove()
+            secrets_files.remove(keep=(*snapshot.MACHINE_STATE, inventory.PREFIX_FILE.name))
+        saved = snapshot.Snapshot("witness" if given.witness else "default", snapshot.source_digest(image))
+        if saved.usable():
+            with report.step("Restore the snapshot"):
+                lab = saved.restore(report)
+        else:
+            report.total += 4
+            lab = _create(report, image)
+            if given.witness:
+                inventory.add_witness()
+            with report.step("Run playbooks/site.yml") as step:
+                step.note = rollout.converge(report, step, lab, first_time=True)
+            with report.step("Take a snapshot"):
+                nodes.wait_until_healthy(lab)
+                saved.save(report)
+        _start_hosts(report, lab, image)
+        with report.step("Write and read through every zone") as step:
+            nodes.wait_until_healthy(lab)
+            step.note = edges.round_trip(lab)
+    except Problem as problem:
+        report.fail(problem)
+        return 1
+    _show(lab)
+    return 0
+
+
 def create(_: argparse.Namespace) -> int:
     report = _checked_report("create", 7)
     try:
-        _create(report)
+        _create(report, _prepare_machine(report))
     except Problem as problem:
         report.fail(problem)
         return 1
@@ -123,7 +161,8 @@ def _lock() -> None:
         raise Problem(f"another {LAB} is running", f"wait for it to finish; its log is in {paths.shown(paths.LOGS)}") from None
 
 
-def _create(report: Report) -> hosts.Lab:
+def _prepare_machine(report: Report) -> str:
+    """Returns the image of a host."""
     environment = ThreadPoolExecutor(1).submit(machine.python_environment, report)  # the next steps do without it
     with report.step("Start the Docker Engine") as step:
         step.note = machine.engine(report)
@@ -133,6 +172,10 @@ def _create(report: Report) -> hosts.Lab:
         image, step.note = machine.host_image(report)
     with report.step(f"Create the Python environment ({paths.shown(paths.VENV)})") as step:
         step.note = environment.result()
+    return image
+
+
+def _create(report: Report, image: str) -> hosts.Lab:
     with report.step(f"Generate the inventory and secrets ({paths.shown(paths.STATE)})") as step:
         migration.migrate()
         inventory.write()
@@ -140,13 +183,17 @@ def _create(report: Report) -> hosts.Lab:
     with report.step("Read inventories/lab") as step:
         lab = hosts.read_inventory()
         step.note = f"{len(lab.hosts)} hosts"
+    _start_hosts(report, lab, image)
+    return lab
+
+
+def _start_hosts(report: Report, lab: hosts.Lab, image: str) -> None:
     with report.step("Start the hosts") as step:
         machine.keep_overcommit()
         step.note = hosts.make(report, lab, image)
         delays.apply(report, lab)
         for name in lab.builders:
             machine.share_base_image(report, name)
-    return lab
 
 
 def status(given: argparse.Namespace) -> int:
@@ -252,6 +299,8 @@ def down(given: argparse.Namespace) -> int:
     report = Report("down", 3)
     try:
         with report.step("Remove hosts, volumes and network") as step:
+            if paths.SSH_KEY.exists() and shutil.which("dockerd"):  # a stopped engine still has the hosts
+                machine.engine(report)
             step.note = hosts.remove(report, given.any) if machine.engine_answers() else "no engine"
             delays.remove()
             machine.restore_overcommit()
@@ -263,8 +312,9 @@ def down(given: argparse.Namespace) -> int:
         report.fail(problem)
         return 1
     environment = "" if paths.INSTALLED else f"{paths.shown(paths.VENV)} "
+    snapshots = f"{paths.shown(paths.SNAPSHOTS)} (with its secrets), " if paths.SNAPSHOTS.exists() else ""
     print(
-        f"Kept as caches: {environment.replace(' ', ', ')}Docker images, {paths.shown(paths.LOGS)}. "
+        f"Kept as caches: {environment.replace(' ', ', ')}Docker images, {snapshots}{paths.shown(paths.LOGS)}. "
         f"To remove them too: rm -rf {environment}{paths.shown(paths.STATE)}; docker system prune -a"
     )
     return 0

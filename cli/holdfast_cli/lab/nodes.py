@@ -4,11 +4,13 @@ import concurrent.futures
 import json
 import shlex
 import subprocess
+import time
 
 from ..paths import LAB
 from ..progress import Problem, Report
 from . import edges, hosts
 
+HEALTHY_SECONDS = 300
 ASK = """for n in $(docker ps --format '{{.Names}}' --filter name=^db_g | sort); do
     docker exec $n redis-cli --raw role | grep -qx slave && state=replica || state=$(docker exec $n redis-cli hget holdfast:guard state)
     echo "$n $state"
@@ -46,3 +48,13 @@ def heal(report: Report, lab: hosts.Lab) -> str:
     if ended is None:
         raise Problem("holdfast repair reported no result", f"{LAB} ssh {first.name} sudo docker logs app_cp_1 shows more", output)
     return f"{', '.join(ended['healed'])} healed" if ended["healed"] else "none"
+
+
+def wait_until_healthy(lab: hosts.Lab) -> None:
+    """Wait until `holdfast health` passes on every zone's host."""
+    deadline = time.monotonic() + HEALTHY_SECONDS
+    for host in filter(lambda host: host.serves, lab.hosts):
+        while (done := hosts.docker("exec", host.name, "holdfast", "health")).returncode != 0:
+            if time.monotonic() > deadline:
+                raise Problem.of(f"{host.name} is not healthy after {HEALTHY_SECONDS} s", done, f"{LAB} repairs the lab")
+            time.sleep(2)

@@ -38,9 +38,9 @@ def _copy_extra_ca() -> None:
         inventory.write_private(place, "\n".join(pems) + "\n")
 
 
-def remove() -> str:
-    """Remove the lab's state but its logs."""
+def remove(keep: tuple[str, ...] = ()) -> str:
+    """Remove the lab's state, except logs, snapshots and the files named in `keep`."""
     for place in paths.STATE.iterdir():
-        if place != paths.LOGS:
+        if place not in (paths.LOGS, paths.SNAPSHOTS) and place.name not in keep:
             shutil.rmtree(place) if place.is_dir() and not place.is_symlink() else place.unlink()
     return "removed"

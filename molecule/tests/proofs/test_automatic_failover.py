@@ -15,6 +15,8 @@ from regions import EVIDENCE, assert_passed, region_status, runbook, start_hosts
 
 HOST = {"east": "lab-a1", "west": "lab-dr1"}
 TARGET_SECONDS = 30
+#: Four cover both faults in both directions. Up to twelve give a range to publish.
+DRILLS = int(os.environ.get("AUTO_DRILLS", "4"))
 
 
 def auto(lab, region: str, switch: str = "status") -> dict:
@@ -39,7 +41,7 @@ def follow(lab, region: str) -> None:
 
 
 # The direction alternates, so a round needs dr_follow instead of a failback. Each direction gets both faults.
-@pytest.mark.parametrize(("number", "fault"), list(enumerate((["power", "partition", "partition", "power"] * 3)[:10], 1)))
+@pytest.mark.parametrize(("number", "fault"), list(enumerate((["power", "partition", "partition", "power"] * 3)[:DRILLS], 1)))
 def test_timed_drill(lab, number, fault):
     active, standby = arm(lab)
     done, record = runbook("dr_failover", to=standby, drill=True, fault=fault, by="itself")

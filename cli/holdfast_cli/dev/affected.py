@@ -1,0 +1,108 @@
+"""Which proof groups a changed file calls for.
+
+A test calls for the groups that run or import it. For the product, AREAS names the groups most likely to show a fault that the gate
+misses. A file that nothing here accounts for calls for every group.
+"""
+
+import functools
+import hashlib
+import os
+import re
+from collections.abc import Iterable
+from fnmatch import fnmatchcase
+from pathlib import Path
+
+from .. import paths
+from ..checkout import git
+from ..progress import Problem
+from .proofs import GROUPS
+
+APP, CLI = "app/src/holdfast", "cli/holdfast_cli"
+#: Patterns -> groups. A pattern is a file or a directory, and `*` also matches slashes. Every matching row counts.
+AREAS = {
+    "*.md docs LICENSE .* app/benchmarks app/tests/unit tests/policy tests/lint": "",
+    "app/src app/Dockerfile app/requirements* app/pyproject.toml app/.*ignore app/tests/integration app/tests/simulation": "service",
+    "roles playbooks runbooks plugins inventories cli bin tests .github docs/examples": "tooling",
+    "client": "client distance tokens",
+    "app/compose* app/.env.example molecule/quick_try molecule/zone_loss roles/firewall": "zone_loss",
+    f"{APP}/*.lua {APP}/keys.py {APP}/kinds.py {APP}/versions.py": "upgrade upgrade_pip switch restore_region",
+    f"{APP}/agent {APP}/region roles/witness": "auto_drills auto_quiet",
+    f"{APP}/region roles/region roles/dns_failover runbooks/dr_* runbooks/open_region.yml": "failover second_faults switchover",
+    f"{APP}/probe {APP}/evidence roles/drill roles/evidence plugins/callback plugins/runbook_support *drill*.py": "failover distance",
+    f"{APP}/backup roles/backup roles/restore* runbooks/restore_* playbooks/backup.yml": "backup restore_node restore_region",
+    f"{APP}/compare {APP}/repair {APP}/slow roles/slow runbooks/heal_data.yml runbooks/find_slow.yml runbooks/open_region.yml": "repair",
+    f"{APP}/health {APP}/telemetry roles/monitoring roles/exporters playbooks/health.yml": "monitoring node_faults other_faults",
+    f"{APP}/server {CLI}/deploy/tokens.py": "tokens",
+    f"{CLI}/deploy {CLI}/vault {CLI}/checkout.py playbooks roles/baseline roles/docker_engine": "install team",
+    f"{CLI}/lab plugins": "newest",
+    "roles/app roles/versions runbooks/deploy.yml runbooks/roll_back.yml": "versions upgrade_pip",
+    "roles/data_format runbooks/switch_format.yml": "switch",
+    "roles/edge": "edge distance",
+    "roles/acme": "acme",
+    "roles/pki plugins/certificate_signing.py runbooks/rotate_certificates.yml": "rotate_certificates year",
+    f"roles/rotation runbooks/rotate_secrets.yml {CLI}/vault": "rotate_secrets",
+    "roles/redis_node": "node_faults restore_node",
+    "roles/membership roles/leftovers runbooks/change_zones.yml runbooks/replace_host.yml": "change_zones replace_host",
+    "roles/network roles/firewall": "cloud",
+    f"roles/recovery runbooks/recover.yml {CLI}/deploy/kit*": "recover",
+    f"roles/upkeep roles/images roles/registry {CLI}/deploy/upkeep.py": "upkeep",
+    "roles/upkeep runbooks/update_hosts.yml plugins/strategy plugins/ansible_patches": "update_hosts",
+    "roles/audit roles/logs roles/verify roles/images roles/registry roles/dns_failover": "serving",
+}
+#: Where the lab's tests import their helpers from.
+HELPERS = ("molecule/tests", "molecule/tests/one_file", "tests/support", "tests/repositories")
+
+
+def matches(file: str, pattern: str) -> bool:
+    return fnmatchcase(file, pattern) or fnmatchcase(file, f"{pattern}/*")
+
+
+@functools.cache
+def _test_files(group: str) -> frozenset[str]:
+    """The files that the group's commands name, and the helpers that those import."""
+    named = [paths.ROOT / word for command in GROUPS[group].commands for word in command if re.match(r"(app/|molecule/)?tests/", word)]
+    pending = [file for path in named for file in (path, *path.rglob("*")) if file.is_file()]
+    found: set[Path] = set()
+    while pending:
+        if (file := pending.pop()) not in found:
+            found.add(file)
+            modules = re.findall(r"^(?:from|import) (\w+)", file.read_text(), re.MULTILINE) if file.suffix == ".py" else []
+            pending += filter(Path.exists, (paths.ROOT / directory / f"{module}.py" for module in modules for directory in HELPERS))
+    return frozenset(str(file.relative_to(paths.ROOT)) for file in found if file != paths.ROOT / "molecule/tests/conftest.py")
+
+
+@functools.cache
+def groups_of(file: str) -> frozenset[str]:
+    rows = [groups for patterns, groups in AREAS.items() if any(matches(file, pattern) for pattern in patterns.split())]
+    rows += [group for group in GROUPS if file in _test_files(group)]
+    return frozenset(" ".join(rows).split() if rows else GROUPS)
+
+
+def groups(files: Iterable[str]) -> list[str]:
+    selected = {group for file in files for group in groups_of(file)}
+    return [group for group in GROUPS if group in selected]
+
+
+def _listed(root: Path, *arguments: str) -> list[str]:
+    if (output := git(root, *arguments, "-z")) is None:
+        raise Problem(f"git {' '.join(arguments)} failed in {root}", "run the proofs in a clone of the repository that you own", code=2)
+    return output.split("\0")[:-1]
+
+
+def changed_files(base: str, root: Path = paths.ROOT) -> list[str]:
+    """What differs from the commit at which HEAD branched off `base`, including uncommitted and untracked files."""
+    candidates = [base] if base else ["origin/main", "main"]
+    if not (fork := next(filter(None, (git(root, "merge-base", "--", name, "HEAD") for name in candidates)), None)):
+        raise Problem(
+            f"{candidates[-1]!r} is not a commit that shares history with HEAD", "name a branch or commit after --changed", code=2
+        )
+    return _listed(root, "diff", "--name-only", "--no-renames", fork.strip()) + _listed(root, "ls-files", "--others", "--exclude-standard")
+
+
+def fingerprint(group: str, root: Path = paths.ROOT) -> str:
+    """Changes with the group's commands, and with any file that calls for the group."""
+    digest = hashlib.sha256(repr(GROUPS[group].commands).encode())
+    for file in sorted(_listed(root, "ls-files", "--cached", "--others", "--exclude-standard")):
+        if group in groups_of(file) and (root / file).is_file():
+            digest.update(os.fsencode(file) + hashlib.sha256((root / file).read_bytes()).digest())
+    return digest.hexdigest()

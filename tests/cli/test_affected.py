@@ -1,0 +1,62 @@
+"""Selection of proof groups from changed files."""
+
+import pytest
+from git_clones import commit, git
+from holdfast_cli import paths
+from holdfast_cli.dev import affected
+from holdfast_cli.dev.proofs import GROUPS
+from holdfast_cli.progress import Problem
+
+
+def test_the_table_names_existing_files_and_reaches_every_group():
+    files = git(paths.ROOT, "ls-files").splitlines()
+    assert [pattern for pattern in " ".join(affected.AREAS).split() if not any(affected.matches(file, pattern) for file in files)] == []
+    assert set(" ".join(affected.AREAS.values()).split()) == set(GROUPS)
+
+
+def test_every_role_and_runbook_calls_for_a_proof_on_hosts():
+    files = [str(file.relative_to(paths.ROOT)) for pattern in ("roles/*/tasks", "runbooks/*.yml") for file in paths.ROOT.glob(pattern)]
+    assert [file for file in files if affected.groups([file]) == ["tooling"]] == []
+
+
+@pytest.mark.parametrize(
+    ("file", "groups"),
+    [
+        ("docs/api.md", []),
+        ("molecule/tests/proofs/test_faults.py", ["node_faults", "other_faults"]),
+        ("molecule/tests/one_file/cloud.py", ["cloud"]),
+        ("molecule/tests/conftest.py", list(GROUPS)),
+        ("requirements.txt", list(GROUPS)),
+        ("unknown/file", list(GROUPS)),
+    ],
+)
+def test_a_file_selects_its_groups(file, groups):
+    assert affected.groups([file]) == groups
+
+
+@pytest.fixture
+def repository(tmp_path):
+    (tmp_path / "roles/acme").mkdir(parents=True)
+    for name in ("README.md", "roles/acme/old"):
+        (tmp_path / name).write_text(name)
+    commit(tmp_path)
+    git(tmp_path, "branch", "--move", "--force", "main")
+    return tmp_path
+
+
+def test_changes_include_both_sides_of_a_rename_and_uncommitted_files(repository):
+    git(repository, "switch", "--create", "feature")
+    git(repository, "mv", "roles/acme/old", "new")
+    commit(repository)
+    for name in ("README.md", "naïve name"):
+        (repository / name).write_text("edited")
+    assert set(affected.changed_files("", repository)) == {"roles/acme/old", "new", "README.md", "naïve name"}
+    assert set(affected.changed_files("HEAD", repository)) == {"README.md", "naïve name"}
+    with pytest.raises(Problem, match="mian"):
+        affected.changed_files("mian", repository)
+
+
+def test_a_fingerprint_changes_only_with_the_groups_own_files(repository):
+    before = {group: affected.fingerprint(group, repository) for group in ("acme", "backup")}
+    (repository / "roles/acme/old").write_text("edited")
+    assert [group for group in before if affected.fingerprint(group, repository) != before[group]] == ["acme"]
