@@ -17,7 +17,7 @@ from test_tombstones import guard
 from holdfast import settings
 from holdfast.ap.merging import Merging
 from holdfast.compare.heal import Healer
-from holdfast.compare.judge import Copy, Differs, Found
+from holdfast.compare.judge import Difference, Entry, KeyResult
 from holdfast.cp.registers import Read
 
 HOUR_MS = 3_600_000
@@ -204,8 +204,8 @@ def test_a_healer_that_stood_still_between_reading_and_writing_revives_nothing(
     key = f"{face}:gone"
     at = tag() if face == "cp" else version("db_g1")
     put(cluster, ZONES[:2], key, at)
-    held = {z: Copy(at, "", "v") if z != "db_g3" else Copy() for z in ZONES}
-    found = Found(key.encode(), held, Differs("missed", ZONES[:2], ZONES[2:], ZONES[2:]))
+    held = {z: Entry(at, "", "v") if z != "db_g3" else Entry() for z in ZONES}
+    found = KeyResult(key.encode(), held, Difference("missed", ZONES[:2], ZONES[2:], ZONES[2:]))
     stood: list[str] = []
 
     def stand_still() -> None:

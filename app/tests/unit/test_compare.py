@@ -8,7 +8,16 @@ import pytest
 
 from holdfast.ap.collect import Marks
 from holdfast.ap.positions import Position
-from holdfast.compare.judge import MUCH, Copy, Differs, Found, Seen, can_heal, judge, readable
+from holdfast.compare.judge import (
+    FULL_REPAIR_KEYS,
+    Difference,
+    Entry,
+    KeyResult,
+    NodeState,
+    can_heal,
+    classify,
+    readable,
+)
 from holdfast.compare.report import Report, key_text
 from holdfast.nodes.guard import Guard
 from holdfast.nodes.status import Status
@@ -19,32 +28,32 @@ NOW = 1_800_000_000_000
 MINUTE = 60_000
 
 
-def cp(ago: int, content: str = "1", kind: str = "v") -> Copy:
-    return Copy(f"00000001.{NOW - ago:016x}.{0:028x}", content, kind)
+def cp(ago: int, content: str = "1", kind: str = "v") -> Entry:
+    return Entry(f"00000001.{NOW - ago:016x}.{0:028x}", content, kind)
 
 
-def ap(ago: int, origin: str = "a", content: str = "1", kind: str = "v", replaced: str = "") -> Copy:
-    return Copy(f"00000001.{NOW - ago:012x}0000.{origin}", content, kind, replaced)
+def ap(ago: int, origin: str = "a", content: str = "1", kind: str = "v", replaced: str = "") -> Entry:
+    return Entry(f"00000001.{NOW - ago:012x}0000.{origin}", content, kind, replaced)
 
 
-def seen(lag: int | None = 0, floor: str = "", marks: Marks | None = None) -> dict[str, Seen]:
+def seen(lag: int | None = 0, floor: str = "", marks: Marks | None = None) -> dict[str, NodeState]:
     """Node c is behind by ``lag``; None: it never caught up."""
     found = {}
     for node in NAMES:
         late = lag if node == "c" else 0
         at = None if late is None else NOW - late
-        found[node] = Seen(NOW, {o: Position("i", 1, at) for o in NAMES if o != node}, Marks(), floor)
+        found[node] = NodeState(NOW, {o: Position("i", 1, at) for o in NAMES if o != node}, Marks(), floor)
     if marks is not None:
         found["a"] = replace(found["a"], marks=marks)
     return found
 
 
-def why(face: str, *copies: Copy, **known: object) -> str:
-    found = judge(face, dict(zip(NAMES, copies, strict=False)), seen(**known), NAMES, 500)  # type: ignore[arg-type]
-    return found.why if found else "alike"
+def why(face: str, *copies: Entry, **known: object) -> str:
+    found = classify(face, dict(zip(NAMES, copies, strict=False)), seen(**known), NAMES, 500)  # type: ignore[arg-type]
+    return found.cause if found else "alike"
 
 
-OLD, GONE = cp(9 * MINUTE), Copy()
+OLD, GONE = cp(9 * MINUTE), Entry()
 
 
 @pytest.mark.parametrize(
@@ -66,7 +75,7 @@ OLD, GONE = cp(9 * MINUTE), Copy()
         ((OLD, replace(OLD, version="00000001.rot"), OLD), "", "damaged"),
     ],
 )
-def test_why_a_register_differs(copies: tuple[Copy, ...], floor: str, said: str) -> None:
+def test_why_a_register_differs(copies: tuple[Entry, ...], floor: str, said: str) -> None:
     assert why("cp", *copies, floor=floor) == said
 
 
@@ -89,21 +98,21 @@ def test_why_a_register_differs(copies: tuple[Copy, ...], floor: str, said: str)
         ((ap(MINUTE), ap(MINUTE), GONE), {"marks": Marks(7, 7)}, "missed"),
     ],
 )
-def test_why_an_entry_differs(copies: tuple[Copy, ...], known: dict[str, object], said: str) -> None:
+def test_why_an_entry_differs(copies: tuple[Entry, ...], known: dict[str, object], said: str) -> None:
     assert why("ap", *copies, **known) == said
 
 
 def test_a_version_that_was_replaced_is_not_the_newest() -> None:
     future = ap(-MINUTE)
     now = ap(MINUTE, replaced=future.version)
-    found = judge("ap", {"a": now, "b": now, "c": future}, seen(), NAMES, 500)
-    assert found == Differs("missed", ("a", "b"), ("c",), ("c",))
+    found = classify("ap", {"a": now, "b": now, "c": future}, seen(), NAMES, 500)
+    assert found == Difference("missed", ("a", "b"), ("c",), ("c",))
 
 
 def test_who_is_merged_from_does_not_have_data_from_before_a_collection() -> None:
     known = seen(marks=Marks(7, 7))
     known["c"] = replace(known["c"], marks=Marks(7, 7))
-    found = judge("ap", {"a": GONE, "b": ap(MINUTE), "c": ap(MINUTE)}, known, NAMES, 500)
+    found = classify("ap", {"a": GONE, "b": ap(MINUTE), "c": ap(MINUTE)}, known, NAMES, 500)
     assert found is not None
     assert found.holders == ("c", "b")
 
@@ -133,28 +142,28 @@ def test_only_nodes_that_vote_are_read_and_the_others_have_a_cure() -> None:
 
 
 def test_a_node_that_lost_much_is_repaired_and_not_healed_key_by_key() -> None:
-    report = Report("east", dict.fromkeys(NAMES, "192.0.2.1"), keys=MUCH)
-    lost = Found(b"cp:k", {"a": OLD, "b": OLD, "c": GONE}, Differs("missed", ("a", "b"), ("c",), ("c",)))
-    for _ in range(MUCH - 1):
+    report = Report("east", dict.fromkeys(NAMES, "192.0.2.1"), keys=FULL_REPAIR_KEYS)
+    lost = KeyResult(b"cp:k", {"a": OLD, "b": OLD, "c": GONE}, Difference("missed", ("a", "b"), ("c",), ("c",)))
+    for _ in range(FULL_REPAIR_KEYS - 1):
         report.add(lost)
-    assert can_heal(lost, report.much)
+    assert can_heal(lost, report.need_repair)
     assert "Next: holdfast compare --heal\n" in report.text(str)
     report.add(lost)
-    assert not can_heal(lost, report.much)
+    assert not can_heal(lost, report.need_repair)
     assert "Next: holdfast repair c --suspect" in report.text(str)
     assert report.text(str).count("cp k") == 20
 
 
 def test_a_version_beyond_every_calendar_is_shown() -> None:
-    far = Copy(f"00000001.{(1 << 62):016x}.{0:028x}", "1", "v")
+    far = Entry(f"00000001.{(1 << 62):016x}.{0:028x}", "1", "v")
     report = Report("east", dict.fromkeys(NAMES, "192.0.2.1"), keys=1)
-    report.add(Found(b"cp:k", {"a": far, "b": GONE}, Differs("minority", ("a",), ("b",), ("a",))))
+    report.add(KeyResult(b"cp:k", {"a": far, "b": GONE}, Difference("minority", ("a",), ("b",), ("a",))))
     assert "written 9999-12-31T23:59:59Z" in report.text(str)
 
 
 def test_invisible_characters_in_a_key_are_escaped(capsys, monkeypatch) -> None:
     key = "ключ\u202e\u2028\x1b\\"
-    found = Found(f"cp:{key}".encode(), {"a": OLD, "b": GONE}, Differs("minority", ("a",), ("b",), ("a",)))
+    found = KeyResult(f"cp:{key}".encode(), {"a": OLD, "b": GONE}, Difference("minority", ("a",), ("b",), ("a",)))
     report = Report("east", dict.fromkeys(NAMES, "192.0.2.1"), keys=1)
     report.add(found)
     monkeypatch.setattr("sys.stdout.isatty", lambda: True)

@@ -1,1 +1,1 @@
-"""`holdfast compare`: do the nodes of this region hold the same, and if not, why, and what heals it?"""
+"""`holdfast compare`: finds, classifies and heals differences between the nodes of one region."""

@@ -1,4 +1,4 @@
-"""The command `holdfast compare`. It changes nothing, unless it is told to heal. Exit codes: ``Exit``."""
+"""The `holdfast compare` command. It is read-only without --heal. ``Exit`` lists the exit codes."""
 
 from __future__ import annotations
 
@@ -22,114 +22,116 @@ from ..settings import NodeSettings
 from ..telemetry import logs
 from ..telemetry.audit import Audit
 from .heal import Healer
-from .judge import Found, can_heal, readable
-from .reader import AGAIN_SEC, Differences
+from .judge import KeyResult, can_heal, readable
+from .reader import RECHECK_SEC, Differences
 from .report import Report, key_text
 
-LOOK_SEC = 2.0
-TELL_SEC = 5.0
+MIN_TIMEOUT_SEC = 2.0
+PROGRESS_INTERVAL_SEC = 5.0
 
 
 class Exit(IntEnum):
-    ALIKE = 0
+    IDENTICAL = 0
     USAGE = 2
     UNREAD = 3
     DIFFER = 4
 
 
 def execute(arguments: Namespace) -> int:
-    """Raises SettingsError."""
+    """Run the command and return its exit code. Raises SettingsError."""
     if (arguments.key is None) != (arguments.face is None):
         raise SettingsError("compare: --key and --mode must be given together, because each mode has its own keyspace")
-    given = as_counted(settings.load_nodes(os.environ))
+    config = as_counted(settings.load_nodes(os.environ))
     hide = Audit(*settings.load_audit(os.environ)).hide
     logs.configure("ERROR", {"mode": "compare"}, sys.stderr)
     key = None if arguments.key is None else f"{arguments.face}:{arguments.key}".encode("utf-8", "surrogateescape")
-    with ExitStack() as open_:
-        healer = open_.enter_context(Healer(settings.load(os.environ))) if arguments.heal else None
-        return Command(given, hide, key, arguments.json).run(healer)
+    with ExitStack() as stack:
+        healer = stack.enter_context(Healer(settings.load(os.environ))) if arguments.heal else None
+        return Command(config, hide, key, arguments.json).run(healer)
 
 
 class Command:
-    """``key``: with the face's prefix; None: all."""
+    """One run of the command. ``key`` is a single key including its mode prefix, or None to compare all keys."""
 
-    def __init__(self, given: NodeSettings, hide: Callable[[str], str], key: bytes | None, as_json: bool) -> None:
-        self._given, self._hide, self._key, self._json = given, hide, key, as_json
-        self._began = self._told = time.monotonic()
+    def __init__(self, config: NodeSettings, hide: Callable[[str], str], key: bytes | None, as_json: bool) -> None:
+        self._config, self._hide, self._key, self._json = config, hide, key, as_json
+        self._started = self._last_progress = time.monotonic()
 
     def run(self, healer: Healer | None) -> int:
-        report, found = self._compare(healer)
-        told: dict[str, Any] = {} if healer is None else {"healed": 0}
+        report, result = self._compare(healer)
+        heal_fields: dict[str, Any] = {} if healer is None else {"healed": 0}
         if healer is not None and report.healable:
             before, healed = report, healer.healed
-            report, found = self._compare(None)
-            told = {"healed": healed, "problems": dict(healer.problems), "before": before.as_json(self._hide)}
+            report, result = self._compare(None)
+            heal_fields = {"healed": healed, "problems": dict(healer.problems), "before": before.as_json(self._hide)}
             if not self._json:
                 sys.stdout.write(f"{before.text(self._hide)}\nHealed {healed:,} of {before.differ:,}. After healing:\n")
-                sys.stdout.writelines(f"Not healed: {count:,} x {why}\n" for why, count in healer.problems.items())
+                sys.stdout.writelines(
+                    f"Not healed: {count:,} x {reason}\n" for reason, count in healer.problems.items()
+                )
         if self._json:
-            sys.stdout.write(json.dumps(report.as_json(self._hide) | told) + "\n")
+            sys.stdout.write(json.dumps(report.as_json(self._hide) | heal_fields) + "\n")
         else:
-            if found is not None and found.held:
-                sys.stdout.write(key_text(found, self._given.region, self._hide))
+            if result is not None and result.entries:
+                sys.stdout.write(key_text(result, self._config.region, self._hide))
             sys.stdout.write(report.text(self._hide))
-        return int(Exit.UNREAD if report.unread else Exit.DIFFER if report.differ else Exit.ALIKE)
+        return int(Exit.UNREAD if report.unread else Exit.DIFFER if report.differ else Exit.IDENTICAL)
 
-    def _compare(self, healer: Healer | None) -> tuple[Report, Found | None]:
-        """The second is the one key, if only one is compared."""
-        given, names = self._given, tuple(self._given.nodes)
-        timeout = max(LOOK_SEC, given.network_timeout_sec)
-        report = Report(given.region, {n: a.host for n, a in given.nodes.items()})
+    def _compare(self, healer: Healer | None) -> tuple[Report, KeyResult | None]:
+        """Return the report and, with --key, the result for that key."""
+        config, names = self._config, tuple(self._config.nodes)
+        timeout = max(MIN_TIMEOUT_SEC, config.network_timeout_sec)
+        report = Report(config.region, {n: a.host for n, a in config.nodes.items()})
         with (
-            RegionNodes(given.nodes, given.redis, timeout) as looks,
-            Reads(given.nodes, given.redis, timeout, contents=True) as reads,
+            RegionNodes(config.nodes, config.redis, timeout) as poller,
+            Reads(config.nodes, config.redis, timeout, contents=True) as reads,
         ):
-            before = looks.ask().wait()
-            if why := differing((s.guard for s in before.values()), names):
-                raise SettingsError(why)
-            nodes, unread = readable(before, given.region)
-            compared = Differences(reads, names, nodes, unread, given.max_clock_drift_ms, self._progress)
-            one = None
+            before = poller.ask().wait()
+            if reason := differing((s.guard for s in before.values()), names):
+                raise SettingsError(reason)
+            nodes, unread = readable(before, config.region)
+            scan = Differences(reads, names, nodes, unread, config.max_clock_drift_ms, self._progress)
+            key_result = None
             if self._key is not None:
-                one = self._look_at(compared, self._key)
-                self._note(report, [one], healer)
+                key_result = self._compare_key(scan, self._key)
+                self._record_and_heal(report, [key_result], healer)
                 report.keys = 1
             elif len(nodes) > 1:
-                for found in compared.found():
-                    self._note(report, found, healer)
-                report.keys = compared.keys
-            report.unread = compared.unread | _changed(before, looks.ask().wait(), nodes)
-        return report, one
+                for results in scan.batches():
+                    self._record_and_heal(report, results, healer)
+                report.keys = scan.keys
+            report.unread = scan.unread | _changed_nodes(before, poller.ask().wait(), nodes)
+        return report, key_result
 
-    def _look_at(self, compared: Differences, key: bytes) -> Found:
-        [found] = compared.look([key])
-        if found.differs:
-            time.sleep(AGAIN_SEC)
-            [found] = compared.look([key])
-        return found
+    def _compare_key(self, scan: Differences, key: bytes) -> KeyResult:
+        [result] = scan.compare_keys([key])
+        if result.difference:
+            time.sleep(RECHECK_SEC)
+            [result] = scan.compare_keys([key])
+        return result
 
-    def _note(self, report: Report, found: list[Found], healer: Healer | None) -> None:
-        for one in found:
-            report.add(one)
+    def _record_and_heal(self, report: Report, results: list[KeyResult], healer: Healer | None) -> None:
+        for result in results:
+            report.add(result)
         if healer is not None:
-            healer.heal([one for one in found if can_heal(one, report.much)])
+            healer.heal([result for result in results if can_heal(result, report.need_repair)])
 
     def _progress(self, keys: int) -> None:
         now = time.monotonic()
-        if now - self._told >= TELL_SEC:
-            self._told = now
-            sys.stderr.write(f"holdfast compare: {keys:,} keys compared in {now - self._began:.0f} s\n")
+        if now - self._last_progress >= PROGRESS_INTERVAL_SEC:
+            self._last_progress = now
+            sys.stderr.write(f"holdfast compare: {keys:,} keys compared in {now - self._started:.0f} s\n")
 
 
-def _changed(before: Statuses, now: Statuses, nodes: tuple[str, ...]) -> dict[str, str]:
-    """What was read counts only if it came from the same processes and histories throughout."""
-    found = {}
+def _changed_nodes(before: Statuses, after: Statuses, nodes: tuple[str, ...]) -> dict[str, str]:
+    """Return node -> reason for nodes whose reads are invalid because their process or data changed meanwhile."""
+    reasons = {}
     for name in nodes:
-        was, held = before[name].guard, now[name].guard
-        if not now[name].reachable:
-            found[name] = f"it became unreachable ({now[name].reason}). Next: holdfast health"
-        elif now[name].run_id != before[name].run_id or was is None or held is None:
-            found[name] = "it restarted during the comparison. Run the command again"
-        elif (was.incarnation, was.state) != (held.incarnation, held.state):
-            found[name] = "its guard changed during the comparison. Run the command again"
-    return found
+        old_guard, new_guard = before[name].guard, after[name].guard
+        if not after[name].reachable:
+            reasons[name] = f"it became unreachable ({after[name].reason}). Next: holdfast health"
+        elif after[name].run_id != before[name].run_id or old_guard is None or new_guard is None:
+            reasons[name] = "it restarted during the comparison. Run the command again"
+        elif (old_guard.incarnation, old_guard.state) != (new_guard.incarnation, new_guard.state):
+            reasons[name] = "its guard changed during the comparison. Run the command again"
+    return reasons

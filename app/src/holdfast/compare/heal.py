@@ -1,22 +1,21 @@
-"""`holdfast compare --heal`: brings the newest version of a key to the nodes that lack it, while clients use them.
+"""`holdfast compare --heal`: copies the newest version of a key to the nodes that lack it, under live traffic.
 
-No node loses its vote, and nothing is written that was not written already. Why that is safe:
+No node leaves the quorum, and only existing versions are written. This is safe for the following reasons:
 
-- CP: each key is read as a client would read it, but for the end: the read is over only when all nodes that were
-  compared have answered and hold what it found (``CpService.spread``). So it stores the largest tag of a majority or
-  more on nodes that have less, which any read may do at any time: stores keep the larger tag, so a write that runs
-  beside it is not lost, whichever comes first, and two healers do the same twice. What a minority holds had no known
-  outcome; from now on it counts as written, as after any client's read that had met it.
-- CP, deleted keys: a node without the key refuses a tag at or below its floor. The read then goes the way of every
-  read: only if a member still holds that tag after the refusal is it stored there (cp/registers.py has the argument).
-  That rests on members' data being whole. So a key that only a minority holds, at or below the floor of all others,
-  is never touched (class *in_doubt*): if a disk was restored behind a node's back, it was deleted.
-- AP: the entries are merged like those of the comparison of digests (ap/merging.py). Last writer wins in one step on
-  the node, so a newer write stays. A node that was asked before a collection of tombstones refuses them.
+- CP: healing is a client read, except that it completes only when every compared node has replied and stores the result
+  (``CpService.spread``). It writes back the highest tag found on at least a majority, which any read may do at any
+  time. Nodes keep the higher tag, so a concurrent write survives in either order, and concurrent healers are harmless.
+  A write held by a minority had an unknown outcome. Healing commits it, as any client read that saw it would.
+- CP, deleted keys: a node without the key rejects a tag at or below its garbage collection floor. As in any read, the
+  tag is then stored only if a member still holds it after the rejection (see cp/registers.py for the proof). This
+  assumes that members' data is intact. So a key held only by a minority, at or below the floor of all other nodes, is
+  never touched (class *in_doubt*): it may be a deleted key that came back with an undetected disk restore.
+- AP: entries are merged as in the divergence check (ap/merging.py). The node applies last-writer-wins atomically, so a
+  newer write survives. It rejects entries that were fetched before a tombstone collection.
 
-Not healed are *parked* versions, whose origin must write them anew once its clock is right; CP keys with two contents
-under one tag, as no rule tells which one was written; what is *damaged*; and what a node misses that lost much
-(``judge.MUCH``).
+These are not healed: *parked* versions, which their origin must restamp once its clock is correct; CP keys with two
+values under one tag, because the right one cannot be determined; *damaged* keys; and keys missing from a node that
+needs a full repair (``judge.FULL_REPAIR_KEYS``).
 """
 
 from __future__ import annotations
@@ -31,22 +30,22 @@ from ..errors import ServiceError
 from ..nodes.pool import Nodes
 from ..region.watch import PeerWatch
 from ..settings import Settings
-from .judge import CP, Found
+from .judge import CP, KeyResult
 
-AT_ONCE = 8
-#: While tombstones are collected nodes refuse what is below them: it is tried again, and with few entries at a time.
-ATTEMPTS, PAUSE_SEC, FEW = 6, 0.3, 8
+CONCURRENCY = 8
+#: During a tombstone collection nodes reject older entries, so failed keys are retried in small batches.
+ATTEMPTS, PAUSE_SEC, RETRY_BATCH_SIZE = 6, 0.3, 8
 
 
 class Healer:
-    """A context manager. ``healed``: how many keys; ``problems``: why others were not, and how many."""
+    """A context manager that heals keys. ``healed`` counts successes, and ``problems`` counts failures by reason."""
 
     def __init__(self, settings: Settings) -> None:
         self._nodes = Nodes(settings)
         self._watch = PeerWatch(settings, self._nodes)
         self._cp = CpService(self._nodes, max(2.0, settings.network_timeout_sec * 3))
         self._merging = Merging(settings, self._nodes, lambda _node, flat: len(flat) // 2)
-        self._pool = ThreadPoolExecutor(AT_ONCE)
+        self._pool = ThreadPoolExecutor(CONCURRENCY)
         self.healed = 0
         self.problems: Counter[str] = Counter()
 
@@ -55,54 +54,56 @@ class Healer:
         self._watch.start()
         return self
 
-    def __exit__(self, *_why: object) -> None:
+    def __exit__(self, *_exc_info: object) -> None:
         self._pool.shutdown()
         self._watch.stop()
         self._nodes.stop()
 
-    def heal(self, found: list[Found]) -> None:
-        left, why = found, dict[bytes, str]()
+    def heal(self, results: list[KeyResult]) -> None:
+        pending, errors = results, dict[bytes, str]()
         for attempt in range(ATTEMPTS):
-            if not left:
+            if not pending:
                 break
             if attempt:
                 time.sleep(PAUSE_SEC)
-            registers = [one for one in left if one.face == CP]
-            entries = [one for one in left if one.face != CP]
-            why = dict(zip((one.key for one in registers), self._pool.map(self._spread, registers), strict=True))
-            why |= self._merge(entries, FEW if attempt else len(entries))
-            left = [one for one in left if why.get(one.key)]
-        self.healed += len(found) - len(left)
-        self.problems.update(why[one.key] for one in left)
+            registers = [result for result in pending if result.mode == CP]
+            entries = [result for result in pending if result.mode != CP]
+            errors = dict(
+                zip((result.key for result in registers), self._pool.map(self._spread, registers), strict=True)
+            )
+            errors |= self._merge(entries, RETRY_BATCH_SIZE if attempt else len(entries))
+            pending = [result for result in pending if errors.get(result.key)]
+        self.healed += len(results) - len(pending)
+        self.problems.update(errors[result.key] for result in pending)
 
-    def _spread(self, one: Found) -> str:
-        """'' or why not."""
+    def _spread(self, result: KeyResult) -> str:
+        """Heal one CP key. Return the error message, or '' on success."""
         try:
-            self._cp.spread(one.key[3:].decode(), tuple(one.held))
-        except ServiceError as why:
-            return str(why)
+            self._cp.spread(result.key[3:].decode(), tuple(result.entries))
+        except ServiceError as error:
+            return str(error)
         except UnicodeError:
             return "the key is not valid UTF-8"
         return ""
 
-    def _merge(self, found: list[Found], at_once: int) -> dict[bytes, str]:
-        """Why not, by key."""
-        wanted: dict[tuple[str, str], list[bytes]] = defaultdict(list)
-        for one in found:
-            if one.differs is not None:
-                for target in one.differs.behind:
-                    wanted[target, one.differs.holders[0]].append(one.key)
+    def _merge(self, results: list[KeyResult], batch_size: int) -> dict[bytes, str]:
+        """Heal AP keys. Return an error message for each key that failed."""
+        transfers: dict[tuple[str, str], list[bytes]] = defaultdict(list)
+        for result in results:
+            if result.difference is not None:
+                for target in result.difference.behind:
+                    transfers[target, result.difference.holders[0]].append(result.key)
         failed: dict[bytes, str] = {}
-        for (target, source), keys in wanted.items():
-            for at in range(0, len(keys), at_once):
-                part = keys[at : at + at_once]
+        for (target, source), keys in transfers.items():
+            for start in range(0, len(keys), batch_size):
+                batch = keys[start : start + batch_size]
                 try:
-                    self._take(target, source, [key[3:] for key in part])
-                except Broken as why:
-                    failed |= dict.fromkeys(part, str(why))
+                    self._copy_keys(target, source, [key[3:] for key in batch])
+                except Broken as error:
+                    failed |= dict.fromkeys(batch, str(error))
         return failed
 
-    def _take(self, target: str, source: str, keys: list[bytes]) -> None:
+    def _copy_keys(self, target: str, source: str, keys: list[bytes]) -> None:
         guard = self._nodes.guards.usable(target)
         if guard is None:
             raise Broken(f"{target} is not writable: {self._nodes.guard_state(target)}")

@@ -1,20 +1,21 @@
-"""Why does one key differ between the nodes of a region? Pure: no I/O, no clock.
+"""Classifies why a key differs between the nodes of a region. Pure: no I/O, no clock.
 
-Judged is what the nodes had at a second look, with what each knew just before it (``Seen``): how far it had applied
-the others' writes cannot say too much then. Classes (they are stable, programs read them):
+The input is a second read of the key, plus each node's ``NodeState`` from just before that read. In that order, the
+replication positions cannot overstate what the node had applied. Programs parse the class names, so they are stable:
 
-- *lag*: AP; the replicator of a node has not brought the newest version for long.
-- *parked*: AP; the newest version is of the future, and the other nodes keep it aside.
-- *missed*: a node should have it. CP: a majority has it, so clients see it. AP: replication had passed it.
-- *two_contents*: one version with two contents. Must never be.
-- *damaged*: what a node has under the key has no version that the service writes. Must never be either.
-- *minority*: CP; fewer than a majority show the newest version: a write whose outcome is not known.
-- *in_doubt*: only nodes that may be of the past have it, so it may have been deleted and collected. CP: a minority has
-  the key, at or below the floor of all others, which have nothing of it. AP: the data of those that have it is from
-  before a collection (``Marks.before``).
+- *lag* (AP): a node's replicator is overdue in delivering the newest version.
+- *parked* (AP): the newest version is future-dated, so the other nodes have not applied it.
+- *missed*: a node lacks a version that it should have. CP: a majority has it, so clients see it. AP: the node's
+  replication position is already past it.
+- *two_contents*: one version has two different values. This violates an invariant.
+- *damaged*: the stored version is malformed. This also violates an invariant.
+- *minority* (CP): fewer than a majority have the newest version, so the outcome of that write is unknown.
+- *in_doubt*: only possibly stale nodes have the key, so it may have been deleted and garbage-collected. CP: a minority
+  has it, with a tag at or below the floor of all other nodes, which lack the key. AP: the holders' data predates a
+  collection (``Marks.before``).
 
-No difference is: what is younger than ``LAG_MS``, as it may be on its way; and a tombstone or an expired value beside
-nothing. Both mean that there is no such key, and collection makes the one of the other (cp/collect.py, ap/collect.py).
+A version younger than ``LAG_MS`` is not a difference, because it may still be in flight. A tombstone or expired value
+equals an absent key, because garbage collection turns the former into the latter (cp/collect.py, ap/collect.py).
 """
 
 from __future__ import annotations
@@ -33,17 +34,18 @@ from ..versions import Tag, Version
 CP, AP = "cp", "ap"
 LAG, PARKED, MISSED, TWO_CONTENTS = "lag", "parked", "missed", "two_contents"
 MINORITY, IN_DOUBT, DAMAGED = "minority", "in_doubt", "damaged"
-#: The worst first.
+#: Most severe first.
 CLASSES = (DAMAGED, TWO_CONTENTS, IN_DOUBT, MINORITY, MISSED, LAG, PARKED)
-#: A node that misses so many keys lost more than single writes: `holdfast repair` takes its vote and heals all of it.
-MUCH = 10_000
+#: A node that lacks this many keys lost more than isolated writes, and needs `holdfast repair`.
+FULL_REPAIR_KEYS = 10_000
 
 
 @dataclass(frozen=True, slots=True)
-class Copy:
-    """What a node has of a key, without the value. ``content``: orders two contents under one version.
+class Entry:
+    """The metadata of one key on one node.
 
-    ``replaced``: AP versions that lose to it whatever their size.
+    ``content``: a digest of the value, which breaks ties between equal versions.
+    ``replaced``: the AP versions that this one supersedes even if they are higher.
     """
 
     version: str = ""
@@ -51,14 +53,14 @@ class Copy:
     kind: str = ""
     replaced: str = ""
 
-    def written_ms(self, face: str) -> int:
-        """By the clock of who wrote it. A CP tag may be ahead of it. Raises ValueError if that is no version."""
-        return Tag.parse(self.version).counter if face == CP else Version.parse(self.version).milliseconds
+    def written_ms(self, mode: str) -> int:
+        """The write time by the writer's clock; a CP tag may run ahead. Raises ValueError if it is malformed."""
+        return Tag.parse(self.version).counter if mode == CP else Version.parse(self.version).milliseconds
 
 
 @dataclass(frozen=True, slots=True)
-class Seen:
-    """What a node knew. ``floor``: of CP collection, '' for none."""
+class NodeState:
+    """A node's clock, replication and collection state. ``floor`` is the CP collection floor, '' if there is none."""
 
     now_ms: int
     positions: Mapping[str, Position]
@@ -67,25 +69,25 @@ class Seen:
 
 
 @dataclass(frozen=True, slots=True)
-class Differs:
-    """``holders`` have the newest version, ``behind`` do not. ``about``: the nodes that the cure is for."""
+class Difference:
+    """How a key differs. ``holders`` have the newest version, ``behind`` lack it, and ``affected`` need the fix."""
 
-    why: str
+    cause: str
     holders: tuple[str, ...]
     behind: tuple[str, ...]
-    about: tuple[str, ...]
+    affected: tuple[str, ...]
 
 
 @dataclass(frozen=True, slots=True)
-class Found:
-    """``key``: with the face's prefix, as on the nodes. ``held``: what each node has that was read."""
+class KeyResult:
+    """The comparison of one key. ``key`` includes the mode prefix. ``entries`` covers every node that was read."""
 
     key: bytes
-    held: Mapping[str, Copy]
-    differs: Differs | None
+    entries: Mapping[str, Entry]
+    difference: Difference | None
 
     @property
-    def face(self) -> str:
+    def mode(self) -> str:
         return self.key[:2].decode()
 
     @property
@@ -93,120 +95,123 @@ class Found:
         return self.key[3:].decode("utf-8", "backslashreplace")
 
 
-def can_heal(found: Found, much: frozenset[str]) -> bool:
-    """``much``: the nodes that lost so much that they are repaired as a whole."""
-    if found.differs is None or found.differs.why in (PARKED, IN_DOUBT, DAMAGED):
+def can_heal(result: KeyResult, need_repair: frozenset[str]) -> bool:
+    """Whether --heal applies to this key. It skips the nodes in ``need_repair``, which need a full repair."""
+    if result.difference is None or result.difference.cause in (PARKED, IN_DOUBT, DAMAGED):
         return False
-    if found.face == CP and found.differs.why == TWO_CONTENTS:
+    if result.mode == CP and result.difference.cause == TWO_CONTENTS:
         return False
-    return not set(found.differs.behind) <= much
+    return not set(result.difference.behind) <= need_repair
 
 
-def judge(
-    face: str, held: Mapping[str, Copy], seen: Mapping[str, Seen], names: tuple[str, ...], drift_ms: int
-) -> Differs | None:
-    """``held``: what each node that was read has, also if nothing. ``names``: all of the region. None: alike."""
-    there = {n: copy for n, copy in held.items() if copy.version}
-    if not there:
+def classify(
+    mode: str, entries: Mapping[str, Entry], states: Mapping[str, NodeState], names: tuple[str, ...], drift_ms: int
+) -> Difference | None:
+    """Classify one key, or return None if the nodes agree.
+
+    ``entries`` covers every node that was read, even those without the key. ``names`` lists all nodes of the region.
+    """
+    present = {n: entry for n, entry in entries.items() if entry.version}
+    if not present:
         return None
-    damaged = tuple(n for n, copy in there.items() if _is_damaged(face, copy))
+    damaged = tuple(n for n, entry in present.items() if _is_damaged(mode, entry))
     if damaged:
-        return Differs(DAMAGED, tuple(n for n in held if n not in damaged), damaged, damaged)
-    gone = {version for copy in there.values() for version in copy.replaced.split()}
-    kept = [copy for copy in there.values() if copy.version not in gone] or list(there.values())
-    newest = max(kept, key=lambda copy: (_order(face, copy.version), copy.content))
-    same = [n for n, copy in there.items() if copy.version == newest.version]
-    holders = tuple(n for n in same if there[n].content == newest.content)
-    holders = tuple(sorted(holders, key=lambda n: is_old(n, seen)))  # who is merged from comes first
-    behind = tuple(n for n in held if n not in holders)
-    absent = is_gone(newest.kind, min(s.now_ms for s in seen.values()))
-    if not behind or (absent and not any(n in there for n in behind)):
+        return Difference(DAMAGED, tuple(n for n in entries if n not in damaged), damaged, damaged)
+    superseded = {version for entry in present.values() for version in entry.replaced.split()}
+    candidates = [entry for entry in present.values() if entry.version not in superseded] or list(present.values())
+    newest = max(candidates, key=lambda entry: (_order(mode, entry.version), entry.content))
+    same = [n for n, entry in present.items() if entry.version == newest.version]
+    holders = tuple(n for n in same if present[n].content == newest.content)
+    holders = tuple(sorted(holders, key=lambda n: is_stale(n, states)))  # the first holder is the merge source
+    behind = tuple(n for n in entries if n not in holders)
+    absent = is_gone(newest.kind, min(s.now_ms for s in states.values()))
+    if not behind or (absent and not any(n in present for n in behind)):
         return None
     if len(same) > len(holders):
-        return Differs(TWO_CONTENTS, holders, behind, tuple(same))
-    now = max(s.now_ms for s in seen.values())
-    young = now - LAG_MS < newest.written_ms(face) <= now + drift_ms
-    if face == CP:
-        return None if young else _cp(newest, there, holders, behind, seen, names)
-    return _ap(newest, holders, behind, seen, names, drift_ms, young)
+        return Difference(TWO_CONTENTS, holders, behind, tuple(same))
+    now = max(s.now_ms for s in states.values())
+    recent = now - LAG_MS < newest.written_ms(mode) <= now + drift_ms
+    if mode == CP:
+        return None if recent else _classify_cp(newest, present, holders, behind, states, names)
+    return _classify_ap(newest, holders, behind, states, names, drift_ms, recent)
 
 
-def _cp(
-    newest: Copy,
-    there: Mapping[str, Copy],
+def _classify_cp(
+    newest: Entry,
+    present: Mapping[str, Entry],
     holders: tuple[str, ...],
     behind: tuple[str, ...],
-    seen: Mapping[str, Seen],
+    states: Mapping[str, NodeState],
     names: tuple[str, ...],
-) -> Differs:
+) -> Difference:
     if len(holders) >= majority(len(names)):
-        return Differs(MISSED, holders, behind, behind)
-    # Whoever took part in a collection has its floor. One that is below the tag shows that there was none.
-    if all(n not in there and newest.version <= seen[n].floor for n in behind):
-        return Differs(IN_DOUBT, holders, behind, holders)
-    return Differs(MINORITY, holders, behind, holders)
+        return Difference(MISSED, holders, behind, behind)
+    # A collection raises the floor on every participant, so a floor below the tag proves it was not collected.
+    if all(n not in present and newest.version <= states[n].floor for n in behind):
+        return Difference(IN_DOUBT, holders, behind, holders)
+    return Difference(MINORITY, holders, behind, holders)
 
 
-def _ap(
-    newest: Copy,
+def _classify_ap(
+    newest: Entry,
     holders: tuple[str, ...],
     behind: tuple[str, ...],
-    seen: Mapping[str, Seen],
+    states: Mapping[str, NodeState],
     names: tuple[str, ...],
     drift_ms: int,
-    young: bool,
-) -> Differs | None:
+    recent: bool,
+) -> Difference | None:
     version = Version.parse(newest.version)
-    if any(version.milliseconds > seen[n].now_ms + drift_ms for n in behind):
-        return Differs(PARKED, holders, behind, (version.origin,))
+    if any(version.milliseconds > states[n].now_ms + drift_ms for n in behind):
+        return Difference(PARKED, holders, behind, (version.origin,))
     late, lost = [], []
     for node in behind:
-        lags = staleness(node, names, seen[node].positions, seen[node].now_ms)
-        lag = lags.get(version.origin, 0)  # its own entries, and those of nodes of the past, are in no outbox
-        if lag is None and young:
+        lags = staleness(node, names, states[node].positions, states[node].now_ms)
+        lag = lags.get(version.origin, 0)  # no outbox delivers the node's own writes or a removed node's
+        if lag is None and recent:
             continue
         if lag is None or lag > LAG_MS:
             late.append(node)
-        elif not young:
+        elif not recent:
             lost.append(node)
     if not late and not lost:
         return None
-    if all(is_old(n, seen) for n in holders):
-        return Differs(IN_DOUBT, holders, behind, holders)
-    return Differs(LAG, holders, behind, tuple(late)) if late else Differs(MISSED, holders, behind, tuple(lost))
+    if all(is_stale(n, states) for n in holders):
+        return Difference(IN_DOUBT, holders, behind, holders)
+    return Difference(LAG, holders, behind, tuple(late)) if late else Difference(MISSED, holders, behind, tuple(lost))
 
 
-def is_old(node: str, seen: Mapping[str, Seen]) -> bool:
-    """Its AP data is from before a collection that another node took part in."""
-    return any(seen[node].marks.before(other.marks) for other in seen.values())
+def is_stale(node: str, states: Mapping[str, NodeState]) -> bool:
+    """Whether the node's AP data predates a collection that another node took part in."""
+    return any(states[node].marks.before(other.marks) for other in states.values())
 
 
-def _is_damaged(face: str, copy: Copy) -> bool:
+def _is_damaged(mode: str, entry: Entry) -> bool:
     try:
-        copy.written_ms(face)
+        entry.written_ms(mode)
     except ValueError:
         return True
     return False
 
 
-def _order(face: str, version: str) -> tuple[object, ...]:
-    return (version,) if face == CP else Version.parse(version).order()
+def _order(mode: str, version: str) -> tuple[object, ...]:
+    return (version,) if mode == CP else Version.parse(version).order()
 
 
 def readable(statuses: Statuses, region: str) -> tuple[tuple[str, ...], dict[str, str]]:
-    """The nodes whose data counts now; and why that of the others does not, with the cure."""
-    held = {n: g for n, s in statuses.items() if (g := s.original(region, n)) is not None and g.state == MEMBER}
-    top = max(((g.region_epoch, g.membership_epoch) for g in held.values()), default=(0, 0))
+    """Return the nodes whose data can be compared, and for each other node the reason and the fix."""
+    guards = {n: g for n, s in statuses.items() if (g := s.original(region, n)) is not None and g.state == MEMBER}
+    newest_epochs = max(((g.region_epoch, g.membership_epoch) for g in guards.values()), default=(0, 0))
     unread = {}
     for name, status in statuses.items():
-        if name not in held or status.reason:
-            unread[name] = _why_unread(name, status, region)
-        elif (held[name].region_epoch, held[name].membership_epoch) != top:
+        if name not in guards or status.reason:
+            unread[name] = _unreadable_reason(name, status, region)
+        elif (guards[name].region_epoch, guards[name].membership_epoch) != newest_epochs:
             unread[name] = f"it is excluded from the quorum. Next: holdfast repair {name}"
     return tuple(n for n in statuses if n not in unread), unread
 
 
-def _why_unread(name: str, status: Status, region: str) -> str:
+def _unreadable_reason(name: str, status: Status, region: str) -> str:
     guard = status.guard
     if not status.reachable:
         return f"it is unreachable ({status.reason}). Next: holdfast health"

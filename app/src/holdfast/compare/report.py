@@ -1,4 +1,4 @@
-"""What a comparison found, in words and as JSON. Pure: no I/O, no clock."""
+"""Formats the result of a comparison as text and as JSON. Pure: no I/O, no clock."""
 
 from __future__ import annotations
 
@@ -15,26 +15,26 @@ from .judge import (
     CLASSES,
     CP,
     DAMAGED,
+    FULL_REPAIR_KEYS,
     IN_DOUBT,
     LAG,
     MINORITY,
     MISSED,
-    MUCH,
     PARKED,
     TWO_CONTENTS,
-    Copy,
-    Found,
+    Entry,
+    KeyResult,
     can_heal,
 )
 
-#: So many keys are named; all are counted.
-FIRST = 20
-#: The end of the year 9999. A version may say more.
+#: The report counts all differing keys, but lists only this many.
+MAX_LISTED_KEYS = 20
+#: The end of the year 9999, the latest time that can be formatted. A version's timestamp may exceed it.
 LATEST_SEC = 253_402_300_799
 HEAL = "holdfast compare --heal"
 _REASON = "-e 'reason=\"damaged data\"'"
 _DAMAGED = "corrupt data on {nodes}: check the host's memory and disk"
-_WHAT = {
+_DESCRIPTIONS = {
     (DAMAGED, CP): _DAMAGED,
     (DAMAGED, AP): _DAMAGED,
     (TWO_CONTENTS, CP): "same version but different values on {nodes}. The correct value cannot be determined",
@@ -51,32 +51,32 @@ _WHAT = {
 
 @dataclass(slots=True)
 class Report:
-    """``names``: all nodes of the region, with their hosts' addresses. ``unread``: why a node was not read."""
+    """The result of a comparison. ``names``: node -> host address, for all nodes. ``unread``: node -> reason."""
 
     region: str
     names: Mapping[str, str]
     keys: int = 0
     unread: Mapping[str, str] = field(default_factory=dict)
     groups: Counter[tuple[str, str, tuple[str, ...]]] = field(default_factory=Counter)
-    first: list[Found] = field(default_factory=list)
+    first: list[KeyResult] = field(default_factory=list)
     missed: Counter[str] = field(default_factory=Counter)
-    #: How many `holdfast compare --heal` can heal.
+    #: The number of keys that `holdfast compare --heal` can fix.
     healable: int = 0
 
-    def add(self, found: Found) -> None:
-        if found.differs is None:
+    def add(self, result: KeyResult) -> None:
+        if result.difference is None:
             return
-        self.groups[found.differs.why, found.face, found.differs.about] += 1
-        if found.differs.why == MISSED:
-            self.missed.update(found.differs.about)
-        self.healable += can_heal(found, self.much)
-        if len(self.first) < FIRST:
-            self.first.append(found)
+        self.groups[result.difference.cause, result.mode, result.difference.affected] += 1
+        if result.difference.cause == MISSED:
+            self.missed.update(result.difference.affected)
+        self.healable += can_heal(result, self.need_repair)
+        if len(self.first) < MAX_LISTED_KEYS:
+            self.first.append(result)
 
     @property
-    def much(self) -> frozenset[str]:
-        """The nodes that lost so much that they must be repaired as a whole."""
-        return frozenset(n for n, count in self.missed.items() if count >= MUCH)
+    def need_repair(self) -> frozenset[str]:
+        """The nodes that lack too many keys to be healed key by key."""
+        return frozenset(n for n, count in self.missed.items() if count >= FULL_REPAIR_KEYS)
 
     @property
     def differ(self) -> int:
@@ -96,103 +96,107 @@ class Report:
             "differ": self.differ,
             "healable": self.healable,
             "causes": [
-                {"class": why, "face": face, "nodes": list(nodes), "keys": count, "what": what, "next": cure}
-                for why, face, nodes, count, what, cure in self._causes()
+                {"class": cause, "face": mode, "nodes": list(nodes), "keys": count, "what": summary, "next": fix}
+                for cause, mode, nodes, count, summary, fix in self._causes()
             ],
-            "first": [_as_json(found, hide) for found in self.first],
+            "first": [_as_json(result, hide) for result in self.first],
             "text": self.text(hide),
         }
 
     def text(self, hide: Callable[[str], str]) -> str:
         read = [n for n in self.names if n not in self.unread]
         where = f"the {len(read)} nodes of {self.region}{' that were read' if self.unread else ''}"
-        unread = "".join(f"Not read: {node}: {why}.\n" for node, why in self.unread.items())
+        unread = "".join(f"Not read: {node}: {cause}.\n" for node, cause in self.unread.items())
         if len(read) < 2:
             return f"Nothing was compared: at least two nodes of {self.region} must be readable.\n{unread}"
         if not self.differ:
             return f"{_keys(self.keys)} {'is' if self.keys == 1 else 'are'} identical on {where}.\n{unread}"
         lines = [f"{_keys(self.differ)} of {self.keys:,} {'differs' if self.differ == 1 else 'differ'} on {where}:"]
-        for why, face, _nodes, count, what, cure in self._causes():
-            lines.append(f"{count:>7,}  {face} {why}: {what}. Next: {cure}")
-        lines.append("Keys:" if self.differ <= FIRST else f"The first {FIRST} keys:")
-        lines += [_line(found, hide) for found in self.first]
+        for cause, mode, _nodes, count, summary, fix in self._causes():
+            lines.append(f"{count:>7,}  {mode} {cause}: {summary}. Next: {fix}")
+        lines.append("Keys:" if self.differ <= MAX_LISTED_KEYS else f"The first {MAX_LISTED_KEYS} keys:")
+        lines += [_line(result, hide) for result in self.first]
         return "\n".join(lines) + f"\n{unread}"
 
     def _causes(self) -> list[tuple[str, str, tuple[str, ...], int, str, str]]:
-        """(class, face, nodes, keys, what it is, what comes next), the worst class first."""
-        found = []
-        for (why, face, nodes), count in self.groups.items():
-            what = _WHAT[why, face].format(nodes=" and ".join(nodes))
-            found.append((why, face, nodes, count, what, self._cure(why, face, nodes)))
-        return sorted(found, key=lambda one: (CLASSES.index(one[0]), -one[3], one[1:3]))
+        """Return (class, mode, nodes, key count, description, fix) tuples, the most severe class first."""
+        rows = []
+        for (cause, mode, nodes), count in self.groups.items():
+            summary = _DESCRIPTIONS[cause, mode].format(nodes=" and ".join(nodes))
+            rows.append((cause, mode, nodes, count, summary, self._fix(cause, mode, nodes)))
+        return sorted(rows, key=lambda row: (CLASSES.index(row[0]), -row[3], row[1:3]))
 
-    def _cure(self, why: str, face: str, nodes: tuple[str, ...]) -> str:
-        if why == LAG:
+    def _fix(self, cause: str, mode: str, nodes: tuple[str, ...]) -> str:
+        if cause == LAG:
             where = " and ".join(self.names[n] for n in nodes)
             return f"on {where}: docker logs --tail 50 app_replicate shows the cause; {HEAL} replicates the keys now"
-        if why == PARKED:
+        if cause == PARKED:
             return f"holdfast parked restamp {nodes[0]}"
-        if why == DAMAGED:
+        if cause == DAMAGED:
             return f"runbooks/restore_node.yml -e host=<its host> -e node={nodes[0]} -e to=nothing {_REASON}"
-        if why == IN_DOUBT and face == AP:
+        if cause == IN_DOUBT and mode == AP:
             return f"holdfast repair {nodes[0]} --suspect"
-        if why == IN_DOUBT:
+        if cause == IN_DOUBT:
             return "read each key, then rewrite it to keep it or delete it"
-        if why == TWO_CONTENTS and face == CP:
+        if cause == TWO_CONTENTS and mode == CP:
             return "ask the data's owner for the correct value and rewrite it (docs/alerts/TwoValuesOneVersion.md)"
-        lost = [n for n in nodes if n in self.much]
+        lost = [n for n in nodes if n in self.need_repair]
         return f"holdfast repair {lost[0]} --suspect (the node lost too much data to heal key by key)" if lost else HEAL
 
 
-def key_text(found: Found, region: str, hide: Callable[[str], str]) -> str:
-    """One key, node by node."""
-    same = len({(copy.version, copy.content) for copy in found.held.values()}) == 1
-    said = "inconsistent" if found.differs else "consistent" if same else "still replicating: retry in 10 s"
+def key_text(result: KeyResult, region: str, hide: Callable[[str], str]) -> str:
+    """Format a single key with one line per node."""
+    same = len({(entry.version, entry.content) for entry in result.entries.values()}) == 1
+    verdict = "inconsistent" if result.difference else "consistent" if same else "still replicating: retry in 10 s"
     lines = [
-        f"The {found.face.upper()} key {printable(hide(found.name))} is {said}. On {len(found.held)} nodes of {region}:"
+        f"The {result.mode.upper()} key {printable(hide(result.name))} is {verdict}. "
+        f"On {len(result.entries)} nodes of {region}:"
     ]
-    for node, copy in found.held.items():
-        versions = "".join(f", {name} {text}" for name, text in _versions(copy).items() if text)
-        lines.append(f"  {node}  {_shown(copy, found.face)}{versions}")
+    for node, entry in result.entries.items():
+        versions = "".join(f", {name} {text}" for name, text in _versions(entry).items() if text)
+        lines.append(f"  {node}  {_describe(entry, result.mode)}{versions}")
     return "\n".join(lines) + "\n"
 
 
-def _line(found: Found, hide: Callable[[str], str]) -> str:
-    """Nodes that have the same stand together."""
-    groups: dict[Copy, list[str]] = {}
-    for node, copy in found.held.items():
-        groups.setdefault(copy, []).append(node)
-    held = "; ".join(f"{', '.join(nodes)}: {_shown(copy, found.face)}" for copy, nodes in groups.items())
-    return f"  {found.face} {printable(hide(found.name))}  {found.differs.why if found.differs else ''}  {held}"
+def _line(result: KeyResult, hide: Callable[[str], str]) -> str:
+    """Format a key on one line, grouping the nodes that agree."""
+    groups: dict[Entry, list[str]] = {}
+    for node, entry in result.entries.items():
+        groups.setdefault(entry, []).append(node)
+    by_node = "; ".join(f"{', '.join(nodes)}: {_describe(entry, result.mode)}" for entry, nodes in groups.items())
+    return (
+        f"  {result.mode} {printable(hide(result.name))}  {result.difference.cause if result.difference else ''}  "
+        f"{by_node}"
+    )
 
 
-def _shown(copy: Copy, face: str) -> str:
-    if not copy.version:
+def _describe(entry: Entry, mode: str) -> str:
+    if not entry.version:
         return "nothing"
     try:
-        written = min(copy.written_ms(face) / 1000, LATEST_SEC)
+        written = min(entry.written_ms(mode) / 1000, LATEST_SEC)
     except ValueError:
         return "damaged"
-    expires = parse_leniently(copy.kind).expires_ms
+    expires = parse_leniently(entry.kind).expires_ms
     until = f", expires {shown(min(expires / 1000, LATEST_SEC))}" if expires else ""
-    return f"{'deleted' if is_tombstone(copy.kind) else 'written'} {shown(written)}{until}"
+    return f"{'deleted' if is_tombstone(entry.kind) else 'written'} {shown(written)}{until}"
 
 
-def _versions(copy: Copy) -> dict[str, str]:
+def _versions(entry: Entry) -> dict[str, str]:
     """The version that clients see, and the tag if a CP ballot has stored that write under a newer one."""
-    version = parse_leniently(copy.kind).version(copy.version)
-    return {"version": version} if version == copy.version else {"version": version, "tag": copy.version}
+    version = parse_leniently(entry.kind).version(entry.version)
+    return {"version": version} if version == entry.version else {"version": version, "tag": entry.version}
 
 
-def _as_json(found: Found, hide: Callable[[str], str]) -> dict[str, Any]:
-    def one(copy: Copy) -> dict[str, Any] | None:
-        fields = {**_versions(copy), "kind": "tombstone" if is_tombstone(copy.kind) else "value"}
-        expires = parse_leniently(copy.kind).expires_ms
-        return {**fields, **({"expires": expires} if expires else {})} if copy.version else None
+def _as_json(result: KeyResult, hide: Callable[[str], str]) -> dict[str, Any]:
+    def entry_json(entry: Entry) -> dict[str, Any] | None:
+        fields = {**_versions(entry), "kind": "tombstone" if is_tombstone(entry.kind) else "value"}
+        expires = parse_leniently(entry.kind).expires_ms
+        return {**fields, **({"expires": expires} if expires else {})} if entry.version else None
 
-    held = {node: one(copy) for node, copy in found.held.items()}
-    why = found.differs.why if found.differs else None
-    return {"face": found.face, "key": hide(found.name), "class": why, "nodes": held}
+    by_node = {node: entry_json(entry) for node, entry in result.entries.items()}
+    cause = result.difference.cause if result.difference else None
+    return {"face": result.mode, "key": hide(result.name), "class": cause, "nodes": by_node}
 
 
 def _keys(count: int) -> str:
