@@ -17,11 +17,11 @@ import holdfast
 from holdfast.cli import main
 from holdfast.health import host
 from holdfast.health.deployment import VARIABLE, Deployment
-from holdfast.health.findings import Finding, found, merged
-from holdfast.health.judge import HUNG, LOOK, REFUSED, SILENT, Side, judge
+from holdfast.health.findings import Finding, deduplicate, detected
+from holdfast.health.judge import DRY_RUN, HUNG, REFUSED, SILENT, Side, judge
 from holdfast.health.outage import without_symptoms
 from holdfast.health.page import health_page
-from holdfast.health.report import Report, together
+from holdfast.health.report import Report, merge_reports
 from holdfast.nodes.guard import FENCED, MEMBER, PROMOTED, RECOVERING
 from holdfast.nodes.status import Status, other_name
 
@@ -88,7 +88,7 @@ def test_a_node_that_does_not_start_says_why_on_its_host(said: str, what: str, n
 def test_the_cause_that_its_own_host_sees_wins() -> None:
     other, here = (look(WEST | {"a": AWAY}, EAST, said, a=REFUSED)[1] for said in ("", "Bad file format"))
     told = {f"h{n}": Report("", tuple(f.values())) for n, f in enumerate((other, here))}
-    found_ = {f.code: f for f in together(told, Report("", ())).findings}
+    found_ = {f.code: f for f in merge_reports(told, Report("", ())).findings}
     assert list(found_) == ["NodeDiskWriteFailed", "QuorumAtRisk"]
     assert found_["NodeDiskWriteFailed"].seen_by == ("h0", "h1")
     assert found_["QuorumAtRisk"].next == found_["NodeDiskWriteFailed"].next
@@ -139,12 +139,12 @@ def test_two_regions() -> None:
     both = [{node: primary(node, region, 2, **closed) for node in NAMES} for region in ("west", "east")]  # type: ignore[arg-type]
     [closed] = look(*both)[1].values()
     assert closed.code == "TwoRegionsAtOneEpoch", "and after both have closed for that"
-    assert LOOK.format("open_region", "<that region>") in closed.next
+    assert DRY_RUN.format("open_region", "<that region>") in closed.next
     old = {node: primary(node, "east", 2, FENCED, fenced_from=MEMBER, fenced_epoch=1) for node in NAMES}
     after = {node: primary(node, "west", 2, PROMOTED) for node in NAMES}
     found_ = look(after, old)[1]
     assert list(found_) == ["NoStandby"]
-    assert found_["NoStandby"].next == LOOK.format("dr_follow", "east")
+    assert found_["NoStandby"].next == DRY_RUN.format("dr_follow", "east")
 
 
 def test_no_region_serves() -> None:
@@ -152,24 +152,28 @@ def test_no_region_serves() -> None:
     words, found_ = look({node: copy(node, "east") for node in NAMES}, gone)
     assert "no region" in words
     assert list(found_) == ["RegionUnseen"]
-    assert found_["RegionUnseen"].next == LOOK.format("dr_failover", "west")
+    assert found_["RegionUnseen"].next == DRY_RUN.format("dr_failover", "west")
     started = {node: primary(node, confirmed=False) for node in NAMES}
     for there in (EAST, gone):
         [finding] = [f for f in look(started, there)[1].values() if f.code != "NodeDown"]
         assert finding.code == "NoRegionServes"
         assert ", ".join(NAMES) in finding.what
-        assert finding.next == LOOK.format("open_region", "west")
+        assert finding.next == DRY_RUN.format("open_region", "west")
     closed = {n: primary(n, epoch=2, state=FENCED, fenced_from=MEMBER, fenced_epoch=1) for n in NAMES}
     for there in (EAST, WEST):  # copies, and copies that were cut loose
         words, found_ = look(closed, there)
-        assert [(f.code, f.next) for f in found_.values()] == [("NoRegionServes", LOOK.format("open_region", "west"))]
+        assert [(f.code, f.next) for f in found_.values()] == [
+            ("NoRegionServes", DRY_RUN.format("open_region", "west"))
+        ]
     [alone] = judge(Side("west", closed, HOSTS, alone=True), Side("", {}, {}))[1]
-    assert alone.next == LOOK.format("open_region", "west")
+    assert alone.next == DRY_RUN.format("open_region", "west")
     _words, found_ = look(closed, gone)
     assert list(found_) == ["RegionUnseen"], "it may serve"
-    assert found_["RegionUnseen"].next == LOOK.format("open_region", "west"), "it holds no copy that could be promoted"
+    assert found_["RegionUnseen"].next == DRY_RUN.format("open_region", "west"), (
+        "it holds no copy that could be promoted"
+    )
     begun = {**EAST, "a": primary("a", "east", 2, RECOVERING, promoted_epoch=2)}
-    assert look(closed, begun)[1]["NoRegionServes"].next == LOOK.format("dr_failover", "east")
+    assert look(closed, begun)[1]["NoRegionServes"].next == DRY_RUN.format("dr_failover", "east")
     assert list(look(WEST, gone)[1]) == ["RegionUnseen"], "a standby that is lost is one finding, not one for each node"
 
 
@@ -183,21 +187,23 @@ def test_a_copy_that_does_not_follow() -> None:
 
 
 def test_an_alert_and_a_look_at_one_thing_are_one_finding() -> None:
-    direct = found("NodeDown", "a is not running.", "docker start a", region="west", node="a")
+    direct = detected("NodeDown", "a is not running.", "docker start a", region="west", node="a")
     alert = replace(direct, what="a does not answer.", since=60.0, labels=direct.labels | {"instance": "host-a"})
     other = replace(alert, labels={"region": "east", "node": "a"})
-    late = found("QuorumLost", "", "", 90.0, region="west")
-    pending = replace(alert, since=30.0, sure=False)
-    assert merged([pending]) == []
-    assert [finding.since for finding in merged([direct, pending])] == [30.0]
+    late = detected("QuorumLost", "", "", 90.0, region="west")
+    pending = replace(alert, since=30.0, confirmed=False)
+    assert deduplicate([pending]) == []
+    assert [finding.since for finding in deduplicate([direct, pending])] == [30.0]
     late_zones = [replace(alert, code="HighStaleness", labels=direct.labels | {"zone": zone}) for zone in "bc"]
-    assert len(merged(late_zones)) == 2, "each zone is behind that node"
-    assert [finding.code for finding in merged([replace(alert, code="ConnectionFailures"), direct])] == ["NodeDown"]
+    assert len(deduplicate(late_zones)) == 2, "each zone is behind that node"
+    assert [finding.code for finding in deduplicate([replace(alert, code="ConnectionFailures"), direct])] == [
+        "NodeDown"
+    ]
     breaker = replace(alert, code="CircuitBreakerOpen")
-    one, two, three = merged([direct, breaker, other, alert, late])
+    one, two, three = deduplicate([direct, breaker, other, alert, late])
     assert one == late
-    assert {two.about, three.about} == {direct.about, other.about}
-    [same] = [finding for finding in (two, three) if finding.about == direct.about]
+    assert {two.identity, three.identity} == {direct.identity, other.identity}
+    [same] = [finding for finding in (two, three) if finding.identity == direct.identity]
     assert (same.what, same.since, same.labels["instance"]) == ("a is not running.", 60.0, "host-a")
 
 
@@ -213,7 +219,7 @@ def test_a_healthy_report_is_one_line_and_names_what_was_not_checked() -> None:
 @pytest.mark.parametrize("qualifier", ["", "on fd00::1", "if this persists", "when east is back", "after raising it"])
 def test_each_finding_is_a_block_with_wrapped_prose_and_a_whole_command(qualifier: str) -> None:
     command = f"deploy -i {'long/' * 30} -e '{{reason: on fire: twice}}'"
-    down = found("NodeDown", "word " * 90 + "x" * 300, f"{qualifier}: {command}".removeprefix(": "), 60.0, node="a")
+    down = detected("NodeDown", "word " * 90 + "x" * 300, f"{qualifier}: {command}".removeprefix(": "), 60.0, node="a")
     report = Report("west serves; " * 40, (down, down))
     _summary, block, _second = report.text(180).split("\n\n")
     title, *prose, caption, last = block.splitlines()
@@ -223,12 +229,12 @@ def test_each_finding_is_a_block_with_wrapped_prose_and_a_whole_command(qualifie
     assert last.strip() == command
     assert {line for line in report.text(180).splitlines() if len(line) > 100} == {last}
     assert report.exit_code == 3
-    assert Report("", (found("QuorumLost", "", ""),)).exit_code == 4
+    assert Report("", (detected("QuorumLost", "", ""),)).exit_code == 4
     assert Report.from_json(report.as_json()) == report
 
 
 def test_the_page_says_the_same() -> None:
-    wrong = found("QuorumLost", "<2 of 3", "on 192.0.2.1: docker start a", 60.0)
+    wrong = detected("QuorumLost", "<2 of 3", "on 192.0.2.1: docker start a", 60.0)
     page = health_page(Report("west serves", (wrong,), ("disks",)), 180)
     for said in ("QuorumLost", "west serves.", "disks", "&lt;2 of 3", "2 min", "192.0.2.1", ">docker start a</pre>"):
         assert said in page
@@ -247,25 +253,25 @@ def test_the_page_alone_goes_where_the_host_can_keep_it(
 
 
 def test_what_hosts_say_becomes_one_report() -> None:
-    down = found("NodeDown", "a is gone.", "x", region="west", node="a")
+    down = detected("NodeDown", "a is gone.", "x", region="west", node="a")
     disk = Finding("DiskFills", "warning", "full", "", "y", 1.0, {"instance": "h1", "mountpoint": "/"})
     told = {"h1": Report("west serves", (down, disk)), "h2": Report("west serves", (disk,)), "h3": None}
-    report = together(told, Report("", (disk,)))
+    report = merge_reports(told, Report("", (disk,)))
     assert report.serves == "west serves"
     assert [f.code for f in report.findings] == ["HostDown", "NodeDown", "DiskFills"]
     assert "h1" in report.findings[1].what
     rolled = {name: Report("west serves", (), (), (version,)) for name, version in (("h1", "a"), ("h2", "b"))}
-    assert "a in h1; b in h2" in together(rolled, Report("", ())).findings[0].what
+    assert "a in h1; b in h2" in merge_reports(rolled, Report("", ())).findings[0].what
     own = {name: Report("west serves", (), (), (version,)) for name, version in (("h1", "1-a-x"), ("h2", "1-a-y"))}
-    report = together(own, Report("", ()))
+    report = merge_reports(own, Report("", ()))
     assert not report.findings, "a zone may have settings of its own"
     assert "Version 1-a-x on h1, 1-a-y on h2." in report.text(0)
-    edge = Report("", (found("ContainerDown", "edge is exited.", "docker start edge", container="edge"),))
-    assert [f.next for f in together({"h1": edge, "h2": edge}, Report("", ())).findings] == [
+    edge = Report("", (detected("ContainerDown", "edge is exited.", "docker start edge", container="edge"),))
+    assert [f.next for f in merge_reports({"h1": edge, "h2": edge}, Report("", ())).findings] == [
         "on h1: docker start edge",
         "on h2: docker start edge",
     ]
-    split = together({"h1": Report("west serves", ()), "h2": Report("no region serves", ())}, Report("", ()))
+    split = merge_reports({"h1": Report("west serves", ()), "h2": Report("no region serves", ())}, Report("", ()))
     assert split.serves == "h1: west serves; h2: no region serves"
 
 
@@ -332,11 +338,11 @@ def test_a_lost_region_is_one_finding_while_the_other_serves(west: dict[str, Sta
     words, direct = judge(Side("west", west, HOSTS), Side("east", GONE, HOSTS))
     monitor = alert("MonitoringBroken", host="192.0.2.9")
     own = Report(words, (*direct, *EAST_IS_OFF, monitor))
-    report = together({"e1": None, "e2": None, "w1": own}, Report("", ()), REGIONS)
+    report = merge_reports({"e1": None, "e2": None, "w1": own}, Report("", ()), REGIONS)
     [finding] = report.findings
     assert (finding.code, finding.labels["region"], report.exit_code) == ("RegionUnseen", "east", 3)
-    assert report.text(0).splitlines()[-1].strip() == LOOK.format("dr_follow", "east")
-    assert finding.notice != found("RegionUnseen", "", "").notice
+    assert report.text(0).splitlines()[-1].strip() == DRY_RUN.format("dr_follow", "east")
+    assert finding.notice != detected("RegionUnseen", "", "").notice
     assert "dr_failover" not in report.text(0)
 
 
@@ -344,7 +350,7 @@ def test_a_lost_region_hides_only_what_it_explains() -> None:
     disk = alert("DiskFills", region="west", instance="w1")
     assert without_symptoms([*EAST_IS_OFF, disk], {}) == [EAST_IS_OFF[0], disk]
     assert without_symptoms(EAST_IS_OFF, {}, alive=["east"]) == list(EAST_IS_OFF), "it is only cut off"
-    pending = [replace(EAST_IS_OFF[0], sure=False), *EAST_IS_OFF[1:]]
+    pending = [replace(EAST_IS_OFF[0], confirmed=False), *EAST_IS_OFF[1:]]
     assert without_symptoms(pending, {}) == pending
 
 
@@ -365,11 +371,11 @@ def test_no_failover_is_suggested_without_a_region_to_take_over(other: Side, los
 
 def test_it_is_critical_when_no_host_reports_unless_a_monitor_sees_them() -> None:
     nobody = dict.fromkeys(("e1", "e2", "w1"))
-    report = together(nobody, Report("", (), ("no monitors",)), REGIONS, {"w1": "No route\nto host"})
+    report = merge_reports(nobody, Report("", (), ("no monitors",)), REGIONS, {"w1": "No route\nto host"})
     assert [(f.code, f.labels["region"]) for f in report.findings] == [("RegionUnseen", r) for r in ("east", "west")]
     assert report.exit_code == 4
     assert "No route to host" in report.findings[1].what
-    assert {f.code for f in together(nobody, Report("", ()), REGIONS).findings} == {"HostDown"}
+    assert {f.code for f in merge_reports(nobody, Report("", ()), REGIONS).findings} == {"HostDown"}
 
 
 def test_foreign_text_cannot_control_the_terminal() -> None:

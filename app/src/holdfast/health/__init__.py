@@ -1,1 +1,1 @@
-"""`holdfast health`: what is wrong with the whole system, and the command that comes next."""
+"""`holdfast health`: diagnoses the whole deployment and suggests a command for each problem."""

@@ -1,4 +1,4 @@
-"""The arguments of `holdfast health`. Light: every command of `holdfast` imports this."""
+"""The arguments of `holdfast health`. Every `holdfast` command imports this module, so keep its imports light."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Completes a suggested command with what the deployment knows, so that it can be pasted. Pure: no I/O, no clock."""
+"""Fills in the placeholders of a suggested command, so that it can be pasted. Pure: no I/O, no clock."""
 
 from __future__ import annotations
 
@@ -29,8 +29,8 @@ class Deployment:
     def load(environ: Mapping[str, str]) -> Deployment:
         """If the variable is missing or damaged, commands keep their placeholders: the diagnosis matters more."""
         try:
-            given = json.loads(environ.get(VARIABLE, ""))
-            return Deployment(str(given["command"]), str(given.get("host", HERE)), dict(given.get("names", {})))
+            fields = json.loads(environ.get(VARIABLE, ""))
+            return Deployment(str(fields["command"]), str(fields.get("host", HERE)), dict(fields.get("names", {})))
         except (ValueError, KeyError, TypeError):
             return Deployment()
 

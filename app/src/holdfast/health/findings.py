@@ -1,4 +1,4 @@
-"""What is wrong, one finding for each cause, however many looked and whoever saw it. Pure: no I/O, no clock."""
+"""Health findings, and their deduplication across hosts and monitors. Pure: no I/O, no clock."""
 
 from __future__ import annotations
 
@@ -9,22 +9,23 @@ from typing import Any
 from .codes import CODES
 
 CRITICAL, WARNING = "critical", "warning"
-#: Code -> those that say nothing more of the same node. The deepest cause comes last.
-_FOLLOW_FROM = {
+#: Code of a cause -> the codes of its symptoms on the same node. The deepest cause comes last and wins.
+_SYMPTOMS = {
     "NodeDown": ("CircuitBreakerOpen", "ConnectionFailures"),
     "NodeDiskWriteFailed": ("NodeDown", "CircuitBreakerOpen", "ConnectionFailures"),
 }
-#: Their next command is that of the first node that is lost.
-_CURED_BY_A_NODE = ("QuorumAtRisk", "QuorumLost")
+#: These findings suggest the fix for the first lost node.
+_QUORUM_CODES = ("QuorumAtRisk", "QuorumLost")
 
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """``labels``: what it is about, as alerts have them. ``since``: seconds since 1970; None: nobody knows.
+    """One problem.
 
-    ``what``: the summary. ``notice``: the impact. ``next``: the command to run, optionally after a qualifier such as
-    "on HOST: " (see report.block). ``seen_by``: the hosts that report it. ``sure``: False for a pending alert, which
-    supplies ``since`` but counts only if another source confirms it.
+    ``what``: the summary. ``notice``: the impact. ``labels``: the subject, as alert labels.
+    ``since``: the start in Unix time, or None if unknown. ``seen_by``: the hosts that report it.
+    ``next``: the command to run, optionally after a qualifier such as "on HOST: " (see report.block).
+    ``confirmed``: False for a pending alert, which supplies ``since`` but counts only if another source confirms it.
     """
 
     code: str
@@ -35,22 +36,24 @@ class Finding:
     since: float | None = None
     labels: Mapping[str, str] = field(default_factory=dict)
     seen_by: tuple[str, ...] = ()
-    sure: bool = True
+    confirmed: bool = True
 
     @property
     def node(self) -> tuple[str, str]:
-        """A node is known by its region and name."""
+        """The (region, name) pair that identifies the node."""
         return self.labels.get("region", ""), self.labels.get("node", "")
 
     @property
-    def about(self) -> tuple[str, ...]:
-        """Equal for two looks at the same thing. A host is known by its name alone; what only monitors see, by all."""
+    def identity(self) -> tuple[str, ...]:
+        """The deduplication key. A host is identified by its name alone, and a monitor-only alert by all labels."""
         labels = self.labels
         if "node" in labels and self.code in CODES:
             return (self.code, *self.node)
-        where = {"region", "zone"} if "instance" in labels else set()
-        more = {name: value for name, value in labels.items() if name not in where and (name, value) != ("job", "host")}
-        return (self.code, *(f"{name}={value}" for name, value in sorted(more.items())))
+        redundant = {"region", "zone"} if "instance" in labels else set()
+        identifying = {
+            name: value for name, value in labels.items() if name not in redundant and (name, value) != ("job", "host")
+        }
+        return (self.code, *(f"{name}={value}" for name, value in sorted(identifying.items())))
 
     def as_json(self) -> dict[str, Any]:
         return {
@@ -64,46 +67,51 @@ class Finding:
         }
 
     @staticmethod
-    def from_json(told: Mapping[str, Any]) -> Finding:
-        return Finding(**told)
+    def from_json(fields: Mapping[str, Any]) -> Finding:
+        return Finding(**fields)
 
 
-def found(code: str, what: str, next: str, since: float | None = None, /, **labels: str) -> Finding:
-    """One that was seen directly."""
-    severity, notice, *_ = CODES[code]
-    return Finding(code, severity, what, notice, next, since, {name: value for name, value in labels.items() if value})
+def detected(code: str, summary: str, next: str, since: float | None = None, /, **labels: str) -> Finding:
+    """Build a finding that this command detected itself, with the severity and impact from ``CODES``."""
+    severity, impact, *_ = CODES[code]
+    return Finding(
+        code, severity, summary, impact, next, since, {name: value for name, value in labels.items() if value}
+    )
 
 
-def merged(looks: Iterable[Finding]) -> list[Finding]:
-    """Each thing once, the worst first, then the oldest. The first look says it best, and the earliest since when."""
+def deduplicate(findings: Iterable[Finding]) -> list[Finding]:
+    """Deduplicate findings and sort them by severity, then age.
+
+    Duplicates keep the text of the first and the earliest start time.
+    """
     known: dict[tuple[str, ...], Finding] = {}
-    looks = list(looks)
+    findings = list(findings)
     causes = {
-        (follower, one.node): one
-        for code, followers in _FOLLOW_FROM.items()
-        for one in looks
-        if one.code == code and one.sure
-        for follower in followers
+        (symptom, item.node): item
+        for code, symptoms in _SYMPTOMS.items()
+        for item in findings
+        if item.code == code and item.confirmed
+        for symptom in symptoms
     }
-    cures = {one.next: causes[one.code, one.node].next for one in looks if (one.code, one.node) in causes}
-    for one in looks:
-        if cause := causes.get((one.code, one.node)):
-            one = replace(cause, since=one.since, seen_by=one.seen_by)
-        elif one.code in _CURED_BY_A_NODE:
-            one = replace(one, next=cures.get(one.next, one.next))
-        held = known.get(one.about)
-        if held is None:
-            known[one.about] = one
+    fixes = {item.next: causes[item.code, item.node].next for item in findings if (item.code, item.node) in causes}
+    for item in findings:
+        if cause := causes.get((item.code, item.node)):
+            item = replace(cause, since=item.since, seen_by=item.seen_by)
+        elif item.code in _QUORUM_CODES:
+            item = replace(item, next=fixes.get(item.next, item.next))
+        existing = known.get(item.identity)
+        if existing is None:
+            known[item.identity] = item
             continue
-        times = [since for since in (held.since, one.since) if since is not None]
-        known[one.about] = replace(
-            held,
+        times = [since for since in (existing.since, item.since) if since is not None]
+        known[item.identity] = replace(
+            existing,
             since=min(times, default=None),
-            labels={**one.labels, **held.labels},
-            seen_by=tuple(dict.fromkeys((*held.seen_by, *one.seen_by))),
-            sure=held.sure or one.sure,
+            labels={**item.labels, **existing.labels},
+            seen_by=tuple(dict.fromkeys((*existing.seen_by, *item.seen_by))),
+            confirmed=existing.confirmed or item.confirmed,
         )
     return sorted(
-        (one for one in known.values() if one.sure),
-        key=lambda one: (one.severity != CRITICAL, one.since or 0.0, one.about),
+        (item for item in known.values() if item.confirmed),
+        key=lambda item: (item.severity != CRITICAL, item.since or 0.0, item.identity),
     )

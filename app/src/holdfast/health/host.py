@@ -1,4 +1,4 @@
-"""What one host says of itself: its instance, who is at work there, and what runs. Pure: no I/O, no clock."""
+"""Findings about one host: its app instance, runbook lock and containers. Pure: no I/O, no clock."""
 
 from __future__ import annotations
 
@@ -11,44 +11,46 @@ from typing import Any
 from ..nodes.guard import differing
 from ..nodes.status import Status
 from ..settings import NodeSettings
-from .findings import Finding, found
+from .findings import Finding, detected
 from .judge import PLAYBOOK, ZONES, Side
 
 START = "env -C /opt/holdfast docker compose up --detach"
 SHOW_LOCK = "cat /etc/holdfast/runbook.lock"
 
 
-def instance(breakers: Mapping[str, Any] | None, nodes: Mapping[str, Status], given: NodeSettings) -> Iterator[Finding]:
-    """What the instance does about nodes that answer. ``breakers``: what GET /circuit-breaker said; None: nothing."""
-    region = given.region
+def instance(
+    breakers: Mapping[str, Any] | None, nodes: Mapping[str, Status], config: NodeSettings
+) -> Iterator[Finding]:
+    """Check the app instance. ``breakers`` is its response to GET /circuit-breaker, or None if there was none."""
+    region = config.region
     if breakers is None:
-        yield found("ZoneNotReady", "No app instance is responding on this host.", START, region=region)
+        yield detected("ZoneNotReady", "No app instance is responding on this host.", START, region=region)
         return
-    why = differing((status.guard for status in nodes.values()), given.nodes)
-    if why:
-        yield found("ZoneNotReady", f"This host's app instances are not ready: {why}.", ZONES, region=region)
-    if given.changing:
-        what = f"The membership change for {', '.join(sorted(given.changing))} is unfinished."
+    reason = differing((status.guard for status in nodes.values()), config.nodes)
+    if reason:
+        yield detected("ZoneNotReady", f"This host's app instances are not ready: {reason}.", ZONES, region=region)
+    if config.changing:
+        summary = f"The membership change for {', '.join(sorted(config.changing))} is unfinished."
         advice = "If runbooks/change_zones.yml is not running, start it again."
-        yield found("RunbookAtWork", f"{what} {advice}", "holdfast region status")
+        yield detected("RunbookAtWork", f"{summary} {advice}", "holdfast region status")
     for node, breaker in breakers["nodes"].items():
         if breaker["state"] == "CLOSED" or node not in nodes or not nodes[node].reachable:
             continue
         forced, since = breaker["forced"], breaker["since"]
-        why = f"it was forced open until {forced['until']}" if forced else f"calls fail ({_reasons(breaker)})"
-        cure = f"holdfast breaker {node} --auto --token-file <admin token file>" if forced else "holdfast health"
-        what = f"{node} is reachable, but its circuit breaker is open: {why}."
-        at = datetime.fromisoformat(since).timestamp() if since else None
-        yield found("CircuitBreakerOpen", what, cure, at, region=region, node=node)
+        reason = f"it was forced open until {forced['until']}" if forced else f"calls fail ({_reasons(breaker)})"
+        fix = f"holdfast breaker {node} --auto --token-file <admin token file>" if forced else "holdfast health"
+        summary = f"{node} is reachable, but its circuit breaker is open: {reason}."
+        opened_at = datetime.fromisoformat(since).timestamp() if since else None
+        yield detected("CircuitBreakerOpen", summary, fix, opened_at, region=region, node=node)
 
 
 def _reasons(breaker: Mapping[str, Any]) -> str:
-    """With the share of each, the most frequent first; an instance of a release before knows the last one only."""
+    """Format failure reasons with percentages, most frequent first. Older releases report only the last reason."""
     counts = breaker.get("reasons")
     if not counts:
         return str(breaker["last_failure"])
-    shares = sorted(((round(100 * n / sum(counts.values())), why) for why, n in counts.items()), reverse=True)
-    return ", ".join(f"{why} {share} %" for share, why in shares)
+    shares = sorted(((round(100 * n / sum(counts.values())), reason) for reason, n in counts.items()), reverse=True)
+    return ", ".join(f"{reason} {share} %" for share, reason in shares)
 
 
 def failover(state: str, reason: str) -> str:
@@ -57,66 +59,68 @@ def failover(state: str, reason: str) -> str:
 
 
 def lock(text: str, now: float, sides: Sequence[Side] = ()) -> Iterator[Finding]:
-    """``text``: the lock of runbooks; '' if nobody holds it."""
+    """Report a running runbook. ``text`` is the content of the runbook lock file, or '' if the lock is free."""
     if not text:
         return
     try:
-        held = json.loads(text)
-        since, heard = datetime.fromisoformat(held["since"]).timestamp(), max(0, round(now - held["heartbeat"]))
-        who, runbook = held["holder"], held["runbook"]
+        record = json.loads(text)
+        since, age = datetime.fromisoformat(record["since"]).timestamp(), max(0, round(now - record["heartbeat"]))
+        holder, runbook = record["holder"], record["runbook"]
     except (ValueError, KeyError, TypeError, OverflowError):
-        yield found("RunbookAtWork", "The runbook lock is unreadable.", SHOW_LOCK)
+        yield detected("RunbookAtWork", "The runbook lock is unreadable.", SHOW_LOCK)
         return
-    what = f"{who} is running {runbook} (last heartbeat {heard} s ago)."
+    summary = f"{holder} is running {runbook} (last heartbeat {age} s ago)."
     advice = "Contact them. If the run has died, start the runbook again with the same arguments."
     command = SHOW_LOCK
     for new, old in zip(sides, reversed(sides), strict=True):
-        # The copy's last heartbeat dates its promotion.
+        # The last heartbeat that a node replicated shows when it was promoted.
         if runbook == "dr_failback" and any((new.nodes[n].copied_ms or 0) > since * 1000 for n in new.voters()):
             advice = f"{new} has taken over. If the run has died, finish it now: DNS may still point at {old}."
-            arguments = {"to": old.name, "reason": "finish the switchover", "take_over_lock": who}
+            arguments = {"to": old.name, "reason": "finish the switchover", "take_over_lock": holder}
             command = f"{PLAYBOOK.format('runbooks/dr_follow.yml')} -e {shlex.quote(json.dumps(arguments))}"
-    yield found("RunbookAtWork", f"{what} {advice}", command, since, run=str(held.get("run", "")))
+    yield detected("RunbookAtWork", f"{summary} {advice}", command, since, run=str(record.get("run", "")))
 
 
 def versions(lines: str) -> dict[str, list[str]]:
-    """Version of the service -> its containers. ``lines``: name, state, image and version of each container here.
+    """Group app containers by version. Each of ``lines`` has a container's name, state, image and version.
 
-    Releases before this one say no version: theirs is called by its image.
+    Older releases report no version, so their image identifies them.
     """
-    found_: dict[str, list[str]] = {}
+    by_version: dict[str, list[str]] = {}
     for name, _state, image in rows(lines):
         if name.startswith("app_"):
             image, _, version = image.partition(" ")
             known = version and not version.endswith("-")
-            found_.setdefault(version if known else image.rpartition(":")[2][:12], []).append(name)
-    return found_
+            by_version.setdefault(version if known else image.rpartition(":")[2][:12], []).append(name)
+    return by_version
 
 
 def image_of(version: str) -> str:
-    """Without the settings, which a zone may have for itself."""
+    """Strip the settings hash from a version, because settings may differ between zones."""
     return version.rpartition("-")[0] if version.count("-") > 1 else version
 
 
 def containers(lines: str) -> Iterator[Finding]:
     for name, state, _image in rows(lines):
-        if state != "running" and not name.startswith("db_"):  # whose own finding says more
-            cure = f"docker logs --tail 20 {name}; docker start {name}"
-            yield found("ContainerDown", f"Container {name} is not running (state: {state}).", cure, container=name)
+        if state != "running" and not name.startswith("db_"):  # nodes get a more specific finding
+            fix = f"docker logs --tail 20 {name}; docker start {name}"
+            yield detected("ContainerDown", f"Container {name} is not running (state: {state}).", fix, container=name)
     yield from differing_versions(versions(lines), "on this host")
 
 
-def differing_versions(where: Mapping[str, list[str]], place: str) -> Iterator[Finding]:
-    if len(where) > 1:
-        shown = "; ".join(f"{version} in {', '.join(sorted(names))}" for version, names in where.items())
-        yield found("VersionsDiffer", f"{len(where)} versions are running {place}: {shown}.", f"{ZONES} --tags app")
+def differing_versions(locations: Mapping[str, list[str]], place: str) -> Iterator[Finding]:
+    if len(locations) > 1:
+        shown = "; ".join(f"{version} in {', '.join(sorted(names))}" for version, names in locations.items())
+        yield detected(
+            "VersionsDiffer", f"{len(locations)} versions are running {place}: {shown}.", f"{ZONES} --tags app"
+        )
 
 
-def last_words(lines: str) -> Iterator[tuple[str, str]]:
-    """(container that does not run or was just started, the end of its log)."""
+def log_tails(lines: str) -> Iterator[tuple[str, str]]:
+    """Yield (container, end of its log) for containers that are stopped or have just started."""
     for line in lines.splitlines():
-        name, _, words = line.partition(" ")
-        yield name, words
+        name, _, tail = line.partition(" ")
+        yield name, tail
 
 
 def rows(lines: str) -> Iterator[tuple[str, str, str]]:

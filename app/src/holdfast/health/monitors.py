@@ -1,4 +1,4 @@
-"""The monitors' alerts as findings: they see what no node shows, such as disks, clocks, certificates and backups."""
+"""Turns the monitors' alerts into findings. They cover what nodes cannot: disks, clocks, certificates and backups."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ from typing import Any
 from ..errors import SettingsError
 from .findings import Finding
 
-#: In the directory of the secrets. Who has it may read metrics and alerts, and change nothing.
+#: A file in the secrets directory, with read-only credentials for metrics and alerts.
 FILE = "monitors.json"
 HEARTBEAT = "Watchdog"
-#: Alerts whose first command is this one lead to a closer look instead.
-HEALTH, CLOSER = "holdfast health", "holdfast region status"
-ANSWER_SEC = 1.5
+#: An alert that suggests `holdfast health` would send the user in a circle, so suggest a more detailed command.
+HEALTH, REGION_STATUS = "holdfast health", "holdfast region status"
+TIMEOUT_SEC = 1.5
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,7 +34,7 @@ class Monitors:
 
 
 @dataclass(frozen=True, slots=True)
-class Answer:
+class Alerts:
     """``findings``: firing and pending alerts. ``notifies``: False if the monitor reports that it has no receivers."""
 
     findings: list[Finding]
@@ -42,44 +42,44 @@ class Answer:
 
 
 def load(directory: str, ca_file: str) -> Monitors | None:
-    """None where the inventory has no monitors. Raises SettingsError."""
+    """Load the monitors' addresses and credentials, or return None if there are none. Raises SettingsError."""
     path = Path(directory) / FILE
     if not path.exists():
         return None
     try:
-        given = json.loads(path.read_text(encoding="utf-8"))
-        return Monitors(tuple(given["addresses"]), given["username"], given["password"], ca_file)
-    except (OSError, ValueError, KeyError, TypeError) as problem:
-        raise SettingsError(f"{path} cannot be read ({problem!r}). Run playbooks/zones.yml to rewrite it") from None
+        fields = json.loads(path.read_text(encoding="utf-8"))
+        return Monitors(tuple(fields["addresses"]), fields["username"], fields["password"], ca_file)
+    except (OSError, ValueError, KeyError, TypeError) as error:
+        raise SettingsError(f"{path} cannot be read ({error!r}). Run playbooks/zones.yml to rewrite it") from None
 
 
-def ask(address: str, monitors: Monitors) -> Answer:
-    """Raises OSError or ValueError."""
+def fetch_alerts(address: str, monitors: Monitors) -> Alerts:
+    """Fetch the alerts of one monitor. Raises OSError or ValueError."""
     login = base64.b64encode(f"{monitors.username}:{monitors.password}".encode()).decode()
     request = urllib.request.Request(f"{address}/api/v1/alerts", headers={"Authorization": f"Basic {login}"})  # noqa: S310
     context = ssl.create_default_context(cafile=monitors.ca_file or None)
     # Monitors are on the deployment's own network, which a proxy from the environment cannot reach.
     direct = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=context))
-    with direct.open(request, timeout=ANSWER_SEC) as answer:
-        told = json.load(answer)["data"]["alerts"]
-    heartbeat = next((alert for alert in told if alert["labels"]["alertname"] == HEARTBEAT), None)
+    with direct.open(request, timeout=TIMEOUT_SEC) as response:
+        alerts = json.load(response)["data"]["alerts"]
+    heartbeat = next((alert for alert in alerts if alert["labels"]["alertname"] == HEARTBEAT), None)
     if heartbeat is None:
         raise ValueError("it has not evaluated its rules yet, or they are broken")
-    findings = [_finding(alert) for alert in told if alert["labels"]["alertname"] != HEARTBEAT]
-    return Answer(findings, heartbeat.get("annotations", {}).get("receivers") != "0")
+    findings = [_finding(alert) for alert in alerts if alert["labels"]["alertname"] != HEARTBEAT]
+    return Alerts(findings, heartbeat.get("annotations", {}).get("receivers") != "0")
 
 
 def _finding(alert: Mapping[str, Any]) -> Finding:
-    labels, words = dict(alert["labels"]), alert["annotations"]
-    labels.pop("part_of", None)  # every alert has it, and findings that are seen directly do not
-    first = words.get("first", "")
+    labels, texts = dict(alert["labels"]), alert["annotations"]
+    labels.pop("part_of", None)  # only alerts have this label, so it would defeat deduplication
+    first = texts.get("first", "")
     return Finding(
         labels.pop("alertname"),
         labels.pop("severity", "warning"),
-        words.get("summary", ""),
-        words.get("notice", ""),
-        CLOSER if first == HEALTH else first,
+        texts.get("summary", ""),
+        texts.get("notice", ""),
+        REGION_STATUS if first == HEALTH else first,
         datetime.fromisoformat(alert["activeAt"]).timestamp(),
         labels,
-        sure=alert["state"] == "firing",
+        confirmed=alert["state"] == "firing",
     )

@@ -1,4 +1,4 @@
-"""A lost region is one finding, not one for each of its hosts, edges and exporters. Pure: no I/O, no clock."""
+"""Collapses the findings about a lost region's hosts, edges and exporters into one. Pure: no I/O, no clock."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ def without_symptoms(
     ``regions``: a host's name or address -> its region; the labels of alerts add to it.
     ``alive``: regions with a host that reported. They are at most cut off, so their findings stay.
     """
-    lost = {one.node[0] for one in findings if one.code == "RegionUnseen" and one.sure} - {"", *alive}
+    lost = {one.node[0] for one in findings if one.code == "RegionUnseen" and one.confirmed} - {"", *alive}
     if not lost:
         return list(findings)
     labelled = {one.labels["instance"]: one.node[0] for one in findings if "instance" in one.labels and one.node[0]}

@@ -1,4 +1,4 @@
-"""What was found, as a page. Pure."""
+"""Renders a health report as HTML. Pure."""
 
 from __future__ import annotations
 
@@ -7,16 +7,16 @@ from ..evidence.markup import Child, Html, page, tag
 from ..evidence.style import STYLE
 from ..evidence.words import moment
 from .findings import CRITICAL, Finding
-from .report import CAN_WAIT, CANNOT_WAIT, FINE, Report, age, instruction
+from .report import EXIT_CRITICAL, EXIT_HEALTHY, EXIT_WARNING, Report, age, instruction
 
 
 def health_page(report: Report, now: float) -> str:
-    worst = {FINE: "passed", CAN_WAIT: "unmeasured", CANNOT_WAIT: "failed"}[report.exit_code]
+    worst = {EXIT_HEALTHY: "passed", EXIT_WARNING: "unmeasured", EXIT_CRITICAL: "failed"}[report.exit_code]
     remarks = [tag("li", printable(remark)) for remark in report.remarks]
     verdict = tag(
         "div",
         tag("strong", report.verdict),
-        tag("p", printable(report.who_serves)),
+        tag("p", printable(report.service_summary)),
         tag("ul", remarks) if remarks else None,
         class_=f"verdict {worst}",
     )
@@ -27,10 +27,10 @@ def health_page(report: Report, now: float) -> str:
 def _finding(finding: Finding, now: float) -> Html:
     critical = finding.severity == CRITICAL
     caption, command = instruction(finding)
-    sign = tag("span", "critical" if critical else "warning", class_=f"badge {'failed' if critical else 'unmeasured'}")
+    badge = tag("span", "critical" if critical else "warning", class_=f"badge {'failed' if critical else 'unmeasured'}")
     return tag(
         "section",
-        tag("h2", printable(finding.code), age(finding, now), " ", sign),
+        tag("h2", printable(finding.code), age(finding, now), " ", badge),
         tag("p", printable(finding.what)),
         tag("p", tag("b", "Impact: "), printable(finding.notice)),
         tag("p", tag("b", printable(caption))),

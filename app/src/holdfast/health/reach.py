@@ -1,4 +1,4 @@
-"""What a bare connection to a node comes to: that tells causes apart which are one to the service."""
+"""Probes a node with a raw connection, to distinguish failures that look the same to the service."""
 
 from __future__ import annotations
 
@@ -11,47 +11,47 @@ from ..nodes.tls import client_context
 from ..settings import RedisAccess
 from .judge import HUNG, REFUSED, SILENT
 
-#: For each of the three steps: connecting, TLS, an answer.
+#: The timeout for each step: connect, TLS handshake and reply.
 STEP_SEC = 1.0
 
 
 def reach(address: Address, access: RedisAccess) -> str:
-    """'' if a node answers there, else REFUSED, SILENT, HUNG, or what is wrong with TLS."""
+    """Return '' if the node replies, otherwise REFUSED, SILENT, HUNG or a description of the TLS error."""
     try:
         connected = socket.create_connection((address.host, address.port), STEP_SEC)
     except ConnectionRefusedError:
         return REFUSED
-    except OSError:  # one that hangs takes no more connections after a while
+    except OSError:  # a hung node eventually stops accepting connections
         return HUNG if pings(address.host) else SILENT
     with connected:
         try:
             if not access.tls:
-                return _answers(connected)
+                return _ping_redis(connected)
             context = client_context(access.ca_file, access.cert_file, access.key_file)
             with context.wrap_socket(connected, server_hostname=address.host) as secured:
-                return _answers(secured)
-        except ssl.SSLCertVerificationError as problem:
-            return f"its certificate is invalid ({problem.verify_message})"
-        except ssl.SSLError as problem:
-            return f"it rejects our client certificate, or does not use TLS ({problem.reason})"
+                return _ping_redis(secured)
+        except ssl.SSLCertVerificationError as error:
+            return f"its certificate is invalid ({error.verify_message})"
+        except ssl.SSLError as error:
+            return f"it rejects our client certificate, or does not use TLS ({error.reason})"
         except OSError:
             return HUNG
 
 
 def pings(host: str) -> bool:
-    """Whether the host itself answers. False also where this user may not ask."""
+    """Whether the host replies to an ICMP ping. Also False if this user may not send one."""
     try:
-        family, _type, _protocol, _name, place = socket.getaddrinfo(host, None)[0]
+        family, _type, _protocol, _name, address = socket.getaddrinfo(host, None)[0]
         protocol, request = (socket.IPPROTO_ICMPV6, 128) if family == socket.AF_INET6 else (socket.IPPROTO_ICMP, 8)
-        with socket.socket(family, socket.SOCK_DGRAM, protocol) as asking:
-            asking.settimeout(STEP_SEC)
-            asking.sendto(struct.pack("!BBHHH", request, 0, 0, 0, 1), place)
-            return bool(asking.recv(100))
+        with socket.socket(family, socket.SOCK_DGRAM, protocol) as icmp:
+            icmp.settimeout(STEP_SEC)
+            icmp.sendto(struct.pack("!BBHHH", request, 0, 0, 0, 1), address)
+            return bool(icmp.recv(100))
     except OSError:
         return False
 
 
-def _answers(connected: socket.socket) -> str:
-    """A certificate of ours that the node does not take shows only with its first answer."""
+def _ping_redis(connected: socket.socket) -> str:
+    """Send PING. A rejected client certificate only shows up on the first read."""
     connected.sendall(b"PING\r\n")
     return "" if connected.recv(1) else HUNG

@@ -1,4 +1,4 @@
-"""What was found, in words, as JSON and as one of many. Pure: no I/O, no clock."""
+"""The health report: its text and JSON forms, and merging the reports of several hosts. Pure: no I/O, no clock."""
 
 from __future__ import annotations
 
@@ -10,16 +10,16 @@ from typing import Any
 
 from ..escaping import printable
 from ..evidence.words import duration
-from .findings import CRITICAL, Finding, found, merged
+from .findings import CRITICAL, Finding, deduplicate, detected
 from .host import differing_versions, image_of
 from .judge import HERE
 from .outage import without_symptoms
 
 #: Exit codes.
-FINE, CAN_WAIT, CANNOT_WAIT = 0, 3, 4
-#: What one host may see and another not: then the way between them is broken.
-_SEEN_FROM = ("NodeDown", "CircuitBreakerOpen")
-_OF_ONE_HOST = ("ContainerDown", "VersionsDiffer", "ZoneNotReady")
+EXIT_HEALTHY, EXIT_WARNING, EXIT_CRITICAL = 0, 3, 4
+#: If only some hosts report one of these, the network path from those hosts is at fault.
+_PATH_DEPENDENT = ("NodeDown", "CircuitBreakerOpen")
+_HOST_LOCAL = ("ContainerDown", "VersionsDiffer", "ZoneNotReady")
 #: How much of a failed host's error is shown. The cause is at the end, as in a traceback.
 _ERROR_CHARACTERS = 300
 #: Such a command is for the control machine, whichever host suggests it.
@@ -31,9 +31,10 @@ WIDTH = 100
 
 @dataclass(frozen=True, slots=True)
 class Report:
-    """``serves``: who serves, in words; '' if that was not seen. ``unseen``: what was not looked at, and why.
+    """The result of a health check.
 
-    ``versions``: those of the service that are on the host; of many hosts, each with where it is.
+    ``serves``: a description of the active region, or '' if unknown. ``unseen``: what was not checked, and why.
+    ``versions``: the service versions on the host. A merged report adds the hosts that run each.
     ``notes``: sentences about the deployment's setup, which do not affect the exit code.
     """
 
@@ -46,8 +47,8 @@ class Report:
     @property
     def exit_code(self) -> int:
         if any(finding.severity == CRITICAL for finding in self.findings):
-            return CANNOT_WAIT
-        return CAN_WAIT if self.findings else FINE
+            return EXIT_CRITICAL
+        return EXIT_WARNING if self.findings else EXIT_HEALTHY
 
     @property
     def verdict(self) -> str:
@@ -55,7 +56,7 @@ class Report:
         return f"{count} problem{'s' if count > 1 else ''}" if count else "No problems found"
 
     @property
-    def who_serves(self) -> str:
+    def service_summary(self) -> str:
         runs = f" Version {', '.join(self.versions)}." if self.versions else ""
         return f"{self.serves or 'the active region is unknown'}.{runs}"
 
@@ -65,18 +66,18 @@ class Report:
 
     def as_json(self) -> dict[str, Any]:
         findings = [finding.as_json() for finding in self.findings]
-        more = {"unseen": list(self.unseen), "versions": list(self.versions), "notes": list(self.notes)}
-        return {"serves": self.serves, "findings": findings, **more}
+        details = {"unseen": list(self.unseen), "versions": list(self.versions), "notes": list(self.notes)}
+        return {"serves": self.serves, "findings": findings, **details}
 
     @staticmethod
-    def from_json(told: Mapping[str, Any]) -> Report:
-        findings = tuple(map(Finding.from_json, told["findings"]))
-        notes = tuple(told.get("notes", ()))  # older releases have none
-        return Report(told["serves"], findings, tuple(told["unseen"]), tuple(told["versions"]), notes)
+    def from_json(fields: Mapping[str, Any]) -> Report:
+        findings = tuple(map(Finding.from_json, fields["findings"]))
+        notes = tuple(fields.get("notes", ()))  # older releases have none
+        return Report(fields["serves"], findings, tuple(fields["unseen"]), tuple(fields["versions"]), notes)
 
     def text(self, now: float) -> str:
         """A summary, then a block for each finding, the most severe first."""
-        lines = _wrap(f"{self.verdict}: {self.who_serves}")
+        lines = _wrap(f"{self.verdict}: {self.service_summary}")
         for remark in self.remarks:
             lines += _wrap(remark)
         for finding in self.findings:
@@ -113,69 +114,70 @@ def _wrap(prose: str, indent: str = "") -> list[str]:
 
 
 def _seen_by(host: str, finding: Finding) -> Finding:
-    """What is said of "this host" gets its name."""
+    """Attribute a finding to ``host``, and fill in the placeholder for its name."""
     finding = replace(finding, next=finding.next.replace(HERE, host))
-    if finding.code not in _OF_ONE_HOST:
+    if finding.code not in _HOST_LOCAL:
         return replace(finding, seen_by=(host,))
-    cure = finding.next if _RUNS_A_PLAYBOOK.search(finding.next) else f"on {host}: {finding.next}"
+    fix = finding.next if _RUNS_A_PLAYBOOK.search(finding.next) else f"on {host}: {finding.next}"
     labels = {**finding.labels, "instance": host}
-    return replace(finding, what=f"{host}: {finding.what}", next=cure, labels=labels, seen_by=(host,))
+    return replace(finding, what=f"{host}: {finding.what}", next=fix, labels=labels, seen_by=(host,))
 
 
 def _silent_hosts(
-    told: Mapping[str, Report | None], more: Report, regions: Mapping[str, str], errors: Mapping[str, str]
+    reports: Mapping[str, Report | None], alerts: Report, regions: Mapping[str, str], errors: Mapping[str, str]
 ) -> Iterator[Finding]:
-    """If no host reports and no monitor says that a region is up, nothing suggests that clients are served."""
-    nobody = not any(told.values())
-    unseen = {one.node[0] for one in more.findings if one.code == "RegionUnseen" and one.sure}
-    all_lost = nobody and (bool(more.unseen) or unseen >= {regions.get(host, "") for host in told})
-    for host, report in told.items():
+    """Report hosts that sent no report. If none did and no monitor sees a live region, assume an outage."""
+    no_reports = not any(reports.values())
+    unseen = {one.node[0] for one in alerts.findings if one.code == "RegionUnseen" and one.confirmed}
+    all_lost = no_reports and (bool(alerts.unseen) or unseen >= {regions.get(host, "") for host in reports})
+    for host, report in reports.items():
         if report is not None:
             continue
         error = " ".join(errors.get(host, "").split())[-_ERROR_CHARACTERS:]
-        why, fix = error or "it is down, or holdfast health fails there.", f"ssh {host} sudo holdfast health"
+        reason, fix = error or "it is down, or holdfast health fails there.", f"ssh {host} sudo holdfast health"
         if all_lost:
             region = regions.get(host, "")
-            what = f"No host reported, in {region or 'this region'} or anywhere else. {host}: {why}"
-            yield found("RegionUnseen", what, fix, region=region)
+            what = f"No host reported, in {region or 'this region'} or anywhere else. {host}: {reason}"
+            yield detected("RegionUnseen", what, fix, region=region)
         else:
-            yield found("HostDown", f"{host} did not report: {why}", fix, instance=host)
+            yield detected("HostDown", f"{host} did not report: {reason}", fix, instance=host)
 
 
-def together(
-    told: Mapping[str, Report | None],
-    more: Report,
+def merge_reports(
+    reports: Mapping[str, Report | None],
+    alerts: Report,
     regions: Mapping[str, str] | None = None,
     errors: Mapping[str, str] | None = None,
 ) -> Report:
-    """What all hosts say as one; None: the host did not answer. ``more``: what was seen from the control machine.
+    """Merge the hosts' ``reports`` (None if a host sent none) with the ``alerts`` that the control machine fetched.
 
-    ``regions``: a host's name or address -> its region. ``errors``: host -> why it did not answer.
+    ``regions``: a host's name or address -> its region. ``errors``: host -> why it did not report.
     """
     regions = regions or {}
-    answered = {host: report for host, report in told.items() if report is not None}
-    looks = [_seen_by(host, finding) for host, report in answered.items() for finding in report.findings]
-    looks += _silent_hosts(told, more, regions, errors or {})
+    received = {host: report for host, report in reports.items() if report is not None}
+    observed = [_seen_by(host, finding) for host, report in received.items() for finding in report.findings]
+    observed += _silent_hosts(reports, alerts, regions, errors or {})
     versions: dict[str, list[str]] = {}
     images: dict[str, list[str]] = {}
-    for host, report in answered.items():
+    for host, report in received.items():
         for version in report.versions:
             versions.setdefault(version, []).append(host)
-        for version in report.versions if len(report.versions) == 1 else ():  # else the host has a finding of its own
+        # A host with several versions reports that itself.
+        for version in report.versions if len(report.versions) == 1 else ():
             images.setdefault(image_of(version), []).append(host)
-    looks += differing_versions(images, "across the zones")
+    observed += differing_versions(images, "across the zones")
     runs = [f"{version} on {', '.join(hosts)}" if len(versions) > 1 else version for version, hosts in versions.items()]
     findings = []
-    alive = {regions.get(host, "") for host in answered}
-    for finding in merged(without_symptoms([*looks, *more.findings], regions, alive)):
-        if finding.code in _SEEN_FROM and 0 < len(finding.seen_by) < len(answered):
+    alive = {regions.get(host, "") for host in received}
+    for finding in deduplicate(without_symptoms([*observed, *alerts.findings], regions, alive)):
+        if finding.code in _PATH_DEPENDENT and 0 < len(finding.seen_by) < len(received):
             only = f" Reported only by {', '.join(finding.seen_by)}: check the network path from there."
             finding = replace(finding, what=finding.what + only)
         findings.append(finding)
     views: dict[str, list[str]] = {}
-    for host, report in answered.items():
+    for host, report in received.items():
         views.setdefault(report.serves, []).append(host)
-    serves = "; ".join(f"{', '.join(hosts)}: {words}" if len(views) > 1 else words for words, hosts in views.items())
-    unseen = dict.fromkeys(what for report in (*answered.values(), more) for what in report.unseen)
-    notes = dict.fromkeys(note for report in (*answered.values(), more) for note in report.notes)
+    serves = "; ".join(f"{', '.join(hosts)}: {text}" if len(views) > 1 else text for text, hosts in views.items())
+    unseen = dict.fromkeys(what for report in (*received.values(), alerts) for what in report.unseen)
+    notes = dict.fromkeys(note for report in (*received.values(), alerts) for note in report.notes)
     return Report(serves, tuple(findings), tuple(unseen), tuple(runs), tuple(notes))
