@@ -38,10 +38,10 @@ from . import record
 from .host import Host
 
 TIMEOUT_SEC = 2.0
-#: Between rounds: in the active region, and while other hosts detach their nodes.
-ACTIVE_SEC, HURRY_SEC = 2.0, 0.2
+#: The loop's period in the active region, and while waiting for other hosts to detach their nodes.
+ACTIVE_SEC, DETACH_POLL_SEC = 2.0, 0.2
 #: The agent that made the claim promotes. The others follow this much later, in case it has died.
-DEPUTY_SEC = 3.0
+FALLBACK_DELAY_SEC = 3.0
 
 
 class Agent:
@@ -53,7 +53,7 @@ class Agent:
         self._witness = Witness(settings, TIMEOUT_SEC)
         self._host = Host(settings, TIMEOUT_SEC)
         self._detector, self._observed = Detector(settings.peer_region, settings.detection_sec), time.monotonic()
-        self._asked_peers: Asked | None = None
+        self._peer_poll: Asked | None = None
         self._report = Report(self._region, list(settings.local_nodes), BLOCKED, "the agent is starting")
         self.state = lease.OFF
 
@@ -61,16 +61,16 @@ class Agent:
         for links in (self._own, self._peers, self._witness.links, self._host.links):
             links.start()
         while True:
-            began, period = time.monotonic(), ticks.PERIOD_SEC
+            started, period = time.monotonic(), ticks.PERIOD_SEC
             try:
                 period = self._round()
-            except Exception as problem:
+            except Exception as error:
                 LOG.exception("FAILOVER_AGENT_ERROR")
-                self._tell(BLOCKED, f"the agent of {self._name} fails: {problem!r}")
-            time.sleep(max(0.0, ticks.after(began, period) - time.monotonic()))
+                self._set_report(BLOCKED, f"the agent of {self._name} fails: {error!r}")
+            time.sleep(max(0.0, ticks.after(started, period) - time.monotonic()))
 
     def _round(self) -> float:
-        """Returns the period until the next one."""
+        """Run one iteration and return the seconds until the next."""
         own = self._own.ask().wait()
         voters = lease.voters(own, self._region)
         active = len(voters) == len(own) or any(guard.state == MEMBER for guard in voters)
@@ -86,59 +86,62 @@ class Agent:
         self.state = state
         if not active:
             return self._stand_by(own, view)
-        self._detector, self._asked_peers = Detector(self._settings.peer_region, self._settings.detection_sec), None
+        self._detector, self._peer_poll = Detector(self._settings.peer_region, self._settings.detection_sec), None
         if view is not None:
-            self._keep_house(own, view.record)
+            self._housekeeping(own, view.record)
         return ACTIVE_SEC
 
-    def _keep_house(self, own: Statuses, held: lease.Record) -> None:
-        if (held.region, held.state) == (self._region, lease.CLAIMED) and held.by != lease.OPERATOR:
+    def _housekeeping(self, own: Statuses, lease_record: lease.Record) -> None:
+        if (lease_record.region, lease_record.state) == (
+            self._region,
+            lease.CLAIMED,
+        ) and lease_record.by != lease.OPERATOR:
             if self._report.state == REFUSED:
-                self._tell("", "")
+                self._set_report("", "")
             try:
-                record.write(self._settings.records_directory, held, time.time())
+                record.write(self._settings.records_directory, lease_record, time.time())
             finally:
                 self._fence_old_region(serving_epoch(own, self._region))
-        self._perform(lease.spread(self._region, own, held))
+        self._perform(lease.spread(self._region, own, lease_record))
 
     def _fence_old_region(self, epoch: int) -> None:
-        """As its own replicators would, if they could connect to this region.
+        """Fence the old region, as its own replicators would if they could connect to this one.
 
         It has no lease. But while its nodes vote, they look like a split brain, and restarted nodes here wait for an
         operator's confirmation.
         """
-        peers, why = self._peers.ask().wait(), f"{self._region} took over at region epoch {epoch}"
+        peers, reason = self._peers.ask().wait(), f"{self._region} took over at region epoch {epoch}"
         for node, (guard, fenced) in to_close(peers, self._settings.peer_region, epoch, 0).items():
-            problem = self._peers.move(node, peers[node].run_id, guard, fenced, False, why)
-            event(LOG, logging.WARNING, "REGION_FENCE", node=node, region_epoch=epoch, why=why, problem=problem)
+            problem = self._peers.move(node, peers[node].run_id, guard, fenced, False, reason)
+            event(LOG, logging.WARNING, "REGION_FENCE", node=node, region_epoch=epoch, why=reason, problem=problem)
 
     def _stand_by(self, own: Statuses, view: View | None) -> float:
         now = time.monotonic()
         elapsed, self._observed = now - self._observed, now
-        still = self._detector.observe(own, view.beat if view else None, elapsed)
-        own = {n: with_last_heartbeat(s, s.heartbeat_ms, still[n]) for n, s in own.items()}
+        unchanged = self._detector.observe(own, view.beat if view else None, elapsed)
+        own = {n: with_last_heartbeat(s, s.heartbeat_ms, unchanged[n]) for n, s in own.items()}
         paused, is_drill = self._host.lock()
         if view and (view.record.by == lease.OPERATOR or lease.unclaimable(view.record, own, self._region)):
-            view = None  # from here on: None if there is nothing to claim or to resume
+            view = None  # below, None means that there is nothing to claim or resume
         if paused:
-            self._tell(PAUSED, paused)
-            self._asked_peers = None
+            self._set_report(PAUSED, paused)
+            self._peer_poll = None
             return ticks.PERIOD_SEC
         if view and view.record.state == lease.CLAIMED:
             return self._take_over(view.record, own)
 
-        # Asked in one round and collected in the next, so that a silent region delays nothing.
-        asked = self._asked_peers
-        self._asked_peers = self._peers.ask(1.0) if view and self._detector.suspicious else None
-        peers = asked.wait() if asked else None
+        # Start the poll in one round and collect it in the next, so that an unreachable region causes no delay.
+        poll = self._peer_poll
+        self._peer_poll = self._peers.ask(1.0) if view and self._detector.suspicious else None
+        peers = poll.wait() if poll else None
         plan = auto.plan(self._status(own, peers), self._settings.peer_region, self._settings.rpo_sec)
-        why = self._host.unwritable() or ". ".join(plan["refusals"])
+        reason = self._host.unwritable() or ". ".join(plan["refusals"])
         if not view or not peers or not (loss := self._loss(own, peers)):
-            self._tell(BLOCKED if why else "", why)
+            self._set_report(BLOCKED if reason else "", reason)
             return ticks.PERIOD_SEC
-        why = why or auto.missing_agents(view, list(own))
-        self._tell(REFUSED if why else "", why)
-        if why or auto.standby_readiness(view, list(own))[0] != lease.ARMED:
+        reason = reason or auto.missing_agents(view, list(own))
+        self._set_report(REFUSED if reason else "", reason)
+        if reason or auto.standby_readiness(view, list(own))[0] != lease.ARMED:
             return ticks.PERIOD_SEC
         return self._claim(view, plan, loss, lease.DRILL if is_drill else lease.AGENT)
 
@@ -149,7 +152,7 @@ class Agent:
         return loss
 
     def _status(self, own: Statuses, peers: Statuses | None) -> dict[str, Any]:
-        """Without a poll of the other region, the plan is the one for its sudden loss."""
+        """Build the planner's input. If the other region was not polled, plan as if it had just been lost."""
         peers = peers or dict.fromkeys(own, Status(False, "not polled"))
         return status_json.document(self._settings, own, peers)
 
@@ -159,8 +162,8 @@ class Agent:
         epoch = max(plan["epoch"], view.record.epoch + UNSEEN)
         try:
             self._perform(lease.claim(self._region, epoch, by, json.dumps(note)))
-        except RegionRefused as why:
-            event(LOG, logging.WARNING, "FAILOVER_NOT_CLAIMED", why=str(why))
+        except RegionRefused as error:
+            event(LOG, logging.WARNING, "FAILOVER_NOT_CLAIMED", why=str(error))
             return ticks.PERIOD_SEC
         event(LOG, logging.WARNING, "FAILOVER_CLAIMED", region_epoch=epoch, **note)
         return ticks.SLACK_SEC
@@ -170,24 +173,24 @@ class Agent:
         try:
             self._check_plan(own, None)
             self._perform(lease.detach())
-            asked = self._peers.ask()
+            poll = self._peers.ask()
             if not (waited := self._perform(lease.outwait(claim))):
                 if time.time() - note["at"] > auto.REPORT_STALE_MS / 1000:
                     raise RegionRefused("not every node was detached. Run `docker logs failover` on each host")
-                return HURRY_SEC
-            delay = 0.0 if note["agent"] == self._name else DEPUTY_SEC
+                return DETACH_POLL_SEC
+            delay = 0.0 if note["agent"] == self._name else FALLBACK_DELAY_SEC
             time.sleep(delay)
             own = self._own.ask().wait()
             if len(lease.voters(own, self._region)) < len(own):
-                self._check_plan(own, asked.wait(), lease.WAIT_SEC + delay)
+                self._check_plan(own, poll.wait(), lease.WAIT_SEC + delay)
                 self._promote(claim, waited)
-        except RegionRefused as why:
-            self._tell(REFUSED, f"the takeover stopped: {why}")
+        except RegionRefused as error:
+            self._set_report(REFUSED, f"the takeover stopped: {error}")
             return ticks.PERIOD_SEC
         return ticks.SLACK_SEC
 
     def _check_plan(self, own: Statuses, peers: Statuses | None, detached_sec: float = 0) -> None:
-        """Again, because any time may have passed since the claim.
+        """Check the plan again, because the claim may be arbitrarily old. Raises RegionRefused.
 
         The lag also grows during ``detached_sec``, but the plan already allows for the last lease.
         """
@@ -196,7 +199,7 @@ class Agent:
             raise RegionRefused(". ".join(plan["refusals"]))
 
     def _promote(self, claim: lease.Record, waited: Statuses) -> None:
-        """The plan has checked the other region. Polling it again would cost a timeout for each step."""
+        """Promote without polling the other region: the plan has checked it, and each poll would cost a timeout."""
         command = RegionCommand(replace(self._settings, peers={}), Audit(secrets.token_hex(), False), 0, waited)
         arguments = Namespace(action="promote", epoch=claim.epoch, without=[], reason="automatic failover", claim=False)
         if command.run(arguments) != Exit.OK:
@@ -205,8 +208,8 @@ class Agent:
     def _perform(self, steps: lease.Steps[lease.R]) -> lease.R:
         return perform(steps, self._own, self._peers, self._witness, self._host.perform)
 
-    def _tell(self, state: str, reason: str) -> None:
-        """A new reason for the same state waits for the next round: it may hold a number that keeps changing."""
+    def _set_report(self, state: str, reason: str) -> None:
+        """Report a new state to the witness at once. A new reason waits a round, as it may hold a changing number."""
         before, self._report = self._report, self._report._replace(state=state, reason=reason)
         if state != before.state:
             self._witness.poll("report", self._name, json.dumps(self._report))
@@ -222,10 +225,13 @@ def run(settings: AgentSettings) -> int:
         "1 for the state of automatic failover as this host's agent sees it.",
         lambda: {state: float(state == agent.state) for state in auto.STATES},
     )
-    endings = {signal.SIGTERM, signal.SIGINT}
-    signal.pthread_sigmask(signal.SIG_BLOCK, endings)
+    stop_signals = {signal.SIGTERM, signal.SIGINT}
+    signal.pthread_sigmask(signal.SIG_BLOCK, stop_signals)
     serve_metrics(settings, metrics)
     threading.Thread(target=agent.run, name="agent", daemon=True).start()
-    while not signal.sigtimedwait(endings, 5) and settings.password_file.read_text().strip() == settings.redis.password:
+    while (
+        not signal.sigtimedwait(stop_signals, 5)
+        and settings.password_file.read_text().strip() == settings.redis.password
+    ):
         pass
     return 0

@@ -17,20 +17,20 @@ from ..settings import HostSettings
 
 
 class Host:
-    """The files are those of the roles evidence and redis_node."""
+    """Access to this host's nodes, and to the files that the Ansible roles `evidence` and `redis_node` manage."""
 
     def __init__(self, settings: HostSettings, timeout_sec: float) -> None:
         self._directory, self._timeout = settings.host_directory, timeout_sec
         self.links = Links({n: settings.nodes[n] for n in settings.local_nodes}, settings.redis, timeout_sec)
 
     def lock(self) -> tuple[str, bool]:
-        """See ``read_lock``."""
+        """Return why the runbook lock pauses failover ('' if it does not), and whether a drill holds it."""
         try:
             return read_lock((self._directory / "runbook.lock").read_text(), time.time())
         except FileNotFoundError:
             return "", False
-        except (OSError, ValueError) as problem:
-            return f"cannot read the runbook lock: {problem}", False
+        except (OSError, ValueError) as error:
+            return f"cannot read the runbook lock: {error}", False
 
     def unwritable(self) -> str:
         """Why a node's role could not be saved; '' if it could."""
@@ -42,7 +42,7 @@ class Host:
         return ""
 
     def perform(self, step: Step) -> None:
-        """Raises RegionRefused."""
+        """Save the local nodes' role as primary, or detach them from their primaries. Raises RegionRefused."""
         if step is Step.SAVE_ROLE:
             try:
                 for directory in self._directories():
@@ -50,8 +50,8 @@ class Host:
                     text = re.sub(r"(?m)^replicaof .*\n", "", configuration.read_text())
                     _replace(directory / "role", "primary\n", 0o644)
                     _replace(configuration, text.replace("(replica)", "(primary)", 1), 0o400)
-            except OSError as problem:
-                raise RegionRefused(f"cannot save the nodes' role: {problem}") from None
+            except OSError as error:
+                raise RegionRefused(f"cannot save the nodes' role: {error}") from None
             return
         outcomes = self.links.plain([(n, ("REPLICAOF", "NO", "ONE")) for n in self.links], self._timeout).wait()
         for node, outcome in zip(self.links, outcomes, strict=True):
@@ -63,7 +63,7 @@ class Host:
 
 
 def _replace(path: Path, text: str, mode: int) -> None:
-    """Atomic, and on disk when it returns."""
+    """Replace a file atomically and durably."""
     if not path.exists() or path.read_text() != text:
         new = path.with_name(f".{path.name}.new")
         new.unlink(missing_ok=True)

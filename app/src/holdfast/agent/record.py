@@ -16,10 +16,10 @@ from ..region.lease import DRILL, Record
 
 
 def write(root: Path, claim: Record, now: float) -> None:
-    """Once for each claim. Every agent of the region writes it under the same name, so one surviving host is enough."""
+    """Write the record once per claim. All agents use the same name, so one surviving host is enough."""
     note = json.loads(claim.note)
     claimed = note["at"]
-    silent = claimed - note["silence_seconds"]
+    silent_since = claimed - note["silence_seconds"]
     directory = root / time.strftime("%Y%m%dT%H%M%SZ-dr_failover", time.gmtime(claimed))
     if (directory / drill.RECORD).exists():
         return
@@ -33,10 +33,10 @@ def write(root: Path, claim: Record, now: float) -> None:
         "operator": f"automatic@{note['agent']}",
         "git_commit": "",
         "inventory": "",
-        "started": stamp(silent),
+        "started": stamp(silent_since),
         "ended": stamp(now),
         "arguments": {"to": claim.region, "by": "itself"},
-        "phases": [_phase(2, "Preflight", silent, claimed), _phase(5, "Switch", claimed, now)],
+        "phases": [_phase(2, "Preflight", silent_since, claimed), _phase(5, "Switch", claimed, now)],
         "verdict": "passed",
         "failed_hosts": [],
         "facts": {"epoch": claim.epoch, "plan": note["plan"]},

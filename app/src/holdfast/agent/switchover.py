@@ -28,10 +28,10 @@ from ..telemetry.audit import Audit
 from .host import Host
 
 TIMEOUT_SEC, POLL_SEC = 2.0, 0.02
-#: How long a worker waits for the others to start, and how long it then works at most.
+#: The timeouts for the other workers to start, and for the switchover itself.
 START_SEC, WORK_SEC = 30.0, 50.0
 #: The worker of the first node acts. The others join in this much later, in case it has died.
-DEPUTY_SEC = 3.0
+FALLBACK_DELAY_SEC = 3.0
 
 
 class Worker:
@@ -43,11 +43,11 @@ class Worker:
         self._primaries = Links({n: settings.peers[n] for n in settings.local_nodes}, settings.redis, TIMEOUT_SEC)
         self._host = Host(settings, TIMEOUT_SEC)
         self._audit = Audit(secrets.token_hex(), False)
-        self._delay = 0.0 if min(settings.nodes) in settings.local_nodes else DEPUTY_SEC
-        self._began = ticks.boottime()
+        self._delay = 0.0 if min(settings.nodes) in settings.local_nodes else FALLBACK_DELAY_SEC
+        self._started = ticks.boottime()
 
     def run(self) -> int:
-        """Exit codes: REFUSED if it ended without a commit, INCOMPLETE if it gave up and the fence may stand."""
+        """Return the exit code: REFUSED if nothing was committed, INCOMPLETE if the fence may still be in place."""
         failure = Exit.REFUSED
         with self._old, self._new, self._primaries, self._host.links:
             try:
@@ -57,32 +57,32 @@ class Worker:
                 self._detach()
                 self._promote()
                 self._demote()
-            except (RegionRefused, TimeoutError) as why:
-                sys.stderr.write(f"holdfast switchover: {why}\n")
-                return Exit.INCOMPLETE if isinstance(why, TimeoutError) else failure
+            except (RegionRefused, TimeoutError) as error:
+                sys.stderr.write(f"holdfast switchover: {error}\n")
+                return Exit.INCOMPLETE if isinstance(error, TimeoutError) else failure
         return Exit.OK
 
     def _await_workers(self) -> None:
-        """Each names its connections to its own nodes. Unlike a key, the name disappears if the worker dies."""
-        if why := self._host.unwritable():
-            raise RegionRefused(why)
+        """Wait for all workers. Each announces itself with CLIENT SETNAME, which unlike a key vanishes if it dies."""
+        if reason := self._host.unwritable():
+            raise RegionRefused(reason)
         name = f"switchover-{self._plan.epoch}"
-        _ask(self._primaries, "PING")  # connect before clients have to wait for it
+        _broadcast(self._primaries, "PING")  # connect before clients have to wait for it
         with Links(self._settings.nodes, self._settings.redis, TIMEOUT_SEC) as nodes:
             while True:
-                _ask(self._host.links, "CLIENT", "SETNAME", name)
-                clients = _ask(nodes, "CLIENT", "LIST")
+                _broadcast(self._host.links, "CLIENT", "SETNAME", name)
+                clients = _broadcast(nodes, "CLIENT", "LIST")
                 missing = [node for node in nodes if f" name={name} " not in clients.get(node, "")]
                 if not missing or self._plan.begun(self._new.ask(brief=True).wait()):
                     break
                 if self._elapsed() > START_SEC:
                     raise RegionRefused(f"no worker started on the host of {', '.join(missing)}")
                 time.sleep(0.1)
-        self._began = ticks.boottime()
+        self._started = ticks.boottime()
 
     def _elapsed(self) -> float:
-        """Also stops a worker that was suspended from acting on what it saw long ago."""
-        if (seconds := ticks.boottime() - self._began) > WORK_SEC:
+        """Return the elapsed seconds or raise TimeoutError, so that a suspended worker cannot act on stale state."""
+        if (seconds := ticks.boottime() - self._started) > WORK_SEC:
             raise TimeoutError(f"gave up after {WORK_SEC:g} s, because a node or another host's worker does not answer")
         return seconds
 
@@ -102,11 +102,13 @@ class Worker:
                     return list(pool.map(lambda node: self._move(step, node), step.guards))
 
     def _move(self, move: Move, node: str) -> None:
-        seen, guard, reason = move.seen[node], move.guards[node], self._arguments.reason
-        if seen.guard is None or seen.clock_ms is None:
+        status, guard, reason = move.seen[node], move.guards[node], self._arguments.reason
+        if status.guard is None or status.clock_ms is None:
             return
-        latest = seen.clock_ms + MOVE_WITHIN_MS
-        if not self._old.move(node, seen.run_id, seen.guard, guard, not move.offer, reason, 0, latest, move.offer):
+        deadline = status.clock_ms + MOVE_WITHIN_MS
+        if not self._old.move(
+            node, status.run_id, status.guard, guard, not move.offer, reason, 0, deadline, move.offer
+        ):
             event = "REGION_FENCED" if move.offer else "REGION_UNFENCED"
             self._audit.record(event, node=node, region_epoch=guard.region_epoch, reason=reason)
 
@@ -117,14 +119,14 @@ class Worker:
         """
         self._elapsed()
         self._host.perform(lease.Step.SAVE_ROLE)
-        _ask(self._primaries, "CLIENT", "PAUSE", int(self._settings.network_timeout_sec * 600), "WRITE")
+        _broadcast(self._primaries, "CLIENT", "PAUSE", int(self._settings.network_timeout_sec * 600), "WRITE")
         while True:
             with suppress(RegionRefused):
                 return self._host.perform(lease.Step.DETACH)
             self._perform(Step.WAIT)
 
     def _promote(self) -> None:
-        """The commit stands in for polling the old region, which would cost a round trip for each step."""
+        """Promote without polling the old region: the commit makes that extra round trip per step unnecessary."""
         arguments = Namespace(**vars(self._arguments), action="promote", without=[], claim=False)
         due = self._elapsed() + self._delay
         while len(lease.voters(nodes := self._new.ask(brief=True).wait(), self._plan.new)) < len(nodes):
@@ -134,8 +136,8 @@ class Worker:
             self._perform(Step.WAIT)
 
     def _demote(self) -> None:
-        """Only old primaries that need no full resync. The runbook resyncs the others, one at a time."""
-        old, new = self._old.ask(brief=True).wait(), _ask(self._host.links, "INFO", "replication")
+        """Demote the old primaries that need no full resync. The runbook resyncs the others, one at a time."""
+        old, new = self._old.ask(brief=True).wait(), _broadcast(self._host.links, "INFO", "replication")
         commands = [
             (name, ("REPLICAOF", self._arguments.advertise or address.host, address.port))
             for name, address in self._settings.nodes.items()
@@ -145,7 +147,7 @@ class Worker:
         self._primaries.plain(commands, TIMEOUT_SEC).wait()
 
 
-def _ask(links: Links, *command: object) -> dict[str, str]:
-    """The replies of the nodes that answered."""
+def _broadcast(links: Links, *command: object) -> dict[str, str]:
+    """Send a command to every node, and return the replies that arrived."""
     outcomes = zip(links, links.plain([(name, command) for name in links], TIMEOUT_SEC).wait(), strict=True)
     return {name: outcome.value.decode(errors="replace") for name, outcome in outcomes if isinstance(outcome, Answer)}
