@@ -14,7 +14,7 @@ from restored import Restorable
 from test_region_restored import everywhere, first_and_second, start
 from two_regions import NAMES
 
-from holdfast.backup.compare import Compared, compare
+from holdfast.backup.compare import Comparison, compare
 
 
 def aside(east: Restorable, moment: float, names: tuple[str, ...] = NAMES) -> dict[str, Path]:
@@ -193,7 +193,7 @@ class Fake:
 
 def test_the_preview_asks_for_a_bounded_number_of_keys_at_once() -> None:
     then, now = Fake(3000, f"{1:08x}.{5:016x}.{'1' * 28}"), Fake(4001, f"{1:08x}.{6:016x}.{'1' * 28}")
-    found: Compared = compare(then, now)
-    assert (found.faces["cp"].changed, found.faces["cp"].gone) == (3000, 1001)
+    found: Comparison = compare(then, now)
+    assert (found.modes["cp"].changed, found.modes["cp"].gone) == (3000, 1001)
     assert max(then.most, now.most) <= 200
     assert len(found.examples) == 20

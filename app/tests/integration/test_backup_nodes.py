@@ -35,7 +35,7 @@ def test_bad_input_is_refused_before_anything_changes(
     with (tmp_path / ".r.restore.lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         assert backups.restore("newest", into).refused("another restore")
-    monkeypatch.setattr("holdfast.backup.collect.ALONE_SEC", 0.2)
+    monkeypatch.setattr("holdfast.backup.collect.LOCK_TIMEOUT_SEC", 0.2)
     with (backups.store / "lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         assert backups.collect().refused("another backup")

@@ -27,7 +27,7 @@ def test_a_census_and_a_prune_do_not_meet(node: FakeNode, monkeypatch: pytest.Mo
     node.write("a")
     node.collect()
     node.clock += 5
-    monkeypatch.setattr(collect, "ALONE_SEC", 20.0)
+    monkeypatch.setattr(collect, "LOCK_TIMEOUT_SEC", 20.0)
     path, done = node.store / "files" / "census" / "c.gz", []
     threads: list[threading.Thread] = []
 
@@ -50,7 +50,7 @@ def test_a_census_and_a_prune_do_not_meet(node: FakeNode, monkeypatch: pytest.Mo
 
 def test_who_waits_too_long_is_refused(node: FakeNode, monkeypatch: pytest.MonkeyPatch):
     node.collect()
-    monkeypatch.setattr(collect, "ALONE_SEC", 0.2)
+    monkeypatch.setattr(collect, "LOCK_TIMEOUT_SEC", 0.2)
     with (node.store / "lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         with pytest.raises(Refused, match="another backup"):
@@ -78,16 +78,16 @@ def test_a_follower_with_a_new_history_is_refused_until_its_file_has_it(node: Fa
 
 def test_another_nodes_directory_or_answers_are_refused(tmp_path: Path):
     facts = NodeFacts(START, {"role": "master", "guard": {"node": "db_g1"}})
-    facts.refuse_other("db_g1", tmp_path)
+    facts.check_identity("db_g1", tmp_path)
     (tmp_path / ".node-id").write_text("db_g1\n")
-    facts.refuse_other("db_g1", tmp_path)
+    facts.check_identity("db_g1", tmp_path)
     with pytest.raises(Refused, match=r"db_g2 .* db_g1.*NODES"):
-        facts.refuse_other("db_g2", tmp_path / "none")
+        facts.check_identity("db_g2", tmp_path / "none")
     (tmp_path / ".node-id").write_text("db_g2\n")
     with pytest.raises(Refused, match="belongs to db_g2"):
-        facts.refuse_other("db_g1", tmp_path)
+        facts.check_identity("db_g1", tmp_path)
     facts.facts["role"] = "slave"  # its guard is its primary's
-    facts.refuse_other("db_g2", tmp_path)
+    facts.check_identity("db_g2", tmp_path)
 
 
 def test_collect_keeps_few_marks_in_memory(node: FakeNode):

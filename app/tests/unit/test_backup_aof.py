@@ -5,7 +5,7 @@ import io
 import pytest
 
 from holdfast.backup import aof_files
-from holdfast.backup.aof_files import Listing, parse_manifest, scan
+from holdfast.backup.aof_files import Manifest, parse_manifest, scan
 from holdfast.backup.refusals import Damaged
 
 
@@ -112,9 +112,9 @@ def test_manifest():
     text = (
         "file a.2.base.rdb seq 2 type b\nfile a.1.incr.aof seq 1 type h\nfile a.2.incr.aof seq 2 type i startoffset 5\n"
     )
-    assert parse_manifest(text) == Listing("a.2.base.rdb", ("a.2.incr.aof",), ("a.1.incr.aof",))
-    assert parse_manifest("# comment\nfile x seq 1 type i\n") == Listing(None, ("x",))
-    assert parse_manifest(aof_files.manifest_text("b.rdb", ["i1", "i2"])) == Listing("b.rdb", ("i1", "i2"))
+    assert parse_manifest(text) == Manifest("a.2.base.rdb", ("a.2.incr.aof",), ("a.1.incr.aof",))
+    assert parse_manifest("# comment\nfile x seq 1 type i\n") == Manifest(None, ("x",))
+    assert parse_manifest(aof_files.manifest_text("b.rdb", ["i1", "i2"])) == Manifest("b.rdb", ("i1", "i2"))
 
 
 @pytest.mark.parametrize(
@@ -141,4 +141,4 @@ HEAD = b"REDIS0010\xfa\x09redis-ver\x067.0.15\xfa\x0aredis-bits\xc0\x40\xfa\x05c
     ],
 )
 def test_when_a_base_was_made(head, made):
-    assert aof_files.base_made(head) == made
+    assert aof_files.base_created_at(head) == made

@@ -13,7 +13,7 @@ from fake_node import START, FakeNode
 from holdfast import moments
 from holdfast.backup import clock_doubt, restore
 from holdfast.backup.aof_hold import Hold
-from holdfast.backup.clock_doubt import UNSEEN_SEC, Written
+from holdfast.backup.clock_doubt import MARGIN_SEC, NewWrites
 from holdfast.backup.collect import Collect
 from holdfast.backup.node_facts import NodeFacts
 from holdfast.backup.plan import Plan
@@ -28,7 +28,7 @@ BEFORE = Set(NOW - 300, "n", (LINE, None, ("i",)), 0, (), (), (), ())
 def doubt(
     first: int | None, last: int | None, written: float = NOW, commands: int = 9, sets: tuple[Set, ...] = (BEFORE,)
 ):
-    return clock_doubt.doubt(sets, LINE, NOW, Written(commands, written, first, last))
+    return clock_doubt.ambiguous_range(sets, LINE, NOW, NewWrites(commands, written, first, last))
 
 
 SINCE, SECOND = NOW - 300, int(NOW)
@@ -41,7 +41,7 @@ def test_marks_of_this_time_leave_no_doubt():
 
 
 def test_a_clock_that_went_back_is_in_doubt_until_it_has_caught_up():
-    assert doubt(SECOND - 300, SECOND + 90) == (SINCE - UNSEEN_SEC, SECOND + 90)
+    assert doubt(SECOND - 300, SECOND + 90) == (SINCE - MARGIN_SEC, SECOND + 90)
     assert doubt(SECOND - 300, SECOND + 1) is None
 
 
@@ -169,7 +169,7 @@ def test_a_new_line_is_the_last_one_though_the_clock_went_back(node: FakeNode):
     hold = Hold(node.data, node.store)
     with node.at_its_time():
         taken = [hold.take() for _ in range(3)]
-    assert [t.began for t in taken] == [True, False, False]
+    assert [t.is_new for t in taken] == [True, False, False]
     assert len({t.line for t in taken}) == 1
 
 
@@ -202,9 +202,9 @@ def test_with_little_room_the_watch_lets_go_what_only_it_keeps(tmp_path: Path, m
         hold = Hold(tmp_path / "data", tmp_path / "store")
         held = hold.take()
     (directory / "x.1.incr.aof").unlink()
-    assert hold.spare_the_node() == []
+    assert hold.free_disk_space() == []
     monkeypatch.setattr("holdfast.backup.aof_hold.KEEP_FREE", 1.1)
-    assert hold.spare_the_node() == ["x.1.incr.aof"]
+    assert hold.free_disk_space() == ["x.1.incr.aof"]
     assert hold.names(held.line) == ["x.2.incr.aof"]
 
 

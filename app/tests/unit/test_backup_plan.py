@@ -263,7 +263,7 @@ def test_pruning_keeps_what_the_last_hours_need(seed):
     limit = START + (node.now - START) * 0.6
     before = {to: node.holds(backup_plan.choose(node.sets, to)) for to in range(int(limit) + 1, int(node.now) + 1)}
     count = sum(len(s.pieces) for s in node.sets)
-    node.sets = prune.left(node.sets, limit)
+    node.sets = prune.retained(node.sets, limit)
     assert sum(len(s.pieces) for s in node.sets) <= count
     for to, held in before.items():
         assert node.holds(backup_plan.choose(node.sets, to)) == held
@@ -274,7 +274,7 @@ def test_pruning_keeps_what_the_last_hours_need(seed):
 def test_the_newest_backup_restores_whatever_the_limit(watched, after):
     for seed in range(20):
         node = lived(seed, watched)
-        staying = prune.left(node.sets, node.now + after)
+        staying = prune.retained(node.sets, node.now + after)
         assert node.holds(backup_plan.choose(staying, None)) == set(range(len(node.ran))), seed
         assert len(staying) < len(node.sets), seed
 
@@ -282,7 +282,7 @@ def test_the_newest_backup_restores_whatever_the_limit(watched, after):
 def test_pruning_keeps_the_last_complete_backup_if_the_newest_is_incomplete():
     complete = _line(START, START, ((START + 1, 0),), START + 20)
     incomplete = replace(_line(START + 30, START + 30, ((START + 35, 0),), START + 40), bases=())
-    staying = prune.left([complete, incomplete], START + 1000)
+    staying = prune.retained([complete, incomplete], START + 1000)
     assert backup_plan.choose(staying, START + 20).base == complete.bases[0]
 
 
@@ -299,7 +299,7 @@ def test_pruning_keeps_the_word_that_a_file_ended():
     node.now += 20
     node.write()
     node.collect()
-    node.sets = prune.left(node.sets, limit)
+    node.sets = prune.retained(node.sets, limit)
     assert node.holds(backup_plan.choose(node.sets, int(node.now))) == {0}
     assert node.holds(backup_plan.choose(node.sets, None)) == {0, 1}
 
@@ -333,11 +333,11 @@ def test_pruning_keeps_a_doubt_that_reaches_beyond_the_limit():
     node = lived(9)
     first = node.sets[0]
     limit = node.now - 3
-    assert first not in prune.left(node.sets, limit)
+    assert first not in prune.retained(node.sets, limit)
     node.sets[0] = replace(first, doubt=(first.moment, limit + 1))
-    assert node.sets[0] in prune.left(node.sets, limit)
+    assert node.sets[0] in prune.retained(node.sets, limit)
 
 
 def test_pruning_takes_something():
     nodes = [lived(seed) for seed in range(20)]
-    assert sum(len(n.sets) - len(prune.left(n.sets, n.now - 5)) for n in nodes) > 100
+    assert sum(len(n.sets) - len(prune.retained(n.sets, n.now - 5)) for n in nodes) > 100

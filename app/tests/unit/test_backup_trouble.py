@@ -195,8 +195,8 @@ def test_files_that_cannot_be_linked_leave_no_heap_of_lines(node: FakeNode):
         with mock.patch("os.link", side_effect=denied), pytest.raises(Refused, match="cannot be linked") as refusal:
             hold.take()
     assert "owner" in refusal.value.cure
-    assert len(hold.lines()) == 1
-    assert hold.take().began
+    assert len(hold.timelines()) == 1
+    assert hold.take().is_new
 
 
 def test_a_full_disk_leaves_no_half_note(node: FakeNode):
@@ -231,7 +231,7 @@ def test_a_full_disk_leaves_no_half_note(node: FakeNode):
     with mock.patch.object(Path, "open", full), pytest.raises(OSError, match="No space"):
         hold.take()
     assert notes.read_bytes() == before
-    assert not hold.take().began
+    assert not hold.take().is_new
 
 
 def test_an_error_of_the_system_is_a_refusal_with_path_and_cure(node: FakeNode):

@@ -1,4 +1,4 @@
-"""The arguments of `holdfast backup`. Light: every command of `holdfast` imports this."""
+"""The arguments of `holdfast backup`. Every `holdfast` command imports this module, so keep its imports light."""
 
 from __future__ import annotations
 
@@ -21,21 +21,21 @@ def add_arguments(backup: argparse.ArgumentParser) -> None:
     backup.epilog, backup.formatter_class = EXAMPLES, argparse.RawDescriptionHelpFormatter
     commands = backup.add_subparsers(dest="action", required=True)
     watch = commands.add_parser("watch", help="daemon: hard-link each new AOF file so that rewrites lose no history")
-    _on_the_host(watch)
+    _add_data_and_store(watch)
     collect = commands.add_parser("collect", help="take an incremental backup of a running node")
     collect.add_argument("node", metavar="NODE", help="node name in NODES")
-    _on_the_host(collect)
+    _add_data_and_store(collect)
     collect.add_argument("--census", action="store_true", help="also record each key's version and checksum (daily)")
     prune = commands.add_parser("prune", help="delete backups older than the retention period")
-    _in_the_store(prune)
+    _add_store(prune)
     prune.add_argument("--keep-hours", type=_hours, required=True, help="how far back restores must remain possible")
-    _in_the_store(commands.add_parser("list", help="list backups and restorable time ranges"))
-    _in_the_store(commands.add_parser("check", help="verify the checksum of every backup file"))
+    _add_store(commands.add_parser("list", help="list backups and restorable time ranges"))
+    _add_store(commands.add_parser("check", help="verify the checksum of every backup file"))
     plan = commands.add_parser("plan", help="dry run: show which files a restore would use")
     restore = commands.add_parser("restore", help="point-in-time restore into a new data directory")
     verify = commands.add_parser("verify", help="load a restored directory in a temporary Redis and check every key")
     for command in (plan, restore, verify):
-        _in_the_store(command)
+        _add_store(command)
         command.add_argument("--to", required=True, metavar="TIME", help="such as 2026-05-01T10:14:59Z, or newest")
     compare = commands.add_parser("compare", help="compare a restored directory with the running node")
     compare.add_argument("node", metavar="NODE", help="node name in NODES")
@@ -72,12 +72,12 @@ def _beside(beside: argparse.ArgumentParser) -> None:
     beside.add_argument("--timeout", type=float, default=5.0, help="request timeout in seconds (default: 5)")
 
 
-def _on_the_host(command: argparse.ArgumentParser) -> None:
+def _add_data_and_store(command: argparse.ArgumentParser) -> None:
     command.add_argument("--data", type=Path, required=True, metavar="DIR", help="the node's data directory")
     command.add_argument("--store", type=Path, required=True, metavar="DIR", help="store on the same file system")
 
 
-def _in_the_store(command: argparse.ArgumentParser) -> None:
+def _add_store(command: argparse.ArgumentParser) -> None:
     command.add_argument("--store", type=Path, required=True, metavar="DIR", help="the node's backup store")
 
 

@@ -1,8 +1,7 @@
-"""A census: every key of a node with its version and a checksum of its content, read from the running node itself.
+"""The census: a list of every key on a running node, with its version and a checksum of its value.
 
-It is what a restored node is compared with, key by key. Taking it reads the whole node through SCAN, a few keys at a
-time, so it goes with the daily backup, not with that of every five minutes. While it runs, clients write: it says for
-each key what was there at some moment between its begin and its end.
+A restored node is verified against it key by key. It needs a SCAN of the whole node, so only the daily backup takes
+one. Clients keep writing, so each row shows the key at some point between the start and the end of the census.
 """
 
 from __future__ import annotations
@@ -20,7 +19,7 @@ from . import sets as backup_sets
 from .refusals import Damaged
 
 PREFIXES = ((b"cp:", "t"), (b"ap:", "ver"))
-#: Keys asked for at once: 16 MiB of values at the most.
+#: Keys per request, which limits a reply to 16 MiB of values.
 BATCH = 16
 SCAN_COUNT = 500
 
@@ -31,7 +30,7 @@ class Answers(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """``kind``: as stored (kinds.py). ``content``: checksum of the value. All empty: there is no such key."""
+    """One key. ``kind``: as stored (kinds.py). ``content``: the value's checksum. Empty strings mean no such key."""
 
     key: bytes
     version: str
@@ -41,7 +40,7 @@ class Row:
 
 @dataclass(frozen=True, slots=True)
 class Census:
-    """``began`` and ``ended`` by the node's clock, seconds."""
+    """The metadata of a census file. ``began`` and ``ended`` are in seconds by the node's clock."""
 
     path: str
     bytes: int
@@ -51,34 +50,34 @@ class Census:
     keys: int
 
     @staticmethod
-    def of(made: backup_sets.Set) -> Census | None:
-        about = made.facts.get("census")
-        return Census(**about) if about else None
+    def of(backup: backup_sets.Set) -> Census | None:
+        fields = backup.facts.get("census")
+        return Census(**fields) if fields else None
 
 
 def take(node: Answers, store: Path, name: str) -> Census:
-    """Writes ``files/census/<name>.gz``, a line a key."""
-    path, draft = f"census/{name}.gz", store / "files" / "census" / ".new"
-    draft.parent.mkdir(parents=True, exist_ok=True, mode=0o700)
-    began, count = _clock(node), 0
-    with draft.open("wb") as raw, gzip.GzipFile(fileobj=raw, mode="wb", compresslevel=1, mtime=0, filename="") as out:
-        for row in _all(node):
+    """Take a census and write it to ``files/census/<name>.gz``, one line per key."""
+    path, temp = f"census/{name}.gz", store / "files" / "census" / ".new"
+    temp.parent.mkdir(parents=True, exist_ok=True, mode=0o700)
+    started, count = _clock(node), 0
+    with temp.open("wb") as raw, gzip.GzipFile(fileobj=raw, mode="wb", compresslevel=1, mtime=0, filename="") as out:
+        for row in _scan(node):
             line = [row.key.decode("latin-1"), row.version, row.kind, row.content]
             out.write(json.dumps(line).encode() + b"\n")
             count += 1
     ended = _clock(node)
-    summed = hashlib.sha256()
-    with draft.open("rb") as written:
+    digest = hashlib.sha256()
+    with temp.open("rb") as written:
         os.fsync(written.fileno())
         while block := written.read(backup_sets.BLOCK):
-            summed.update(block)
-    size = draft.stat().st_size
-    draft.replace(store / "files" / path)
-    return Census(path, size, summed.hexdigest(), began, ended, count)
+            digest.update(block)
+    size = temp.stat().st_size
+    temp.replace(store / "files" / path)
+    return Census(path, size, digest.hexdigest(), started, ended, count)
 
 
 def rows(store: Path, census: Census) -> Iterator[Row]:
-    """Checks the file first. Raises Damaged."""
+    """Verify the census file's checksum, then yield its rows. Raises Damaged."""
     path = store / "files" / census.path
     for _block in backup_sets.check(path, census.bytes, census.sha256):
         pass
@@ -87,29 +86,29 @@ def rows(store: Path, census: Census) -> Iterator[Row]:
             try:
                 key, version, kind, content = json.loads(line)
             except ValueError:
-                raise Damaged(f"{path} is damaged", backup_sets.CURE) from None
+                raise Damaged(f"{path} is damaged", backup_sets.DAMAGE_FIX) from None
             yield Row(key.encode("latin-1"), version, kind, content)
 
 
 def look(node: Answers, keys: list[bytes]) -> list[Row]:
-    """At most ``BATCH`` keys, as the node has them now."""
+    """Read the current state of up to ``BATCH`` keys."""
     fields = [next(f for p, f in PREFIXES if key.startswith(p)) for key in keys]
-    answers = node.ask(tuple(("HMGET", k, f, "k", "v") for k, f in zip(keys, fields, strict=True)))
+    replies = node.ask(tuple(("HMGET", k, f, "k", "v") for k, f in zip(keys, fields, strict=True)))
     found = []
-    for key, (version, kind, value) in zip(keys, answers, strict=True):
+    for key, (version, kind, value) in zip(keys, replies, strict=True):
         content = hashlib.sha256(value or b"").hexdigest()[:32] if version else ""
         found.append(Row(key, (version or b"").decode("latin-1"), (kind or b"").decode("latin-1"), content))
     return found
 
 
-def _all(node: Answers) -> Iterator[Row]:
-    """A key may come twice; a key that is there all the time comes at least once."""
+def _scan(node: Answers) -> Iterator[Row]:
+    """Yield every key that exists throughout the scan, possibly more than once."""
     cursor = b"0"
     while True:
         cursor, names = node.ask((("SCAN", cursor, "COUNT", SCAN_COUNT),))[0]
-        wanted = [n for n in names if n.startswith(tuple(p for p, _ in PREFIXES))]
-        for at in range(0, len(wanted), BATCH):
-            yield from (row for row in look(node, wanted[at : at + BATCH]) if row.version)
+        keys = [n for n in names if n.startswith(tuple(p for p, _ in PREFIXES))]
+        for start in range(0, len(keys), BATCH):
+            yield from (row for row in look(node, keys[start : start + BATCH]) if row.version)
         if cursor in (b"0", "0", 0):
             return
 

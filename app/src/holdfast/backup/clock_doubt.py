@@ -1,10 +1,14 @@
-"""When the moments since the last backup cannot be told apart: the clock went back, or there are no timestamps. Pure.
+"""Detects time ranges that cannot be restored to, because the clock went backward or timestamps are missing. Pure.
 
-A clock that goes back shows in one of these ways: the node's clock is behind a mark or a backup of before; it has come
-less far since the last backup than the machine's uptime; a mark is smaller than one before it (Redis was started again
-and begins anew). Every second the clock went through twice is in doubt. How far back it went is not known for certain:
-commands may have run before the first sign of it, but none longer ago than the last backup. So the doubt reaches back
-from the signs by the time since then, and by a few backups more.
+A backward clock step shows in one of three ways:
+
+- The node's clock is behind an earlier mark or backup.
+- The clock has advanced less than the machine's uptime since the last backup.
+- A mark is lower than an earlier one, which happens after Redis restarts.
+
+Every second that the clock passed twice is ambiguous. The size of the step is uncertain: commands may have run before
+the first evidence of it, though not before the last backup. So the range extends back from the evidence by the time
+since that backup, plus a margin.
 """
 
 from __future__ import annotations
@@ -17,48 +21,52 @@ from .. import moments
 from .sets import Set
 
 CLOCK_SLACK_SEC = 1
-#: A command is written to the file at once; only a stalled disk or a very long script puts so much in between.
+#: The longest plausible delay from a command's start to its AOF write, barring a stalled disk or very long script.
 STALL_SEC = 10
-#: Three backups of five minutes.
-UNSEEN_SEC = 900
+#: Three backup intervals of five minutes.
+MARGIN_SEC = 900
 
 
 @dataclass(slots=True)
-class Written:
-    """What is new in the current line. ``first`` and ``last``: marks in force at its first command and at its end.
-    ``at``: when the file that grows was last written to. ``falls``: (a mark, the highest before it), where it is
-    smaller; of all lines. ``uptime``: of the machine just before the node was asked (a set notes it of just after), in
-    seconds; ``boot`` tells its starts apart."""
+class NewWrites:
+    """What the current timeline has gained since the last backup.
+
+    ``first`` and ``last``: the marks in effect at the first new command and at the end.
+    ``at``: the modification time of the active incremental file.
+    ``regressions``: (mark, highest earlier mark) where marks went backward, in any timeline.
+    ``boot``: the boot ID. ``uptime``: seconds since boot just before the node was queried; a set stores the value from
+    just after.
+    """
 
     commands: int = 0
     at: float = 0.0
     first: int | None = None
     last: int | None = None
-    falls: tuple[tuple[int, int], ...] = ()
+    regressions: tuple[tuple[int, int], ...] = ()
     boot: str = ""
     uptime: float = 0.0
 
 
-def doubt(sets: Sequence[Set], line: str, now: float, new: Written) -> tuple[float, float] | None:
-    """From and to, seconds. ``now``: the node's clock."""
-    before = [s.moment for s in sets if s.listing[0] == line]
-    known = max((second for s in sets for p in s.pieces if p.line == line for second, _ in p.marks), default=None)
-    since = max(before) if before else moments.from_stamp(line)
+def ambiguous_range(sets: Sequence[Set], timeline: str, now: float, new: NewWrites) -> tuple[float, float] | None:
+    """Return the ambiguous (start, end) in seconds, or None. ``now`` is the node's clock."""
+    backup_times = [s.moment for s in sets if s.listing[0] == timeline]
+    known = max((second for s in sets for p in s.pieces if p.line == timeline for second, _ in p.marks), default=None)
+    since = max(backup_times) if backup_times else moments.from_stamp(timeline)
     last = new.last if new.last is not None else known
-    # (uptime, clock) of the backups since the machine was started.
-    ups = [(b[1], s.moment) for s in sets if (b := s.facts.get("boot")) and b[0] == new.boot and b[1] <= new.uptime]
-    elapsed = new.uptime - max(ups)[0] if ups else new.uptime
-    least = now - elapsed
+    # (uptime, clock) of each backup since the last boot.
+    samples = [(b[1], s.moment) for s in sets if (b := s.facts.get("boot")) and b[0] == new.boot and b[1] <= new.uptime]
+    elapsed = new.uptime - max(samples)[0] if samples else new.uptime
+    earliest = now - elapsed
     spans: list[tuple[float, float]] = []
-    if ups and now < max(ups)[1] + elapsed - 2 * CLOCK_SLACK_SEC:
-        spans.append((least - UNSEEN_SEC, max(ups)[1] + elapsed + STALL_SEC))
-    highest = max(m for m in (since if before else None, last, known, -math.inf) if m is not None)
+    if samples and now < max(samples)[1] + elapsed - 2 * CLOCK_SLACK_SEC:
+        spans.append((earliest - MARGIN_SEC, max(samples)[1] + elapsed + STALL_SEC))
+    highest = max(m for m in (since if backup_times else None, last, known, -math.inf) if m is not None)
     if highest > now + CLOCK_SLACK_SEC:
-        spans.append((min(since, least) - UNSEEN_SEC, highest))
-    spans += [(min(since, least, mark) - UNSEEN_SEC, top) for mark, top in new.falls]
+        spans.append((min(since, earliest) - MARGIN_SEC, highest))
+    spans += [(min(since, earliest, mark) - MARGIN_SEC, top) for mark, top in new.regressions]
     first = new.first if new.first is not None else known
-    if before and new.commands and (first is None or first < math.floor(since)):
-        # Commands of after the last set, under no mark of after it: the node writes no timestamps.
+    if backup_times and new.commands and (first is None or first < math.floor(since)):
+        # There are new commands but no new mark, so the node is not writing timestamps.
         spans.append((since if first is None else min(since, first), now))
     elif new.commands > 1 and (last is None or new.at > last + STALL_SEC):
         spans.append((since - 1 if last is None else last, now))

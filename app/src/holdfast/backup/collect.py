@@ -19,41 +19,42 @@ from typing import Any, BinaryIO
 from .. import moments
 from . import aof_files, clock_doubt
 from . import sets as backup_sets
-from .aof_files import NoCommand, Scanned
+from .aof_files import InvalidCommand, ScanResult
 from .aof_hold import KEEP_FREE, Held, Hold
-from .clock_doubt import Written
+from .clock_doubt import NewWrites
 from .node_facts import NodeFacts
 from .refusals import Damaged, Refused
 from .sets import Base, Piece, Set
 
-#: So many bytes before the place where copying goes on must still be what was copied.
+#: Before copying resumes, this many bytes before the resume offset must still match the previous copy.
 TAIL_BYTES = 4096
-#: So long a backup waits for a prune, and a prune for a backup with its census.
-ALONE_SEC = 30.0
+#: How long to wait for the store lock, which a prune or a backup with a census may hold.
+LOCK_TIMEOUT_SEC = 30.0
 CLOCK = time.CLOCK_BOOTTIME
 
 
 class Rewound(Exception):
-    """An incremental file is no longer what was copied of it: Redis cut it after a failed write, or somebody did."""
+    """An incremental file no longer matches its backup. Redis, for one, truncates it after a failed write."""
 
 
 @dataclass(slots=True)
-class _Found:
+class _Progress:
     bases: list[Base]
     pieces: list[Piece]
     closed: list[tuple[str, str, int]]
-    new: Written = field(default_factory=Written)
+    new: NewWrites = field(default_factory=NewWrites)
     reach: int = 0
-    highest: int | None = None  # of all marks of the line so far
-    fell: tuple[int, int] | None = None  # the smallest mark that stands behind a higher one, and the highest such
+    highest: int | None = None  # the highest mark in the timeline so far
+    # If marks went backward: the lowest such mark, and the highest mark before one.
+    regression: tuple[int, int] | None = None
     unread: set[tuple[str, str]] = field(default_factory=set)
     damaged: list[Damaged] = field(default_factory=list)
 
 
 @contextlib.contextmanager
-def alone(store: Path) -> Iterator[None]:
-    """Only one of collect and prune at a time; waits ``ALONE_SEC``. Raises Refused."""
-    deadline = time.monotonic() + ALONE_SEC
+def lock_store(store: Path) -> Iterator[None]:
+    """Keep collect and prune from running concurrently. Raises Refused after ``LOCK_TIMEOUT_SEC``."""
+    deadline = time.monotonic() + LOCK_TIMEOUT_SEC
     with (store / "lock").open("w") as lock:
         while True:
             try:
@@ -67,108 +68,110 @@ def alone(store: Path) -> Iterator[None]:
 
 
 def boot() -> tuple[str, float]:
-    """Which start of this machine it is, and how long ago in seconds, whatever its clock says."""
+    """Return the boot ID and the uptime in seconds, which is independent of the wall clock."""
     return Path("/proc/sys/kernel/random/boot_id").read_text(encoding="ascii").strip(), time.clock_gettime(CLOCK)
 
 
 class Collect:
-    def __init__(self, data: Path, store: Path, node: str, look: Callable[[], NodeFacts]) -> None:
-        """``look`` asks the node."""
-        self._hold, self._store, self._node, self._look = Hold(data, store), store, node, look
+    def __init__(self, data: Path, store: Path, node: str, read_facts: Callable[[], NodeFacts]) -> None:
+        """``read_facts`` queries the running node."""
+        self._hold, self._store, self._node, self._read_facts = Hold(data, store), store, node, read_facts
         self._data = data
 
     def run(
-        self, census: Callable[[], dict[str, Any]] = dict, tell: Callable[[Damaged], None] = lambda _: None
+        self, census: Callable[[], dict[str, Any]] = dict, on_damage: Callable[[Damaged], None] = lambda _: None
     ) -> tuple[Set, Path]:
-        """``census``: what it returns is noted with the facts. ``tell`` is told of each set that is damaged."""
-        with alone(self._store):
-            sets = [made for _, made in backup_sets.load_named(self._store, tell, brief=True)]
+        """Take a backup. The result of ``census`` is added to its facts. ``on_damage`` gets each damaged set."""
+        with lock_store(self._store):
+            sets = [backup for _, backup in backup_sets.load_named(self._store, on_damage, brief=True)]
             if sets and sets[-1].node != self._node:
                 raise Refused(f"{self._store} holds backups of {sets[-1].node}", "use a separate store for each node")
             self._hold.take()
-            more = census()
+            census_facts = census()
             started = boot()
-            seen = self._look()
-            seen.facts.update(more, boot=boot())
-            seen.refuse_unless_whole(self._data)
-            # Only now: files that are listed after the node's answer hold all that it ran before it.
+            node = self._read_facts()
+            node.facts.update(census_facts, boot=boot())
+            node.check_aof_complete(self._data)
+            # List the files only after the node has replied, so that they hold every command it ran before.
             held = self._hold.take()
             try:
-                return self._collect(sets, held, seen, started)
+                return self._collect(sets, held, node, started)
             except Rewound:
-                return self._collect(sets, self._hold.take(anew=True), seen, started)
+                return self._collect(sets, self._hold.take(force_new=True), node, started)
 
     def _collect(self, sets: list[Set], held: Held, node: NodeFacts, started: tuple[str, float]) -> tuple[Set, Path]:
-        found = _Found([], [], [])
-        noted: list[tuple[str, str | None, tuple[str, ...]]] = []
-        for line in sorted(held.names):
-            noted += [(line, base, incrs) for base, incrs in held.seen[line]]
-            self._line(line, sets, held, found)
-        found.new.boot, found.new.uptime = started
-        doubt = clock_doubt.doubt(sets, held.line, node.moment, found.new)
-        anew = bool(sets) and sets[-1].listing[0] != held.line
+        progress = _Progress([], [], [])
+        manifests: list[tuple[str, str | None, tuple[str, ...]]] = []
+        for timeline in sorted(held.names):
+            manifests += [(timeline, base, incrs) for base, incrs in held.seen[timeline]]
+            self._collect_timeline(timeline, sets, held, progress)
+        progress.new.boot, progress.new.uptime = started
+        doubt = clock_doubt.ambiguous_range(sets, held.line, node.moment, progress.new)
+        new_timeline = bool(sets) and sets[-1].listing[0] != held.line
         facts: dict[str, Any] = {
             **node.facts,
-            "commands": found.new.commands,
-            "new_line": anew,
-            "damaged": [[d.path, d.cause, d.cure] for d in found.damaged],
+            "commands": progress.new.commands,
+            "new_line": new_timeline,
+            "damaged": [[d.path, d.cause, d.cure] for d in progress.damaged],
         }
-        made = Set(
+        backup = Set(
             node.moment,
             self._node,
             (held.line, held.listing.base, held.listing.incrs),
-            found.reach,
-            tuple(noted),
-            tuple(found.bases),
-            tuple(found.pieces),
-            tuple(found.closed),
+            progress.reach,
+            tuple(manifests),
+            tuple(progress.bases),
+            tuple(progress.pieces),
+            tuple(progress.closed),
             doubt,
             facts,
         )
-        path = backup_sets.write(self._store, moments.stamp(node.moment), made)
-        self._hold.forget(held, found.unread)
-        return made, path
+        path = backup_sets.write(self._store, moments.stamp(node.moment), backup)
+        self._hold.release(held, progress.unread)
+        return backup, path
 
-    def _line(self, line: str, sets: list[Set], held: Held, found: _Found) -> None:
-        current = line == held.line
-        bases = {b.name for s in sets for b in s.bases if b.line == line}
-        closed = {incr for s in sets for name, incr, _ in s.closed if name == line}
+    def _collect_timeline(self, timeline: str, sets: list[Set], held: Held, progress: _Progress) -> None:
+        current = timeline == held.line
+        bases = {b.name for s in sets for b in s.bases if b.line == timeline}
+        closed = {incr for s in sets for name, incr, _ in s.closed if name == timeline}
         copied: dict[str, list[Piece]] = {}
-        for piece in (p for s in sets for p in s.pieces if p.line == line):
+        for piece in (p for s in sets for p in s.pieces if p.line == timeline):
             copied.setdefault(piece.incr, []).append(piece)
         known = [second for pieces in copied.values() for p in pieces for second, _ in p.marks]
-        found.new.last, found.highest, found.fell = None, max(known, default=None), None
-        names = held.names[line]
+        progress.new.last, progress.highest, progress.regression = None, max(known, default=None), None
+        names = held.names[timeline]
         listed = [n for n in held.listing.incrs if n in names] if current else []
-        growing = listed[-1] if listed else ""
+        active = listed[-1] if listed else ""
         for name in names:
             if ".base." in name and name not in bases:
-                found.bases.append(self._base(line, name))
+                progress.bases.append(self._link_base(timeline, name))
         incrs = [n for n in names if ".incr." in n and n not in closed]
-        for name in sorted(incrs, key=_number):
-            self._incr(line, name, copied.get(name, []), name == growing, found, current)
-        if found.fell:
-            found.new.falls += (found.fell,)
+        for name in sorted(incrs, key=_sequence_key):
+            self._collect_incr(timeline, name, copied.get(name, []), name == active, progress, current)
+        if progress.regression:
+            progress.new.regressions += (progress.regression,)
 
-    def _base(self, line: str, name: str) -> Base:
-        source, target = self._hold.path(line, name), self._store / "files" / line / name
+    def _link_base(self, timeline: str, name: str) -> Base:
+        source, target = self._hold.path(timeline, name), self._store / "files" / timeline / name
         target.parent.mkdir(parents=True, exist_ok=True, mode=0o700)
         if not target.exists():
             os.link(source, target)
-        size, summed = source.stat().st_size, hashlib.sha256()
+        size, digest = source.stat().st_size, hashlib.sha256()
         head = b""
         for block in backup_sets.blocks(target, size):
             head = head or block[:512]
-            summed.update(block)
-        return Base(line, name, size, summed.hexdigest(), aof_files.base_made(head))
+            digest.update(block)
+        return Base(timeline, name, size, digest.hexdigest(), aof_files.base_created_at(head))
 
-    def _incr(self, line: str, name: str, copied: list[Piece], growing: bool, found: _Found, current: bool) -> None:
-        source, new = self._hold.path(line, name), found.new
+    def _collect_incr(
+        self, timeline: str, name: str, copied: list[Piece], active: bool, progress: _Progress, current: bool
+    ) -> None:
+        source, new = self._hold.path(timeline, name), progress.new
         last = max(copied, key=lambda p: p.end, default=None)
         start = last.end if last else 0
         with source.open("rb") as file:
-            about = os.fstat(file.fileno())
-            size = about.st_size
+            stat = os.fstat(file.fileno())
+            size = stat.st_size
             if last and not self._same_tail(file, last, size):
                 if current:
                     raise Rewound(name)
@@ -180,34 +183,34 @@ class Collect:
             new.first = before if scanned.unmarked else (marks[0] if marks else None)
         new.last = marks[-1] if marks else before
         for second in marks:
-            if found.highest is not None and second < found.highest:
-                low, top = found.fell or (second, found.highest)
-                found.fell = min(low, second), max(top, found.highest)
-            found.highest = second if found.highest is None else max(found.highest, second)
+            if progress.highest is not None and second < progress.highest:
+                low, top = progress.regression or (second, progress.highest)
+                progress.regression = min(low, second), max(top, progress.highest)
+            progress.highest = second if progress.highest is None else max(progress.highest, second)
         if scanned.end > start:
-            found.pieces.append(self._piece(line, name, start, scanned.end, scanned.marks))
+            progress.pieces.append(self._copy_piece(timeline, name, start, scanned.end, scanned.marks))
             new.commands += scanned.commands if current else 0
-        if growing:
-            # With damage it is not known what the node ran: no backup may say that it has all of it.
-            found.reach, new.at = size if damage else scanned.end, about.st_mtime
+        if active:
+            # If the file is damaged, point past the copied data so that this backup never counts as complete.
+            progress.reach, new.at = size if damage else scanned.end, stat.st_mtime
         elif scanned.end == size:
-            found.closed.append((line, name, size))
+            progress.closed.append((timeline, name, size))
         else:
-            found.unread.add((line, name))
+            progress.unread.add((timeline, name))
             damage = damage or f"ends in the middle of a command that starts at byte {scanned.end}"
         if damage:
-            found.damaged.append(self._damage(source, damage, growing))
+            progress.damaged.append(self._damage(source, damage, active))
 
-    def _damage(self, held: Path, what: str, growing: bool) -> Damaged:
-        path = self._hold.source / held.name if growing else held
-        cure = (
+    def _damage(self, held: Path, what: str, active: bool) -> Damaged:
+        path = self._hold.source / held.name if active else held
+        fix = (
             "later writes cannot be restored until the file is rewritten: run BGREWRITEAOF on the running node, then "
             "check its disk and log"
-            if growing
+            if active
             else "check the node's disk and log; this hard link is all that remains of the file, so remove it only "
             "when the data after that byte is no longer needed"
         )
-        return Damaged(f"{path} {what}: only the data before that point was backed up", cure, str(path))
+        return Damaged(f"{path} {what}: only the data before that point was backed up", fix, str(path))
 
     def _same_tail(self, file: Any, last: Piece, size: int) -> bool:
         if size < last.end:
@@ -219,10 +222,10 @@ class Collect:
                 copy.seek(last.bytes - length)
                 return bool(copy.read(length) == file.read(length))
         except FileNotFoundError:
-            return True  # moved away to where backups are kept
+            return True  # the piece was moved to the backup repository
 
-    def _piece(self, line: str, name: str, start: int, end: int, marks: tuple[tuple[int, int], ...]) -> Piece:
-        directory = self._store / "files" / line
+    def _copy_piece(self, timeline: str, name: str, start: int, end: int, marks: tuple[tuple[int, int], ...]) -> Piece:
+        directory = self._store / "files" / timeline
         directory.mkdir(parents=True, exist_ok=True, mode=0o700)
         space = shutil.disk_usage(directory)
         if space.free - (end - start) < space.total * KEEP_FREE:
@@ -231,33 +234,33 @@ class Collect:
                 "disk stops the node",
                 "free up space (`holdfast backup prune`) or enlarge the disk",
             )
-        summed, draft = hashlib.sha256(), directory / ".piece.new"
-        with self._hold.path(line, name).open("rb") as source, draft.open("wb") as out:
+        digest, temp = hashlib.sha256(), directory / ".piece.new"
+        with self._hold.path(timeline, name).open("rb") as source, temp.open("wb") as out:
             source.seek(start)
-            left = end - start
-            while left:
-                block = source.read(min(backup_sets.BLOCK, left))
+            remaining = end - start
+            while remaining:
+                block = source.read(min(backup_sets.BLOCK, remaining))
                 if not block:
                     raise Rewound(name)
-                summed.update(block)
+                digest.update(block)
                 out.write(block)
-                left -= len(block)
+                remaining -= len(block)
             out.flush()
             os.fsync(out.fileno())
-        piece = Piece(line, name, start, end, summed.hexdigest(), marks)
-        draft.replace(self._store / "files" / piece.path)
+        piece = Piece(timeline, name, start, end, digest.hexdigest(), marks)
+        temp.replace(self._store / "files" / piece.path)
         backup_sets.sync_directory(directory)
         return piece
 
 
-def _read(file: BinaryIO, start: int, size: int) -> tuple[Scanned, str]:
-    """What there is, up to a damage if there is one, and what that is."""
+def _read(file: BinaryIO, start: int, size: int) -> tuple[ScanResult, str]:
+    """Scan up to the first damage. Return the result and a description of the damage, or ''."""
     try:
         return aof_files.scan(file, start, size), ""
-    except NoCommand as damage:
+    except InvalidCommand as damage:
         return aof_files.scan(file, start, damage.offset), f"has no valid command at byte {damage.offset}"
 
 
-def _number(name: str) -> tuple[int, str]:
+def _sequence_key(name: str) -> tuple[int, str]:
     digits = [part for part in name.split(".") if part.isdigit()]
     return (int(digits[0]) if digits else 0, name)

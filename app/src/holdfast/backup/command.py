@@ -1,4 +1,4 @@
-"""`holdfast backup ...`. Lines on standard output are JSON. Exit codes: ``refusals.Code``."""
+"""The `holdfast backup` subcommands. They print JSON lines, and ``refusals.Code`` lists the exit codes."""
 
 from __future__ import annotations
 
@@ -23,13 +23,13 @@ from . import census, compare, extract, prune, restore, verify
 from . import plan as backup_plan
 from . import sets as backup_sets
 from .aof_hold import Hold, Watch
-from .collect import Collect, alone
-from .node_facts import NodeFacts, NodeTalk
+from .collect import Collect, lock_store
+from .node_facts import NodeClient, NodeFacts
 from .plan import Plan
 from .refusals import Code, Damaged, Refused
 from .scratch_node import AttachedNode, ScratchNode
 
-#: The watch looks at least so often, in case the kernel's notice was lost.
+#: The watcher polls at least this often, in case an inotify event is lost.
 WATCH_SEC = 1.0
 
 
@@ -38,23 +38,23 @@ def execute(arguments: argparse.Namespace) -> int:
     try:
         return int(_ACTIONS[arguments.action](arguments))
     except Refused as refusal:
-        why = refusal
-    except OSError as problem:
-        why = _refusal(problem)
-    _say("BACKUP_REFUSED", code=why.code.name.lower(), why=why.cause, cure=why.cure)
-    return int(why.code)
+        failure = refusal
+    except OSError as error:
+        failure = _refusal(error)
+    _emit("BACKUP_REFUSED", code=failure.code.name.lower(), why=failure.cause, cure=failure.cure)
+    return int(failure.code)
 
 
 def _refusal(problem: OSError) -> Refused:
     where = f"{problem.filename}: " if problem.filename is not None else ""
-    cure = "free up disk space" if problem.errno in (errno.ENOSPC, errno.EDQUOT) else "check the file and the disk"
+    fix = "free up disk space" if problem.errno in (errno.ENOSPC, errno.EDQUOT) else "check the file and the disk"
     if problem.errno in (errno.EACCES, errno.EPERM, errno.EROFS):
-        cure = "run this as root or as the owner of the data and the store, on a writable file system"
-    return Refused(f"{where}{problem.strerror or problem}", cure)
+        fix = "run this as root or as the owner of the data and the store, on a writable file system"
+    return Refused(f"{where}{problem.strerror or problem}", fix)
 
 
-def _tell(why: Damaged) -> None:
-    _say("BACKUP_DAMAGED", path=why.path, why=why.cause, cure=why.cure)
+def _report_damage(error: Damaged) -> None:
+    _emit("BACKUP_DAMAGED", path=error.path, why=error.cause, cure=error.cure)
 
 
 def _watch(arguments: argparse.Namespace) -> int:
@@ -67,76 +67,78 @@ def _watch(arguments: argparse.Namespace) -> int:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except OSError:
             raise Refused(f"{arguments.store} is already being watched", "stop the other watcher first") from None
-        watch = Watch(hold)  # before the first look: what appears in between wakes it
-        _say("BACKUP_WATCHING", data=str(arguments.data))
-        trouble = ""
+        watch = Watch(hold)  # start watching before the first poll, so that no new file is missed
+        _emit("BACKUP_WATCHING", data=str(arguments.data))
+        last_cause = ""
         while not stopped:
             try:
-                if hold.take().began:
-                    _say("BACKUP_LINE_BEGAN", line=hold.lines()[-1])
-                gone = hold.spare_the_node()
-                if gone:
-                    _say("BACKUP_LET_GO", files=gone, why="the disk is nearly full: the backup history now has a gap")
+                if hold.take().is_new:
+                    _emit("BACKUP_LINE_BEGAN", line=hold.timelines()[-1])
+                deleted = hold.free_disk_space()
+                if deleted:
+                    _emit(
+                        "BACKUP_LET_GO", files=deleted, why="the disk is nearly full: the backup history now has a gap"
+                    )
                 watch.wait(WATCH_SEC)
-                trouble = ""
-            except (Refused, OSError) as problem:  # the directory may be away for a while: a node is emptied and healed
-                why = problem if isinstance(problem, Refused) else _refusal(problem)
-                if why.cause != trouble:
-                    _say("BACKUP_WATCH_TROUBLE", why=why.cause, cure=why.cure)
-                trouble = why.cause
+                last_cause = ""
+            except (Refused, OSError) as error:  # the directory is missing while a node is wiped for repair
+                failure = error if isinstance(error, Refused) else _refusal(error)
+                if failure.cause != last_cause:
+                    _emit("BACKUP_WATCH_TROUBLE", why=failure.cause, cure=failure.cure)
+                last_cause = failure.cause
                 time.sleep(WATCH_SEC / 10)
     return Code.OK
 
 
 def _collect(arguments: argparse.Namespace) -> int:
-    loaded = settings.load_nodes(os.environ)
-    if arguments.node not in loaded.nodes:
-        raise SettingsError(f"backup: {arguments.node} is not in NODES: use one of {', '.join(loaded.nodes)}")
-    began = time.monotonic()
+    config = settings.load_nodes(os.environ)
+    if arguments.node not in config.nodes:
+        raise SettingsError(f"backup: {arguments.node} is not in NODES: use one of {', '.join(config.nodes)}")
+    started = time.monotonic()
     watched = _is_watched(arguments.store)
-    with NodeTalk(loaded, arguments.node) as talk:
+    with NodeClient(config, arguments.node) as client:
 
-        def look() -> NodeFacts:
-            found = talk.facts()
-            found.refuse_other(arguments.node, arguments.data)
-            found.facts["watched"] = watched
-            return found
+        def read_facts() -> NodeFacts:
+            node = client.facts()
+            node.check_identity(arguments.node, arguments.data)
+            node.facts["watched"] = watched
+            return node
 
-        def count() -> dict[str, Any]:
-            taken = census.take(talk, arguments.store, moments.stamp(time.time()))
+        def take_census() -> dict[str, Any]:
+            taken = census.take(client, arguments.store, moments.stamp(time.time()))
             return {"census": asdict(taken)}
 
-        collect = Collect(arguments.data, arguments.store, arguments.node, look)
-        made, path = collect.run(count if arguments.census else dict, _tell)
-    for where, why, cure in made.facts["damaged"]:
-        _say("BACKUP_DAMAGED", path=where, why=why, cure=cure)
-    _say(
+        collect = Collect(arguments.data, arguments.store, arguments.node, read_facts)
+        backup, path = collect.run(take_census if arguments.census else dict, _report_damage)
+    for where, reason, fix in backup.facts["damaged"]:
+        _emit("BACKUP_DAMAGED", path=where, why=reason, cure=fix)
+    _emit(
         "BACKUP_COLLECTED",
-        node=made.node,
+        node=backup.node,
         set=path.name,
-        line=made.listing[0],
-        moment=moments.shown(made.moment),
-        keys=made.facts["keys"],
-        commands=made.facts["commands"],
-        bytes=sum(p.bytes for p in made.pieces),
-        damaged=len(made.facts["damaged"]),
+        line=backup.listing[0],
+        moment=moments.shown(backup.moment),
+        keys=backup.facts["keys"],
+        commands=backup.facts["commands"],
+        bytes=sum(p.bytes for p in backup.pieces),
+        damaged=len(backup.facts["damaged"]),
         watched=watched,
-        seconds=round(time.monotonic() - began, 3),
+        seconds=round(time.monotonic() - started, 3),
     )
-    if made.facts["new_line"]:
-        _say(
+    if backup.facts["new_line"]:
+        _emit(
             "BACKUP_LINE_BEGAN",
-            line=made.listing[0],
+            line=backup.listing[0],
             why="the directory shares no file with the held ones, or a watcher record was truncated",
         )
     if not watched:
-        _say(
+        _emit(
             "BACKUP_NOT_WATCHED",
             cure="keep `holdfast backup watch` running: an AOF rewrite between two backups can lose history",
         )
-    if made.doubt:
-        span = [moments.shown(s) for s in made.doubt]
-        _say("BACKUP_DOUBT", between=span, cure="set aof-timestamp-enabled yes and check the host's clock (chronyc)")
+    if backup.doubt:
+        span = [moments.shown(s) for s in backup.doubt]
+        _emit("BACKUP_DOUBT", between=span, cure="set aof-timestamp-enabled yes and check the host's clock (chronyc)")
     return Code.OK
 
 
@@ -153,44 +155,46 @@ def _is_watched(store: Path) -> bool:
 
 
 def _list(arguments: argparse.Namespace) -> int:
-    sets = backup_sets.load(arguments.store, _tell, brief=True)
-    for path, made in backup_sets.load_named(arguments.store, lambda _: None, brief=True):
-        _say(
+    sets = backup_sets.load(arguments.store, _report_damage, brief=True)
+    for path, backup in backup_sets.load_named(arguments.store, lambda _: None, brief=True):
+        _emit(
             "BACKUP_SET",
             set=path.name,
-            moment=moments.shown(made.moment),
-            keys=made.facts["keys"],
-            node=made.node,
+            moment=moments.shown(backup.moment),
+            keys=backup.facts["keys"],
+            node=backup.node,
         )
     for first, last in backup_plan.spans(sets):
-        _say("BACKUP_SPAN", first=moments.shown(first), last=moments.shown(last), seconds=last - first)
+        _emit("BACKUP_SPAN", first=moments.shown(first), last=moments.shown(last), seconds=last - first)
     return Code.OK
 
 
 def _check(arguments: argparse.Namespace) -> int:
-    files = read = wrong = 0
+    files = read = damaged = 0
 
-    def tell(why: Damaged) -> None:
-        nonlocal wrong
-        wrong += 1
-        _tell(why)
+    def on_damage(error: Damaged) -> None:
+        nonlocal damaged
+        damaged += 1
+        _report_damage(error)
 
-    for made in backup_sets.load(arguments.store, tell, brief=True):
-        wanted = [(b.path, b.bytes, b.sha256) for b in made.bases] + [(p.path, p.bytes, p.sha256) for p in made.pieces]
-        found = census.Census.of(made)
-        wanted += [(found.path, found.bytes, found.sha256)] if found else []
-        for name, size, sha256 in wanted:
+    for backup in backup_sets.load(arguments.store, on_damage, brief=True):
+        expected = [(b.path, b.bytes, b.sha256) for b in backup.bases] + [
+            (p.path, p.bytes, p.sha256) for p in backup.pieces
+        ]
+        key_list = census.Census.of(backup)
+        expected += [(key_list.path, key_list.bytes, key_list.sha256)] if key_list else []
+        for name, size, sha256 in expected:
             files += 1
             try:
                 read += sum(len(b) for b in backup_sets.check(arguments.store / "files" / name, size, sha256))
-            except Damaged as why:
-                tell(why)
-    _say("BACKUP_CHECKED", files=files, bytes=read, damaged=wrong)
-    return Code.DAMAGED if wrong else Code.OK
+            except Damaged as error:
+                on_damage(error)
+    _emit("BACKUP_CHECKED", files=files, bytes=read, damaged=damaged)
+    return Code.DAMAGED if damaged else Code.OK
 
 
 def _planned(arguments: argparse.Namespace) -> Plan:
-    sets = backup_sets.load(arguments.store, _tell, brief=True)
+    sets = backup_sets.load(arguments.store, _report_damage, brief=True)
     return _choose(arguments, sets, _moment(arguments.to, sets))
 
 
@@ -201,85 +205,85 @@ def _choose(
 
 
 def _moment(text: str, sets: list[backup_sets.Set]) -> int | None:
-    """None: the newest."""
+    """Parse --to into Unix time, or None for "newest"."""
     try:
         to = None if text == "newest" else moments.parse(text)
-    except ValueError as why:
-        raise Refused(str(why), moments.CURE, Code.USAGE) from None
+    except ValueError as error:
+        raise Refused(str(error), moments.CURE, Code.USAGE) from None
     if to is not None and to > time.time():
         raise Refused(f"{text} is in the future", f"choose a time in {backup_plan.windows(sets)}, or newest")
     return to
 
 
 def _plan(arguments: argparse.Namespace) -> int:
-    _show("BACKUP_PLAN", _planned(arguments))
+    _emit_plan("BACKUP_PLAN", _planned(arguments))
     return Code.OK
 
 
 def _restore(arguments: argparse.Namespace) -> int:
-    began = time.monotonic()
-    sets = backup_sets.load(arguments.store, _tell, brief=True)
+    started = time.monotonic()
+    sets = backup_sets.load(arguments.store, _report_damage, brief=True)
     without: frozenset[str] = frozenset()
     while True:
         plan = _choose(arguments, sets, _moment(arguments.to, sets), without)
         try:
             restore.restore(arguments.store, plan, arguments.into, secrets.token_hex(16))
             break
-        except Damaged as why:
-            # An older base and all that followed it give the same state, only slower.
-            if plan.base is None or why.path != str(arguments.store / "files" / plan.base.path):
+        except Damaged as error:
+            # An older base plus the later incremental files gives the same state, only more slowly.
+            if plan.base is None or error.path != str(arguments.store / "files" / plan.base.path):
                 raise
             without |= {plan.base.path}
             try:
                 _choose(arguments, sets, _moment(arguments.to, sets), without)
             except Refused:
-                raise why from None
-            _say(
+                raise error from None
+            _emit(
                 "BACKUP_DAMAGED",
-                path=why.path,
-                why=why.cause,
+                path=error.path,
+                why=error.cause,
                 cure="falling back to an older base file; recover this file anyway",
             )
-    _show("BACKUP_RESTORED", plan, into=str(arguments.into), seconds=round(time.monotonic() - began, 3))
+    _emit_plan("BACKUP_RESTORED", plan, into=str(arguments.into), seconds=round(time.monotonic() - started, 3))
     return Code.OK
 
 
 def _verify(arguments: argparse.Namespace) -> int:
-    sets, told = backup_sets.load(arguments.store, _tell, brief=True), restore.plan_of(arguments.directory)
+    sets, metadata = backup_sets.load(arguments.store, _report_damage, brief=True), restore.plan_of(arguments.directory)
     moment = _moment(arguments.to, sets)
-    if moment is None and told.get("newest") is True:
-        # What was the newest when it was restored; backups may have come since.
-        sets = [made for made in sets if made.moment <= told["moment"]] or sets
+    if moment is None and metadata.get("newest") is True:
+        # Ignore backups that were taken after this directory was restored.
+        sets = [backup for backup in sets if backup.moment <= metadata["moment"]] or sets
     plan = _choose(arguments, sets, moment)
     if not (arguments.directory / "appendonlydir").is_dir():
         raise Refused(f"{arguments.directory} was not restored", "run `holdfast backup restore` first")
-    if not plan.made(told):
+    if not plan.made(metadata):
         raise Refused(
             f"{arguments.directory} was not restored to {moments.shown(plan.moment)}",
-            f"give the time it was restored to (see {restore.TOLD} in that directory)",
+            f"give the time it was restored to (see {restore.METADATA_FILE} in that directory)",
         )
     verdict = verify.verify(arguments.store, sets, plan, arguments.directory)
-    _say("BACKUP_VERIFIED" if not verdict.wrong_count else "BACKUP_DIFFERS", **asdict(verdict))
+    _emit("BACKUP_VERIFIED" if not verdict.wrong_count else "BACKUP_DIFFERS", **asdict(verdict))
     return Code.DIFFERS if verdict.wrong_count else Code.OK
 
 
 def _mark(arguments: argparse.Namespace) -> int:
     path = restore.mark(arguments.directory, secrets.token_hex(16), "rolled back to its previous data")
-    _say("BACKUP_MARKED", file=str(path))
+    _emit("BACKUP_MARKED", file=str(path))
     return Code.OK
 
 
 def _prune(arguments: argparse.Namespace) -> int:
     if not (arguments.store / "sets").is_dir():
         raise Refused(f"there is no backup in {arguments.store}", "give the directory that contains sets/ and files/")
-    with alone(arguments.store):
-        gone, files = prune.prune(arguments.store, time.time() - arguments.keep_hours * 3600, _tell)
-    _say("BACKUP_PRUNED", sets=gone, files=files)
+    with lock_store(arguments.store):
+        deleted, files = prune.prune(arguments.store, time.time() - arguments.keep_hours * 3600, _report_damage)
+    _emit("BACKUP_PRUNED", sets=deleted, files=files)
     return Code.OK
 
 
-def _private(arguments: argparse.Namespace) -> AttachedNode | ScratchNode:
-    """A restored directory, behind a private Redis; compare and extract look into it and change nothing."""
+def _restored_node(arguments: argparse.Namespace) -> AttachedNode | ScratchNode:
+    """A private Redis on the restored directory, which compare and extract only read."""
     if arguments.socket is not None:
         return AttachedNode(arguments.socket)
     restore.plan_of(arguments.directory)
@@ -287,29 +291,29 @@ def _private(arguments: argparse.Namespace) -> AttachedNode | ScratchNode:
 
 
 def _compare(arguments: argparse.Namespace) -> int:
-    loaded, node = settings.load_nodes(os.environ), arguments.node
-    if node not in loaded.nodes:
-        raise SettingsError(f"backup: {node} is not in NODES: use one of {', '.join(loaded.nodes)}")
-    began = time.monotonic()
-    with _private(arguments) as then, NodeTalk(loaded, node) as now:
-        moment = extract.restored_to(then, node)
-        found = compare.compare(then, now).told()
-    _say("BACKUP_COMPARED", node=node, moment=moment, **found, seconds=round(time.monotonic() - began, 3))
+    config, node = settings.load_nodes(os.environ), arguments.node
+    if node not in config.nodes:
+        raise SettingsError(f"backup: {node} is not in NODES: use one of {', '.join(config.nodes)}")
+    started = time.monotonic()
+    with _restored_node(arguments) as restored, NodeClient(config, node) as live:
+        moment = extract.restored_to(restored, node)
+        found = compare.compare(restored, live).told()
+    _emit("BACKUP_COMPARED", node=node, moment=moment, **found, seconds=round(time.monotonic() - started, 3))
     return Code.OK
 
 
 def _extract(arguments: argparse.Namespace) -> int:
     wanted = extract.Wanted(arguments.face, arguments.key, arguments.prefix, arguments.max_keys)
-    with _private(arguments) as then:
-        moment, rows = extract.restored_to(then), extract.extract(then, wanted)
+    with _restored_node(arguments) as restored:
+        moment, rows = extract.restored_to(restored), extract.extract(restored, wanted)
     for row in rows:
         sys.stdout.write(json.dumps(row) + "\n")
-    _say("BACKUP_EXTRACTED", face=wanted.face, moment=moment, keys=len(rows))
+    _emit("BACKUP_EXTRACTED", face=wanted.face, moment=moment, keys=len(rows))
     return Code.OK
 
 
-def _show(name: str, plan: Plan, **more: Any) -> None:
-    _say(
+def _emit_plan(name: str, plan: Plan, **more: Any) -> None:
+    _emit(
         name,
         moment=moments.shown(plan.moment),
         line=plan.line,
@@ -320,7 +324,7 @@ def _show(name: str, plan: Plan, **more: Any) -> None:
     )
 
 
-def _say(name: str, **fields: Any) -> None:
+def _emit(name: str, **fields: Any) -> None:
     sys.stdout.write(json.dumps({"event": name, **fields}) + "\n")
     sys.stdout.flush()
 

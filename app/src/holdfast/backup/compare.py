@@ -1,9 +1,9 @@
-"""`holdfast backup compare`: what a restore would change, before anybody restores.
+"""`holdfast backup compare`: previews what a restore would change.
 
-A restored directory, loaded by a private Redis, is compared with the running node of the same name, key by key: two
-passes of SCAN, some hundred keys at a time and without their values, so memory is bounded whatever the node holds.
-Only versions are compared: whoever wrote the same value again counts as having changed it. Clients write meanwhile, and
-what one node lacks another one may have: the numbers say what an operator has to expect, not what will be to the key.
+A private Redis loads the restored directory, which is compared key by key with the running node of the same name. Two
+SCAN passes read a few hundred keys at a time without their values, so memory use is bounded. Only versions are
+compared, so rewriting the same value counts as a change. The counts are estimates, because clients keep writing and
+another node may have what this one lacks.
 """
 
 from __future__ import annotations
@@ -18,21 +18,21 @@ from ..versions import Version
 from .census import PREFIXES, SCAN_COUNT, Answers
 
 BATCH = 200
-SHOWN = 20
+MAX_EXAMPLES = 20
 CHANGED, GONE, BACK = "changed", "gone", "back"
 
 
 @dataclass(frozen=True, slots=True)
-class Held:
-    """``version``: as clients see it, '' if there is no such key. ``lives``: it is neither deleted nor expired."""
+class KeyState:
+    """``version``: as clients see it, '' if there is no such key. ``live``: it is neither deleted nor expired."""
 
     version: str
-    lives: bool
+    live: bool
 
 
 @dataclass(slots=True)
-class Face:
-    """Keys that a client would find otherwise after the restore. ``newest_ms``: of the newest write that is undone."""
+class ModeCounts:
+    """How the restore would affect the keys of one mode. ``newest_ms``: the time of the newest write it undoes."""
 
     same: int = 0
     changed: int = 0
@@ -47,67 +47,67 @@ class Face:
 
 
 @dataclass(slots=True)
-class Compared:
-    faces: dict[str, Face] = field(default_factory=lambda: {"cp": Face(), "ap": Face()})
+class Comparison:
+    modes: dict[str, ModeCounts] = field(default_factory=lambda: {"cp": ModeCounts(), "ap": ModeCounts()})
     examples: list[dict[str, str]] = field(default_factory=list)
 
-    def add(self, key: bytes, then: Held, now: Held) -> None:
-        face = self.faces[key[:2].decode()]
-        if then.version == now.version:
-            face.same += then.lives
+    def add(self, key: bytes, restored: KeyState, current: KeyState) -> None:
+        counts = self.modes[key[:2].decode()]
+        if restored.version == current.version:
+            counts.same += restored.live
             return
-        if now.version > then.version:  # fixed width: the order of the text is the order of versions
-            face.newest_ms = max(face.newest_ms, milliseconds(key, now.version))
-        if not then.lives and not now.lives:
+        if current.version > restored.version:  # versions have a fixed width, so they sort as strings
+            counts.newest_ms = max(counts.newest_ms, milliseconds(key, current.version))
+        if not restored.live and not current.live:
             return
-        what = CHANGED if then.lives and now.lives else BACK if then.lives else GONE
-        setattr(face, what, getattr(face, what) + 1)
-        if len(self.examples) < SHOWN:
-            shown = {"face": key[:2].decode(), "key": key[3:].decode("utf-8", "replace"), "what": what}
-            self.examples.append(shown)
+        effect = CHANGED if restored.live and current.live else BACK if restored.live else GONE
+        setattr(counts, effect, getattr(counts, effect) + 1)
+        if len(self.examples) < MAX_EXAMPLES:
+            example = {"face": key[:2].decode(), "key": key[3:].decode("utf-8", "replace"), "what": effect}
+            self.examples.append(example)
 
     def told(self) -> dict[str, Any]:
-        return {name: face.told() for name, face in self.faces.items()} | {"examples": self.examples}
+        return {name: counts.told() for name, counts in self.modes.items()} | {"examples": self.examples}
 
 
 def milliseconds(key: bytes, version: str) -> int:
-    """About when it was written: an AP version by its origin's clock, a CP version by its writer's."""
+    """The approximate write time: by the origin's clock for an AP version, and by the writer's for a CP version."""
     try:
         return Version.parse(version).milliseconds if key.startswith(b"ap:") else int(version[9:25], 16)
     except ValueError:
         return 0
 
 
-def compare(then: Answers, now: Answers) -> Compared:
-    found = Compared()
-    for keys in pages(then):
-        for key, old, new in zip(keys, look(then, keys), look(now, keys), strict=True):
-            found.add(key, old, new)
-    for keys in pages(now):
-        for key, old, new in zip(keys, look(then, keys), look(now, keys), strict=True):
+def compare(restored: Answers, current: Answers) -> Comparison:
+    result = Comparison()
+    for keys in pages(restored):
+        for key, old, new in zip(keys, read_keys(restored, keys), read_keys(current, keys), strict=True):
+            result.add(key, old, new)
+    for keys in pages(current):
+        for key, old, new in zip(keys, read_keys(restored, keys), read_keys(current, keys), strict=True):
             if not old.version:  # the others were seen in the first pass
-                found.add(key, old, new)
-    return found
+                result.add(key, old, new)
+    return result
 
 
 def pages(node: Answers, match: str = "*") -> Iterator[list[bytes]]:
-    """The service's keys, at most ``BATCH`` at a time. A key may come twice."""
+    """Yield the service's keys in batches of up to ``BATCH``. A key may appear twice."""
     cursor: bytes = b"0"
     while True:
         cursor, names = node.ask((("SCAN", cursor, "MATCH", match, "COUNT", SCAN_COUNT),))[0]
-        wanted = [n for n in names if n.startswith(tuple(p for p, _ in PREFIXES))]
-        for at in range(0, len(wanted), BATCH):
-            yield wanted[at : at + BATCH]
+        keys = [n for n in names if n.startswith(tuple(p for p, _ in PREFIXES))]
+        for start in range(0, len(keys), BATCH):
+            yield keys[start : start + BATCH]
         if cursor in (b"0", "0", 0):
             return
 
 
-def look(node: Answers, keys: list[bytes]) -> list[Held]:
+def read_keys(node: Answers, keys: list[bytes]) -> list[KeyState]:
     fields = [next(f for p, f in PREFIXES if key.startswith(p)) for key in keys]
-    answers = node.ask(tuple(("HMGET", k, f, "k") for k, f in zip(keys, fields, strict=True)))
+    replies = node.ask(tuple(("HMGET", k, f, "k") for k, f in zip(keys, fields, strict=True)))
     now_ms = int(time.time() * 1000)
-    return [_held((tag or b"").decode("latin-1"), kind or b"", now_ms) for tag, kind in answers]
+    return [_key_state((tag or b"").decode("latin-1"), kind or b"", now_ms) for tag, kind in replies]
 
 
-def _held(tag: str, kind: bytes, now_ms: int) -> Held:
-    return Held(kinds.parse_leniently(kind).version(tag), bool(tag) and not kinds.is_gone(kind, now_ms))
+def _key_state(tag: str, kind: bytes, now_ms: int) -> KeyState:
+    return KeyState(kinds.parse_leniently(kind).version(tag), bool(tag) and not kinds.is_gone(kind, now_ms))

@@ -24,8 +24,8 @@ class History:
 
     def __init__(self, store: Path, sets: Sequence[Set], plan: Plan, census: Census) -> None:
         self._files, self._parts = store / "files", leading_to(sets, plan)
-        self._before_census = {piece.path for made in sets if made.moment < census.began for piece in made.pieces}
-        at_census = next(made.listing[2] for made in sets if Census.of(made) == census)
+        self._before_census = {piece.path for backup in sets if backup.moment < census.began for piece in backup.pieces}
+        at_census = next(backup.listing[2] for backup in sets if Census.of(backup) == census)
         self.has_gap = not any(part.incr in at_census for part in self._parts)
 
     def collected(self, rows: Sequence[Row], now_ms: int) -> set[bytes]:

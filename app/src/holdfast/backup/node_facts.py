@@ -1,4 +1,4 @@
-"""What a running node says of itself, in one batch: its clock first, then what people and `verify` want to know."""
+"""Reads a running node's metadata in one pipeline: first its clock, then details for operators and `verify`."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ from ..settings import NodeSettings
 from . import aof_files
 from .refusals import Code, Refused
 
-#: The role `redis_node` writes the node's name into it.
-OWNER = ".node-id"
-#: There from the end of a full resync until the rewrite after it is through; its commands have no base before.
-FOLLOWING = "temp-appendonly.aof.incr"
+#: The `redis_node` role writes the node's name into this file.
+OWNER_FILE = ".node-id"
+#: This file exists from the end of a full resync until the following rewrite finishes. It has no base yet.
+RESYNC_INCR = "temp-appendonly.aof.incr"
 GUARD_FIELDS = ("state", "region", "node", "region_epoch", "membership_epoch", "incarnation")
-_LOOK: tuple[tuple[Any, ...], ...] = (
+_FACT_COMMANDS: tuple[tuple[Any, ...], ...] = (
     ("TIME",),
     ("INFO", "server", "persistence", "replication"),
     ("DBSIZE",),
@@ -30,39 +30,43 @@ _LOOK: tuple[tuple[Any, ...], ...] = (
 
 @dataclass(frozen=True, slots=True)
 class NodeFacts:
-    """``moment``: its clock, seconds. All that it ran before is in its files when this is known: with ``appendfsync
-    always`` Redis writes to the file before it answers."""
+    """A node's metadata. ``moment`` is its clock in seconds.
+
+    Every earlier command is already in its files: with ``appendfsync always``, Redis writes before it replies.
+    """
 
     moment: float
     facts: dict[str, Any]
 
-    def refuse_other(self, node: str, data: Path) -> None:
-        """Raises Refused if ``data`` or the answers are of another node. A follower has the guard of its primary."""
-        mark = data / OWNER
-        owner = mark.read_text(encoding="utf-8", errors="replace").strip() if mark.exists() else node
+    def check_identity(self, node: str, data: Path) -> None:
+        """Raise Refused if ``data`` or the replies belong to another node. A replica has its primary's guard."""
+        owner_file = data / OWNER_FILE
+        owner = owner_file.read_text(encoding="utf-8", errors="replace").strip() if owner_file.exists() else node
         if owner != node:
             raise Refused(f"{data} belongs to {owner}, not to {node}", "give this node's own data directory (--data)")
-        said = self.facts.get("guard", {}).get("node", node)
-        if said != node and self.facts.get("role") == "master":
-            raise Refused(f"the server listed as {node} identifies itself as {said}", "correct its address in NODES")
+        reported = self.facts.get("guard", {}).get("node", node)
+        if reported != node and self.facts.get("role") == "master":
+            raise Refused(
+                f"the server listed as {node} identifies itself as {reported}", "correct its address in NODES"
+            )
 
-    def refuse_unless_whole(self, data: Path) -> None:
-        """Raises Refused while the files are those of before a full resync: what the node has is not in them yet."""
-        if self.facts.get("rewriting") and (data / aof_files.DIRECTORY / FOLLOWING).exists():
+    def check_aof_complete(self, data: Path) -> None:
+        """Raise Refused if the AOF predates a full resync, and so lacks the node's current data."""
+        if self.facts.get("rewriting") and (data / aof_files.DIRECTORY / RESYNC_INCR).exists():
             raise Refused(
                 "the node has resynced, and its append-only file does not contain the new data yet",
                 "wait for the rewrite to finish (aof_rewrite_in_progress:0) and collect again",
             )
 
 
-class NodeTalk:
-    """A connection to one node for the time of one command."""
+class NodeClient:
+    """A connection to one node for the duration of a backup command."""
 
     def __init__(self, settings: NodeSettings, node: str) -> None:
         self.node, self._timeout = node, max(5.0, settings.network_timeout_sec)
         self._link = Links({node: settings.nodes[node]}, settings.redis, settings.network_timeout_sec)
 
-    def __enter__(self) -> NodeTalk:
+    def __enter__(self) -> NodeClient:
         self._link.start()
         return self
 
@@ -70,7 +74,7 @@ class NodeTalk:
         self._link.stop()
 
     def ask(self, commands: tuple[tuple[Any, ...], ...]) -> list[Any]:
-        """The answers in order. Raises Refused if one is missing."""
+        """Send the commands and return their replies in order. Raises Refused if any fails."""
         outcomes = self._link.plain([(self.node, command) for command in commands], self._timeout).wait()
         for outcome in outcomes:
             if isinstance(outcome, Failed):
@@ -82,9 +86,9 @@ class NodeTalk:
         return [outcome.value for outcome in outcomes if isinstance(outcome, Answer)]
 
     def facts(self) -> NodeFacts:
-        clock, info, size, guard, beat = self.ask(_LOOK)
-        about = dict(ln.split(":", 1) for ln in info.decode("utf-8", "replace").splitlines() if ":" in ln)
-        if about.get("aof_enabled") != "1" or about.get("loading") == "1":
+        clock, info, size, guard, beat = self.ask(_FACT_COMMANDS)
+        fields = dict(ln.split(":", 1) for ln in info.decode("utf-8", "replace").splitlines() if ":" in ln)
+        if fields.get("aof_enabled") != "1" or fields.get("loading") == "1":
             raise Refused(
                 f"{self.node} runs without an append-only file, or is still loading it", "set appendonly yes, or wait"
             )
@@ -92,11 +96,11 @@ class NodeTalk:
             int(clock[0]) + int(clock[1]) / 1e6,
             {
                 "holdfast": __version__,
-                "redis": about.get("redis_version", ""),
-                "run_id": about.get("run_id", ""),
-                "role": about.get("role", ""),
-                "master_link": about.get("master_link_status"),
-                "rewriting": "1" in (about.get("aof_rewrite_in_progress"), about.get("aof_rewrite_scheduled")),
+                "redis": fields.get("redis_version", ""),
+                "run_id": fields.get("run_id", ""),
+                "role": fields.get("role", ""),
+                "master_link": fields.get("master_link_status"),
+                "rewriting": "1" in (fields.get("aof_rewrite_in_progress"), fields.get("aof_rewrite_scheduled")),
                 "keys": int(size),
                 "guard": {n: v.decode("utf-8", "replace") for n, v in zip(GUARD_FIELDS, guard, strict=True) if v},
                 "sentinel": beat.decode("ascii", "replace") if beat else None,

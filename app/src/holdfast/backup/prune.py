@@ -1,8 +1,8 @@
-"""`holdfast backup prune`: forgets what no moment of the last hours needs.
+"""`holdfast backup prune`: deletes backups that no restore within the retention period needs.
 
-Of before the limit the newest usable base stays, with the files that lead from it to the limit. Sets are rewritten
-nowhere and go whole: a set goes when nothing it brought is needed any more. The newest set always stays, and so
-does the last restore point, however old it is.
+It keeps the newest usable base from before the cutoff, and the files that lead from it to the cutoff. A set is never
+rewritten: it is deleted whole once none of its files is needed. The newest set and the last restore point are always
+kept, however old they are.
 """
 
 from __future__ import annotations
@@ -19,69 +19,71 @@ from .refusals import Damaged
 from .sets import Set
 
 
-def _clamped(sets: Sequence[Set], limit: float) -> float:
-    """``limit``, but no later than the newest set or the last restore point: no chain covers a time after those."""
+def _clamped(sets: Sequence[Set], cutoff: float) -> float:
+    """``cutoff``, but no later than the newest set or the last restore point: no chain covers a time after those."""
     last = max((c.last for c in backup_plan.chains(sets)), default=math.inf)
-    return min(limit, last, math.floor(sets[-1].moment))
+    return min(cutoff, last, math.floor(sets[-1].moment))
 
 
-def needed(sets: Sequence[Set], limit: float) -> set[str]:
-    """Paths under files/ that some moment from ``limit`` on needs. Pure."""
+def needed(sets: Sequence[Set], cutoff: float) -> set[str]:
+    """The paths under files/ that are needed to restore to ``cutoff`` or later. Pure."""
     usable = backup_plan.chains(sets)
-    keep = [c for c in usable if c.first >= limit]
-    newest = {id(c.run): c for c in usable if c.first < limit <= c.last}  # of each run the last one
+    keep = [c for c in usable if c.first >= cutoff]
+    newest = {id(c.run): c for c in usable if c.first < cutoff <= c.last}  # the last chain of each run
     keep += newest.values()
     kept = {p.path for c in keep for part in c.parts for p in part.pieces} | {c.base.path for c in keep if c.base}
-    for made in sets:
-        census = Census.of(made)
-        if made.moment >= limit:  # also what is of no use yet: a chain may still come of it
-            kept |= {p.path for p in made.pieces} | {b.path for b in made.bases} | ({census.path} if census else set())
+    for backup in sets:
+        census = Census.of(backup)
+        if backup.moment >= cutoff:  # keep even unusable files, which may become part of a chain later
+            kept |= (
+                {p.path for p in backup.pieces} | {b.path for b in backup.bases} | ({census.path} if census else set())
+            )
     return kept
 
 
-def left(sets: Sequence[Set], limit: float) -> list[Set]:
-    """The sets that stay. Pure."""
-    limit = _clamped(sets, limit)
-    kept = needed(sets, limit)
-    staying = []
-    for made in sets:
-        brought = {p.path for p in made.pieces} | {b.path for b in made.bases}
-        wanted = made.moment >= limit or (made.doubt is not None and made.doubt[1] >= limit)
-        if wanted or brought & kept or _tells(made, sets, kept):
-            staying.append(made)
-    return staying
+def retained(sets: Sequence[Set], cutoff: float) -> list[Set]:
+    """The sets to keep. Pure."""
+    cutoff = _clamped(sets, cutoff)
+    kept = needed(sets, cutoff)
+    kept_sets = []
+    for backup in sets:
+        added = {p.path for p in backup.pieces} | {b.path for b in backup.bases}
+        wanted = backup.moment >= cutoff or (backup.doubt is not None and backup.doubt[1] >= cutoff)
+        if wanted or added & kept or _closes_kept_file(backup, sets, kept):
+            kept_sets.append(backup)
+    return kept_sets
 
 
-def prune(store: Path, limit: float, tell: Callable[[Damaged], None]) -> tuple[int, int]:
-    """(sets, files) that went. Raises Refused if there is no backup.
+def prune(store: Path, cutoff: float, on_damage: Callable[[Damaged], None]) -> tuple[int, int]:
+    """Return the numbers of deleted sets and files. Raises Refused if there is no backup.
 
-    Nothing goes while a set of after the limit is damaged: what it named, and what moments need that it told of, must
-    still be there when it is brought back. One of before the limit goes.
+    Nothing is deleted while a set newer than the cutoff is damaged, because its files and their dependencies must still
+    exist when it is recovered. A damaged set older than the cutoff is deleted.
     """
     damaged: list[Path] = []
 
-    def note(why: Damaged) -> None:
-        damaged.append(Path(why.path))
-        tell(why)
+    def record_damage(error: Damaged) -> None:
+        damaged.append(Path(error.path))
+        on_damage(error)
 
-    named = backup_sets.load_named(store, note, brief=True)
+    named = backup_sets.load_named(store, record_damage, brief=True)
     if not named:
-        backup_sets.load(store, tell)  # says why
-    sets = [made for _, made in named]
-    limit = _clamped(sets, limit)
-    if any(moments.from_stamp(path.name) >= limit for path in damaged):
+        backup_sets.load(store, on_damage)  # raises the appropriate error
+    sets = [backup for _, backup in named]
+    cutoff = _clamped(sets, cutoff)
+    if any(moments.from_stamp(path.name) >= cutoff for path in damaged):
         return 0, 0
-    staying = left(sets, limit)
-    stays = {id(made) for made in staying}
-    for path in [path for path, made in named if id(made) not in stays] + damaged:
-        path.unlink()  # first what names the files, so that a set never names what is not there
-    kept = _files(staying)
+    kept_sets = retained(sets, cutoff)
+    kept_ids = {id(backup) for backup in kept_sets}
+    for path in [path for path, backup in named if id(backup) not in kept_ids] + damaged:
+        path.unlink()  # delete sets before files, so that no set refers to a missing file
+    kept = _files(kept_sets)
     files = 0
     for file in sorted((store / "files").rglob("*")):
         if file.is_file() and str(file.relative_to(store / "files")) not in kept:
             file.unlink()
             files += 1
-    return len(sets) - len(staying), files
+    return len(sets) - len(kept_sets), files
 
 
 def _files(sets: Sequence[Set]) -> set[str]:
@@ -89,7 +91,7 @@ def _files(sets: Sequence[Set]) -> set[str]:
     return named | {c.path for c in map(Census.of, sets) if c}
 
 
-def _tells(made: Set, sets: Sequence[Set], kept: set[str]) -> bool:
-    """It is the one that says that a kept file ended: without that nothing could be replayed after it."""
+def _closes_kept_file(backup: Set, sets: Sequence[Set], kept: set[str]) -> bool:
+    """Whether this set records the end of a kept file. Without that record, no later file could be replayed."""
     names = {(p.line, p.incr) for s in sets for p in s.pieces if p.path in kept}
-    return any((line, incr) in names for line, incr, _ in made.closed)
+    return any((line, incr) in names for line, incr, _ in backup.closed)

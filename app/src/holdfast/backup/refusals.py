@@ -1,4 +1,4 @@
-"""Why a backup command stops: always with the cause and the cure, before anything was changed."""
+"""The errors and exit codes of the backup commands. Each error gives the cause and the fix, and precedes any change."""
 
 from __future__ import annotations
 
@@ -15,16 +15,16 @@ class Code(IntEnum):
 
 
 class Refused(Exception):
-    """``cure`` says what to do; ``code`` is the exit code."""
+    """The command cannot proceed. ``cure`` is the fix, and ``code`` is the exit code."""
 
-    def __init__(self, cause: str, cure: str, code: Code = Code.REFUSED) -> None:
-        super().__init__(f"{cause}. Fix: {cure}")
-        self.cause, self.cure, self.code = cause, cure, code
+    def __init__(self, cause: str, fix: str, code: Code = Code.REFUSED) -> None:
+        super().__init__(f"{cause}. Fix: {fix}")
+        self.cause, self.cure, self.code = cause, fix, code
 
 
 class Damaged(Refused):
-    """A file is not what was written once. ``path``: which."""
+    """The file at ``path`` is missing or corrupt."""
 
-    def __init__(self, cause: str, cure: str, path: str = "") -> None:
-        super().__init__(cause, cure, Code.DAMAGED)
+    def __init__(self, cause: str, fix: str, path: str = "") -> None:
+        super().__init__(cause, fix, Code.DAMAGED)
         self.path = path

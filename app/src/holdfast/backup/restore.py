@@ -1,8 +1,8 @@
-"""`holdfast backup restore`: makes a data directory of a plan, or nothing at all.
+"""`holdfast backup restore`: builds a data directory from a plan, atomically.
 
-Everything is written beside the target and checked on the way; the target's name appears when it is whole. The last
-command of the restored file marks the guard *recovering* with a new incarnation: such a node does not vote and its
-outbox is not followed until it was repaired, whoever starts it.
+Files are verified while they are copied into a temporary directory, which is then renamed to the target. The last
+command in the restored AOF sets the guard to *recovering* with a new incarnation. So however the node is started, it
+does not vote and its outbox is not replicated until it has been repaired.
 """
 
 from __future__ import annotations
@@ -25,10 +25,10 @@ from .aof_files import DIRECTORY, MANIFEST
 from .plan import Plan
 from .refusals import Damaged, Refused
 
-#: Room for what Redis writes at its start, and for the file system's own needs.
+#: Headroom for Redis's writes at startup and for file system overhead.
 SPARE_SHARE, SPARE_BYTES = 0.1, 16 * 1024 * 1024
-#: Says of what moment the directory is; `verify` wants it.
-TOLD = "restored.json"
+#: Records the time that the directory was restored to. `verify` requires it.
+METADATA_FILE = "restored.json"
 BASE, INCR = "appendonly.aof.1.base", "appendonly.aof.{}.incr.aof"
 
 
@@ -37,19 +37,19 @@ def restore(store: Path, plan: Plan, into: Path, incarnation: str) -> int:
     _check_target(into)
     _check_sizes(store, plan)
     _check_space(plan, into.parent)
-    with _alone(into) as draft:
+    with _staging_directory(into) as staging:
         try:
-            written = _build(store, plan, draft, incarnation)
+            written = _build(store, plan, staging, incarnation)
             if into.exists():
                 into.rmdir()
-            draft.rename(into)
-        except OSError as problem:
-            shutil.rmtree(draft, ignore_errors=True)
+            staging.rename(into)
+        except OSError as error:
+            shutil.rmtree(staging, ignore_errors=True)
             raise Refused(
-                f"{into}: {problem.strerror}", "nothing was restored; free up space or choose another location"
+                f"{into}: {error.strerror}", "nothing was restored; free up space or choose another location"
             ) from None
         except BaseException:
-            shutil.rmtree(draft, ignore_errors=True)
+            shutil.rmtree(staging, ignore_errors=True)
             raise
         backup_sets.sync_directory(into.parent)
         return written
@@ -65,15 +65,15 @@ def _check_target(into: Path) -> None:
 
 
 def _check_sizes(store: Path, plan: Plan) -> None:
-    """All that is needed is there, as long as it must be. The checksums come while it is copied."""
-    wanted = [(plan.base.path, plan.base.bytes)] if plan.base else []
-    wanted += [(p.path, p.bytes) for part in plan.parts for p in part.pieces]
-    for name, size in wanted:
+    """Check that every needed file exists and has the right size. Checksums are verified during the copy."""
+    expected = [(plan.base.path, plan.base.bytes)] if plan.base else []
+    expected += [(p.path, p.bytes) for part in plan.parts for p in part.pieces]
+    for name, size in expected:
         path = store / "files" / name
-        found = path.stat().st_size if path.exists() else None
-        if found != size:
-            what = "is missing" if found is None else f"has {found} bytes instead of {size}"
-            raise Damaged(f"{path} {what}", backup_sets.CURE, str(path))
+        actual = path.stat().st_size if path.exists() else None
+        if actual != size:
+            what = "is missing" if actual is None else f"has {actual} bytes instead of {size}"
+            raise Damaged(f"{path} {what}", backup_sets.DAMAGE_FIX, str(path))
 
 
 def _check_space(plan: Plan, where: Path) -> None:
@@ -84,24 +84,24 @@ def _check_space(plan: Plan, where: Path) -> None:
 
 
 @contextlib.contextmanager
-def _alone(into: Path) -> Iterator[Path]:
-    """A directory to build in. What a restore that was killed left in it is removed."""
-    lock_path, draft = into.parent / f".{into.name}.restore.lock", into.parent / f".{into.name}.restoring"
+def _staging_directory(into: Path) -> Iterator[Path]:
+    """Lock the target and yield a temporary path to build in, after removing any leftovers of a killed restore."""
+    lock_path, staging = into.parent / f".{into.name}.restore.lock", into.parent / f".{into.name}.restoring"
     with lock_path.open("w") as lock:
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except OSError:
             raise Refused(f"another restore into {into} is running", "wait for it to finish") from None
-        if draft.exists():
-            shutil.rmtree(draft)
+        if staging.exists():
+            shutil.rmtree(staging)
         try:
-            yield draft
+            yield staging
         finally:
             lock_path.unlink(missing_ok=True)
 
 
-def _build(store: Path, plan: Plan, draft: Path, incarnation: str) -> int:
-    directory = draft / DIRECTORY
+def _build(store: Path, plan: Plan, staging: Path, incarnation: str) -> int:
+    directory = staging / DIRECTORY
     directory.mkdir(parents=True, mode=0o700)
     base, written = None, 0
     if plan.base:
@@ -113,82 +113,86 @@ def _build(store: Path, plan: Plan, draft: Path, incarnation: str) -> int:
         chunks: Iterator[bytes] = iter(())
         if number < len(plan.parts):
             chunks = _pieces(store, plan, number)
-        last = _mark(incarnation, "restored from a backup", plan.moment) if number == len(names) - 1 else b""
-        written += _write(directory / name, chunks, last)
+        trailer = (
+            _recovering_commands(incarnation, "restored from a backup", plan.moment)
+            if number == len(names) - 1
+            else b""
+        )
+        written += _write(directory / name, chunks, trailer)
     _write(directory / MANIFEST, iter([aof_files.manifest_text(base, names).encode()]))
     backup_sets.sync_directory(directory)
-    _write(draft / TOLD, iter([(json.dumps(plan.told()) + "\n").encode()]))
+    _write(staging / METADATA_FILE, iter([(json.dumps(plan.told()) + "\n").encode()]))
     return written
 
 
 def plan_of(directory: Path) -> dict[str, Any]:
-    """What ``restore`` wrote beside the files. Raises Refused."""
-    path = directory / TOLD
+    """Read the metadata of a restored directory. Raises Refused."""
+    path = directory / METADATA_FILE
     try:
-        told = json.loads(path.read_text(encoding="ascii"))
-        if isinstance(told, dict) and isinstance(told.get("moment"), int | float):
-            return told
+        metadata = json.loads(path.read_text(encoding="ascii"))
+        if isinstance(metadata, dict) and isinstance(metadata.get("moment"), int | float):
+            return metadata
     except (OSError, ValueError):
         pass
     raise Refused(f"{directory} was not restored: {path} is missing or invalid", "run `holdfast backup restore` first")
 
 
 def _pieces(store: Path, plan: Plan, number: int) -> Iterator[bytes]:
-    left = plan.parts[number].take
+    remaining = plan.parts[number].take
     for piece in plan.parts[number].pieces:
         for block in backup_sets.check(store / "files" / piece.path, piece.bytes, piece.sha256):
-            yield block[:left]
-            left -= min(left, len(block))
+            yield block[:remaining]
+            remaining -= min(remaining, len(block))
 
 
 def mark(directory: Path, incarnation: str, reason: str) -> Path:
-    """For a data directory that was put aside and comes back: the node forgot what was written since, so it must not
-    vote. Appends the same command as a restore does; returns the file. May be done twice. Raises Refused and Damaged.
+    """Mark an old data directory as recovering, because it lacks later writes and its node must not vote.
 
-    The node must not run on ``directory``.
+    Appends the same commands as a restore and returns the file. Safe to repeat. No node may be running on
+    ``directory``. Raises Refused and Damaged.
     """
-    place = directory / DIRECTORY
+    aof_dir = directory / DIRECTORY
     try:
-        listing = aof_files.parse_manifest((place / MANIFEST).read_text(encoding="ascii", errors="replace"))
-    except OSError as problem:
-        raise Refused(f"{place / MANIFEST}: {problem.strerror}", "give a node's data directory") from None
+        listing = aof_files.parse_manifest((aof_dir / MANIFEST).read_text(encoding="ascii", errors="replace"))
+    except OSError as error:
+        raise Refused(f"{aof_dir / MANIFEST}: {error.strerror}", "give a node's data directory") from None
     if not listing.incrs:
-        raise Refused(f"{place / MANIFEST} lists no incremental file", "no node ever ran here; restore it instead")
-    path = place / listing.incrs[-1]
+        raise Refused(f"{aof_dir / MANIFEST} lists no incremental file", "no node ever ran here; restore it instead")
+    path = aof_dir / listing.incrs[-1]
     with path.open("r+b") as file:
         size = file.seek(0, os.SEEK_END)
-        whole = aof_files.scan(file, 0, size).end
-        if whole != size:
+        valid_end = aof_files.scan(file, 0, size).end
+        if valid_end != size:
             raise Damaged(
-                f"{path} ends in the middle of a command, {size - whole} bytes after the last complete one",
+                f"{path} ends in the middle of a command, {size - valid_end} bytes after the last complete one",
                 "run `redis-check-aof --fix` on a copy, or restore the node from the other nodes",
                 str(path),
             )
         file.seek(size)
-        file.write(_mark(incarnation, reason))
+        file.write(_recovering_commands(incarnation, reason))
         file.flush()
         os.fsync(file.fileno())
     return path
 
 
-def _write(path: Path, chunks: Iterator[bytes], last: bytes = b"") -> int:
+def _write(path: Path, chunks: Iterator[bytes], trailer: bytes = b"") -> int:
     with path.open("wb") as out:
         for block in chunks:
             out.write(block)
-        out.write(last)
+        out.write(trailer)
         out.flush()
         os.fsync(out.fileno())
         return out.tell()
 
 
-def _mark(incarnation: str, reason: str, moment: float | None = None) -> bytes:
-    """The guard of a node that must not vote, as Redis writes commands to its file. ``moment``: restored to it."""
+def _recovering_commands(incarnation: str, reason: str, moment: float | None = None) -> bytes:
+    """Encode the AOF commands that set the guard to recovering. ``moment`` is the restore's target time, if any."""
     guard = (scripts.GUARD, "state", RECOVERING, "incarnation", incarnation, "reason", reason)
     restored: tuple[str, ...] = ("HDEL", scripts.GUARD, "restored_to")
     if moment is not None:
         restored = ("HSET", scripts.GUARD, "restored_to", moments.shown(moment))
-    forget = _command("HDEL", scripts.GUARD, "confirmed")
-    return _command("SELECT", "0") + _command("HSET", *guard) + _command(*restored) + forget
+    unconfirm = _command("HDEL", scripts.GUARD, "confirmed")
+    return _command("SELECT", "0") + _command("HSET", *guard) + _command(*restored) + unconfirm
 
 
 def _command(*words: str) -> bytes:

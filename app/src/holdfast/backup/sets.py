@@ -1,6 +1,6 @@
-"""A backup set: one JSON file that says what a backup added to the store, and when and of what it was made.
+"""A backup set: a JSON file that records when a backup was taken, of which node, and which files it added.
 
-    store/sets/<moment>.json      one a backup, with its own checksum
+    store/sets/<moment>.json      one per backup, with its own checksum
     store/files/<line>/<name>     a base: a hard link to the node's own file, which never changes
     store/files/<line>/<incr>.<from>-<to>   a piece of an incremental file: whole commands, never changed afterwards
     store/held/                   hard links to what the next backup needs (aof_hold.py); not part of a backup
@@ -24,12 +24,12 @@ from .refusals import Damaged, Refused
 
 FORMAT = 1
 BLOCK = 1024 * 1024
-CURE = "recover this file from the backup repository; restore points that do not need it are unaffected"
+DAMAGE_FIX = "recover this file from the backup repository; restore points that do not need it are unaffected"
 
 
 @dataclass(frozen=True, slots=True)
 class Base:
-    """``made``: the second at which Redis began to write it; None: it does not say."""
+    """A base file. ``made`` is the second at which Redis started writing it, or None if unknown."""
 
     line: str
     name: str
@@ -64,11 +64,15 @@ class Piece:
 
 @dataclass(frozen=True, slots=True)
 class Set:
-    """``moment``: the node's clock in seconds; all that it ran before is in the store. ``listing``: (line, base, incrs)
-    by which Redis would have loaded it then, the last one of them up to ``reach``. ``seen``: the same of every manifest
-    since the last set. ``closed``: (line, incr, bytes) of files that will not grow any more. ``doubt``: (from, to) in
-    which the node's clock went back or it wrote no timestamps, so that moments cannot be told apart. ``facts``: of the
-    node, for people and for verify."""
+    """The metadata of one backup. The field names are part of the stored format.
+
+    ``moment``: the node's clock in seconds. Every earlier command is in the store.
+    ``listing``: the manifest at that time, as (timeline, base, incrs). ``reach``: the length of its last incr.
+    ``seen``: every manifest since the previous set, in the same form.
+    ``closed``: (timeline, incr, bytes) for files that have reached their final size.
+    ``doubt``: the (start, end) of a range with ambiguous or missing timestamps (clock_doubt.py).
+    ``facts``: node metadata for operators and `verify`.
+    """
 
     moment: float
     node: str
@@ -82,18 +86,18 @@ class Set:
     facts: dict[str, Any] = field(default_factory=dict)
 
 
-def write(store: Path, name: str, made: Set) -> Path:
-    body = json.dumps(asdict(made), sort_keys=True)
+def write(store: Path, name: str, backup: Set) -> Path:
+    body = json.dumps(asdict(backup), sort_keys=True)
     text = json.dumps({"format": FORMAT, "sha256": hashlib.sha256(body.encode()).hexdigest()}) + "\n" + body + "\n"
     (store / "sets").mkdir(exist_ok=True, mode=0o700)
-    path, draft = store / "sets" / f"{name}.json", store / "sets" / f".{name}.new"
-    while path.exists():  # a clock that went back
+    path, temp = store / "sets" / f"{name}.json", store / "sets" / f".{name}.new"
+    while path.exists():  # possible if the clock went backward
         path = path.with_name(f"{path.stem}x.json")
-    with draft.open("w", encoding="ascii") as out:
+    with temp.open("w", encoding="ascii") as out:
         out.write(text)
         out.flush()
         os.fsync(out.fileno())
-    draft.replace(path)
+    temp.replace(path)
     sync_directory(path.parent)
     return path
 
@@ -107,19 +111,19 @@ def sync_directory(path: Path) -> None:
 
 
 def read(path: Path, brief: bool = False) -> Set:
-    """``brief``: of the marks of each piece only the highest. Raises Damaged if the file is not what was written."""
+    """Read one set. With ``brief``, keep only the highest mark of each piece. Raises Damaged."""
     try:
         head, body, rest = path.read_text(encoding="ascii").split("\n")
-        about = json.loads(head)
-        if rest or about["sha256"] != hashlib.sha256(body.encode()).hexdigest():
+        header = json.loads(head)
+        if rest or header["sha256"] != hashlib.sha256(body.encode()).hexdigest():
             raise ValueError
-        if about["format"] != FORMAT:
-            raise Refused(f"{path} has format {about['format']}", "use the version of holdfast that wrote it")
+        if header["format"] != FORMAT:
+            raise Refused(f"{path} has format {header['format']}", "use the version of holdfast that wrote it")
         data: dict[str, Any] = json.loads(body)
     except (ValueError, KeyError, TypeError):
-        raise Damaged(f"the backup set {path} is damaged", CURE, str(path)) from None
-    except OSError as problem:
-        raise Damaged(f"the backup set {path}: {problem.strerror}", CURE, str(path)) from None
+        raise Damaged(f"the backup set {path} is damaged", DAMAGE_FIX, str(path)) from None
+    except OSError as error:
+        raise Damaged(f"the backup set {path}: {error.strerror}", DAMAGE_FIX, str(path)) from None
     if brief:
         for piece in data["pieces"]:
             piece["marks"] = [max(piece["marks"])] if piece["marks"] else []
@@ -139,52 +143,54 @@ def read(path: Path, brief: bool = False) -> Set:
 
 
 def paths(store: Path) -> list[Path]:
-    """Oldest first."""
+    """The paths of all sets, oldest first."""
     return sorted((store / "sets").glob("[0-9]*.json"))
 
 
-def load(store: Path, tell: Callable[[Damaged], None], brief: bool = False) -> list[Set]:
-    """All sets, oldest first. Raises Refused if there is none, or they are of several nodes."""
+def load(store: Path, on_damage: Callable[[Damaged], None], brief: bool = False) -> list[Set]:
+    """Load all sets, oldest first. Raises Refused if there are none, or if they belong to different nodes."""
     damaged: list[Damaged] = []
 
-    def note(why: Damaged) -> None:
-        damaged.append(why)
-        tell(why)
+    def record_damage(error: Damaged) -> None:
+        damaged.append(error)
+        on_damage(error)
 
-    found = [made for _, made in load_named(store, note, brief)]
-    if not found:
+    sets = [backup for _, backup in load_named(store, record_damage, brief)]
+    if not sets:
         if damaged:
             raise damaged[-1]
         raise Refused(f"there is no backup in {store}", "give the directory that contains sets/ and files/")
-    nodes = sorted({s.node for s in found})
+    nodes = sorted({s.node for s in sets})
     if len(nodes) > 1:
         raise Refused(f"{store} holds backups of {', '.join(nodes)}", "use a separate store for each node")
-    return found
+    return sets
 
 
-def load_named(store: Path, tell: Callable[[Damaged], None], brief: bool = False) -> list[tuple[Path, Set]]:
-    """A set that is damaged is left out, and ``tell`` is told: it may have said that moments since the set before it
-    cannot be told apart, so they are in doubt up to the next one."""
-    found: list[tuple[Path, Set]] = []
-    missed = False
+def load_named(store: Path, on_damage: Callable[[Damaged], None], brief: bool = False) -> list[tuple[Path, Set]]:
+    """Load all sets with their paths. A damaged set is skipped and reported to ``on_damage``.
+
+    It may have recorded ambiguous timestamps, so the whole range between its neighbors is treated as ambiguous.
+    """
+    sets: list[tuple[Path, Set]] = []
+    skipped = False
     for path in paths(store):
         try:
-            made = read(path, brief)
-        except Damaged as why:
-            tell(why)
-            missed = True
+            backup = read(path, brief)
+        except Damaged as error:
+            on_damage(error)
+            skipped = True
             continue
-        if missed:
-            since = found[-1][1].moment if found else moments.from_stamp(made.listing[0])
-            low, high = made.doubt or (since, made.moment)
-            made = replace(made, doubt=(min(low, since), max(high, made.moment)))
-            missed = False
-        found.append((path, made))
-    return found
+        if skipped:
+            since = sets[-1][1].moment if sets else moments.from_stamp(backup.listing[0])
+            low, high = backup.doubt or (since, backup.moment)
+            backup = replace(backup, doubt=(min(low, since), max(high, backup.moment)))
+            skipped = False
+        sets.append((path, backup))
+    return sets
 
 
 def all_marks(store: Path) -> Callable[[Piece], tuple[tuple[int, int], ...]]:
-    """Of a piece of sets that were read ``brief``. Raises Damaged if its set is gone or damaged by now."""
+    """Return a loader for the marks that ``brief`` omits. It raises Damaged if the piece's set is now unreadable."""
 
     def find(piece: Piece) -> tuple[tuple[int, int], ...]:
         for path in reversed(paths(store)):
@@ -192,32 +198,32 @@ def all_marks(store: Path) -> Callable[[Piece], tuple[tuple[int, int], ...]]:
                 for other in read(path).pieces:
                     if (other.path, other.sha256) == (piece.path, piece.sha256):
                         return other.marks
-        raise Damaged(f"no backup set in {store} refers to {piece.path} any more", CURE)
+        raise Damaged(f"no backup set in {store} refers to {piece.path} any more", DAMAGE_FIX)
 
     return find
 
 
 def blocks(path: Path, size: int) -> Iterator[bytes]:
-    """The first ``size`` bytes. Raises Damaged if there are fewer, or it cannot be read."""
+    """Yield the first ``size`` bytes in blocks. Raises Damaged if the file is shorter or unreadable."""
     try:
         with path.open("rb") as source:
             while size:
                 block = source.read(min(BLOCK, size))
                 if not block:
-                    raise Damaged(f"{path} is truncated: {size} bytes are missing", CURE, str(path))
+                    raise Damaged(f"{path} is truncated: {size} bytes are missing", DAMAGE_FIX, str(path))
                 size -= len(block)
                 yield block
-    except OSError as problem:
-        raise Damaged(f"{path}: {problem.strerror}", CURE, str(path)) from None
+    except OSError as error:
+        raise Damaged(f"{path}: {error.strerror}", DAMAGE_FIX, str(path)) from None
 
 
 def check(path: Path, size: int, sha256: str) -> Iterator[bytes]:
-    """The blocks of a file that must have exactly this content. Raises Damaged after the last one if it has not."""
-    summed = hashlib.sha256()
+    """Yield a file's blocks. Raises Damaged after the last one if the size or checksum is wrong."""
+    digest = hashlib.sha256()
     for block in blocks(path, size):
-        summed.update(block)
+        digest.update(block)
         yield block
-    if summed.hexdigest() != sha256:
-        raise Damaged(f"{path} is corrupt: checksum mismatch", CURE, str(path))
+    if digest.hexdigest() != sha256:
+        raise Damaged(f"{path} is corrupt: checksum mismatch", DAMAGE_FIX, str(path))
     if path.stat().st_size != size:
-        raise Damaged(f"{path} is longer than when it was backed up", CURE, str(path))
+        raise Damaged(f"{path} is longer than when it was backed up", DAMAGE_FIX, str(path))
