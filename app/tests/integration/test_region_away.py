@@ -11,7 +11,7 @@ import pytest
 from cluster import App, wait_for
 from two_regions import Regions
 
-from holdfast.region.command import LOOK_SEC
+from holdfast.region.command import POLL_TIMEOUT_SEC
 
 
 def family(app: App) -> list[int]:
@@ -69,7 +69,9 @@ def test_a_node_of_this_region_that_is_slow_is_waited_for(regions: Regions) -> N
         node.signal(signal.SIGSTOP)
         try:
             asked = pool.submit(regions.west.region, "status")
-            time.sleep(LOOK_SEC + 1)  # more than a first look takes; less than is waited for, also by a slow command
+            time.sleep(
+                POLL_TIMEOUT_SEC + 1
+            )  # more than a first look takes; less than is waited for, also by a slow command
         finally:
             node.signal(signal.SIGCONT)
         assert asked.result()[1]["nodes"]["db_g2"]["reachable"]

@@ -9,7 +9,7 @@ from holdfast import moments
 from holdfast.nodes.guard import MEMBER, PROMOTED, RECOVERING
 from holdfast.nodes.horizon import LEASE_SUFFIX, Blocked, Blocker, Checkpoint, Progress, advance, checkpoint
 from holdfast.region import status_json
-from holdfast.region.adoption import NEWEST, PutBack, adopt_plan
+from holdfast.region.adoption import NEWEST, RestoreTarget, adopt_plan
 from holdfast.region.promotion import UnfitNodes, promote_plan
 
 NOW = 10_000_000
@@ -85,8 +85,8 @@ def test_adoption_refuses_a_backup_from_before_the_horizon():
         "c": restored("c", restored_to=moments.shown(horizon - 1)),
     }
     with pytest.raises(UnfitNodes) as unfit:
-        adopt_plan(own, {}, frozenset(), "east", 3, PutBack(NEWEST), GRACE)
-    assert set(adopt_plan(own, {}, unfit.value.nodes, "east", 3, PutBack(NEWEST), GRACE).mark) == {"a", "b"}
+        adopt_plan(own, {}, frozenset(), "east", 3, RestoreTarget(NEWEST), GRACE)
+    assert set(adopt_plan(own, {}, unfit.value.nodes, "east", 3, RestoreTarget(NEWEST), GRACE).mark) == {"a", "b"}
 
 
 def test_adoption_refuses_a_recent_backup_of_old_data():
@@ -96,7 +96,7 @@ def test_adoption_refuses_a_recent_backup_of_old_data():
         now = moments.parse(T) * 1000
         beats = {n: now - age * 60_000 for n, age in zip(NAMES, minutes_old, strict=True)}
         own = {n: restored(n, heartbeat_ms=beats[n], horizon_ms=0 if n == "c" else now - 1_800_000) for n in NAMES}
-        return adopt_plan(own, {}, frozenset(), "east", 3, PutBack(T), 86_400)
+        return adopt_plan(own, {}, frozenset(), "east", 3, RestoreTarget(T), 86_400)
 
     assert set(plan(121, 121, 120).mark) == set(NAMES)  # heartbeats stop when the standby is removed
     with pytest.raises(UnfitNodes) as unfit:

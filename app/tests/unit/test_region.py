@@ -9,9 +9,17 @@ from statuses import AWAY, NAMES, copy, primary
 
 from holdfast.nodes.guard import FENCED, MEMBER, PROMOTED, RECOVERING, Guard
 from holdfast.nodes.status import Status, served_by, serving_epoch, superseded_by, with_last_heartbeat
-from holdfast.region.fence import copies_behind
+from holdfast.region.fence import replicas_behind
 from holdfast.region.promotion import promote_plan
-from holdfast.region.serving import RegionRefused, fenced_at, left_below, may_confirm, to_close, to_fence, to_unfence
+from holdfast.region.serving import (
+    RegionRefused,
+    fenced_at,
+    left_below,
+    may_confirm,
+    to_fence,
+    to_self_fence,
+    to_unfence,
+)
 
 GRACE = 60.0
 WEST = {n: primary(n) for n in NAMES}
@@ -125,21 +133,21 @@ def test_fence() -> None:
 
 def test_a_region_closes_by_itself_behind_the_other_or_beside_it_for_too_long() -> None:
     own = {n: primary(n, epoch=2) for n in NAMES}
-    assert to_close(own, "west", 2, 0) == {}, "beside it: not yet"
-    closed = to_close(own | {"c": primary("c", epoch=2, state=FENCED)}, "west", 2, 2)
+    assert to_self_fence(own, "west", 2, 0) == {}, "beside it: not yet"
+    closed = to_self_fence(own | {"c": primary("c", epoch=2, state=FENCED)}, "west", 2, 2)
     assert {n: (after.state, after.region_epoch) for n, (_, after) in closed.items()} == {
         "a": (FENCED, 2),
         "b": (FENCED, 2),
     }
-    assert {after.region_epoch for _, after in to_close(own, "west", 3, 0).values()} == {3}
-    assert to_close({n: copy(n) for n in NAMES} | {"a": AWAY}, "west", 3, 3) == {}
+    assert {after.region_epoch for _, after in to_self_fence(own, "west", 3, 0).values()} == {3}
+    assert to_self_fence({n: copy(n) for n in NAMES} | {"a": AWAY}, "west", 3, 3) == {}
 
 
 def test_a_region_that_was_decided_for_stays_open_while_a_caller_still_believes_in_two() -> None:
     """The caller's guards are of before `unfence`, these statuses of after it."""
     unfenced = {n: primary(n, epoch=3, fenced_from=MEMBER, fenced_epoch=2) for n in NAMES}
-    assert to_close(unfenced, "west", 2, 2) == {}
-    assert set(to_close(unfenced | {"a": primary("a", epoch=2)}, "west", 2, 2)) == {"a"}
+    assert to_self_fence(unfenced, "west", 2, 2) == {}
+    assert set(to_self_fence(unfenced | {"a": primary("a", epoch=2)}, "west", 2, 2)) == {"a"}
 
 
 def fenced(epoch: int = 2, was: str = MEMBER) -> dict[str, Status]:
@@ -339,5 +347,5 @@ def test_the_lag_goes_on_when_the_link_is_down() -> None:
 )
 def test_a_copy_has_arrived_when_it_shows_the_very_fence(late: Status) -> None:
     there = {n: replace(copy(n), guard=Guard(FENCED, "west", n, 2, 1, f"inc-{n}")) for n in NAMES}
-    assert copies_behind(there, "west", 2) == []
-    assert copies_behind({**there, "b": late}, "west", 2) == ["b"]
+    assert replicas_behind(there, "west", 2) == []
+    assert replicas_behind({**there, "b": late}, "west", 2) == ["b"]

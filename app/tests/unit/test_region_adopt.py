@@ -8,7 +8,7 @@ import pytest
 
 from holdfast.nodes.guard import FENCED, MEMBER, PROMOTED, RECOVERING, Guard
 from holdfast.nodes.status import Status
-from holdfast.region.adoption import PutBack, adopt_plan
+from holdfast.region.adoption import RestoreTarget, adopt_plan
 from holdfast.region.compare import Held, Serving, judge
 from holdfast.region.compare import plan as compare_plan
 from holdfast.region.promotion import Promotion, promote_plan
@@ -38,7 +38,9 @@ COPIES = {n: replace(node(n, FENCED, 2), role="replica") for n in NAMES}
 
 
 def plan(own: dict[str, Status], *without: str, epoch: int = 3, peers: dict[str, Status] | None = None) -> Promotion:
-    return adopt_plan(own, COPIES if peers is None else peers, frozenset(without), "east", epoch, PutBack(T), GRACE)
+    return adopt_plan(
+        own, COPIES if peers is None else peers, frozenset(without), "east", epoch, RestoreTarget(T), GRACE
+    )
 
 
 def test_all_restored_nodes_are_taken_and_it_goes_on_where_it_was_cut_off() -> None:
@@ -135,7 +137,7 @@ OLD = {n: node(n, FENCED, 2, "west", fenced_from=MEMBER, fenced_epoch=1) for n i
     ],
 )
 def test_that_the_other_region_was_not_promoted_is_seen_or_typed(peers: dict[str, Status], seen: bool) -> None:
-    back = PutBack(T)
+    back = RestoreTarget(T)
     if not seen:
         with pytest.raises(RegionRefused, match=r"not promoted while this one was fenced.*-e accept_unseen=east"):
             plan(ALL, peers=peers)
@@ -165,7 +167,7 @@ def test_a_node_whose_data_ends_long_before_the_others_is_refused() -> None:
 
 def test_the_inverse_takes_what_was_fenced_before_the_restore_and_nothing_else() -> None:
     kept = {"a": node("a", FENCED, 2), "b": node("b", RECOVERING, 2, fenced_from=MEMBER), "c": node("c", FENCED, 2)}
-    back = PutBack(fenced_at=2)
+    back = RestoreTarget(fenced_at=2)
     assert set(adopt_plan(kept, {}, frozenset(), "east", 5, back, GRACE).mark) == set(NAMES)
     for wrong in (node("c", FENCED, 4), restored("c", fenced_from=MEMBER), node("c", RECOVERING, 2), node("c", MEMBER)):
         with pytest.raises(RegionRefused, match="not fenced at 2"):
@@ -209,7 +211,7 @@ def test_nobody_joins_those_that_serve_already() -> None:
 
 def test_the_inverse_does_not_take_a_node_that_was_away_before_the_fence() -> None:
     kept = {n: node(n, FENCED, 8, fenced_from=MEMBER, fenced_epoch=7) for n in NAMES}
-    back = PutBack(fenced_at=8)
+    back = RestoreTarget(fenced_at=8)
     assert set(adopt_plan(kept, {}, frozenset(), "east", 11, back, GRACE).mark) == set(NAMES)
     for state in (FENCED, RECOVERING):  # `holdfast backup mark` makes the latter of it
         stale = node("c", state, 8, fenced_from=MEMBER, fenced_epoch=5)

@@ -14,9 +14,9 @@ import pytest
 
 from holdfast.nodes.guard import FENCED, MEMBER, PROMOTED, RECOVERING, VOTING, Guard
 from holdfast.nodes.status import Status, served_by
-from holdfast.region.adoption import PutBack, adopt_plan
+from holdfast.region.adoption import RestoreTarget, adopt_plan
 from holdfast.region.promotion import promote_plan
-from holdfast.region.serving import RegionRefused, may_confirm, to_close, to_unfence
+from holdfast.region.serving import RegionRefused, may_confirm, to_self_fence, to_unfence
 
 NAMES = ("a", "b", "c")
 EPOCHS = (1, 2, 3)
@@ -55,7 +55,7 @@ def closes(own: dict[str, Status], peers: dict[str, Status], region: str) -> boo
     epoch, _who = served_by(peers, region)
     votes = max((s.guard.region_epoch for s in own.values() if s.guard and s.guard.state in VOTING), default=0)
     at_the_same = epoch if epoch == votes else 0
-    return any(g.state in VOTING for g, _ in to_close(own, region, epoch, at_the_same).values())
+    return any(g.state in VOTING for g, _ in to_self_fence(own, region, epoch, at_the_same).values())
 
 
 def voting(own: dict[str, Status], region: str, epoch: int) -> dict[str, Status]:
@@ -97,7 +97,7 @@ def test_adoption(confirmed: bool) -> None:
     for peers, epoch in product(EAST, (*EPOCHS, 4)):
         own = {n: status(n, "west", ("primary", RECOVERING, 1, "", 0), restored_to=MOMENT) for n in NAMES}
         try:
-            adopt_plan(own, peers, frozenset(), "west", epoch, PutBack(MOMENT), 60.0, confirmed)
+            adopt_plan(own, peers, frozenset(), "west", epoch, RestoreTarget(MOMENT), 60.0, confirmed)
         except RegionRefused:
             continue
         done += 1

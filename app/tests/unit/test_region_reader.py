@@ -175,7 +175,7 @@ def looked_again(own: Any, peers: Any) -> dict[str, str]:
     unread: dict[str, str] = {}
     command = CompareCommand.__new__(CompareCommand)
     looks: Any = [Looked(own), Looked(peers)]
-    command._look_again(looks, WEST, EAST, planned(WEST, EAST), unread)
+    command._check_unchanged(looks, WEST, EAST, planned(WEST, EAST), unread)
     return unread
 
 

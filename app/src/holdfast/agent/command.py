@@ -25,8 +25,8 @@ from ..region import auto, lease, status_json
 from ..region.auto import BLOCKED, PAUSED, REFUSED, Report, View
 from ..region.command import Exit, RegionCommand
 from ..region.detection import NO_LEASE, Detector, Loss, unreported_lease
-from ..region.plan import UNSEEN
-from ..region.serving import RegionRefused, to_close
+from ..region.plan import UNREACHABLE_EPOCH_MARGIN
+from ..region.serving import RegionRefused, to_self_fence
 from ..region.witness import Witness, perform
 from ..replicate import serve_metrics
 from ..settings import AgentSettings
@@ -111,7 +111,7 @@ class Agent:
         operator's confirmation.
         """
         peers, reason = self._peers.ask().wait(), f"{self._region} took over at region epoch {epoch}"
-        for node, (guard, fenced) in to_close(peers, self._settings.peer_region, epoch, 0).items():
+        for node, (guard, fenced) in to_self_fence(peers, self._settings.peer_region, epoch, 0).items():
             problem = self._peers.move(node, peers[node].run_id, guard, fenced, False, reason)
             event(LOG, logging.WARNING, "REGION_FENCE", node=node, region_epoch=epoch, why=reason, problem=problem)
 
@@ -159,7 +159,7 @@ class Agent:
     def _claim(self, view: View, plan: dict[str, Any], loss: Loss, by: str) -> float:
         note = {"at": time.time(), "agent": self._name, "from": self._settings.peer_region, "cause": loss.cause}
         note |= {"silence_seconds": round(loss.seconds, 1), "plan": plan["loss"] + plan["behind"]}
-        epoch = max(plan["epoch"], view.record.epoch + UNSEEN)
+        epoch = max(plan["epoch"], view.record.epoch + UNREACHABLE_EPOCH_MARGIN)
         try:
             self._perform(lease.claim(self._region, epoch, by, json.dumps(note)))
         except RegionRefused as error:

@@ -97,12 +97,12 @@ def _check_deployment(environ: Mapping[str, str]) -> Report:
     # Imported late: these need the Redis client, which a control machine that runs --of-hosts does not have.
     from ..nodes.look import RegionNodes, as_counted
     from ..region.auto import assess
-    from ..region.command import LOOK_SEC, remembered
+    from ..region.command import POLL_TIMEOUT_SEC, instance_observations
     from ..region.witness import Witness
 
     config = as_counted(settings.load_nodes(environ))
     port = settings.load_listen(environ).port
-    timeout = max(LOOK_SEC, config.network_timeout_sec)
+    timeout = max(POLL_TIMEOUT_SEC, config.network_timeout_sec)
     monitoring = monitors.load(environ.get("SECRETS_DIR", "/run/secrets"), config.redis.ca_file)
     own, peers = (RegionNodes(nodes, config.redis, timeout) for nodes in (config.nodes, config.peers))
     witness = Witness(config, timeout)
@@ -110,7 +110,7 @@ def _check_deployment(environ: Mapping[str, str]) -> Report:
         polls = own.ask(), peers.ask()
         view = pool.submit(witness.poll)
         queries = _query_monitors(pool, monitoring)
-        breakers, beats = pool.submit(_fetch_breakers, port, LOOK_SEC), pool.submit(remembered, port)
+        breakers, beats = pool.submit(_fetch_breakers, port, POLL_TIMEOUT_SEC), pool.submit(instance_observations, port)
         probes = [_probe_nodes(pool, nodes, config) for nodes in (config.nodes, config.peers)]
         here, there = (poll.wait() for poll in polls)
         last_beats, unchanged, _epoch = beats.result()

@@ -46,7 +46,7 @@ class Side:
     ``name``: '' if it is not configured. ``hosts``: node -> address.
     ``probes``: node -> REFUSED, SILENT, HUNG or a TLS error, for unreachable nodes.
     ``log_tails``: node -> the end of its log, for local nodes that are stopped or have just started.
-    ``single_region``: there is no other region, so a restarted node needs no confirmation.
+    ``alone``: there is no other region, so a restarted node needs no confirmation.
     """
 
     name: str

@@ -1,1 +1,1 @@
-"""`holdfast region`: which of two regions serves, and the change from one to the other."""
+"""`holdfast region`: decides which of two regions is active, and performs failover and switchover."""

@@ -1,4 +1,4 @@
-"""The arguments of `holdfast region`; apart from the command, as the parser is built by every command."""
+"""The arguments of `holdfast region`. Separate from the command, because every command builds the whole parser."""
 
 from __future__ import annotations
 
@@ -44,11 +44,11 @@ def add_arguments(parser: ArgumentParser) -> None:
     auto.add_argument("--json", action="store_true", help="with on or off: print JSON on a terminal too")
     adopt = actions.add_parser("adopt", help="activate this region after a point-in-time restore of all nodes")
     adopt.add_argument("--reason", default="adopted by hand", help="recorded in the audit log and the guards")
-    put_back = adopt.add_mutually_exclusive_group(required=True)
-    put_back.add_argument(
-        "--to", type=_moment, metavar="TIME", help="the point in time that all nodes were restored to, or newest"
+    target = adopt.add_mutually_exclusive_group(required=True)
+    target.add_argument(
+        "--to", type=_restore_time, metavar="TIME", help="the point in time that all nodes were restored to, or newest"
     )
-    put_back.add_argument(
+    target.add_argument(
         "--fenced-at", type=_epoch, metavar="N", help="undo a restore: the nodes hold their previous data, fenced at N"
     )
     settle = actions.add_parser("settle", help="sync the nodes after a promotion now, instead of in the background")
@@ -116,12 +116,12 @@ def _add_replay(replay: ArgumentParser) -> None:
     replay.add_argument("--timeout", type=float, default=5.0, help="request timeout in seconds (default: 5)")
 
 
-def _moment(text: str) -> str:
-    """As the guards of restored nodes have it."""
+def _restore_time(text: str) -> str:
+    """Normalize a time to the form that the guards of restored nodes store."""
     try:
         return text if text == "newest" else moments.shown(moments.parse(text))
-    except ValueError as why:
-        raise ArgumentTypeError(f"{why}. Fix: {moments.CURE}") from None
+    except ValueError as error:
+        raise ArgumentTypeError(f"{error}. Fix: {moments.CURE}") from None
 
 
 def _seconds(text: str) -> float:

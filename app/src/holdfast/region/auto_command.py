@@ -54,26 +54,26 @@ class Auto:
         """``claimable``: a manual failover to this region can wait out the leases instead of fencing."""
         if self._settings.witness is None:
             return {"state": lease.OFF, "reason": NOT_CONFIGURED, "claimable": False}
-        asked, view = self._own.ask(), self._witness.poll()
-        own = asked.wait()
+        poll, view = self._own.ask(), self._witness.poll()
+        own = poll.wait()
         state, reason = auto.assess(view, own)
         claimable = not lease.unclaimable(view.record if view else None, own, self._settings.region)
         return {"state": state, "reason": reason, "claimable": claimable}
 
     def arm(self) -> None:
-        given = self._settings
-        if given.witness is None:
+        config = self._settings
+        if config.witness is None:
             raise RegionRefused(NOT_CONFIGURED)
-        if given.witness.host in {node.host for node in (*given.nodes.values(), *given.peers.values())}:
-            raise RegionRefused(f"the witness shares {given.witness.host} with a node. Move it outside both regions")
+        if config.witness.host in {node.host for node in (*config.nodes.values(), *config.peers.values())}:
+            raise RegionRefused(f"the witness shares {config.witness.host} with a node. Move it outside both regions")
         own = self._own.ask().wait()
-        if not lease.voters(own, given.region):
-            raise RegionRefused(f"{given.region} is not active. Run this in the active region")
-        if away := [n for n, s in self._peers.ask().wait().items() if s.role != "replica" or s.link != "up"]:
-            raise RegionRefused(f"the standby's {', '.join(away)} is not replicating. Run `holdfast health`")
+        if not lease.voters(own, config.region):
+            raise RegionRefused(f"{config.region} is not active. Run this in the active region")
+        if disconnected := [n for n, s in self._peers.ask().wait().items() if s.role != "replica" or s.link != "up"]:
+            raise RegionRefused(f"the standby's {', '.join(disconnected)} is not replicating. Run `holdfast health`")
         self._check_instances()
         self._check_agents(list(own))
-        self.run(lease.arm(given.region))
+        self.run(lease.arm(config.region))
 
     def _check_instances(self) -> None:
         for node, clients in self._own.leaseless_clients().items():

@@ -1,7 +1,7 @@
-"""The command `holdfast region`: shows both regions, and fences, opens, promotes, adopts, settles, confirms this one.
+"""The `holdfast region` command: shows both regions, and fences, opens, promotes, adopts, settles or confirms this one.
 
-One JSON object on standard output; standard error says in words what was refused or is left to do, and holds the audit
-lines. Every command may be run again, also after a kill. Exit codes: ``Exit``.
+Standard output gets one JSON object. Standard error gets the audit lines, and explains refusals and remaining steps.
+Every subcommand is safe to rerun, even after a kill. ``Exit`` lists the exit codes.
 """
 
 from __future__ import annotations
@@ -27,26 +27,26 @@ from ..repair.plan import Stopped
 from ..settings import NodeSettings
 from ..telemetry.audit import Audit
 from . import lease, switchover
-from .adoption import PutBack, adopt_plan, without_earlier_sets
+from .adoption import RestoreTarget, adopt_plan, nodes_to_check_membership
 from .auto_command import Auto, describe, on_terminal
-from .fence import Fenced, await_copies, fence_region
+from .fence import FenceResult, await_replicas, fence_region
 from .opening import opening
-from .promotion import Promotion, giving_up, marked_guard, promote_plan
+from .promotion import Promotion, exclude_option, marked_guard, promote_plan
 from .serving import RegionRefused, check_above, fenced_at, left_below, to_unfence
-from .settler import TELL_SEC, settle_region
+from .settler import PROGRESS_INTERVAL_SEC, settle_region
 from .status_json import document
 from .watch import FOREIGN_METRIC, HEARTBEAT_METRIC, UNCHANGED_METRIC
 from .witness import Witness
 
-#: The whole time of one look at both regions, at least.
-LOOK_SEC = 2.0
-#: And of a second one, if a node of this region was too slow for it: a host that is busy is no reason to refuse.
-PATIENCE_SEC = 6.0
-#: Nothing is let serve by what was seen longer ago than that, by the node's own clock: this command may be suspended.
+#: The minimum timeout for polling both regions.
+POLL_TIMEOUT_SEC = 2.0
+#: The timeout for a second poll if a node of this region timed out. A busy host is no reason to refuse.
+RETRY_TIMEOUT_SEC = 6.0
+#: A node rejects a guard change based on a poll older than this, by its own clock, in case this command was suspended.
 MOVE_WITHIN_MS = 10_000
-CURE = (
+FIX = (
     "check the log of each node named above (a full disk stops Redis), fix it and run this again; exclude a "
-    f"permanently lost node with {giving_up('<node>')}"
+    f"permanently lost node with {exclude_option('<node>')}"
 )
 
 
@@ -58,110 +58,114 @@ class Exit(IntEnum):
 
 
 class RegionCommand:
-    """``port``: of the instance in the same container, which may run. ``waited``: what ``lease.outwait`` returned."""
+    """``port``: that of the app instance in this container, if one runs. ``waited``: from ``lease.outwait``."""
 
     def __init__(self, settings: NodeSettings, audit: Audit, port: int, waited: Statuses | None = None) -> None:
         self._port, self._waited = port, waited or {}
         self._settings, self._audit, self._region = settings, audit, settings.region
-        self._given_up: Sequence[str] = ()
-        timeout = max(LOOK_SEC, settings.network_timeout_sec)
-        self._own = RegionNodes(settings.nodes, settings.redis, timeout, PATIENCE_SEC)
+        self._excluded: Sequence[str] = ()
+        timeout = max(POLL_TIMEOUT_SEC, settings.network_timeout_sec)
+        self._own = RegionNodes(settings.nodes, settings.redis, timeout, RETRY_TIMEOUT_SEC)
         self._peers = RegionNodes(settings.peers, settings.redis, timeout)
         self._witness = Witness(settings, timeout)
         self._failover = Auto(settings, self._own, self._peers, self._witness)
 
     def run(self, arguments: Namespace) -> int:
-        self._given_up = getattr(arguments, "without", ())
-        self._settings.refuse_unknown("--without", self._given_up)
+        self._excluded = getattr(arguments, "without", ())
+        self._settings.refuse_unknown("--without", self._excluded)
         self._own.start()
         self._peers.start()
         self._witness.links.start()
         try:
             return getattr(self, f"_{arguments.action}")(arguments)  # type: ignore[no-any-return]
-        except RegionRefused as why:
-            return self._end(Exit.REFUSED, {}, f"{why}; nothing was changed")
-        except Stopped as why:
-            return self._end(Exit.INCOMPLETE, {"code": why.code.name.lower()}, str(why))
+        except RegionRefused as error:
+            return self._finish(Exit.REFUSED, {}, f"{error}; nothing was changed")
+        except Stopped as error:
+            return self._finish(Exit.INCOMPLETE, {"code": error.code.name.lower()}, str(error))
         finally:
             self._own.stop()
             self._peers.stop()
             self._witness.links.stop()
 
-    def _look(self) -> tuple[dict[str, Status], dict[str, Status]]:
-        asked, others = self._own.ask(), self._peers.ask()
-        own, peers = asked.wait(), others.wait()
-        if any(s.reason == "timeout" for n, s in own.items() if n not in self._given_up):
-            own = self._own.ask(PATIENCE_SEC).wait()
+    def _poll(self) -> tuple[dict[str, Status], dict[str, Status]]:
+        own_poll, peer_poll = self._own.ask(), self._peers.ask()
+        own, peers = own_poll.wait(), peer_poll.wait()
+        if any(s.reason == "timeout" for n, s in own.items() if n not in self._excluded):
+            own = self._own.ask(RETRY_TIMEOUT_SEC).wait()
         return own, peers
 
     def _status(self, _arguments: Namespace) -> int:
-        own, peers, _epoch, foreign = self._look_and_remember()
-        shown = document(self._settings, own, peers, foreign)
-        return self._end(Exit.OK, shown, differing((s.guard for s in own.values()), self._settings.nodes))
+        own, peers, _epoch, foreign = self._poll_with_observations()
+        status = document(self._settings, own, peers, foreign)
+        return self._finish(Exit.OK, status, differing((s.guard for s in own.values()), self._settings.nodes))
 
-    def _look_and_remember(self) -> tuple[dict[str, Status], dict[str, Status], int, int]:
-        """Both regions, with what the running instance knows of copies whose link is down; the highest epoch that
-        anybody shows; and the one at which that instance has seen the other region serve."""
-        own, peers = self._look()
+    def _poll_with_observations(self) -> tuple[dict[str, Status], dict[str, Status], int, int]:
+        """Return (own nodes, peers, highest known epoch, epoch at which the app instance saw the other region active).
+
+        For replicas whose link is down, the last heartbeat comes from the running app instance.
+        """
+        own, peers = self._poll()
         epochs, foreign = [s.guard.region_epoch for s in (*own.values(), *peers.values()) if s.guard is not None], 0
         if peers:
-            seen, unchanged, foreign = remembered(self._port)
+            seen, unchanged, foreign = instance_observations(self._port)
             own = {n: with_last_heartbeat(s, seen.get(n), unchanged.get(n)) for n, s in own.items()}
         return own, peers, max([*epochs, foreign]), foreign
 
-    def _close(self, epoch: int, reason: str) -> Fenced:
+    def _fence_nodes(self, epoch: int, reason: str) -> FenceResult:
         def done(node: str) -> None:
             self._audit.record("REGION_FENCED", node=node, region_epoch=epoch, reason=reason)
 
-        return fence_region(self._own, self._region, epoch, reason, done, _why_not)
+        return fence_region(self._own, self._region, epoch, reason, done, _describe_state)
 
     def _fence(self, arguments: Namespace) -> int:
         epoch, reason = arguments.epoch, arguments.reason
         if arguments.copies and not self._settings.peers:
             raise SettingsError("--copies waits for the other region's replicas, but PEER_NODES is empty")
-        found = self._close(epoch, reason)
-        told: dict[str, Any] = {"epoch": epoch, "fenced": found.fenced, "nodes": found.nodes}
-        if found.left:
-            left = ", ".join(found.left)
-            return self._end(
-                Exit.INCOMPLETE, told, f"not fenced: {left}; run this again, or make sure that it is unreachable"
+        outcome = self._fence_nodes(epoch, reason)
+        result: dict[str, Any] = {"epoch": epoch, "fenced": outcome.fenced, "nodes": outcome.nodes}
+        if outcome.left:
+            left = ", ".join(outcome.left)
+            return self._finish(
+                Exit.INCOMPLETE, result, f"not fenced: {left}; run this again, or make sure that it is unreachable"
             )
         if arguments.copies:
-            told["copies_behind"] = behind = await_copies(self._peers, self._region, epoch, arguments.copies)
+            result["copies_behind"] = behind = await_replicas(self._peers, self._region, epoch, arguments.copies)
             if behind:
-                why = (
+                message = (
                     f"fenced, but not replicated to the other region's {', '.join(behind)} within "
                     f"{arguments.copies:g} s"
                 )
-                return self._end(Exit.INCOMPLETE, told, f"{why}; holdfast region status shows which link is down")
-        return self._end(Exit.OK, told)
+                return self._finish(
+                    Exit.INCOMPLETE, result, f"{message}; holdfast region status shows which link is down"
+                )
+        return self._finish(Exit.OK, result)
 
     def _unfence(self, arguments: Namespace) -> int:
-        told: dict[str, Any] = {"epoch": arguments.epoch}
-        return self._end(*self._take_back(arguments.epoch, self._typed(arguments.confirm), told))
+        result: dict[str, Any] = {"epoch": arguments.epoch}
+        return self._finish(*self._lift_fence(arguments.epoch, self._is_confirmed(arguments.confirm), result))
 
-    def _take_back(
-        self, epoch: int, confirmed: bool, told: dict[str, Any], other_lost: bool = False
+    def _lift_fence(
+        self, epoch: int, confirmed: bool, result: dict[str, Any], other_lost: bool = False
     ) -> tuple[Exit, dict[str, Any], str]:
         """Lift the fence at ``epoch``. ``other_lost``: the operator has given up the target of a switchover."""
-        own, peers = self._look()
+        own, peers = self._poll()
         self._check_recorded(own)
         moves = to_unfence(own, peers, self._region, epoch, confirmed)
         if not other_lost:
             drive(switchover.cancel(own, peers, self._region), self._vote_or_poll)
-        if self._move_all(own, moves, f"unfenced at {epoch}", "REGION_UNFENCED", told, quiet=True):
-            return Exit.INCOMPLETE, told, "not all nodes are unfenced; run this again"
-        own, _peers = self._look()
+        if self._move_all(own, moves, f"unfenced at {epoch}", "REGION_UNFENCED", result, quiet=True):
+            return Exit.INCOMPLETE, result, "not all nodes are unfenced; run this again"
+        own, _peers = self._poll()
         low = left_below(own, self._region, epoch)
-        told["nodes"] = {n: _state_and_epoch(s) for n, s in own.items()}
+        result["nodes"] = {n: _state_and_epoch(s) for n, s in own.items()}
         if low:
-            words = (
+            message = (
                 f"{', '.join(low)}: missed the fence, or already had older data than the other nodes. It is at "
                 f"region epoch {max(low.values())} and is not voting: wipe it, then run holdfast bootstrap and "
                 f"holdfast repair {next(iter(low))}"
             )
-            return Exit.INCOMPLETE, told, words
-        return Exit.OK, told, ""
+            return Exit.INCOMPLETE, result, message
+        return Exit.OK, result, ""
 
     def _vote_or_poll(self, step: object) -> Statuses | None:
         if not isinstance(step, switchover.Vote):
@@ -170,10 +174,10 @@ class RegionCommand:
         return None
 
     def _open(self, arguments: Namespace) -> int:
-        """Without --confirm: says how it would be done, and changes nothing."""
-        own, peers, seen_epoch, foreign = self._look_and_remember()
+        """Activate this region. Without --confirm, only print the plan."""
+        own, peers, seen_epoch, foreign = self._poll_with_observations()
         self._check_recorded(own)
-        confirmed, without = self._typed(arguments.confirm), frozenset(arguments.without)
+        confirmed, without = self._is_confirmed(arguments.confirm), frozenset(arguments.without)
         other = self._settings.peer_region or other_name(self._region, peers) or "the other region"
         accepted = arguments.accept_data_loss
         plan = opening(self._region, own, other, peers, seen_epoch, without, accepted, foreign)
@@ -181,52 +185,55 @@ class RegionCommand:
         other_lost = bool(too_late and plan.unseen and accepted)
         if too_late and not other_lost:
             plan = replace(plan, refusal=too_late)
-        told = asdict(plan)
+        result = asdict(plan)
         if plan.serves and confirmed:
-            return self._end(Exit.OK, told, f"{self._region} is already active; nothing was changed")
+            return self._finish(Exit.OK, result, f"{self._region} is already active; nothing was changed")
         if plan.refusal:
-            return self._end(Exit.REFUSED, told, f"{plan.refusal}; nothing was changed")
+            return self._finish(Exit.REFUSED, result, f"{plan.refusal}; nothing was changed")
         if not confirmed:
-            return self._end(
-                Exit.OK, told, f"nothing was changed; to make {self._region} active, add --confirm {self._region}"
+            return self._finish(
+                Exit.OK, result, f"nothing was changed; to make {self._region} active, add --confirm {self._region}"
             )
-        told["epoch"] = epoch = plan.epoch if plan.begun else arguments.epoch or plan.epoch
+        result["epoch"] = epoch = plan.epoch if plan.begun else arguments.epoch or plan.epoch
         if not plan.begun:
-            found = self._close(epoch, arguments.reason)
-            if found.left:
-                told["nodes"] = found.nodes
-                return self._end(Exit.INCOMPLETE, told, f"not fenced: {', '.join(found.left)}; run this again")
+            outcome = self._fence_nodes(epoch, arguments.reason)
+            if outcome.left:
+                result["nodes"] = outcome.nodes
+                return self._finish(Exit.INCOMPLETE, result, f"not fenced: {', '.join(outcome.left)}; run this again")
         try:
-            code, told, words = self._take_back(epoch, confirmed, told, other_lost)
-        except RegionRefused as why:
-            return self._end(Exit.INCOMPLETE, told, f"{why}; {self._region} is fenced at {epoch} and is not serving")
+            code, result, message = self._lift_fence(epoch, confirmed, result, other_lost)
+        except RegionRefused as error:
+            return self._finish(
+                Exit.INCOMPLETE, result, f"{error}; {self._region} is fenced at {epoch} and is not serving"
+            )
         self._disarm_after_opening(confirmed)
-        if without and code == Exit.OK and not self._settled(epoch):  # nobody else knows who was given up
-            settle_region(self._settings, without, say=_complain)
-        return self._end(code, told, words)
+        # The background settler does not know which nodes were excluded.
+        if without and code == Exit.OK and not self._settled(epoch):
+            settle_region(self._settings, without, log=_warn)
+        return self._finish(code, result, message)
 
     def _confirm(self, arguments: Namespace) -> int:
-        own, peers = self._look()
+        own, peers = self._poll()
         self._check_recorded(own)
-        if not self._typed(arguments.confirm):
+        if not self._is_confirmed(arguments.confirm):
             raise RegionRefused(f"add --confirm {self._region} if you know that the other region is not active")
-        ahead, who = superseded_by(peers, self._region)
+        ahead, peer = superseded_by(peers, self._region)
         if ahead >= arguments.epoch:
-            raise RegionRefused(f"{who} in the other region is active at region epoch {ahead}")
+            raise RegionRefused(f"{peer} in the other region is active at region epoch {ahead}")
         check_above(peers, self._region, arguments.epoch)
-        held = {n: g for n, s in own.items() if (g := s.original(self._region, n)) is not None and g.state in VOTING}
-        other = [n for n, g in held.items() if g.region_epoch != arguments.epoch]
-        if other or not held:
-            found = held[other[0]].region_epoch if other else "none"
-            raise RegionRefused(f"--epoch {arguments.epoch} does not match the epoch of the eligible nodes ({found})")
-        why = "confirmed by hand"
+        guards = {n: g for n, s in own.items() if (g := s.original(self._region, n)) is not None and g.state in VOTING}
+        other = [n for n, g in guards.items() if g.region_epoch != arguments.epoch]
+        if other or not guards:
+            actual = guards[other[0]].region_epoch if other else "none"
+            raise RegionRefused(f"--epoch {arguments.epoch} does not match the epoch of the eligible nodes ({actual})")
+        reason = "confirmed by hand"
         return self._move_all(
-            own, {n: (g, g) for n, g in held.items()}, why, "REGION_CONFIRMED", {"epoch": arguments.epoch}
+            own, {n: (g, g) for n, g in guards.items()}, reason, "REGION_CONFIRMED", {"epoch": arguments.epoch}
         )
 
     def _promote(self, arguments: Namespace) -> int:
         epoch, without, grace = arguments.epoch, frozenset(arguments.without), self._settings.tombstone_grace_sec
-        by_hand = not self._waited
+        manual = not self._waited
 
         def plan(own: Statuses, peers: Statuses) -> Promotion:
             lease.check_detached(own, self._waited)
@@ -234,14 +241,14 @@ class RegionCommand:
 
         if arguments.claim:
             self._outwait(plan, epoch, without)
-        code = self._let_serve(arguments, plan, "REGION_PROMOTED")
-        if code == Exit.OK and by_hand and self._settings.witness:
+        code = self._activate(arguments, plan, "REGION_PROMOTED")
+        if code == Exit.OK and manual and self._settings.witness:
             self._failover.run(lease.hand_over(self._region, epoch))
         return code
 
     def _outwait(self, plan: Callable[[Statuses, Statuses], Promotion], epoch: int, without: frozenset[str]) -> None:
-        """Unless the old region is fenced, or the promotion is done."""
-        own, peers = self._look()
+        """Claim the witness and wait for the old region's leases to expire, unless it is fenced or already replaced."""
+        own, peers = self._poll()
         if plan(own, peers).done or len(fenced_at(peers, other_name(self._region, peers), epoch)) == len(own):
             return
         claim = self._failover.run(lease.claim(self._region, epoch, lease.OPERATOR, without=without))
@@ -254,8 +261,8 @@ class RegionCommand:
         try:
             if self._settings.witness:
                 self._failover.disarm(confirmed)
-        except RegionRefused as why:
-            _complain(f"cannot switch automatic failover off, so {self._region} needs a lease to serve: {why}")
+        except RegionRefused as error:
+            _warn(f"cannot switch automatic failover off, so {self._region} needs a lease to serve: {error}")
 
     def _auto(self, arguments: Namespace) -> int:
         """On a terminal, `on` and `off` print a sentence instead of the JSON result and the audit line."""
@@ -267,140 +274,149 @@ class RegionCommand:
                 if as_json:
                     self._audit.record("FAILOVER_ARMED", region=self._region)
             elif arguments.switch == "off":
-                confirmed = self._typed(arguments.confirm)
+                confirmed = self._is_confirmed(arguments.confirm)
                 result["changed"] = bool(self._failover.disarm(confirmed, arguments.if_new))
                 if as_json and result["changed"]:
                     self._audit.record("FAILOVER_DISARMED", region=self._region, confirmed=confirmed)
-        except RegionRefused as why:
-            _complain(f"cannot switch automatic failover {arguments.switch}: {why}")
-            return self._end(Exit.REFUSED, {}) if as_json else Exit.REFUSED
+        except RegionRefused as error:
+            _warn(f"cannot switch automatic failover {arguments.switch}: {error}")
+            return self._finish(Exit.REFUSED, {}) if as_json else Exit.REFUSED
         if result.get("changed", True):
             result |= self._failover.status()
         if as_json:
-            return self._end(Exit.OK, result)
+            return self._finish(Exit.OK, result)
         sys.stdout.write(describe(result) + "\n")
         return Exit.OK
 
     def _adopt(self, arguments: Namespace) -> int:
         epoch, without, grace = arguments.epoch, frozenset(arguments.without), self._settings.tombstone_grace_sec
-        put_back, confirmed = PutBack(arguments.to or "", arguments.fenced_at or 0), self._typed(arguments.confirm)
-        return self._let_serve(
+        target, confirmed = (
+            RestoreTarget(arguments.to or "", arguments.fenced_at or 0),
+            self._is_confirmed(arguments.confirm),
+        )
+        return self._activate(
             arguments,
-            lambda own, peers: adopt_plan(own, peers, without, self._region, epoch, put_back, grace, confirmed),
+            lambda own, peers: adopt_plan(own, peers, without, self._region, epoch, target, grace, confirmed),
             "REGION_ADOPTED",
             history=epoch,
         )
 
     def _check_recorded(self, own: Statuses) -> None:
-        """Nothing is let serve that counts majorities of other nodes than were counted so far."""
-        why = differing((s.guard for s in own.values()), self._settings.nodes)
-        if why:
-            raise RegionRefused(why)
+        """Refuse if NODES differs from the recorded membership, because old and new quorums might not intersect."""
+        reason = differing((s.guard for s in own.values()), self._settings.nodes)
+        if reason:
+            raise RegionRefused(reason)
 
-    def _let_serve(
-        self, arguments: Namespace, look_what: Callable[[Statuses, Statuses], Promotion], name: str, history: int = 0
+    def _activate(
+        self, arguments: Namespace, make_plan: Callable[[Statuses, Statuses], Promotion], name: str, history: int = 0
     ) -> int:
         epoch, without = arguments.epoch, frozenset(arguments.without)
-        own, peers = self._look()
-        self._check_recorded(without_earlier_sets(own, without) if history else own)
-        plan = look_what(own, peers)
-        told = {"epoch": epoch, "without": sorted(without)}
+        own, peers = self._poll()
+        self._check_recorded(nodes_to_check_membership(own, without) if history else own)
+        plan = make_plan(own, peers)
+        result = {"epoch": epoch, "without": sorted(without)}
         marks = {
             n: (g, marked_guard(self._region, n, epoch, secrets.token_hex(16), self._settings.nodes))
             for n, g in plan.mark.items()
         }
-        if marks and self._move_all(own, marks, arguments.reason, "", told, quiet=True, history=history):
-            return self._end(
-                Exit.INCOMPLETE, told, f"nodes are marked recovering but none is promoted, so nothing serves; {CURE}"
+        if marks and self._move_all(own, marks, arguments.reason, "", result, quiet=True, history=history):
+            return self._finish(
+                Exit.INCOMPLETE, result, f"nodes are marked recovering but none is promoted, so nothing serves; {FIX}"
             )
         if not plan.done:
-            own, peers = self._look()
+            own, peers = self._poll()
             try:
-                plan = look_what(own, peers)
-            except RegionRefused as why:
+                plan = make_plan(own, peers)
+            except RegionRefused as error:
                 if not marks:
                     raise
-                return self._end(Exit.INCOMPLETE, told, f"{why}; the nodes are already marked recovering")
+                return self._finish(Exit.INCOMPLETE, result, f"{error}; the nodes are already marked recovering")
             if plan.mark:
-                return self._end(Exit.INCOMPLETE, told, f"{', '.join(plan.mark)}: state changed; run this again")
+                return self._finish(Exit.INCOMPLETE, result, f"{', '.join(plan.mark)}: state changed; run this again")
             if self._settings.witness and not history:  # a promoted region needs no lease until it is armed
                 term = lease.switch(own).term
                 if failed := [n for n, g in plan.marked.items() if not self._own.set_switch(g, True, term)]:
-                    return self._end(Exit.INCOMPLETE, told, f"{', '.join(failed)}: state changed; run this again")
+                    return self._finish(Exit.INCOMPLETE, result, f"{', '.join(failed)}: state changed; run this again")
             moves = {n: (g, replace(g, state=PROMOTED)) for n, g in plan.marked.items()}
-            code = self._move_all(own, moves, arguments.reason, name, told, quiet=True)
+            code = self._move_all(own, moves, arguments.reason, name, result, quiet=True)
             if code:
-                return self._end(Exit.INCOMPLETE, told, f"not all nodes are promoted; {CURE}")
+                return self._finish(Exit.INCOMPLETE, result, f"not all nodes are promoted; {FIX}")
             if history:
                 self._disarm_after_opening(arguments.confirm is not None)
-        if without and not self._settled(epoch):  # nobody else knows who was given up
-            settle_region(self._settings, without, say=_complain)
-        own, _peers = self._look()
-        return self._end(Exit.OK, told | {"nodes": {n: s.guard.state if s.guard else s.reason for n, s in own.items()}})
+        if without and not self._settled(epoch):  # the background settler does not know which nodes were excluded
+            settle_region(self._settings, without, log=_warn)
+        own, _peers = self._poll()
+        return self._finish(
+            Exit.OK, result | {"nodes": {n: s.guard.state if s.guard else s.reason for n, s in own.items()}}
+        )
 
     def _settled(self, epoch: int) -> bool:
-        own, _peers = self._look()
-        held = [s.original(self._region, n) for n, s in own.items()]
-        return any(g is not None and g.region_epoch == epoch and g.state == MEMBER for g in held)
+        own, _peers = self._poll()
+        guards = [s.original(self._region, n) for n, s in own.items()]
+        return any(g is not None and g.region_epoch == epoch and g.state == MEMBER for g in guards)
 
     def _settle(self, arguments: Namespace) -> int:
-        told = time.monotonic()
+        last_progress = time.monotonic()
 
-        def progress(_phase: str, source: str, looked: int, copied: int) -> None:
-            nonlocal told
-            if time.monotonic() - told >= TELL_SEC:
-                told = time.monotonic()
-                _complain(f"from {source}: {looked} keys scanned, {copied} copied")
+        def progress(_phase: str, source: str, scanned: int, copied: int) -> None:
+            nonlocal last_progress
+            if time.monotonic() - last_progress >= PROGRESS_INTERVAL_SEC:
+                last_progress = time.monotonic()
+                _warn(f"from {source}: {scanned} keys scanned, {copied} copied")
 
-        members = settle_region(self._settings, frozenset(arguments.without), progress, _complain)
+        members = settle_region(self._settings, frozenset(arguments.without), progress, _warn)
         for node, guard in members.items():
             self._audit.record("REGION_SETTLED", node=node, region_epoch=guard.region_epoch, without=arguments.without)
-        return self._end(Exit.OK, {"settled": sorted(members), "without": arguments.without})
+        return self._finish(Exit.OK, {"settled": sorted(members), "without": arguments.without})
 
     def _move_all(
         self,
         own: dict[str, Status],
         moves: dict[str, tuple[Guard, Guard]],
         reason: str,
-        name: str,
-        told: dict[str, Any],
+        event: str,
+        result: dict[str, Any],
         quiet: bool = False,
         history: int = 0,
     ) -> int:
-        """Move these guards and stamp them as confirmed. Goes on after a failure: what is done counts."""
+        """Change these guards and mark them as confirmed. A failure neither stops nor undoes the other changes."""
         failed = {}
         for node, (before, after) in moves.items():
-            seen = own[node]
-            latest = seen.clock_ms + MOVE_WITHIN_MS if seen.clock_ms is not None else 0
-            problem = self._own.move(node, seen.run_id, before, after, True, reason, history, latest)
+            status = own[node]
+            deadline = status.clock_ms + MOVE_WITHIN_MS if status.clock_ms is not None else 0
+            problem = self._own.move(node, status.run_id, before, after, True, reason, history, deadline)
             if problem:
                 failed[node] = problem
-            elif name:
-                self._audit.record(name, node=node, region_epoch=after.region_epoch, state=after.state, reason=reason)
-        told["nodes"] = {n: failed.get(n, moves[n][1].state if n in moves else _why_not(s)) for n, s in own.items()}
+            elif event:
+                self._audit.record(event, node=node, region_epoch=after.region_epoch, state=after.state, reason=reason)
+        result["nodes"] = {
+            n: failed.get(n, moves[n][1].state if n in moves else _describe_state(s)) for n, s in own.items()
+        }
         if failed:
-            left = "; ".join(f"{n}: {why}" for n, why in failed.items())
+            errors = "; ".join(f"{n}: {error}" for n, error in failed.items())
             if not quiet:
-                return self._end(Exit.INCOMPLETE, told, f"{left}; run this again")
-            _complain(left)
+                return self._finish(Exit.INCOMPLETE, result, f"{errors}; run this again")
+            _warn(errors)
             return Exit.INCOMPLETE
-        return Exit.OK if quiet else self._end(Exit.OK, told)
+        return Exit.OK if quiet else self._finish(Exit.OK, result)
 
-    def _typed(self, name: str | None) -> bool:
+    def _is_confirmed(self, name: str | None) -> bool:
         if name not in (None, self._region):
             raise RegionRefused(f"--confirm {name}: this region is {self._region}")
         return name is not None
 
-    def _end(self, code: Exit, told: dict[str, Any], words: str = "") -> int:
-        sys.stdout.write(json.dumps({"result": code.name.lower(), **told}) + "\n")
-        if words:
-            _complain(words)
+    def _finish(self, code: Exit, result: dict[str, Any], message: str = "") -> int:
+        sys.stdout.write(json.dumps({"result": code.name.lower(), **result}) + "\n")
+        if message:
+            _warn(message)
         return int(code)
 
 
-def remembered(port: int) -> tuple[dict[str, int], dict[str, float], int]:
-    """What the running instance has seen (region/watch.py): each copy's last heartbeat in ms, for how many seconds, and
-    the other region's highest epoch; nothing if none runs."""
+def instance_observations(port: int) -> tuple[dict[str, int], dict[str, float], int]:
+    """Read the running app instance's observations (region/watch.py), which are empty if no instance runs.
+
+    Returns each replica's last heartbeat in ms, the seconds since that changed, and the other region's highest epoch.
+    """
     connection = http.client.HTTPConnection("127.0.0.1", port, timeout=1)
     try:
         connection.request("GET", "/metrics")
@@ -419,11 +435,11 @@ def _per_node(text: str, metric: str) -> dict[str, float]:
     return {node: float(number) for node, number in rows}
 
 
-def _complain(words: str) -> None:
-    sys.stderr.write(f"holdfast region: {words}\n")
+def _warn(message: str) -> None:
+    sys.stderr.write(f"holdfast region: {message}\n")
 
 
-def _why_not(status: Status) -> str:
+def _describe_state(status: Status) -> str:
     if not status.reachable:
         return f"unreachable: {status.reason}"
     return "replica" if status.role == "replica" else status.guard.state if status.guard else "no guard"
@@ -431,4 +447,4 @@ def _why_not(status: Status) -> str:
 
 def _state_and_epoch(status: Status) -> str:
     guard = status.guard if status.primary else None
-    return f"{guard.state} at {guard.region_epoch}" if guard else _why_not(status)
+    return f"{guard.state} at {guard.region_epoch}" if guard else _describe_state(status)

@@ -1,36 +1,35 @@
-"""The old region comes back after a failover: which of its writes did not get into the one that serves? Pure: no I/O.
+"""Classifies the old region's unreplicated writes when it returns after a failover. Pure: no I/O.
 
-Versions begin with the region epoch, so all that the serving region wrote since its promotion is at the epoch of that
-promotion or above. It may serve at a higher one by now (a fence that was taken back, a restore, a repair by hand), so
-its nodes keep that epoch (``Serving.parted``). Of each key the old region's largest version is judged against the
-serving region's largest:
+A version starts with the region epoch, so every write since the promotion has the promotion's epoch or a higher one.
+The active region's epoch may have risen since (through an unfence, a restore or a manual repair), so its nodes record
+the promotion's epoch (``Serving.parted``). For each key, the highest versions in the two regions are compared:
 
-- *same*: the serving region has it.
-- *superseded*: it has a larger version of before the promotion, or it had this one and wrote over it. Nothing is lost.
-- *moot*: a delete, and the serving region has no value either; or the very value was written again since.
-- *safe*: it has less, and nothing of the key since the promotion: an ordinary write restores it.
-- *undone*: what would be safe or a conflict, but the serving region was restored to a moment since this one served
-  (``Serving.restored``, region/adoption.py): bringing it back may be the very thing that the restore was to undo.
-- *conflict*: it has written a version since the promotion, and may never have had the old one. Whoever wrote that
-  cannot have seen the old value, so no order between the two is right by itself: a person decides. A key that is gone
-  counts as such too, where deletes of since then have been collected: it may have been written and deleted since.
+- *same*: the active region has the old region's version.
+- *superseded*: it has a higher version from before the promotion, or it had this one and overwrote it. Nothing is lost.
+- *moot*: the write is a delete and the active region has no value either, or the same value was written again.
+- *safe*: it has a lower version, and the key was not written since the promotion. An ordinary write restores it.
+- *undone*: it would be safe or a conflict, but the active region has since had a point-in-time restore
+  (``Serving.restored``, region/adoption.py), whose purpose may have been to undo this write.
+- *conflict*: the key was written since the promotion, possibly without seeing the old value. Neither order is
+  inherently right, so an operator decides. An absent key is also a conflict if tombstones from after the promotion have
+  been collected, because it may have been written and then deleted.
 
 An expired value counts as a delete, because an older value must not take its place. A CP ballot can store the same
 write again under a new tag, so tags only pick each region's newest copy; the regions are compared by the versions that
 clients see.
 
-Whether a value that was written over had got there is not in the registers. It is known of old ones: a promoted node
-keeps the last heartbeat that its primary had sent (``copied_ms``), and what that primary had executed by then is in the
-copy. An AP write was executed by its origin when its version was minted. An acknowledged CP write was executed then by
-a majority, which every ``len(names) - majority + 1`` nodes meet. ``SLACK_MS`` is for clocks that differ and for the
-time an operation may take. So a false conflict is possible for what was written up to a minute before the cut.
+Registers do not show whether an overwritten value had been replicated, but its age can prove it. A promoted node
+records the last heartbeat from its primary (``copied_ms``), and has everything that the primary executed before then.
+An AP write was executed by its origin at the time in its version. An acknowledged CP write was executed then by a
+majority, which intersects any ``len(names) - majority + 1`` nodes. ``SLACK_MS`` allows for clock skew and the duration
+of the operation. So a write from the last minute before replication stopped may be a false conflict.
 
-It may also be that the *old* region was promoted last, and the other one never stopped (after both had served at one
-epoch, a person chose that one): ``Serving.seen_ms``. Then what the serving region wrote meanwhile is at no epoch of its
-own. It counts as written since unless the copies that were promoted here surely had it, by the same heartbeats.
+The *old* region may also be the one promoted last, if the other never stopped and the operator kept it after a split
+brain (``Serving.seen_ms``). The active region's writes then have no distinguishing epoch. They count as written since
+the promotion, unless the same heartbeats prove that the promoted replicas had them.
 
-A node that was repaired from nothing since does not know the epoch of its region's promotion. Where none does, the
-lowest that is possible is taken (``_parted``). So there may be false conflicts there as well.
+A node that was wiped and repaired does not know the promotion's epoch. If no node does, the lowest possible epoch is
+assumed (``_divergence_epoch``), which may also cause false conflicts.
 """
 
 from __future__ import annotations
@@ -54,7 +53,7 @@ DRILL_PREFIX = "__drill:"
 
 @dataclass(frozen=True, slots=True)
 class Held:
-    """What a node has of one key, without the value. ``replaced``: AP versions that lose to it whatever their size."""
+    """A key's metadata on one node. ``replaced``: the AP versions that it supersedes even if they are higher."""
 
     version: str
     kind: str
@@ -66,16 +65,20 @@ class Held:
         return kinds.parse_leniently(self.kind).version(self.version)
 
     def includes(self, version: str) -> bool:
-        """It is that write, or is known to have replaced it."""
+        """Whether this entry is the write ``version``, or is known to have replaced it."""
         return version == self.written or version in kinds.parse_leniently(self.kind).lineage
 
 
 @dataclass(frozen=True, slots=True)
 class Serving:
-    """The serving region. ``floors``: of each face the largest version whose tombstone was collected, '' for none.
-    ``restored``: its data was put back to a moment at an epoch above the old region's. ``parted``: the epoch of the
-    promotion that made two histories of one. ``seen_ms``: None, or that was the old region's, and these are the last
-    heartbeats that had come to its nodes by then. ``now_ms``: the slowest of its nodes' clocks."""
+    """The active region.
+
+    ``floors``: for each mode, the highest version whose tombstone was collected, or ''.
+    ``restored``: it had a point-in-time restore at an epoch above the old region's.
+    ``parted``: the epoch of the promotion at which the two regions' histories diverged.
+    ``seen_ms``: if that promotion was the old region's, the last heartbeats its nodes had received; otherwise None.
+    ``now_ms``: the slowest of its nodes' clocks.
+    """
 
     region: str
     epoch: int
@@ -89,9 +92,14 @@ class Serving:
 
 
 @dataclass(frozen=True, slots=True)
-class Judged:
-    """``old``, ``nodes``: the old region's largest version and who has exactly that. ``acknowledged``: so many old
-    nodes hold something that is not there that an acknowledged write may be lost; always True in AP."""
+class Classification:
+    """The verdict for one key.
+
+    ``old`` and ``nodes``: the old region's highest version and the nodes that have it.
+    ``there`` and ``there_node``: the same for the active region, with one node.
+    ``acknowledged``: enough old nodes have unreplicated versions that one may have been acknowledged. Always True in
+    AP.
+    """
 
     verdict: str
     old: Held
@@ -105,74 +113,75 @@ class Judged:
         return self.verdict in (SAFE, CONFLICT, UNDONE)
 
 
-def judge(face: str, old: Mapping[str, Held], there: Mapping[str, Held], serving: Serving, silent: int = 0) -> Judged:
-    """``old``, ``there``: what the nodes have that have something. ``silent``: old nodes of which nothing is known."""
-    gone = {v for held in (*old.values(), *there.values()) if held.replaced for v in held.replaced.split()}
-    mine = _largest(face, old, gone)
-    theirs = _largest(face, there, gone) if there else None
+def judge(
+    mode: str, old: Mapping[str, Held], active: Mapping[str, Held], serving: Serving, silent: int = 0
+) -> Classification:
+    """Classify one key. ``old`` and ``active`` cover the nodes that have it. ``silent`` counts unread old nodes."""
+    replaced = {v for held in (*old.values(), *active.values()) if held.replaced for v in held.replaced.split()}
+    mine = _largest(mode, old, replaced)
+    theirs = _largest(mode, active, replaced) if active else None
     nodes = tuple(n for n, h in old.items() if h.version == mine.version)
-    missing = [h for h in old.values() if theirs is None or _order(face, theirs.written) < _order(face, h.written)]
-    if any(h.includes(mine.written) for h in there.values()):
+    missing = [h for h in old.values() if theirs is None or _order(mode, theirs.written) < _order(mode, h.written)]
+    if any(h.includes(mine.written) for h in active.values()):
         verdict = SAME if theirs is not None and theirs.written == mine.written else SUPERSEDED
     else:
-        verdict = _verdict(face, mine, theirs, gone, serving)
-    if verdict == CONFLICT:  # theirs may be the larger one and have missed each of these all the same
+        verdict = _verdict(mode, mine, theirs, replaced, serving)
+    if verdict == CONFLICT:  # even a higher version in the active region may not have seen any of these
         missing = list(old.values())
     if serving.restored and verdict in (SAFE, CONFLICT):
         verdict = UNDONE
-    acknowledged = face == AP or len(missing) + silent >= majority(len(serving.names))
-    there_node = next((n for n, h in there.items() if theirs is not None and h.version == theirs.version), "")
-    return Judged(verdict, mine, nodes, theirs, there_node, acknowledged)
+    acknowledged = mode == AP or len(missing) + silent >= majority(len(serving.names))
+    there_node = next((n for n, h in active.items() if theirs is not None and h.version == theirs.version), "")
+    return Classification(verdict, mine, nodes, theirs, there_node, acknowledged)
 
 
-def _verdict(face: str, mine: Held, theirs: Held | None, gone: set[str], serving: Serving) -> str:
-    if mine.version in gone:
+def _verdict(mode: str, mine: Held, theirs: Held | None, replaced: set[str], serving: Serving) -> str:
+    if mine.version in replaced:
         return SUPERSEDED
     if all(held is None or kinds.is_gone(held.kind, serving.now_ms) for held in (mine, theirs)):
         return MOOT
-    larger = theirs is not None and _order(face, mine.written) < _order(face, theirs.written)
-    if _written_since(face, theirs.written if theirs else serving.floors.get(face, ""), serving):
+    larger = theirs is not None and _order(mode, mine.written) < _order(mode, theirs.written)
+    if _written_since(mode, theirs.written if theirs else serving.floors.get(mode, ""), serving):
         if serving.seen_ms is None:
-            known = had_got_there(face, mine.written, serving.copied_ms, len(serving.names))
-        else:  # it came from there, or was written here
+            known = was_replicated(mode, mine.written, serving.copied_ms, len(serving.names))
+        else:  # a version from before the promotion was replicated from the active region
             known = larger and epoch_of(mine.written) < serving.parted
         return SUPERSEDED if known else CONFLICT
     return SUPERSEDED if larger else SAFE
 
 
-def _written_since(face: str, version: str, serving: Serving) -> bool:
-    """``version``: of the serving region, '' for none."""
+def _written_since(mode: str, version: str, serving: Serving) -> bool:
+    """Whether the active region's ``version`` ('' for none) may have been written after the regions diverged."""
     if epoch_of(version) >= serving.parted:
         return True
     if not version or serving.seen_ms is None:
         return False
-    return not had_got_there(face, version, serving.seen_ms, len(serving.names))
+    return not was_replicated(mode, version, serving.seen_ms, len(serving.names))
 
 
-def had_got_there(face: str, version: str, copied_ms: Mapping[str, int], count: int) -> bool:
-    """Surely, if it was acknowledged: it was executed long enough before the copies were cut off. ``count``: of a
-    region's nodes."""
-    if face == AP:
+def was_replicated(mode: str, version: str, copied_ms: Mapping[str, int], count: int) -> bool:
+    """Whether an acknowledged write is old enough to have certainly been replicated. ``count``: nodes per region."""
+    if mode == AP:
         parsed = Version.parse(version)
         return copied_ms.get(parsed.origin, -1) >= parsed.milliseconds + SLACK_MS
-    made = int(version[9:25], 16)
+    written_ms = int(version[9:25], 16)
     enough = count - majority(count) + 1
-    return sum(copied >= made + SLACK_MS for copied in copied_ms.values()) >= enough
+    return sum(copied >= written_ms + SLACK_MS for copied in copied_ms.values()) >= enough
 
 
 def epoch_of(version: str) -> int:
-    """The region epoch of a version of either face; 0 for none."""
+    """The region epoch of a CP or AP version, or 0 for ''."""
     return int(version[:8], 16) if version else 0
 
 
-def _order(face: str, version: str) -> Any:
-    return version if face == CP else Version.parse(version).order()
+def _order(mode: str, version: str) -> Any:
+    return version if mode == CP else Version.parse(version).order()
 
 
-def _largest(face: str, held: Mapping[str, Held], gone: set[str]) -> Held:
+def _largest(mode: str, held: Mapping[str, Held], replaced: set[str]) -> Held:
     values = list(held.values())
-    kept = [h for h in values if h.version not in gone] if gone else values
-    return max(kept or values, key=lambda h: _order(face, h.version))
+    kept = [h for h in values if h.version not in replaced] if replaced else values
+    return max(kept or values, key=lambda h: _order(mode, h.version))
 
 
 @dataclass(frozen=True, slots=True)
@@ -186,7 +195,7 @@ class Plan:
 
 
 def plan(own: Statuses, peers: Statuses, region: str, without: frozenset[str], without_peers: frozenset[str]) -> Plan:
-    """What can be compared. Raises RegionRefused."""
+    """Decide which nodes of each region to read. Raises RegionRefused."""
     epoch, _who = superseded_by(peers, region)
     if not epoch:
         raise RegionRefused("no node in PEER_NODES is voting: run this in the old region while the other is active")
@@ -200,46 +209,50 @@ def plan(own: Statuses, peers: Statuses, region: str, without: frozenset[str], w
     absent = [n for n in peers if n not in voters and n not in without_peers]
     if absent or len(voters) < majority(len(peers)):
         name = absent[0] if absent else min(without_peers)
-        why = peers[name].reason or "not voting"
+        reason = peers[name].reason or "not voting"
         raise RegionRefused(
-            f"{', '.join(absent) or name} in the other region: {why}. It may be the only node with some writes: start "
+            f"{', '.join(absent) or name} in the other region: {reason}. "
+            "It may be the only node with some writes: start "
             f"and repair it or, if it is permanently lost, add --without-peer {name} (a quorum must remain)"
         )
     read = {n: g for n, s in own.items() if n not in without and (g := s.original(region, n)) is not None}
     read = {n: g for n, g in read.items() if not own[n].reason}
-    unread = {n: _why_unread(s, region) for n, s in own.items() if n not in read and n not in without}
+    unread = {n: _unreadable_reason(s, region) for n, s in own.items() if n not in read and n not in without}
     if not read and all(s.reachable for s in own.values()):
-        raise RegionRefused("; ".join(f"{n}: {why}" for n, why in unread.items()) or "no readable node is left")
-    olds, news = {n: own[n] for n in read}, {n: peers[n] for n in voters}
-    donor = next(iter(voters.values())).region
-    cut = max(s.history for s in news.values())
-    restored = any(s.served_at < cut for s in olds.values())
-    parted, here = _parted(olds, news, epoch)
-    serving = Serving(donor, epoch, tuple(peers), _copied(news), parted, restored=restored)
-    return Plan(read, unread, voters, replace(serving, seen_ms=_copied(olds)) if here else serving)
+        raise RegionRefused("; ".join(f"{n}: {reason}" for n, reason in unread.items()) or "no readable node is left")
+    old_nodes, active_nodes = {n: own[n] for n in read}, {n: peers[n] for n in voters}
+    active_region = next(iter(voters.values())).region
+    restore_epoch = max(s.history for s in active_nodes.values())
+    restored = any(s.served_at < restore_epoch for s in old_nodes.values())
+    parted, promoted_here = _divergence_epoch(old_nodes, active_nodes, epoch)
+    serving = Serving(active_region, epoch, tuple(peers), _last_heartbeats(active_nodes), parted, restored=restored)
+    return Plan(
+        read, unread, voters, replace(serving, seen_ms=_last_heartbeats(old_nodes)) if promoted_here else serving
+    )
 
 
-def _parted(olds: Statuses, news: Statuses, epoch: int) -> tuple[int, bool]:
-    """(the epoch of the promotion since which the two regions have histories of their own, it was the old region's)."""
-    theirs = [s.promoted_epoch for s in news.values() if s.promoted_epoch]
-    ours = max((s.promoted_epoch or 0 for s in olds.values()), default=0)
+def _divergence_epoch(old_nodes: Statuses, active_nodes: Statuses, epoch: int) -> tuple[int, bool]:
+    """Return the epoch of the promotion at which the regions diverged, and whether it promoted the old region."""
+    theirs = [s.promoted_epoch for s in active_nodes.values() if s.promoted_epoch]
+    ours = max((s.promoted_epoch or 0 for s in old_nodes.values()), default=0)
     if ours > min(theirs, default=0):
         return ours, True
     if theirs:
         return min(theirs), False
-    # No node knows it any more. What is above the old region's epoch is not its own; and a fenced node had served.
-    served = max((s.served_at for s in olds.values()), default=epoch)
-    return min(epoch, served + 1, *(s.fenced_epoch for s in news.values() if s.fenced_epoch)), False
+    # No node has recorded it. Assume the lowest candidate: just above the old region's epoch, or one at which a node of
+    # the active region served before a fence.
+    served = max((s.served_at for s in old_nodes.values()), default=epoch)
+    return min(epoch, served + 1, *(s.fenced_epoch for s in active_nodes.values() if s.fenced_epoch)), False
 
 
-def _copied(statuses: Statuses) -> dict[str, int]:
-    """Where the epoch of the promotion is not kept, an adoption may have written over the heartbeat."""
-    told = {n: s for n, s in statuses.items() if s.promoted_epoch or not s.history}
-    return {n: s.copied_ms for n, s in told.items() if s.copied_ms is not None}
+def _last_heartbeats(statuses: Statuses) -> dict[str, int]:
+    """Each node's last replicated heartbeat. Skips nodes on which an adoption may have overwritten it."""
+    reliable = {n: s for n, s in statuses.items() if s.promoted_epoch or not s.history}
+    return {n: s.copied_ms for n, s in reliable.items() if s.copied_ms is not None}
 
 
 def _voters(peers: Statuses, region: str, epoch: int) -> dict[str, Guard]:
-    """Those that have all; one that was given up when the copies were settled is behind the others' epoch."""
+    """The active region's up-to-date voters. A node excluded from settling has a lower membership epoch."""
     held = {n: s.guard for n, s in peers.items() if s.primary and s.guard is not None and not s.reason}
     held = {n: g for n, g in held.items() if g.region != region and g.state in VOTING and g.region_epoch == epoch}
     top = max((g.membership_epoch for g in held.values()), default=0)
@@ -250,7 +263,7 @@ def _serves(guard: Guard, epoch: int) -> bool:
     return guard.region_epoch > epoch or (guard.region_epoch == epoch and guard.state != FENCED)
 
 
-def _why_unread(status: Status, region: str) -> str:
+def _unreadable_reason(status: Status, region: str) -> str:
     if not status.reachable:
         return f"unreachable: {status.reason}"
     if status.role == "replica":

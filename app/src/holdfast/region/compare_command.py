@@ -1,6 +1,6 @@
-"""The command `holdfast region compare`: lists what the region that came back holds and the serving one never got.
+"""The `holdfast region compare` command: lists the old region's unreplicated writes after a failover.
 
-Run in a container of the old region, before its nodes are made replicas. Exit codes: ``Exit``.
+Run it in a container of the old region, before its nodes become replicas. ``Exit`` lists the exit codes.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from .lost_writes import STDOUT, Content, LostFile, there_field
 from .serving import RegionRefused
 from .walk import Reads
 
-LOOK_SEC = 2.0
+MIN_TIMEOUT_SEC = 2.0
 EXAMPLES = 10
 
 
@@ -41,7 +41,7 @@ class Exit(IntEnum):
 class CompareCommand:
     def __init__(self, settings: NodeSettings, audit: Audit) -> None:
         self._settings, self._audit = settings, audit
-        self._found = {face: {SAFE: 0, CONFLICT: 0, UNDONE: 0, "unacknowledged": 0, "drill": 0} for face in (CP, AP)}
+        self._found = {mode: {SAFE: 0, CONFLICT: 0, UNDONE: 0, "unacknowledged": 0, "drill": 0} for mode in (CP, AP)}
         self._examples: list[dict[str, Any]] = []
 
     def run(self, arguments: Namespace) -> int:
@@ -50,24 +50,24 @@ class CompareCommand:
             raise SettingsError("PEER_NODES is not set: list the nodes of the active region")
         settings.refuse_unknown("--without", arguments.without)
         settings.refuse_unknown("--without-peer", arguments.without_peer)
-        timeout = max(LOOK_SEC, settings.network_timeout_sec)
-        looks = [RegionNodes(nodes, settings.redis, timeout) for nodes in (settings.nodes, settings.peers)]
-        for look in looks:
-            look.start()
+        timeout = max(MIN_TIMEOUT_SEC, settings.network_timeout_sec)
+        pollers = [RegionNodes(nodes, settings.redis, timeout) for nodes in (settings.nodes, settings.peers)]
+        for poller in pollers:
+            poller.start()
         try:
-            return self._compare(arguments, looks)
-        except RegionRefused as why:
-            sys.stderr.write(f"holdfast region: {why}; nothing was compared\n")
-            self._show({"result": "refused"}, arguments)
+            return self._compare(arguments, pollers)
+        except RegionRefused as error:
+            sys.stderr.write(f"holdfast region: {error}; nothing was compared\n")
+            self._print_summary({"result": "refused"}, arguments)
             return int(Exit.REFUSED)
         finally:
-            for look in looks:
-                look.stop()
+            for poller in pollers:
+                poller.stop()
 
-    def _compare(self, arguments: Namespace, looks: list[RegionNodes]) -> int:
+    def _compare(self, arguments: Namespace, pollers: list[RegionNodes]) -> int:
         settings, started = self._settings, time.time()
         without = frozenset(arguments.without)
-        own, peers = self._look(looks)
+        own, peers = self._poll(pollers)
         planned = plan(own, peers, settings.region, without, frozenset(arguments.without_peer))
         access, timeout = settings.redis, settings.network_timeout_sec
         out = LostFile(arguments.out)
@@ -83,11 +83,11 @@ class CompareCommand:
                     comparison = Comparison(planned, own_reads, peer_reads, silent)
                     for lost in comparison.lost():
                         out.line(self._record(lost))
-                except ServingUnread as why:
-                    problem = f"{why.node} in the other region: {why.why}"
+                except ServingUnread as error:
+                    problem = f"{error.node} in the other region: {error.why}"
             unread = dict(planned.unread if comparison is None else comparison.unread)
-            self._look_again(looks, own, peers, planned, unread)
-            problem = problem or "; ".join(f"{n}: {why}" for n, why in unread.items())
+            self._check_unchanged(pollers, own, peers, planned, unread)
+            problem = problem or "; ".join(f"{n}: {reason}" for n, reason in unread.items())
             summary = {
                 "type": "summary",
                 "complete": not problem,
@@ -111,9 +111,9 @@ class CompareCommand:
         except BaseException:
             out.abandon()
             raise
-        return self._end(summary, arguments)
+        return self._finish(summary, arguments)
 
-    def _end(self, summary: dict[str, Any], arguments: Namespace) -> int:
+    def _finish(self, summary: dict[str, Any], arguments: Namespace) -> int:
         code = Exit.INCOMPLETE if summary["problem"] else Exit.FOUND if summary["lines"] else Exit.OK
         self._audit.record(
             "REGION_COMPARED", region=summary["region"], serving=summary["serving"], epoch=summary["epoch"],
@@ -126,49 +126,49 @@ class CompareCommand:
             )
         shown = {k: v for k, v in summary.items() if k != "type"}
         shown["examples"] = [{**e, "key": self._audit.hide(e["key"])} for e in self._examples]
-        self._show({"result": code.name.lower(), **shown}, arguments)
+        self._print_summary({"result": code.name.lower(), **shown}, arguments)
         return int(code)
 
-    def _show(self, told: dict[str, Any], arguments: Namespace) -> None:
-        """The lines have standard output to themselves."""
-        (sys.stderr if arguments.out == STDOUT else sys.stdout).write(json.dumps(told) + "\n")
+    def _print_summary(self, summary: dict[str, Any], arguments: Namespace) -> None:
+        """Print the summary, to standard error if the list of writes goes to standard output."""
+        (sys.stderr if arguments.out == STDOUT else sys.stdout).write(json.dumps(summary) + "\n")
 
-    def _look(self, looks: list[RegionNodes]) -> tuple[Statuses, Statuses]:
-        asked = [look.ask() for look in looks]
-        own, peers = (one.wait() for one in asked)
+    def _poll(self, pollers: list[RegionNodes]) -> tuple[Statuses, Statuses]:
+        polls = [poller.ask() for poller in pollers]
+        own, peers = (poll.wait() for poll in polls)
         return own, peers
 
-    def _look_again(
-        self, looks: list[RegionNodes], own: Statuses, peers: Statuses, planned: Plan, unread: dict[str, str]
+    def _check_unchanged(
+        self, pollers: list[RegionNodes], own: Statuses, peers: Statuses, planned: Plan, unread: dict[str, str]
     ) -> None:
-        """What was read counts only if it came from the same processes under the same guards throughout."""
-        own_now, peers_now = self._look(looks)
-        for names, before, now, whose in (
+        """Add to ``unread`` each node whose process, role or guard changed during the comparison."""
+        own_now, peers_now = self._poll(pollers)
+        for names, before, now, suffix in (
             (planned.read, own, own_now, ""),
             (planned.voters, peers, peers_now, " in the other region"),
         ):
             for name in names:
                 if not now[name].reachable:
-                    unread.setdefault(name + whose, f"unreachable: {now[name].reason}")
+                    unread.setdefault(name + suffix, f"unreachable: {now[name].reason}")
                 elif now[name].run_id != before[name].run_id:
-                    unread.setdefault(name + whose, "it restarted during the comparison")
+                    unread.setdefault(name + suffix, "it restarted during the comparison")
                 elif now[name].role == "replica" or _differs(before[name].guard, now[name].guard):
-                    unread.setdefault(name + whose, "its guard or role changed during the comparison")
+                    unread.setdefault(name + suffix, "its guard or role changed during the comparison")
 
     def _record(self, lost: Lost) -> dict[str, Any]:
-        judged, key = lost.judged, lost.key[3:].decode("utf-8", "surrogateescape")
+        result, key = lost.judged, lost.key[3:].decode("utf-8", "surrogateescape")
         drill, counts = key.startswith(DRILL_PREFIX), self._found[lost.face]
-        record = {"face": lost.face, "key": key, **Content.stored(judged.old.kind, lost.value).fields()}
-        record |= {"version": judged.old.written, "nodes": list(judged.nodes), "class": judged.verdict}
-        record |= {"there": _there(judged.there)}
+        record = {"face": lost.face, "key": key, **Content.stored(result.old.kind, lost.value).fields()}
+        record |= {"version": result.old.written, "nodes": list(result.nodes), "class": result.verdict}
+        record |= {"there": _there(result.there)}
         if lost.face == CP:
-            record["acknowledged"] = judged.acknowledged
+            record["acknowledged"] = result.acknowledged
         if drill:
             record["drill"] = True
             counts["drill"] += 1
         else:
-            counts[judged.verdict] += 1
-            counts["unacknowledged"] += not judged.acknowledged
+            counts[result.verdict] += 1
+            counts["unacknowledged"] += not result.acknowledged
             if len(self._examples) < EXAMPLES:
                 self._examples.append({k: record[k] for k in ("face", "key", "kind", "class", "version")})
         return record
@@ -177,9 +177,9 @@ class CompareCommand:
 def _with_floors_and_time(planned: Plan, peers: Reads) -> Plan:
     floors: dict[str, list[str]] = {CP: [], AP: []}
     for node in planned.voters:
-        for face, key in ((CP, "holdfast:cp"), (AP, "holdfast:ap")):
-            floors[face].append((peers.plain(node, "HGET", key, "floor").result() or b"").decode())
-    # Their epoch is all that is asked for, and it stands in front.
+        for mode, key in ((CP, "holdfast:cp"), (AP, "holdfast:ap")):
+            floors[mode].append((peers.plain(node, "HGET", key, "floor").result() or b"").decode())
+    # A string comparison is enough: only the epoch is used, and it comes first in a version.
     serving = replace(planned.serving, floors={f: max(v) for f, v in floors.items()})
     clocks = [peers.plain(node, "TIME").result() for node in planned.voters]
     serving = replace(serving, now_ms=min(int(seconds) * 1000 + int(micros) // 1000 for seconds, micros in clocks))
@@ -187,7 +187,7 @@ def _with_floors_and_time(planned: Plan, peers: Reads) -> Plan:
 
 
 def _differs(before: Any, now: Any) -> bool:
-    """Fencing and confirming change nothing of what is there."""
+    """Whether the guard now describes different data. Fencing and confirming do not count."""
     return before is None or now is None or (before.node, before.incarnation) != (now.node, now.incarnation)
 
 

@@ -1,7 +1,7 @@
-"""Reads the nodes of both regions for `holdfast region compare`: the old ones page by page, the others by key.
+"""Reads both regions for `holdfast region compare`: scans the old nodes, and looks up their keys on the active ones.
 
-How is said in walk.py. Values are read for lost writes only. A page locks an old node, which is closed, for
-some milliseconds, and a serving one for about one.
+walk.py describes the scan. Values are read only for lost writes. A page blocks an old, fenced node for a few
+milliseconds, and an active node for about one.
 """
 
 from __future__ import annotations
@@ -11,27 +11,27 @@ from dataclasses import dataclass
 from typing import Any
 
 from .. import kinds
-from .compare import CONFLICT, MOOT, SAME, SUPERSEDED, UNDONE, Held, Judged, Plan, judge
+from .compare import CONFLICT, MOOT, SAME, SUPERSEDED, UNDONE, Classification, Held, Plan, judge
 from .lost_writes import Content
-from .walk import ALIKE, Page, Reads, Unread, Walk, alike, digest
+from .walk import DIGEST_MATCHES, Page, Reads, Unread, Walk, digest, matching_indexes
 
-VALUES_AT_ONCE = 16
+VALUE_BATCH_SIZE = 16
 
 
 class ServingUnread(Unread):
-    """A node of the serving region could not be read: nothing more can be said."""
+    """A node of the active region could not be read, so the comparison cannot continue."""
 
 
-#: {node: key by key its version, kind and replaced versions, or ``ALIKE``}
+#: Node -> a flat list of (version, kind, replaced versions) for each key, or ``DIGEST_MATCHES``.
 Rows = dict[str, list[bytes]]
 
 
 @dataclass(slots=True)
 class Lost:
-    """A write that did not survive. ``key`` is the one on the node, with the face's prefix."""
+    """An unreplicated write. ``key`` includes the mode prefix."""
 
     key: bytes
-    judged: Judged
+    judged: Classification
     value: bytes
 
     @property
@@ -40,7 +40,7 @@ class Lost:
 
 
 class Comparison(Walk):
-    """``lost`` yields what was found; afterwards ``unread`` says which old nodes were not read to their end."""
+    """``lost`` yields the unreplicated writes. Afterwards, ``unread`` lists the old nodes not read completely."""
 
     def __init__(self, plan: Plan, own: Reads, peers: Reads, silent: int) -> None:
         super().__init__(own, plan.read, plan.unread)
@@ -51,74 +51,74 @@ class Comparison(Walk):
     def lost(self) -> Iterator[Lost]:
         """Raises ServingUnread."""
         for page in self.pages():
-            yield from self._judged(page)
+            yield from self._classify_page(page)
 
-    def _asked(self, node: str, before: list[str]) -> Iterator[Page]:
-        for page in super()._asked(node, before):
+    def _start_lookups(self, node: str, scanned: list[str]) -> Iterator[Page]:
+        for page in super()._start_lookups(node, scanned):
             expected = digest(page.flat)
             page.peers = {n: self._peers.some(n, page.keys, expected) for n in self._plan.voters}
             yield page
 
-    def _judged(self, page: Page) -> Iterator[Lost]:
+    def _classify_page(self, page: Page) -> Iterator[Lost]:
         peers: Rows = {n: call.result() for n, call in page.peers.items()}
-        told = {n: self._answer(n, call) for n, call in page.own.items()}
-        own = {n: rows for n, rows in told.items() if rows is not None}
+        replies = {n: self._answer(n, call) for n, call in page.own.items()}
+        own = {n: rows for n, rows in replies.items() if rows is not None}
         self.keys += len(page.keys)
-        if not any(peers.values()) and not any(own.values()):  # all have the expected ones
+        if not any(peers.values()) and not any(own.values()):  # every node's digest matches
             return
-        peers, own = self._in_full(page.keys, peers, own)
+        peers, own = self._expand_rows(page.keys, peers, own)
         versions = page.flat[1::4]
-        same = set.intersection(*(alike(versions, rows) for rows in (*peers.values(), *own.values())))
-        found: list[tuple[bytes, Judged]] = []
+        same = set.intersection(*(matching_indexes(versions, rows) for rows in (*peers.values(), *own.values())))
+        lost: list[tuple[bytes, Classification]] = []
         for i, key in enumerate(page.keys):
             if i in same:
                 continue
             old = {page.node: _held(page.flat, 4 * i + 1), **_held_by(own, i)}
-            judged = judge(key[:2].decode(), old, _held_by(peers, i), self._plan.serving, self._silent)
-            if judged.lost:
-                found.append((key, judged))
-            elif judged.verdict != SAME:
-                self.counts[judged.verdict][key[:2].decode()] += 1
-        yield from self._with_values(found)
+            result = judge(key[:2].decode(), old, _held_by(peers, i), self._plan.serving, self._silent)
+            if result.lost:
+                lost.append((key, result))
+            elif result.verdict != SAME:
+                self.counts[result.verdict][key[:2].decode()] += 1
+        yield from self._with_values(lost)
 
-    def _in_full(self, keys: list[bytes], peers: Rows, own: Rows) -> tuple[Rows, Rows]:
-        """With the rows of the nodes that said "as expected", too."""
-        asked = {n: self._peers.some(n, keys) for n, rows in peers.items() if rows == ALIKE}
-        again = {n: self._own.some(n, keys) for n, rows in own.items() if rows == ALIKE}
-        peers = peers | {n: call.result() for n, call in asked.items()}
-        told = own | {n: self._answer(n, call) for n, call in again.items()}
-        return peers, {n: rows for n, rows in told.items() if rows is not None}
+    def _expand_rows(self, keys: list[bytes], peers: Rows, own: Rows) -> tuple[Rows, Rows]:
+        """Fetch the actual rows from the nodes that only reported a matching digest."""
+        peer_calls = {n: self._peers.some(n, keys) for n, rows in peers.items() if rows == DIGEST_MATCHES}
+        own_calls = {n: self._own.some(n, keys) for n, rows in own.items() if rows == DIGEST_MATCHES}
+        peers = peers | {n: call.result() for n, call in peer_calls.items()}
+        replies = own | {n: self._answer(n, call) for n, call in own_calls.items()}
+        return peers, {n: rows for n, rows in replies.items() if rows is not None}
 
-    def _with_values(self, found: list[tuple[bytes, Judged]]) -> Iterator[Lost]:
-        for at in range(0, len(found), VALUES_AT_ONCE):
-            part = [(k, j) for k, j in found[at : at + VALUES_AT_ONCE] if self._is_new(k)]
-            calls = [self._own.plain(j.nodes[0], *_value(k)) for k, j in part]
-            for (key, judged), call in zip(part, calls, strict=True):
-                held = self._answer(judged.nodes[0], call)
-                for other in judged.nodes[1:]:
-                    if held is None:
-                        held = self._answer(other, self._own.plain(other, *_value(key)))
-                if held is None:
-                    continue  # nobody is left that has it; ``unread`` says so
-                if held[0] != judged.old.version.encode():
-                    self.unread[judged.nodes[0]] = "it was written to during the comparison: fence this region first"
+    def _with_values(self, lost: list[tuple[bytes, Classification]]) -> Iterator[Lost]:
+        for at in range(0, len(lost), VALUE_BATCH_SIZE):
+            batch = [(k, j) for k, j in lost[at : at + VALUE_BATCH_SIZE] if self._is_new(k)]
+            calls = [self._own.plain(j.nodes[0], *_read_value_command(k)) for k, j in batch]
+            for (key, result), call in zip(batch, calls, strict=True):
+                stored = self._answer(result.nodes[0], call)
+                for other in result.nodes[1:]:
+                    if stored is None:
+                        stored = self._answer(other, self._own.plain(other, *_read_value_command(key)))
+                if stored is None:
+                    continue  # no readable node has it any more, which ``unread`` reports
+                if stored[0] != result.old.version.encode():
+                    self.unread[result.nodes[0]] = "it was written to during the comparison: fence this region first"
                     continue
-                if self._is_there_again(key, judged, held[1]):
+                if self._was_rewritten(key, result, stored[1]):
                     self.counts[MOOT][key[:2].decode()] += 1
                     continue
-                yield Lost(key, judged, held[1] or b"")
+                yield Lost(key, result, stored[1] or b"")
 
-    def _is_there_again(self, key: bytes, judged: Judged, value: bytes | None) -> bool:
-        """The same value was written since: by a replay, or by the client itself."""
-        there = judged.there
-        if judged.verdict not in (CONFLICT, UNDONE) or there is None or kinds.is_tombstone(there.kind):
+    def _was_rewritten(self, key: bytes, result: Classification, value: bytes | None) -> bool:
+        """Whether a replay or the client has since written the same value in the active region."""
+        active = result.there
+        if result.verdict not in (CONFLICT, UNDONE) or active is None or kinds.is_tombstone(active.kind):
             return False
-        version, held = self._peers.plain(judged.there_node, *_value(key)).result()
-        old = Content.stored(judged.old.kind, value)
-        return version == there.version.encode() and Content.stored(there.kind, held).matches(old)
+        version, stored = self._peers.plain(result.there_node, *_read_value_command(key)).result()
+        old = Content.stored(result.old.kind, value)
+        return version == active.version.encode() and Content.stored(active.kind, stored).matches(old)
 
 
-def _value(key: bytes) -> tuple[Any, ...]:
+def _read_value_command(key: bytes) -> tuple[Any, ...]:
     return ("HMGET", key, "t" if key.startswith(b"cp:") else "ver", "v")
 
 

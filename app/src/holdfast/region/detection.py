@@ -39,7 +39,7 @@ class Loss(NamedTuple):
 
 
 class Silence:
-    """For how long each heartbeat has been seen not to change. Time in which it could not be read does not count."""
+    """Tracks how long each heartbeat has been unchanged. Time during which it was unreadable does not count."""
 
     def __init__(self) -> None:
         self._seen: dict[str, tuple[int, float]] = {}
@@ -98,10 +98,10 @@ def _of_majority(seconds: Collection[float]) -> float:
 
 
 def unreported_lease(witness: Clients, replicas: Collection[Clients]) -> bool:
-    """Whether a worker may hold a lease although the report stands, as those of 76714929 do not delete it.
+    """Whether a worker may hold a lease despite the report, because workers of release 76714929 never delete it.
 
-    They show as clients of the servers that grant leases: their last command is HGET on the witness, and HMGET on a
-    replica. The polls of later releases end with another command (nodes/look.py).
+    Such workers appear as clients of the servers that grant leases: their last command is HGET on the witness, and
+    HMGET on a replica. The polls of later releases end with another command (nodes/look.py).
     """
 
     def polled(clients: Clients, command: str) -> bool:

@@ -1,4 +1,4 @@
-"""Fences the nodes of one region, and waits until the other region's copies show that: for `holdfast region fence`."""
+"""`holdfast region fence`: fences one region's nodes, and waits for the fence to reach their replicas."""
 
 from __future__ import annotations
 
@@ -12,15 +12,19 @@ from ..nodes.status import Status, Statuses, majority
 from .serving import RegionRefused, fenced_at, to_fence
 from .switchover import revocable
 
-#: How often a guard that settling, healing or a restart moves under the fence is looked at and fenced again.
+#: Attempts to fence a node whose guard is changed concurrently by settling, a repair or a restart.
 FENCE_ATTEMPTS = 5
-#: Between two looks at the copies.
+#: The interval for polling the replicas.
 PAUSE_SEC = 0.05
 
 
 @dataclass(frozen=True, slots=True)
-class Fenced:
-    """``nodes``: how each was left; ``fenced``: those that refuse; ``left``: those that do not, where that matters."""
+class FenceResult:
+    """The result of fencing.
+
+    ``nodes``: each node's final state. ``fenced``: the fenced nodes. ``left``: the others, or empty if a majority is
+    fenced and no attempt failed.
+    """
 
     nodes: dict[str, str]
     fenced: list[str]
@@ -32,53 +36,53 @@ def fence_region(
     region: str,
     epoch: int,
     reason: str,
-    done: Callable[[str], None],
-    why_not: Callable[[Status], str],
-) -> Fenced:
-    """Move the guards to *fenced* at ``epoch``; ``done`` hears of each node. May be repeated. Raises RegionRefused."""
+    on_fenced: Callable[[str], None],
+    describe_state: Callable[[Status], str],
+) -> FenceResult:
+    """Set the guards to *fenced* at ``epoch``, calling ``on_fenced`` for each. Idempotent. Raises RegionRefused."""
     failed: dict[str, str] = {}
     for attempt in range(FENCE_ATTEMPTS):
-        seen = own.ask().wait()
+        statuses = own.ask().wait()
         try:
-            moves = to_fence(seen, region, epoch)
+            moves = to_fence(statuses, region, epoch)
         except RegionRefused:
             if attempt == 0:
                 raise
-            break  # somebody fenced it at a higher epoch meanwhile; the last look shows where
+            break  # another process fenced it at a higher epoch; the final poll reports the result
         for node, guard in moves.items():
             if failed.get(node, CHANGED) in (CHANGED, RESTARTED):
                 closed = replace(guard, state=FENCED, region_epoch=epoch)
-                failed[node] = own.move(node, seen[node].run_id, guard, closed, False, reason)
+                failed[node] = own.move(node, statuses[node].run_id, guard, closed, False, reason)
                 if not failed[node]:
-                    done(node)
+                    on_fenced(node)
         if not any(problem in (CHANGED, RESTARTED) for problem in failed.values()):
             break
-    seen = own.ask().wait()
-    fenced = fenced_at(seen, region, epoch)
-    if fenced and revocable(seen, epoch):
+    statuses = own.ask().wait()
+    fenced = fenced_at(statuses, region, epoch)
+    if fenced and revocable(statuses, epoch):
         raise RegionRefused(f"--epoch {epoch}: a switchover may still lift this fence; use {epoch + 1} or higher")
-    # Somebody else may have fenced it, at this epoch or a higher one, before this command came to it.
+    # A failure does not matter if another process has fenced the node at this epoch or a higher one.
     failed = {n: problem for n, problem in failed.items() if problem and n not in fenced}
-    nodes = {n: "fenced" if n in fenced else failed.get(n) or why_not(s) for n, s in seen.items()}
-    left = [n for n in seen if n not in fenced]
-    return Fenced(nodes, fenced, left if failed or len(fenced) < majority(len(seen)) else [])
+    nodes = {n: "fenced" if n in fenced else failed.get(n) or describe_state(s) for n, s in statuses.items()}
+    left = [n for n in statuses if n not in fenced]
+    return FenceResult(nodes, fenced, left if failed or len(fenced) < majority(len(statuses)) else [])
 
 
-def copies_behind(peers: Statuses, region: str, epoch: int) -> list[str]:
-    """Nodes of the other region that do not show, as copies, the fence of ``region`` at ``epoch``."""
-    copies = {n: s.guard for n, s in peers.items() if s.reachable and s.role == "replica"}
-    shown = {n for n, g in copies.items() if g and (g.state, g.region, g.region_epoch) == (FENCED, region, epoch)}
-    return [n for n in peers if n not in shown]
+def replicas_behind(peers: Statuses, region: str, epoch: int) -> list[str]:
+    """The other region's nodes that have not replicated the fence of ``region`` at ``epoch``."""
+    replicas = {n: s.guard for n, s in peers.items() if s.reachable and s.role == "replica"}
+    caught_up = {n for n, g in replicas.items() if g and (g.state, g.region, g.region_epoch) == (FENCED, region, epoch)}
+    return [n for n in peers if n not in caught_up]
 
 
-def await_copies(peers: RegionNodes, region: str, epoch: int, seconds: float) -> list[str]:
-    """Which copies of ``region`` do not show its fence at ``epoch`` after ``seconds``; none as soon as all do.
+def await_replicas(peers: RegionNodes, region: str, epoch: int, seconds: float) -> list[str]:
+    """Wait up to ``seconds`` for the fence to reach all replicas, and return those that it has not reached.
 
-    The fence is the last thing that a fenced node wrote, so a copy that shows it has all that was ever acknowledged.
+    The fence is a node's last write, so a replica that has it also has every acknowledged write.
     """
-    end = time.monotonic() + seconds
+    deadline = time.monotonic() + seconds
     while True:
-        behind = copies_behind(peers.ask().wait(), region, epoch)
-        if not behind or time.monotonic() >= end:
+        behind = replicas_behind(peers.ask().wait(), region, epoch)
+        if not behind or time.monotonic() >= deadline:
             return behind
         time.sleep(PAUSE_SEC)

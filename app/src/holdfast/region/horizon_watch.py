@@ -34,7 +34,7 @@ _KEYS = [scripts.GUARD, scripts.CP_STATE, scripts.AP_STATE, scripts.PEERS, scrip
 
 
 class HorizonWatch:
-    """A thread; works while ``held`` (the zone's lease) is set and until ``stop`` is."""
+    """A thread that advances the horizon while ``held`` (the zone's lease) is set, until ``stop`` is set."""
 
     def __init__(
         self, settings: Settings, nodes: Nodes, metrics: Metrics, held: threading.Event, stop: threading.Event
@@ -66,8 +66,8 @@ class HorizonWatch:
                 pause, blocked = interval, None
                 try:
                     self._horizon, blocked = self._check() if self._held.is_set() else (CLOSED, None)
-                except Blocked as why:
-                    self._horizon, blocked = CLOSED, why
+                except Blocked as error:
+                    self._horizon, blocked = CLOSED, error
                 except Exception:
                     self._horizon = CLOSED
                     LOG.exception("TOMBSTONES_ERROR")
@@ -76,7 +76,7 @@ class HorizonWatch:
                 self._blocked = blocked
 
     def _check(self) -> tuple[Checkpoint, Blocked | None]:
-        """The horizon, and what holds up AP keys alone. Raises Blocked."""
+        """Return the horizon, and any blocker that affects only AP keys. Raises Blocked."""
         local, voters = self._settings.local_node, self._nodes.guards.voters()
         replicas = self._replicas.ask().wait()
         calls: list[Call] = [(n, scripts.HORIZON_READ, _KEYS, [*g.expectation()]) for n, g in voters.items()]
@@ -92,8 +92,8 @@ class HorizonWatch:
         if not all(isinstance(result, Answer) for result in self._nodes.run(calls, self._timeout)):
             raise Blocked(Blocker.NODE, "a node became unavailable: see holdfast health")
         if behind := [n for n, node in nodes.items() if node.ap_lag_ms is None or node.ap_lag_ms > MAX_LAG_MS]:
-            why = f"{', '.join(behind)}: AP replication lags, or entries are parked: see holdfast health"
-            return horizon, Blocked(Blocker.AP_LAG, why)
+            reason = f"{', '.join(behind)}: AP replication lags, or entries are parked: see holdfast health"
+            return horizon, Blocked(Blocker.AP_LAG, reason)
         return horizon, None
 
 

@@ -16,7 +16,7 @@ writes the witness before any node. The takeover then waits WAIT_SEC from having
 nodes. Every read that granted a lease was sent before that, so the lease is over.
 
 Assumptions: a worker's clock measures LEASE_SEC within WAIT_SEC of the waiting host's clock, and the witness is never
-put back to an earlier state. A blank witness is safe, as it names no region.
+rolled back to an earlier state. A blank witness is safe, as it names no region.
 
 Procedures are generators that yield steps and are sent each result: region/witness.py runs them on real nodes, and the
 simulator with arbitrary delays, crashes and clocks.
@@ -37,7 +37,7 @@ from .serving import RegionRefused
 LEASE_SEC = 6.0
 WAIT_SEC = 7.0
 OFF, ARMED, CLAIMED = "off", "armed", "claimed"
-#: Who made a claim. Only one by AGENT pages, and agents do not act on one by OPERATOR.
+#: Who made a claim. Only an AGENT claim pages the on-call engineer, and agents ignore OPERATOR claims.
 AGENT, DRILL, OPERATOR = "agent", "drill", "operator"
 NO_WITNESS = "the witness is unreachable"
 RESET = "the witness is blank, or older than the nodes' record of it. Reset it with `holdfast region auto off`"
@@ -45,18 +45,24 @@ RACE = "another process changed the witness or a node at the same time; run this
 
 
 class Lease:
-    """One worker's. Times are seconds on a clock that also runs while the machine is suspended."""
+    """One worker's lease. Times are seconds on a clock that keeps running while the machine is suspended."""
 
     def __init__(self) -> None:
         self.until = float("-inf")
 
     def renew(self, sent: float) -> None:
-        """``sent``: when the read that grants it was sent. Of two racing threads either may win: both are right."""
+        """Extend the lease from the time the granting read was ``sent``.
+
+        If two threads race, either result is valid.
+        """
         self.until = max(self.until, sent + LEASE_SEC)
 
 
 def replicas_grant(peers: Statuses) -> bool:
-    """A promotion detaches at least a majority, so it includes one of these."""
+    """Whether a majority of the peers are replicas.
+
+    A promotion detaches a majority, so it would include one of them.
+    """
     return sum(s.reachable and s.role == "replica" for s in peers.values()) >= majority(len(peers))
 
 
@@ -88,7 +94,7 @@ class Step(Enum):
 
 @dataclass(frozen=True, slots=True)
 class Swap:
-    """Replace the witness's record if its state, region and term are those of ``old``. The result is whether it was."""
+    """Compare-and-swap the witness's record on its state, region and term. The result is True on success."""
 
     old: Record
     new: Record
@@ -96,7 +102,7 @@ class Swap:
 
 @dataclass(frozen=True, slots=True)
 class SetSwitch:
-    """Only while the node has this guard and no later term. The result is whether it was set."""
+    """Set a node's switch, if the node still has this guard and no later term. The result is True on success."""
 
     guard: Guard
     off: bool
@@ -180,9 +186,10 @@ def disarm(region: str, confirmed: bool) -> Steps[list[str]]:
 
 
 def spread(region: str, own: Statuses, record: Record) -> Steps[None]:
-    """Give a repaired or new node the others' switch: its replica needs on to take over, its zone off to serve alone.
+    """Copy the failover switch to a repaired or new node.
 
-    ``record`` must be read after ``own``. If it shows the nodes' term, no later ``arm`` had begun.
+    Its replica can take over only if the switch is on, and its zone can serve alone only if it is off. ``record`` must
+    be read after ``own``: if it shows the nodes' term, no later ``arm`` had started.
     """
     off = record.state == OFF
     if record.region == region and record.state != CLAIMED and switch(own) == Switch(record.term, off):
@@ -228,10 +235,10 @@ def unclaimable(record: Record | None, own: Statuses, region: str) -> str:
     if (record.state, record.region == region) not in ((ARMED, False), (CLAIMED, True)):
         return "the witness is not armed for a failover to this region"
     guards = {n: s.guard for n, s in own.items() if s.guard is not None}
-    copies = {n: own[n] for n, g in guards.items() if g.region != region}
-    if any(n not in copies and (record.state, g.region_epoch) != (CLAIMED, record.epoch) for n, g in guards.items()):
+    replicas = {n: own[n] for n, g in guards.items() if g.region != region}
+    if any(n not in replicas and (record.state, g.region_epoch) != (CLAIMED, record.epoch) for n, g in guards.items()):
         return "this region's nodes are not replicas of the active region"
-    if (copies or not guards) and switch(copies) != Switch(record.term, False):
+    if (replicas or not guards) and switch(replicas) != Switch(record.term, False):
         return "the replicas do not show that the active region is armed"
     return ""
 
@@ -240,8 +247,8 @@ def claim(region: str, epoch: int, by: str, note: str = "", without: Collection[
     """Claim the witness, or find it claimed by this region. Raises RegionRefused."""
     own = yield Step.POLL_OWN
     record: Record = yield Step.READ_WITNESS
-    if why := unclaimable(record, {n: s for n, s in own.items() if n not in without}, region):
-        raise RegionRefused(why)
+    if reason := unclaimable(record, {n: s for n, s in own.items() if n not in without}, region):
+        raise RegionRefused(reason)
     if record.state == CLAIMED:
         return record
     claimed = Record(CLAIMED, region, record.term, epoch, by, note)
@@ -256,12 +263,15 @@ def detach() -> Steps[None]:
 
 
 def outwait(claimed: Record, without: Collection[str] = ()) -> Steps[Statuses]:
-    """Returns the detached nodes once every lease is over, or none at once if one is not. Raises RegionRefused."""
+    """Wait until all leases expire and return the detached nodes. Raises RegionRefused.
+
+    Returns an empty result immediately if a node is not detached yet.
+    """
     own = yield Step.POLL_OWN
     detached = {n: s for n, s in own.items() if n not in without}
     if len(detached) < majority(len(own)) or not all(s.primary for s in detached.values()):
         return {}
-    # After the nodes, not before: see ``disarm``.
+    # The witness must be read after the nodes: see ``disarm``.
     if not _is_claim((yield Step.READ_WITNESS), claimed):
         raise RegionRefused("the witness is unreachable or no longer holds this region's claim")
     yield Sleep(WAIT_SEC)

@@ -1,15 +1,17 @@
-"""No region serves, though nodes answer: which region may, at which epoch, and what only the other one holds. Pure: no
-I/O, no clock.
+"""Plans how to reopen a region when nodes are reachable but neither region is active. Pure: no I/O, no clock.
 
-Three ways lead there, and one way out. Everything was off at once, so that nobody is left who may confirm the nodes
-that started (*unconfirmed*); a region was fenced and the other one never promoted (*fenced*); or both served at one
-region epoch and closed (*two_regions*). In each of them the region whose history stays is fenced at an epoch above all
-that were seen, and unfenced there: whatever the other one did out of sight, it closes when it sees that epoch, and
-`region compare` lists what only it has before it is overwritten. To confirm the nodes at their old epoch would not do:
-a promotion that nobody here saw may have used a higher one.
+There are three causes:
 
-A region that holds copies of the other one's data is promoted instead (region/promotion.py), as is one whose promotion
-was begun.
+- *unconfirmed*: everything was down at once, so no node can confirm the restarted ones.
+- *fenced*: one region was fenced, and the other was never promoted.
+- *two_regions*: both regions served at the same epoch, and fenced themselves.
+
+The fix is always the same: fence the chosen region at an epoch above all known ones, and unfence it there. Whatever the
+other region has done, it fences itself when it sees that epoch, and `region compare` lists its unreplicated writes
+before they are overwritten. Confirming the nodes at their old epoch would be unsafe, because an unobserved promotion
+may have used a higher one.
+
+A region that holds replicas, or whose promotion has started, is promoted instead (region/promotion.py).
 """
 
 from __future__ import annotations
@@ -21,24 +23,24 @@ from dataclasses import dataclass, field, replace
 from .. import moments
 from ..nodes.guard import FENCED, MEMBER, RECOVERING, VOTING, Guard
 from ..nodes.status import Status, Statuses, majority
-from .promotion import giving_up
+from .promotion import exclude_option
 
 UNCONFIRMED, TWO_REGIONS = "unconfirmed", "two_regions"
-#: Above what was seen, where a region cannot be asked: it may have been fenced and served again since.
-UNSEEN_AHEAD = 10
-#: Two regions that served at one epoch close within seconds of each other; and their clocks differ.
+#: Added to the highest known epoch if a region is unreachable, because it may have been fenced and reopened since.
+UNREACHABLE_EPOCH_MARGIN = 10
+#: After a split brain, regions that stopped within this time of each other are equally recent. Allows for clock skew.
 SAME_SEC = 60.0
-#: Between two heartbeats (region/watch.py): what was acknowledged after the last one is not told by it.
+#: The heartbeat interval (region/watch.py). Writes may be acknowledged for this long after the last heartbeat.
 BEAT_SEC = 1.0
 
 
 @dataclass(frozen=True, slots=True)
 class History:
-    """What a region's own nodes hold, and no copy. ``nodes``: those that had a vote when it served last, at ``epoch``;
-    0 and none if no node that answers had one. ``until_ms``: the last heartbeat that reached any of them.
+    """When a region was last active, according to its own primaries.
 
-    ``promoted``: the epoch of its promotion, 0: none is known; ``copied_ms``: until when it has what the other region
-    wrote before that.
+    ``epoch`` and ``nodes``: the epoch and the voters at that time; 0 and empty if no reachable node voted.
+    ``until_ms``: the last heartbeat on any of them. ``promoted``: the epoch of its promotion, or 0 if unknown.
+    ``copied_ms``: how far it had replicated the other region before that promotion.
     """
 
     region: str
@@ -50,60 +52,62 @@ class History:
 
     @property
     def order(self) -> tuple[int, int]:
-        """The larger one served last."""
+        """A sort key that is higher for the region that was active more recently."""
         return self.epoch, self.until_ms or 0
 
 
 def history(region: str, nodes: Statuses) -> History:
     begun = opening_begun(region, nodes)
-    had = {n: g for n, s in nodes.items() if (g := s.original(region, n)) is not None and _had_vote(s, g)}
-    # Those that were unfenced already hold no more than the others.
+    voted = {n: g for n, s in nodes.items() if (g := s.original(region, n)) is not None and _had_vote(s, g)}
+    # Nodes that an interrupted opening has already unfenced have no newer data than the others.
     served = {
-        n: nodes[n].fenced_epoch or begun if g.region_epoch == begun else nodes[n].served_at for n, g in had.items()
+        n: nodes[n].fenced_epoch or begun if g.region_epoch == begun else nodes[n].served_at for n, g in voted.items()
     }
-    pairs = Counter((served[n], g.membership_epoch) for n, g in had.items())
-    # While the membership epoch is raised, the nodes are at two.
+    pairs = Counter((served[n], g.membership_epoch) for n, g in voted.items())
+    # While the membership epoch is being raised, the nodes are split between two epochs.
     last = max(pairs, key=lambda pair: (pair[0], pairs[pair], pair[1]), default=(0, 0))
-    held = {n: g for n, g in had.items() if (served[n], g.membership_epoch) == last}
-    beats = [beat for n in held if (beat := nodes[n].heartbeat_ms)]
-    copied = [until for n in held if (until := nodes[n].copied_ms)]
-    promoted = max((nodes[n].promoted_epoch or 0 for n in held), default=0)
-    return History(region, last[0], held, max(beats, default=None), promoted, min(copied, default=None))
+    guards = {n: g for n, g in voted.items() if (served[n], g.membership_epoch) == last}
+    beats = [beat for n in guards if (beat := nodes[n].heartbeat_ms)]
+    copied = [until for n in guards if (until := nodes[n].copied_ms)]
+    promoted = max((nodes[n].promoted_epoch or 0 for n in guards), default=0)
+    return History(region, last[0], guards, max(beats, default=None), promoted, min(copied, default=None))
 
 
 def _had_vote(status: Status, guard: Guard) -> bool:
     return guard.state in VOTING or (guard.state == FENCED and status.fenced_from in VOTING)
 
 
-def votes_at(region: str, nodes: Statuses, alone: bool = False) -> dict[str, int]:
-    """Each node that votes now, and its region epoch. ``alone``: there is no other region, and nobody need confirm."""
-    held = {n: s.original(region, n) for n, s in nodes.items() if alone or s.is_confirmed}
-    return {n: g.region_epoch for n, g in held.items() if g is not None and g.state in VOTING}
+def votes_at(region: str, nodes: Statuses, single_region: bool = False) -> dict[str, int]:
+    """Return node -> region epoch for the current voters. With ``single_region``, nodes need no confirmation."""
+    guards = {n: s.original(region, n) for n, s in nodes.items() if single_region or s.is_confirmed}
+    return {n: g.region_epoch for n, g in guards.items() if g is not None and g.state in VOTING}
 
 
 def opening_begun(region: str, nodes: Statuses) -> int:
-    """The epoch of a fence that was taken back on some nodes of ``region`` only; 0: there is none. It is gone on with
-    at that epoch: above it, the nodes that have it behind them would count as the only ones that served last."""
-    held = [(s, g) for n, s in nodes.items() if (g := s.original(region, n)) is not None]
-    top = max((g.region_epoch for _, g in held), default=0)
-    at_top = [(s, g) for s, g in held if g.region_epoch == top]
-    # A region that closed by itself beside another one is fenced at the very epoch at which it served.
-    left = any(g.state == FENCED and (s.fenced_epoch or top) < top for s, g in at_top)
-    return top if left and any(g.state in VOTING for _, g in at_top) else 0
+    """Return the epoch of a fence that was lifted on only some nodes of ``region``, or 0.
+
+    The opening must resume at that epoch. At a higher one, only the already unfenced nodes would count as up to date.
+    """
+    guards = [(s, g) for n, s in nodes.items() if (g := s.original(region, n)) is not None]
+    top = max((g.region_epoch for _, g in guards), default=0)
+    at_top = [(s, g) for s, g in guards if g.region_epoch == top]
+    # Ignore a self-fence after a split brain, which is at the same epoch at which the region served.
+    still_fenced = any(g.state == FENCED and (s.fenced_epoch or top) < top for s, g in at_top)
+    return top if still_fenced and any(g.state in VOTING for _, g in at_top) else 0
 
 
 def promotion_begun(region: str, nodes: Statuses) -> int:
-    """The epoch of a promotion that has marked nodes of ``region`` and did not end; 0: there is none."""
-    held = [(s, g) for n, s in nodes.items() if (g := s.original(region, n)) is not None]
-    marked = {g.region_epoch for s, g in held if g.state == RECOVERING and s.promoted_epoch == g.region_epoch}
-    return max(marked - {g.region_epoch for _, g in held if g.state == MEMBER}, default=0)
+    """Return the epoch of an unfinished promotion that has marked nodes of ``region``, or 0."""
+    guards = [(s, g) for n, s in nodes.items() if (g := s.original(region, n)) is not None]
+    marked = {g.region_epoch for s, g in guards if g.state == RECOVERING and s.promoted_epoch == g.region_epoch}
+    return max(marked - {g.region_epoch for _, g in guards if g.state == MEMBER}, default=0)
 
 
 def why_closed(mine: History, theirs: History) -> tuple[str, str]:
-    """(UNCONFIRMED, TWO_REGIONS or FENCED; the same in words). ``mine``: of the region that served last."""
+    """Return UNCONFIRMED, TWO_REGIONS or FENCED, and a description. ``mine`` is the most recently active region."""
     if mine.epoch and mine.epoch == theirs.epoch:
-        words = f"split brain: {mine.region} and {theirs.region} both served at region epoch {mine.epoch}; both stopped"
-        return TWO_REGIONS, words
+        text = f"split brain: {mine.region} and {theirs.region} both served at region epoch {mine.epoch}; both stopped"
+        return TWO_REGIONS, text
     waiting = [n for n, g in mine.nodes.items() if g.state in VOTING]
     if waiting:
         known = f"no node can confirm that {mine.region} is still the active region"
@@ -114,11 +118,12 @@ def why_closed(mine: History, theirs: History) -> tuple[str, str]:
 
 @dataclass(frozen=True, slots=True)
 class Opening:
-    """How a region may serve. ``refusal``: '' or why it may not, and the cure. ``serves``: it does already. ``begun``:
-    some of its nodes do, at ``epoch``. ``unseen``: nodes of the other region that do not answer, where the rest is no
-    majority.
+    """The plan for opening a region. The field names appear in the command's JSON output.
 
-    ``lost_seconds``: how long the other one acknowledged what only it has; None: that is not known.
+    ``refusal``: why it cannot be opened and the fix, or ''. ``serves``: it is already active.
+    ``begun``: some of its nodes are already open at ``epoch``.
+    ``unseen``: the other region's unreachable nodes, if the reachable ones are not a majority.
+    ``lost_seconds``: for how long the other region acknowledged unreplicated writes, or None if unknown.
     """
 
     why: str
@@ -141,30 +146,33 @@ def opening(
     accept_seconds: float = 0,
     foreign_epoch: int = 0,
 ) -> Opening:
-    """``seen_epoch``: the highest that anybody shows. ``without``: nodes of ``region`` that are gone for good.
-    ``accept_seconds``: of acknowledged writes may be left behind, if the other region served later. ``foreign_epoch``:
-    at which an instance of this side has seen the other region serve."""
+    """Plan the opening of ``region``.
+
+    ``seen_epoch``: the highest known epoch. ``without``: permanently lost nodes of ``region``.
+    ``accept_seconds``: the accepted data loss if the other region was active more recently.
+    ``foreign_epoch``: the epoch at which a local app instance has seen the other region active.
+    """
     mine, theirs = history(region, own), history(other, peers)
-    away = tuple(n for n, s in peers.items() if not _is_seen(s))
-    unseen = away if len(away) > len(peers) - majority(len(peers)) else ()
+    down = tuple(n for n, s in peers.items() if not _is_seen(s))
+    unseen = down if len(down) > len(peers) - majority(len(peers)) else ()
     if unseen:
         theirs = replace(theirs, epoch=max(theirs.epoch, foreign_epoch))
     begun = opening_begun(region, own)
-    lost = None if unseen else _only_there(mine, theirs, peers)
-    why, words = why_closed(mine, theirs)
-    serving = 0 if begun else _serving(own, mine, theirs, alone=not peers)
+    lost = None if unseen else _unreplicated_seconds(mine, theirs, peers)
+    cause, text = why_closed(mine, theirs)
+    serving = 0 if begun else _active_epoch(own, mine, theirs, single_region=not peers)
     refusal = f"{region} is already active at region epoch {serving}: there is nothing to open" if serving else ""
-    behind = _left_behind(mine, theirs, unseen, lost) if peers else ["there is no other region"]
-    refusal = refusal or _served_there(own, peers, mine, theirs) or _unfit(own, mine, theirs, without)
+    behind = _describe_loss(mine, theirs, unseen, lost) if peers else ["there is no other region"]
+    refusal = refusal or _conflict_refusal(own, peers, mine, theirs) or _node_refusal(own, mine, theirs, without)
     return Opening(
-        why,
-        begun or seen_epoch + (UNSEEN_AHEAD if unseen else 1),
+        cause,
+        begun or seen_epoch + (UNREACHABLE_EPOCH_MARGIN if unseen else 1),
         serving > 0,
         begun > 0,
-        refusal or _older(mine, theirs, lost, accept_seconds),
+        refusal or _data_loss_refusal(mine, theirs, lost, accept_seconds),
         unseen,
         lost,
-        (words, *_shown(mine, own, theirs), *_shown(theirs, peers, mine), *behind),
+        (text, *_describe_region(mine, own, theirs), *_describe_region(theirs, peers, mine), *behind),
     )
 
 
@@ -172,20 +180,20 @@ def _is_seen(status: Status) -> bool:
     return status.reachable and (status.role == "replica" or not status.reason)
 
 
-def _serving(own: Statuses, mine: History, theirs: History, alone: bool) -> int:
-    """The epoch at which the region serves, as no other did so at that one or later; 0: it does not."""
+def _active_epoch(own: Statuses, mine: History, theirs: History, single_region: bool) -> int:
+    """Return the region's epoch if it has a quorum and the other region's epoch is lower, otherwise 0."""
     top = max((g.region_epoch for n, s in own.items() if (g := s.original(mine.region, n)) is not None), default=0)
-    votes = [n for n, epoch in votes_at(mine.region, own, alone).items() if epoch == top]
+    votes = [n for n, epoch in votes_at(mine.region, own, single_region).items() if epoch == top]
     return top if len(votes) >= majority(len(own)) and theirs.epoch < top else 0
 
 
-def _served_there(own: Statuses, peers: Statuses, mine: History, theirs: History) -> str:
-    """The other region serves, or either is about to."""
+def _conflict_refusal(own: Statuses, peers: Statuses, mine: History, theirs: History) -> str:
+    """Return a refusal if the other region is active or a promotion is unfinished, otherwise ''."""
     region, other = mine.region, theirs.region
-    there = [n for n, epoch in votes_at(other, peers).items() if epoch != mine.epoch]
-    if there:
+    voters = [n for n, epoch in votes_at(other, peers).items() if epoch != mine.epoch]
+    if voters:
         return (
-            f"{other} has voting nodes ({', '.join(there)}): it is active, or `holdfast health` shows why not. To "
+            f"{other} has voting nodes ({', '.join(voters)}): it is active, or `holdfast health` shows why not. To "
             f"make {region} the standby: runbooks/dr_follow.yml -e to={region}"
         )
     for name, nodes in ((region, own), (other, peers)):
@@ -198,99 +206,106 @@ def _served_there(own: Statuses, peers: Statuses, mine: History, theirs: History
     return ""
 
 
-def _unfit(own: Statuses, mine: History, theirs: History, without: Collection[str]) -> str:
-    """Too few of the region's nodes hold what it had when it served."""
+def _node_refusal(own: Statuses, mine: History, theirs: History, without: Collection[str]) -> str:
+    """Return a refusal if nodes are unhealthy or too few hold the region's latest data, otherwise ''."""
     region, other = mine.region, theirs.region
-    taken = {n: s for n, s in own.items() if n not in without}
-    copies = [n for n, s in taken.items() if s.role == "replica" or (s.guard is not None and s.guard.region != region)]
-    if copies and not mine.nodes:
+    included = {n: s for n, s in own.items() if n not in without}
+    replicas = [
+        n for n, s in included.items() if s.role == "replica" or (s.guard is not None and s.guard.region != region)
+    ]
+    if replicas and not mine.nodes:
         return (
-            f"{region} holds replicas of {other}'s data ({', '.join(copies)}). If {other} is lost, fail over with "
+            f"{region} holds replicas of {other}'s data ({', '.join(replicas)}). If {other} is lost, fail over with "
             f"runbooks/dr_failover.yml -e to={region}; otherwise reopen it with runbooks/open_region.yml -e to={other}"
         )
-    away = [n for n, s in taken.items() if not s.reachable]
-    if away:
+    down = [n for n, s in included.items() if not s.reachable]
+    if down:
         return (
-            f"{', '.join(away)} in {region}: unreachable, and would have to be wiped if the other nodes continued "
-            f"without it. Start it or, if it is permanently lost, exclude it with {giving_up(away[0])}"
+            f"{', '.join(down)} in {region}: unreachable, and would have to be wiped if the other nodes continued "
+            f"without it. Start it or, if it is permanently lost, exclude it with {exclude_option(down[0])}"
         )
-    sick = [n for n, s in taken.items() if s.reason or s.trouble]
-    if sick:
-        return f"{', '.join(sick)} in {region}: {own[sick[0]].reason or own[sick[0]].trouble}. Fix that first"
-    held = [n for n in mine.nodes if n in taken]
-    if len(held) < majority(len(own)):
-        back = [n for n, s in taken.items() if s.restored_to]
-        cure = (
-            f"the restore of {', '.join(back)} is unfinished: rerun runbooks/restore_region.yml to resume it"
-            if back
+    unhealthy = [n for n, s in included.items() if s.reason or s.trouble]
+    if unhealthy:
+        return (
+            f"{', '.join(unhealthy)} in {region}: {own[unhealthy[0]].reason or own[unhealthy[0]].trouble}. "
+            "Fix that first"
+        )
+    current = [n for n in mine.nodes if n in included]
+    if len(current) < majority(len(own)):
+        restored = [n for n, s in included.items() if s.restored_to]
+        fix = (
+            f"the restore of {', '.join(restored)} is unfinished: rerun runbooks/restore_region.yml to resume it"
+            if restored
             else "check the other nodes with `holdfast region status`, or restore from backup with "
             "runbooks/restore_region.yml"
         )
         return (
-            f"too few nodes in {region} still hold its latest data ({', '.join(held) or 'no node'}; a quorum needs "
-            f"{majority(len(own))}): {cure}"
+            f"too few nodes in {region} still hold its latest data ({', '.join(current) or 'no node'}; a quorum needs "
+            f"{majority(len(own))}): {fix}"
         )
     return ""
 
 
-def _only_there(mine: History, theirs: History, peers: Statuses) -> float | None:
-    """For how long the other region acknowledged what is not here: since the copies of the one promoted last ended."""
-    if not theirs.epoch:  # copies hold nothing of their own; a node that lost its vote may
+def _unreplicated_seconds(mine: History, theirs: History, peers: Statuses) -> float | None:
+    """For how long the other region acknowledged writes after replication stopped, or None if unknown."""
+    if not theirs.epoch:  # replicas have no writes of their own, but a non-voting primary may
         return None if any(s.original(theirs.region, n) for n, s in peers.items()) else 0.0
-    parted = mine.copied_ms if mine.promoted > theirs.promoted else theirs.copied_ms
-    if parted is None or theirs.until_ms is None:
+    diverged_ms = mine.copied_ms if mine.promoted > theirs.promoted else theirs.copied_ms
+    if diverged_ms is None or theirs.until_ms is None:
         return None
-    return max(0.0, (theirs.until_ms - parted) / 1000) + BEAT_SEC
+    return max(0.0, (theirs.until_ms - diverged_ms) / 1000) + BEAT_SEC
 
 
-def _older(mine: History, theirs: History, lost: float | None, accept_seconds: float) -> str:
-    """The other region served later: its history is the one to go on with, unless somebody says what may be lost."""
+def _data_loss_refusal(mine: History, theirs: History, lost: float | None, accept_seconds: float) -> str:
+    """Return a refusal if the other region was active more recently and the data loss is not accepted, otherwise ''."""
     later = theirs.epoch > mine.epoch
     if theirs.epoch == mine.epoch and mine.until_ms and theirs.until_ms:
         later = theirs.until_ms - mine.until_ms > SAME_SEC * 1000
     if not later or (accept_seconds > 0 and accept_seconds >= (lost or 0)):
         return ""
-    least = int(lost or 0) + 60
-    much = "an unknown period" if lost is None else f"up to {lost:.0f} s"
+    suggested = int(lost or 0) + 60
+    period = "an unknown period" if lost is None else f"up to {lost:.0f} s"
     return (
         f"{theirs.region} was active more recently, at region epoch {theirs.epoch} until "
-        f"{_moment(theirs.until_ms)}; {mine.region} was active at {mine.epoch} until {_moment(mine.until_ms)} and is "
-        f"missing {much} of acknowledged writes. Open {theirs.region} instead. To accept the loss: --accept-data-loss "
-        f"{least} (runbook: -e accept_data_loss={least}, and explain why in -e reason)"
+        f"{_format_time(theirs.until_ms)}; "
+        f"{mine.region} was active at {mine.epoch} until {_format_time(mine.until_ms)} and is "
+        f"missing {period} of acknowledged writes. Open {theirs.region} instead. To accept the loss: "
+        "--accept-data-loss "
+        f"{suggested} (runbook: -e accept_data_loss={suggested}, and explain why in -e reason)"
     )
 
 
-def _shown(held: History, nodes: Statuses, others: History) -> list[str]:
-    """A line for the region, and one for each node."""
+def _describe_region(latest: History, nodes: Statuses, others: History) -> list[str]:
+    """Describe the region in one line, followed by a line for each node."""
     if not nodes:
         return []
-    name = held.region
-    if held.epoch:
-        lines = [f"{name} was last active at region epoch {held.epoch}, until {_moment(held.until_ms)}"]
+    name = latest.region
+    if latest.epoch:
+        lines = [f"{name} was last active at region epoch {latest.epoch}, until {_format_time(latest.until_ms)}"]
     else:
-        answers = any(status.reachable for status in nodes.values())
-        lines = [f"{name} has no data of its own" if answers else f"{name}: no node is reachable"]
-    if held.promoted and held.promoted > others.promoted:
-        lines[0] += f"; it has {others.region}'s writes up to {_moment(held.copied_ms)}"
-    return lines + [f"{node} in {name}: {_node(status)}" for node, status in nodes.items()]
+        reachable = any(status.reachable for status in nodes.values())
+        lines = [f"{name} has no data of its own" if reachable else f"{name}: no node is reachable"]
+    if latest.promoted and latest.promoted > others.promoted:
+        lines[0] += f"; it has {others.region}'s writes up to {_format_time(latest.copied_ms)}"
+    return lines + [f"{node} in {name}: {_describe_node(status)}" for node, status in nodes.items()]
 
 
-def _node(status: Status) -> str:
+def _describe_node(status: Status) -> str:
     if not status.reachable:
         return f"unreachable ({status.reason})"
     guard = status.guard
     if guard is None:
-        what = status.reason or "no guard"
+        state = status.reason or "no guard"
     elif status.role == "replica":
-        what = f"replica of {guard.node} in {guard.region} at region epoch {guard.region_epoch}"
+        state = f"replica of {guard.node} in {guard.region} at region epoch {guard.region_epoch}"
     else:
-        what = f"{guard.state} at region epoch {guard.region_epoch}"
-        what += "" if status.is_confirmed or guard.state not in VOTING else ", unconfirmed since its restart"
-        what += f" ({status.note})" if guard.state == FENCED and status.note else ""
-    return f"{what}; {status.keys} keys; last heartbeat {_moment(status.heartbeat_ms)}"
+        state = f"{guard.state} at region epoch {guard.region_epoch}"
+        state += "" if status.is_confirmed or guard.state not in VOTING else ", unconfirmed since its restart"
+        state += f" ({status.note})" if guard.state == FENCED and status.note else ""
+    return f"{state}; {status.keys} keys; last heartbeat {_format_time(status.heartbeat_ms)}"
 
 
-def _left_behind(mine: History, theirs: History, unseen: tuple[str, ...], lost: float | None) -> Iterator[str]:
+def _describe_loss(mine: History, theirs: History, unseen: tuple[str, ...], lost: float | None) -> Iterator[str]:
     other, later = theirs.region, f"runbooks/dr_follow.yml -e to={theirs.region} lists them before they are overwritten"
     if unseen:
         yield (
@@ -300,12 +315,13 @@ def _left_behind(mine: History, theirs: History, unseen: tuple[str, ...], lost: 
     elif lost == 0.0:
         yield f"{other} has no writes that {mine.region} is missing"
     else:
-        much = "for an unknown period" if lost is None else f"for up to {lost:.0f} s"
+        period = "for an unknown period" if lost is None else f"for up to {lost:.0f} s"
         yield (
-            f"missing in {mine.region}: writes that {other} acknowledged {much} until {_moment(theirs.until_ms)}; "
+            f"missing in {mine.region}: writes that {other} acknowledged {period} until "
+            f"{_format_time(theirs.until_ms)}; "
             f"{later}"
         )
 
 
-def _moment(milliseconds: int | None) -> str:
+def _format_time(milliseconds: int | None) -> str:
     return moments.shown(milliseconds / 1000) if milliseconds else "an unknown time"

@@ -17,8 +17,8 @@ from . import status_json, switchover
 from .promotion import UnfitNodes, promote_plan
 from .serving import RegionRefused
 
-# Above what the copies show, for a region that cannot be asked: it may have been fenced and served again since.
-UNSEEN = 10
+# Added to the replicas' epoch if the other region is unreachable, because it may have been fenced and reopened since.
+UNREACHABLE_EPOCH_MARGIN = 10
 # A dead primary's replica keeps ageing while the operator reads the plan, so Preflight allows only this share of the
 # tombstone grace.
 GRACE_SHARE = 0.95
@@ -27,20 +27,20 @@ RETRY_SECONDS = 300
 Nodes = dict[str, dict[str, Any]]
 
 
-def _of(nodes: Nodes, region: str) -> list[dict[str, Any]]:
-    """The primaries whose guard is the region's own, and no copy."""
+def _primaries(nodes: Nodes, region: str) -> list[dict[str, Any]]:
+    """The primaries whose guard belongs to ``region``, which excludes detached replicas."""
     return [node for node in nodes.values() if node.get("role") == "primary" and node.get("region") == region]
 
 
-def _copies(nodes: Nodes, other: str) -> list[dict[str, Any]]:
-    """Those that hold the other region's data: followers, and followers that were cut loose."""
+def _replicas(nodes: Nodes, other: str) -> list[dict[str, Any]]:
+    """The nodes that hold the other region's data: replicas, attached or detached."""
     return [node for node in nodes.values() if node.get("region") == other]
 
 
 def _lag(node: dict[str, Any], source: dict[str, Any]) -> float | None:
-    """How old the newest write is that came through, in seconds. ``source``: the node of that name in the other region.
+    """The age in seconds of the newest replicated write. ``source`` is the node's primary in the other region.
 
-    0 for a copy that shows the fence, after which nothing was written, while its source shows that it stands.
+    It is 0 if the replica has the fence and its primary is still fenced, because nothing is written after a fence.
     """
     if node.get("state") == "fenced" and _fenced_at(source, node.get("region"), node.get("region_epoch")):
         return 0.0
@@ -50,54 +50,54 @@ def _lag(node: dict[str, Any], source: dict[str, Any]) -> float | None:
 
 
 def _fenced_at(node: dict[str, Any], region: Any, epoch: Any) -> bool:
-    """A primary that shows its own fence. A copy may show one that was taken back since."""
-    return bool(_of({"": node}, region)) and node.get("state") == "fenced" and node.get("region_epoch") == epoch
+    """Whether this is a primary fenced at ``epoch``. A replica does not count: its fence may have been lifted."""
+    return bool(_primaries({"": node}, region)) and node.get("state") == "fenced" and node.get("region_epoch") == epoch
 
 
 def has_quorum(nodes: Nodes, region: str) -> bool:
-    return sum(node.get("state") in VOTING for node in _of(nodes, region)) >= majority(len(nodes))
+    return sum(node.get("state") in VOTING for node in _primaries(nodes, region)) >= majority(len(nodes))
 
 
 def _epoch(nodes: Nodes, region: str) -> int:
-    return max((int(node.get("region_epoch") or 0) for node in _of(nodes, region)), default=0)
+    return max((int(node.get("region_epoch") or 0) for node in _primaries(nodes, region)), default=0)
 
 
-def _begun(
-    epoch: int, fenced: bool, old: list[dict[str, Any]], new: list[dict[str, Any]], copies: list[dict[str, Any]]
+def _unfinished_epoch(
+    epoch: int, fenced: bool, old: list[dict[str, Any]], new: list[dict[str, Any]], replicas: list[dict[str, Any]]
 ) -> int:
-    """The epoch of a change of region that was begun and not ended; 0 if none was.
+    """Return the epoch of an unfinished failover or switchover, or 0.
 
-    ``fenced``: the old region, which serves until then, shows its fence at ``epoch``. ``old``: its primaries;
-    ``copies``: those of them; ``new``: the other region's primaries. A node of the old one that is *recovering* is
-    being healed, and so are copies that show that.
+    ``fenced``: the old region is fenced at ``epoch``. ``old``: its primaries. ``replicas``: their replicas. ``new``:
+    the new region's primaries. In ``old`` and ``replicas``, *recovering* means a repair and not a promotion.
     """
     marked = any(
         node.get("region_epoch") == epoch and node.get("state") == "recovering" for node in new
     ) or _is_unsettled(new, epoch)
-    # Voters mean that it ended, or was taken back; but a promotion may have been cut off among its nodes.
-    ended = [node for node in old + copies if node.get("state") in VOTING] + [
+    # Voters at this epoch mean that it finished or was rolled back. *Promoted* nodes may mean an interruption.
+    ended = [node for node in old + replicas if node.get("state") in VOTING] + [
         node for node in new if node.get("state") == "member"
     ]
     return epoch if (fenced or marked) and not any(node.get("region_epoch") == epoch for node in ended) else 0
 
 
-def _next(status: dict[str, Any], other: str) -> int:
+def _next_epoch(status: dict[str, Any], other: str) -> int:
     """The epoch for a new change: well above the known one, unless a quorum of the other region reports its own."""
-    seen = len(_of(status["peers"], other)) >= majority(len(status["peers"]))
-    return int(status["epoch"]) + (1 if seen else UNSEEN)
+    seen = len(_primaries(status["peers"], other)) >= majority(len(status["peers"]))
+    return int(status["epoch"]) + (1 if seen else UNREACHABLE_EPOCH_MARGIN)
 
 
 def _is_unsettled(ours: list[dict[str, Any]], epoch: int) -> bool:
-    """Promoted, and none is a member: the promotion may have left a node out, or not have settled without it.
+    """Whether nodes are promoted but none is a member yet, so that the promotion can still be repeated.
 
-    The command can be repeated until then. Not after a restore, which runbooks/restore_region.yml resumes.
+    It may have left a node out, or not have settled without it. Restores do not count, because
+    runbooks/restore_region.yml resumes those.
     """
     latest = [node for node in ours if node.get("region_epoch") == epoch and node.get("history") != epoch]
     states = {node.get("state") for node in latest}
     return "promoted" in states and "member" not in states
 
 
-def _active(region: str, nodes: Nodes, other: str, peers: Nodes) -> list[str]:
+def _already_active(region: str, nodes: Nodes, other: str, peers: Nodes) -> list[str]:
     ours, theirs = _epoch(nodes, region), _epoch(peers, other)
     if not has_quorum(nodes, region):
         return []
@@ -106,22 +106,24 @@ def _active(region: str, nodes: Nodes, other: str, peers: Nodes) -> list[str]:
             f"Split brain: both regions claim to be active, {region} at epoch {ours} and {other} at {theirs}. "
             "Find out which one clients use, fence the other with `holdfast region fence`, then run again"
         ]
-    if _is_unsettled(_of(nodes, region), ours):
+    if _is_unsettled(_primaries(nodes, region), ours):
         return []
     return [f"{region} is already active at epoch {ours}, so there is nothing to fail over"]
 
 
-def _follow(region: str) -> str:
+def _follow_command(region: str) -> str:
     return f"""`holdfast-deploy run dr_follow -i INVENTORY -e to={region} -e 'reason="resync the standby"'`"""
 
 
 def _not_following(region: str, nodes: Nodes, begun: int) -> list[str]:
-    own = [name for name, node in nodes.items() if _of({name: node}, region) and node.get("region_epoch") != begun]
+    own = [
+        name for name, node in nodes.items() if _primaries({name: node}, region) and node.get("region_epoch") != begun
+    ]
     if not own:
         return []
     return [
         f"{', '.join(own)} in {region} still holds data from when {region} was active and is not a replica of the "
-        f"active region. Resync it first: {_follow(region)}"
+        f"active region. Resync it first: {_follow_command(region)}"
     ]
 
 
@@ -130,8 +132,8 @@ def _check_promotion(status: dict[str, Any], epoch: int, without: frozenset[str]
     own, peers = (
         {name: status_json.load(name, node) for name, node in status[side].items()} for side in ("nodes", "peers")
     )
-    if why := differing((node.guard for node in own.values()), own):
-        raise RegionRefused(why)
+    if reason := differing((node.guard for node in own.values()), own):
+        raise RegionRefused(reason)
     detached = {name: replace(node, role="primary") for name, node in own.items()}
     grace = status.get("tombstone_grace_seconds", TOMBSTONE_GRACE_SEC) * GRACE_SHARE
     promote_plan(detached, peers, without, status["region"], epoch, grace)
@@ -146,15 +148,15 @@ def _check_promotion(status: dict[str, Any], epoch: int, without: frozenset[str]
         )
 
 
-def _rehearse(status: dict[str, Any], epoch: int, without: frozenset[str]) -> tuple[list[str], frozenset[str] | None]:
+def _dry_run(status: dict[str, Any], epoch: int, without: frozenset[str]) -> tuple[list[str], frozenset[str] | None]:
     """Why the promotion would be refused, and the nodes to give up so that it is not; None if that does not help."""
     try:
         _check_promotion(status, epoch, without)
     except UnfitNodes as unfit:
-        causes, given_up = _rehearse(status, epoch, without | unfit.nodes)
+        causes, given_up = _dry_run(status, epoch, without | unfit.nodes)
         return [unfit.cause, *causes], given_up
-    except RegionRefused as why:
-        return [str(why)], None
+    except RegionRefused as error:
+        return [str(error)], None
     return [], without
 
 
@@ -182,11 +184,11 @@ def _over_rpo(region: str, other: str, nodes: Nodes, lag: float | None, stalest:
             f"{region} may lack acknowledged CP writes of any age: too few of its nodes replicate a primary that "
             f"could vote. {accept}"
         )
-    cut = min(lag, max((node.get("link_down_seconds") or 0 for node in nodes.values()), default=0))
-    fenced = any(node.get("state") == "fenced" for node in _copies(nodes, other))
+    down_sec = min(lag, max((node.get("link_down_seconds") or 0 for node in nodes.values()), default=0))
+    fenced = any(node.get("state") == "fenced" for node in _replicas(nodes, other))
     return (
         f"{region} may lack up to {lag:.0f} s of acknowledged CP writes, and the RPO is {rpo_seconds:.0f} s. "
-        f"Replication has been down for {cut:.0f} s of these, which count only if {other} went on serving. "
+        f"Replication has been down for {down_sec:.0f} s of these, which count only if {other} went on serving. "
         + (f"The replicas show a fence: unless {other} was unfenced since, no write is missing. " if fenced else "")
         + accept
     )
@@ -218,27 +220,30 @@ def region_plan(
     without: list[str] | None = None,
     planned: bool = False,
 ) -> dict[str, Any]:
-    """``status`` as a node of the region to be promoted gives it; ``other``: the region that serves now.
+    """Plan a failover. ``status`` comes from the region to be promoted, and ``other`` is the active region.
+
+    ``without``: permanently lost nodes. ``planned``: both regions are healthy, and no write may be lost.
 
     Returns {"epoch", "lag_seconds" (the bound on lost CP writes; None: unknown), "loss" (lines for the operator),
-    "behind" (a line for each node), "refusals" (cause and fix, a line each)}. Together, the arguments that the
-    refusals suggest get a run through.
-    ``without``: nodes that are gone for good. ``planned``: both regions are well, and nothing may be lost.
+    "behind" (a line for each node), "refusals" (cause and fix, a line each)}. A run with all the arguments that the
+    refusals suggest will be accepted.
     """
     region, peers, left_out = status["region"], status["peers"], frozenset(without or [])
     nodes = {name: node for name, node in status["nodes"].items() if name not in left_out}
     seen = int(status["epoch"])
-    # One that is not seen may have been let go on.
+    # Every peer must show the fence, because an unreachable one may have been unfenced.
     fenced = bool(peers) and all(_fenced_at(peer, other, seen) for peer in peers.values())
     fenced = fenced and not switchover.revocable({n: status_json.load(n, peer) for n, peer in peers.items()}, seen)
-    begun = _begun(seen, fenced, _of(peers, other), _of(status["nodes"], region), _copies(status["nodes"], other))
-    epoch = begun or _next(status, other)
-    refusals = _active(region, nodes, other, peers) or _not_following(region, nodes, begun)
+    begun = _unfinished_epoch(
+        seen, fenced, _primaries(peers, other), _primaries(status["nodes"], region), _replicas(status["nodes"], other)
+    )
+    epoch = begun or _next_epoch(status, other)
+    refusals = _already_active(region, nodes, other, peers) or _not_following(region, nodes, begun)
     if seen == 0 and not refusals:
         refusals.append(
             "The region epoch is unknown, because no node's guard could be read. Check `holdfast region status`"
         )
-    causes, given_up = (refusals, None) if refusals else _rehearse(status, epoch, left_out)
+    causes, given_up = (refusals, None) if refusals else _dry_run(status, epoch, left_out)
     if causes and not refusals:
         advice = (
             ""
@@ -253,7 +258,7 @@ def region_plan(
     lag = _cp_lag(status["nodes"], lags)
     accepted = accept_data_loss > 0 if lag is None else lag <= max(rpo_seconds, accept_data_loss)
     # Once a node is marked as this region's own, the loss was accepted and the only way is forward.
-    if given_up is not None and not accepted and not _of(nodes, region):
+    if given_up is not None and not accepted and not _primaries(nodes, region):
         refusals.append(_over_rpo(region, other, replicas, lag, max(lags.values(), default=0), rpo_seconds))
     cut_off = [
         name for name, node in nodes.items() if planned and node.get("role") == "replica" and node.get("link") != "up"
@@ -275,20 +280,20 @@ def region_serves(status: dict[str, Any], other: str) -> list[str]:
     """Why the region that gave ``status`` is not the only active one; empty if it is, or was fenced for this move."""
     region, nodes, peers = status["region"], status["nodes"], status["peers"]
     if has_quorum(peers, other) and _epoch(peers, other) > _epoch(nodes, region):
-        return [f"{other} is already active. To make {region} its standby, run: {_follow(region)}"]
+        return [f"{other} is already active. To make {region} its standby, run: {_follow_command(region)}"]
     epoch = int(status["epoch"])
     fenced = any(_fenced_at(node, region, epoch) for node in nodes.values())
     if (
-        _begun(epoch, fenced, _of(nodes, region), _of(peers, other), _copies(peers, region))
+        _unfinished_epoch(epoch, fenced, _primaries(nodes, region), _primaries(peers, other), _replicas(peers, region))
         and _epoch(nodes, region) == epoch
     ):
-        return []  # this very move was begun, and is gone on with
+        return []  # resuming this same switchover
     if not has_quorum(nodes, region):
         return [
             f"{region} is not active: it has no quorum of voting primaries. If {other} is active, use -e to={region}"
         ]
     if has_quorum(peers, other) and _epoch(peers, other) >= _epoch(nodes, region):
-        return _active(region, nodes, other, peers)
+        return _already_active(region, nodes, other, peers)
     return [
         f"{name} in {region} is not a running primary, so {other} cannot replicate it. Start it. If a failover "
         "left it out, refill it first: `holdfast-deploy run restore_node -i INVENTORY -e host=HOST "

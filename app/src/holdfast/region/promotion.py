@@ -1,4 +1,4 @@
-"""What a promotion of this region's copies has to do, and what forbids it; region/serving.py says why. Pure: no I/O."""
+"""Plans and validates the promotion of this region's replicas. See region/serving.py for the protocol. Pure: no I/O."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from ..nodes.status import Statuses, majority, served_by, superseded_by
 from .serving import RegionRefused
 
 
-def giving_up(node: str) -> str:
-    """How a node that is gone for good is given up: by this command, and by the runbook that runs it."""
+def exclude_option(node: str) -> str:
+    """The command option and the runbook argument that exclude a permanently lost node."""
     return f"--without {node} (runbook: -e without={node})"
 
 
 class UnfitNodes(RegionRefused):
-    """A refusal that giving up ``nodes`` resolves. ``cause`` says why, without the ``advice``."""
+    """A refusal that excluding ``nodes`` would resolve. ``cause`` is the message without the ``advice``."""
 
     def __init__(self, nodes: Iterable[str], cause: str, advice: str) -> None:
         super().__init__(cause + advice)
@@ -25,7 +25,7 @@ class UnfitNodes(RegionRefused):
 
 @dataclass(frozen=True, slots=True)
 class Promotion:
-    """``mark``: copies to be made *recovering*; ``marked``: those that are; ``done``: nothing is left to do."""
+    """The remaining work. ``mark``: replicas to set to *recovering*. ``marked``: those already set."""
 
     mark: dict[str, Guard]
     marked: dict[str, Guard]
@@ -36,27 +36,28 @@ class Promotion:
 def promote_plan(
     own: Statuses, peers: Statuses, without: frozenset[str], region: str, epoch: int, grace_sec: float
 ) -> Promotion:
-    """What a promotion to ``epoch`` has to do, begun before or not. Raises RegionRefused.
+    """Plan the remaining steps of a new or interrupted promotion to ``epoch``. Raises RegionRefused.
 
-    ``grace_sec``: TOMBSTONE_GRACE_SEC, the age from which deletes may have been collected.
+    ``grace_sec``: TOMBSTONE_GRACE_SEC, the age at which tombstones may have been collected.
     """
-    taken = [n for n in own if n not in without]
-    if len(taken) < majority(len(own)):
+    included = [n for n in own if n not in without]
+    if len(included) < majority(len(own)):
         raise RegionRefused(
-            f"without {', '.join(sorted(without))}, only {len(taken)} nodes remain; a quorum needs {majority(len(own))}"
+            f"without {', '.join(sorted(without))}, only {len(included)} nodes remain; "
+            f"a quorum needs {majority(len(own))}"
         )
-    ours = {n: g for n in taken if (g := own[n].original(region, n)) is not None and g.region_epoch == epoch}
+    ours = {n: g for n in included if (g := own[n].original(region, n)) is not None and g.region_epoch == epoch}
     settled = [n for n, g in ours.items() if g.state == MEMBER]
     promoted = {n: g for n, g in ours.items() if g.state == PROMOTED}
     if settled:
         return Promotion({}, {}, promoted, True)
-    check_nodes(own, taken)
-    copies = {n: g for n in taken if n not in ours and (g := own[n].guard) is not None}
-    _check_copies(own, copies, taken, ours, region, epoch)
-    check_histories(own, taken, copies)
-    _check_moments({n: own[n].restored_to for n in taken if n not in promoted})
-    # A guard that is a copy holds copied_ms of another promotion.
-    beats = {n: own[n].copied_ms if n in ours else own[n].heartbeat_ms for n in taken}
+    check_nodes(own, included)
+    replicated = {n: g for n in included if n not in ours and (g := own[n].guard) is not None}
+    _check_replicas(own, replicated, included, ours, region, epoch)
+    check_histories(own, included, replicated)
+    _check_restore_times({n: own[n].restored_to for n in included if n not in promoted})
+    # On a node that is not marked yet, copied_ms is replicated from an earlier promotion.
+    beats = {n: own[n].copied_ms if n in ours else own[n].heartbeat_ms for n in included}
     check_ages(beats, grace_sec)
     check_horizon(own, beats)
     _check_peers(peers, region, epoch)
@@ -66,48 +67,51 @@ def promote_plan(
         raise RegionRefused(
             f"{', '.join(wrong)}: {ours[wrong[0]].state} at epoch {epoch}, which is already used; choose a higher one"
         )
-    return Promotion(copies, marked, promoted, not copies and not marked)
+    return Promotion(replicated, marked, promoted, not replicated and not marked)
 
 
-def check_nodes(own: Statuses, taken: list[str]) -> None:
-    away = [n for n in taken if not own[n].reachable]
-    if away:
+def check_nodes(own: Statuses, included: list[str]) -> None:
+    down = [n for n in included if not own[n].reachable]
+    if down:
         raise UnfitNodes(
-            away,
-            f"{', '.join(away)}: unreachable ({own[away[0]].reason}). Some acknowledged writes may exist only there",
-            f": start it, or exclude it with {giving_up(away[0])}",
+            down,
+            f"{', '.join(down)}: unreachable ({own[down[0]].reason}). Some acknowledged writes may exist only there",
+            f": start it, or exclude it with {exclude_option(down[0])}",
         )
-    replicas = [n for n in taken if own[n].role == "replica"]
+    replicas = [n for n in included if own[n].role == "replica"]
     if replicas:
         raise RegionRefused(f"{', '.join(replicas)}: still a replica; run REPLICAOF NO ONE on it first")
-    unread = [n for n in taken if own[n].reason or own[n].trouble]
+    unread = [n for n in included if own[n].reason or own[n].trouble]
     if unread:
         cause = f"{', '.join(unread)}: {own[unread[0]].trouble or own[unread[0]].reason}"
         raise UnfitNodes(unread, cause, "; fix that first")
 
 
-def _check_copies(
-    own: Statuses, copies: dict[str, Guard], taken: list[str], ours: dict[str, Guard], region: str, epoch: int
+def _check_replicas(
+    own: Statuses, replicated: dict[str, Guard], included: list[str], ours: dict[str, Guard], region: str, epoch: int
 ) -> None:
-    bare = [n for n in taken if n not in copies and n not in ours]
-    if bare:
-        cause = f"{', '.join(bare)}: has no guard, so it holds no replicated data"
-        raise UnfitNodes(bare, cause, f"; exclude it with {giving_up(bare[0])}")
-    not_copies = [n for n, g in copies.items() if g.region == region]
-    if not_copies:
-        held = copies[not_copies[0]]
+    unguarded = [n for n in included if n not in replicated and n not in ours]
+    if unguarded:
+        cause = f"{', '.join(unguarded)}: has no guard, so it holds no replicated data"
+        raise UnfitNodes(unguarded, cause, f"; exclude it with {exclude_option(unguarded[0])}")
+    not_replicas = [n for n, g in replicated.items() if g.region == region]
+    if not_replicas:
+        first = replicated[not_replicas[0]]
         raise RegionRefused(
-            f"{', '.join(not_copies)}: its guard belongs to this region ({held.state} at epoch {held.region_epoch}), "
+            f"{', '.join(not_replicas)}: its guard belongs to this region ({first.state} at epoch "
+            f"{first.region_epoch}), "
             "so it was not replicating the other region; to reactivate a fenced region, use region unfence"
         )
-    misnamed = [n for n, g in copies.items() if g.node != n]
+    misnamed = [n for n, g in replicated.items() if g.node != n]
     if misnamed:
-        raise RegionRefused(f"{misnamed[0]}: is a replica of {copies[misnamed[0]].node}; correct NODES or its primary")
-    donors = {g.region for g in copies.values()}
-    if len(donors) > 1:
-        raise RegionRefused(f"the nodes are replicas of different regions ({', '.join(sorted(donors))})")
-    for node, guard in copies.items():
-        # At the very epoch at which the other region was fenced nobody has written; unless it closed by itself there.
+        raise RegionRefused(
+            f"{misnamed[0]}: is a replica of {replicated[misnamed[0]].node}; correct NODES or its primary"
+        )
+    sources = {g.region for g in replicated.values()}
+    if len(sources) > 1:
+        raise RegionRefused(f"the nodes are replicas of different regions ({', '.join(sorted(sources))})")
+    for node, guard in replicated.items():
+        # The epoch of a fence has no writes, unless the region fenced itself at the epoch at which it served.
         written = guard.state != FENCED or (own[node].fenced_epoch or 0) >= epoch
         if guard.region_epoch > epoch or (guard.region_epoch == epoch and written):
             raise RegionRefused(
@@ -116,44 +120,48 @@ def _check_copies(
 
 
 def check_histories(
-    own: Statuses, taken: list[str], copies: Mapping[str, Guard], cure: str = "resync it from its primary, or "
+    own: Statuses, included: list[str], replicated: Mapping[str, Guard], fix: str = "resync it from its primary, or "
 ) -> None:
-    """Data of before a restore of the whole region (region/adoption.py) would bring back what that has undone."""
-    cut = max((own[n].data_history for n in taken), default=0)
-    before = [n for n in copies if own[n].served_at < cut]
+    """Refuse data from before a region restore (region/adoption.py), which would bring back undone writes."""
+    restore_epoch = max((own[n].data_history for n in included), default=0)
+    before = [n for n in replicated if own[n].served_at < restore_epoch]
     if before:
         raise UnfitNodes(
             before,
-            f"{', '.join(before)}: its data predates the region's restore (region epoch {cut}) and would reintroduce "
+            f"{', '.join(before)}: its data predates the region's restore (region epoch {restore_epoch}) and "
+            "would reintroduce "
             "writes that the restore undid",
-            f": {cure}exclude it with {giving_up(before[0])} and wipe it before it rejoins",
+            f": {fix}exclude it with {exclude_option(before[0])} and wipe it before it rejoins",
         )
 
 
-def _check_moments(restored_to: Mapping[str, str]) -> None:
-    """The other region was in the middle of a restore: some copies are of a moment, the others of now (or of another).
-    Together they would bring back part of what the restore was to undo. Any of the two is whole."""
-    kinds: dict[str, list[str]] = {}
+def _check_restore_times(restored_to: Mapping[str, str]) -> None:
+    """Refuse replicas of a half-restored region, which are from different points in time.
+
+    Each group is consistent by itself, but merging them would bring back some of the writes that the restore undoes.
+    """
+    by_time: dict[str, list[str]] = {}
     for node, moment in restored_to.items():
-        kinds.setdefault(moment, []).append(node)
-    if len(kinds) > 1:
-        said = "; ".join(
+        by_time.setdefault(moment, []).append(node)
+    if len(by_time) > 1:
+        details = "; ".join(
             f"{', '.join(nodes)}: " + (f"restored to {moment}" if moment else "not restored")
-            for moment, nodes in kinds.items()
+            for moment, nodes in by_time.items()
         )
-        fewest = min(kinds.values(), key=len)
+        fewest = min(by_time.values(), key=len)
         raise UnfitNodes(
             fewest,
-            f"the other region was in the middle of a restore ({said}), and mixing these nodes would partly undo that "
+            f"the other region was in the middle of a restore ({details}), "
+            "and mixing these nodes would partly undo that "
             "restore",
-            f": exclude {', '.join(fewest)} with {giving_up(fewest[0])}",
+            f": exclude {', '.join(fewest)} with {exclude_option(fewest[0])}",
         )
 
 
 def check_ages(beats: Mapping[str, int | None], grace_sec: float) -> None:
-    """A copy may lack a delete that has been collected on another one: settling would bring the value back.
+    """Refuse a replica that may lack a tombstone that another has collected: settling would resurrect the value.
 
-    ``beats``: the last heartbeat that came through, in ms. Without any nothing is known, and nothing is refused.
+    ``beats``: each node's last replicated heartbeat in ms. A node without one passes.
     """
     newest = max((b for b in beats.values() if b), default=0)
     late = {n: (newest - b) / 1000 for n, b in beats.items() if b and newest - b > grace_sec * 1000}
@@ -162,7 +170,7 @@ def check_ages(beats: Mapping[str, int | None], grace_sec: float) -> None:
         raise UnfitNodes(
             late,
             f"{', '.join(late)}: {seconds:.0f} s behind the newest replica, so it would resurrect deleted keys",
-            f" (tombstones expire after {grace_sec:g} s, TOMBSTONE_GRACE_SEC). Exclude it with {giving_up(node)}",
+            f" (tombstones expire after {grace_sec:g} s, TOMBSTONE_GRACE_SEC). Exclude it with {exclude_option(node)}",
         )
 
 
@@ -178,20 +186,20 @@ def check_horizon(own: Statuses, times_ms: Mapping[str, int | None]) -> None:
         raise UnfitNodes(
             old,
             f"{', '.join(old)}: its data predates a collection of expired keys, so it could resurrect replaced values",
-            f". Exclude it with {giving_up(old[0])}",
+            f". Exclude it with {exclude_option(old[0])}",
         )
 
 
 def _check_peers(peers: Statuses, region: str, epoch: int) -> None:
-    ahead, who = superseded_by(peers, region)
+    ahead, peer = superseded_by(peers, region)
     if ahead >= epoch:
         raise RegionRefused(
-            f"--epoch {epoch}: {who} in the other region is active at epoch {ahead}; fence it and use {ahead + 1}"
+            f"--epoch {epoch}: {peer} in the other region is active at epoch {ahead}; fence it and use {ahead + 1}"
         )
-    served, who = served_by(peers, region)
+    served, peer = served_by(peers, region)
     if served >= epoch:
         raise RegionRefused(
-            f"--epoch {epoch}: {who} in the other region was active at epoch {served}; use {served + 1} or higher"
+            f"--epoch {epoch}: {peer} in the other region was active at epoch {served}; use {served + 1} or higher"
         )
     above = [n for n, s in peers.items() if s.primary and s.guard is not None and s.guard.region_epoch > epoch]
     if above:
@@ -200,5 +208,5 @@ def _check_peers(peers: Statuses, region: str, epoch: int) -> None:
 
 
 def marked_guard(region: str, node: str, epoch: int, fresh: str, names: Iterable[str] = ()) -> Guard:
-    """Step 1's guard. ``fresh``: a new incarnation; ``names``: the region's nodes, which old copies do not know."""
+    """The guard for step 1. ``fresh``: a new incarnation. ``names``: the membership, which older guards lack."""
     return Guard(RECOVERING, region, node, epoch, 1, fresh, recorded(names))

@@ -1,25 +1,26 @@
-"""Two regions: which may serve, who may be promoted, fenced or confirmed, from what nodes show. Pure: no I/O, no clock.
+"""The rules for which of two regions may serve, and for fencing and confirming nodes. Pure: no I/O, no clock.
 
-Each standby node is a native replica of the active region's node of the same name, so its guard is a copy that names
-the other region. A failover fences the active region where it can be reached, makes the replicas primaries and promotes
-them:
+Each standby node is a Redis replica of the active region's node of the same name, so its guard names the other region.
+A failover fences the active region if it is reachable, detaches the replicas and promotes them:
 
-1. region/promotion.py: every node (but those set aside) is a primary that holds a copy of one region's node of that
-   name. Each becomes *recovering* with this region's name, the new epoch and a fresh incarnation. Nothing of before is
-   accepted then.
-2. When all are marked they become *promoted* and serve; not before, as a node that still takes writes of another
-   history would be a copy that is not there for the reads that must hear all.
-3. region/settle.py copies until every node holds everything, and makes them members.
+1. region/promotion.py checks that every node that is not excluded is a detached replica of the right node, all from one
+   region. Each is marked *recovering* with this region's name, the new epoch and a fresh incarnation, and from then on
+   rejects earlier requests.
+2. Once all are marked, they become *promoted* and serve. Reads must query every node at this stage, so none may still
+   be taking writes from another history.
+3. region/settle.py copies data until every node has everything, and makes them members.
 
-Which region serves is decided by the region epoch. A region that sees that the other one votes, or voted until it was
-fenced, at a higher epoch is over (``served_by``). If both did so at one epoch, which only commands behind a partition
-can bring about, both are: a person must say whose history stays. It cannot see that while it is off: so a node that
-was started counts only once it was *confirmed* for that run of its process (``may_confirm``): by a majority of its own
-region that was up all along, or by a majority of the other region's nodes that show that they were not promoted. A
-promotion needs all but the nodes set aside, of which there are less than a majority; so a majority of nodes that are
-replicas, or at an epoch not above ours and not voting beside us, meets every promotion. While one of them votes, at
-whatever epoch, two regions claim to serve, and a person must say which history stays. What this cannot give: a region
-that was up all along and can reach nobody does not know of a promotion until it can; fencing it is the operator's part.
+The region epoch decides which region is active. A region stops when it sees that the other one votes, or voted until it
+was fenced, at a higher epoch (``served_by``). If both served at the same epoch, which takes operator commands during a
+partition, both stop and an operator must choose which history to keep.
+
+A node can miss a promotion while it is down. So after each restart it votes only once it is *confirmed*
+(``may_confirm``), either by a majority of its own region that stayed up, or by a majority of the other region's nodes
+that were not promoted. A promotion may exclude only a minority, so it would intersect any majority of nodes that are
+replicas, or are non-voting at an epoch no higher than ours. If any of them votes, at any epoch, both regions claim to
+be active and an operator must choose.
+
+Limitation: an isolated region that stays up learns of a promotion only when it reconnects. The operator must fence it.
 """
 
 from __future__ import annotations
@@ -32,32 +33,32 @@ from ..nodes.status import Status, Statuses, majority, served_by, superseded_by
 
 
 class RegionRefused(Exception):
-    """Nothing was changed; ``str`` names the cause and the cure."""
+    """The operation was refused and changed nothing. The message gives the cause and the fix."""
 
 
 def may_confirm(name: str, own: Statuses, peers: Statuses, region: str) -> str:
-    """Why ``name`` may be confirmed for the run of its present process; '' if nobody is there to say so."""
+    """Return the evidence for confirming the current process of node ``name``, or '' if there is not enough."""
     guard = own[name].original(region, name)
     if guard is None or guard.state not in VOTING:
         return ""
     if served_by(peers, region)[0] >= guard.region_epoch:
         return ""
-    fellows = [
+    stayed_up = [
         n
         for n, s in own.items()
         if n != name
         and s.is_confirmed
-        and (held := s.original(region, n)) is not None
-        and held.state in VOTING
-        and held.region_epoch == guard.region_epoch
+        and (other := s.original(region, n)) is not None
+        and other.state in VOTING
+        and other.region_epoch == guard.region_epoch
     ]
-    if len(fellows) >= majority(len(own)):
-        return f"{', '.join(fellows)} stayed up throughout"
+    if len(stayed_up) >= majority(len(own)):
+        return f"{', '.join(stayed_up)} stayed up throughout"
     if superseded_by(peers, region)[0]:
-        return ""  # at a lower epoch, but it may be the later one for all that
-    quiet = [n for n, s in peers.items() if _is_not_ahead(s, guard.region_epoch)]
-    if peers and len(quiet) >= majority(len(peers)):
-        return f"{', '.join(quiet)} in the other region were not promoted"
+        return ""  # the other region votes at a lower epoch, but may still have the newer data
+    unpromoted = [n for n, s in peers.items() if _is_not_ahead(s, guard.region_epoch)]
+    if peers and len(unpromoted) >= majority(len(peers)):
+        return f"{', '.join(unpromoted)} in the other region were not promoted"
     return ""
 
 
@@ -69,7 +70,7 @@ def _is_not_ahead(status: Status, epoch: int) -> bool:
     if status.reason or status.trouble == "loading":
         return False
     guard = status.guard
-    # Fenced above our epoch: it has served since we did, so our history is the older one.
+    # A peer fenced above our epoch has served since we did, so our history is the older one.
     return guard is None or guard.region_epoch < epoch or (guard.state == FENCED and guard.region_epoch == epoch)
 
 
@@ -83,35 +84,35 @@ def to_fence(own: Statuses, region: str, epoch: int) -> dict[str, Guard]:
     return {n: g for n, g in guards.items() if (g.state, g.region_epoch) != (FENCED, epoch)}
 
 
-def to_close(own: Statuses, region: str, epoch: int, overdue: int) -> dict[str, tuple[Guard, Guard]]:
-    """{node: (its guard, fenced)} of the original nodes that must close by themselves.
+def to_self_fence(own: Statuses, region: str, epoch: int, overdue: int) -> dict[str, tuple[Guard, Guard]]:
+    """Return node -> (current guard, fenced guard) for the primaries that must fence themselves.
 
-    ``epoch``: at which the other region serves or served: nodes below it are behind. ``overdue``: an epoch that both
-    regions served at, long enough that processes of both know why; 0: none. A node above both was decided for: it stays
-    open whatever a caller believed when it last asked.
+    ``epoch``: the epoch at which the other region is or was active; nodes below it are outdated. ``overdue``: the epoch
+    of a split brain that has lasted long enough for both regions to notice, or 0. A node above both was reopened
+    deliberately, and stays open even if the caller's information is stale.
     """
-    found = {}
+    moves = {}
     for node, status in own.items():
         guard = status.original(region, node)
         if guard is None or guard.state == FENCED:
             continue
         if guard.region_epoch < epoch or guard.region_epoch <= overdue:
-            found[node] = guard, replace(guard, state=FENCED, region_epoch=max(epoch, guard.region_epoch))
-    return found
+            moves[node] = guard, replace(guard, state=FENCED, region_epoch=max(epoch, guard.region_epoch))
+    return moves
 
 
 def fenced_at(own: Statuses, region: str, epoch: int) -> list[str]:
-    held = {n: s.original(region, n) for n, s in own.items()}
-    return [n for n, g in held.items() if g is not None and g.state == FENCED and g.region_epoch >= epoch]
+    guards = {n: s.original(region, n) for n, s in own.items()}
+    return [n for n, g in guards.items() if g is not None and g.state == FENCED and g.region_epoch >= epoch]
 
 
 def to_unfence(
     own: Statuses, peers: Statuses, region: str, epoch: int, confirmed: bool
 ) -> dict[str, tuple[Guard, Guard]]:
-    """What to move: (as it is, as it shall be). ``confirmed``: the operator typed the region's name."""
-    ahead, who = superseded_by(peers, region)
+    """Return node -> (current guard, unfenced guard). ``confirmed``: the operator passed --confirm."""
+    ahead, peer = superseded_by(peers, region)
     if ahead >= epoch:
-        raise RegionRefused(f"{who} in the other region is active at region epoch {ahead}: this region stays fenced")
+        raise RegionRefused(f"{peer} in the other region is active at region epoch {ahead}: this region stays fenced")
     fenced = {n: s.guard for n, s in own.items() if s.guard is not None and n in fenced_at(own, region, epoch)}
     above = [n for n, g in fenced.items() if g.region_epoch > epoch]
     if above:
@@ -119,79 +120,80 @@ def to_unfence(
             f"--epoch {epoch}: {', '.join(above)} was fenced at {fenced[above[0]].region_epoch}; use that epoch"
         )
     check_above(peers, region, epoch)
-    quiet = [n for n, s in peers.items() if _is_not_ahead(s, epoch)]
-    if peers and len(quiet) < majority(len(peers)) and not confirmed:
+    unpromoted = [n for n, s in peers.items() if _is_not_ahead(s, epoch)]
+    if peers and len(unpromoted) < majority(len(peers)) and not confirmed:
         raise RegionRefused(
-            f"cannot confirm that the other region was not promoted (confirmed by: {', '.join(quiet) or 'no node'}). "
+            "cannot confirm that the other region was not promoted (confirmed by: "
+            f"{', '.join(unpromoted) or 'no node'}). "
             f"Start its other nodes or, if you know that no promotion was started, add --confirm {region}"
         )
     _check_successor(own, peers, region, epoch, confirmed)
-    back = [
+    unfenced = [
         n
         for n, s in own.items()
         if (g := s.original(region, n)) is not None and g.state != FENCED and g.region_epoch == epoch
     ]
-    if len({*fenced, *back}) < majority(len(own)):
+    if len({*fenced, *unfenced}) < majority(len(own)):
         raise RegionRefused(
             f"too few nodes are fenced at epoch {epoch} ({', '.join(fenced) or 'no node'}; a quorum needs "
-            f"{majority(len(own))}): " + _fence_cure(own, region, epoch)
+            f"{majority(len(own))}): " + _fence_advice(own, region, epoch)
         )
-    top = _served_last(own, {*fenced, *back})
-    return {n: (g, _as_before(own[n], g, top)) for n, g in fenced.items()}
+    top = _served_last(own, {*fenced, *unfenced})
+    return {n: (g, _unfenced_guard(own[n], g, top)) for n, g in fenced.items()}
 
 
 def check_above(peers: Statuses, region: str, epoch: int) -> None:
-    """Whatever is typed: at or below an epoch that the other region served at this one would close again at once."""
-    after, who = served_by(peers, region)
-    if after >= epoch:
+    """Refuse an epoch not above the other region's, even with --confirm: this region would fence itself again."""
+    peer_epoch, peer = served_by(peers, region)
+    if peer_epoch >= epoch:
         raise RegionRefused(
-            f"{who} in the other region was active at region epoch {after}, so this region needs a higher epoch: "
-            f"holdfast region fence --epoch {after + 1}, then unfence --epoch {after + 1}"
+            f"{peer} in the other region was active at region epoch {peer_epoch}, so this region needs a higher epoch: "
+            f"holdfast region fence --epoch {peer_epoch + 1}, then unfence --epoch {peer_epoch + 1}"
         )
 
 
 def _served_last(own: Statuses, nodes: Iterable[str]) -> int:
-    """The region epoch of before the fence; 0 if it is not known."""
+    """The region epoch before the fence, or 0 if unknown."""
     return max((own[n].fenced_epoch or 0 for n in nodes if own[n].history_before is None), default=0)
 
 
 def _check_successor(own: Statuses, peers: Statuses, region: str, epoch: int, confirmed: bool) -> None:
-    """To be fenced higher does not make this region the later one: the other has served since if it did so above the
-    epoch at which this one served last."""
+    """Refuse, unless ``confirmed``, if the other region served more recently. The fence's own epoch does not count."""
     ours = [n for n, s in own.items() if (g := s.original(region, n)) is not None and g.region_epoch == epoch]
-    last, (after, who) = _served_last(own, ours), served_by(peers, region)
-    if after > last and not confirmed:
+    last, (peer_epoch, peer) = _served_last(own, ours), served_by(peers, region)
+    if peer_epoch > last and not confirmed:
         raise RegionRefused(
-            f"{who} in the other region was active at region epoch {after}, after this region (epoch {last or '?'}), "
+            f"{peer} in the other region was active at region epoch {peer_epoch}, "
+            f"after this region (epoch {last or '?'}), "
             "so this region is missing the writes acknowledged since. To keep this region's data anyway, add "
             f"--confirm {region}"
         )
 
 
-def _as_before(status: Status, fenced: Guard, top: int) -> Guard:
-    """What it was before counts again; a node that was being healed is no member for having been fenced.
+def _unfenced_guard(status: Status, fenced: Guard, top: int) -> Guard:
+    """Return the guard with its state from before the fence, so that a recovering node does not become a member.
 
-    Nor is one that was away while the others went on, to ``top``: it gets its old epoch back as well, without a vote,
-    so that it is not healed by merging but emptied first.
+    A node that was down while the others advanced to ``top`` gets its old epoch back and does not vote. Repair then
+    requires a wipe instead of merging its data.
     """
     if status.fenced_epoch and status.fenced_epoch < top:
         return replace(fenced, state=RECOVERING, region_epoch=status.fenced_epoch)
     return replace(fenced, state=status.fenced_from if status.fenced_from in VOTING else RECOVERING)
 
 
-def _fence_cure(own: Statuses, region: str, epoch: int) -> str:
-    """What is wrong with the nodes that are not fenced at ``epoch``, and what helps."""
-    low, away = left_below(own, region, epoch), [n for n, s in own.items() if not s.reachable]
-    cures = []
+def _fence_advice(own: Statuses, region: str, epoch: int) -> str:
+    """Explain why some nodes are not fenced at ``epoch``, and how to fix that."""
+    low, down = left_below(own, region, epoch), [n for n, s in own.items() if not s.reachable]
+    fixes = []
     if low:
         at = ", ".join(f"{n} (at {e})" for n, e in low.items())
-        cures.append(f"the fence did not reach {at}: run region fence --epoch {epoch} again, then unfence")
-    if away:
-        cures.append(f"{', '.join(away)} is unreachable: start it")
-    return "; ".join(cures) or "no node in this region is reachable as a primary; see region status"
+        fixes.append(f"the fence did not reach {at}: run region fence --epoch {epoch} again, then unfence")
+    if down:
+        fixes.append(f"{', '.join(down)} is unreachable: start it")
+    return "; ".join(fixes) or "no node in this region is reachable as a primary; see region status"
 
 
 def left_below(own: Statuses, region: str, epoch: int) -> dict[str, int]:
-    """This region's nodes that answer and are at a lower region epoch than ``epoch``: name -> theirs."""
-    held = {n: s.original(region, n) for n, s in own.items()}
-    return {n: g.region_epoch for n, g in held.items() if g is not None and g.region_epoch < epoch}
+    """Return node -> region epoch for this region's reachable nodes below ``epoch``."""
+    guards = {n: s.original(region, n) for n, s in own.items()}
+    return {n: g.region_epoch for n, g in guards.items() if g is not None and g.region_epoch < epoch}

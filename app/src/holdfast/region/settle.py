@@ -1,25 +1,26 @@
-"""After a promotion: every CP key of every promoted copy to every other, then all become members. Pure: no I/O, no
-clock.
+"""Settling: syncs all CP keys between the promoted nodes, then makes them members. Pure: no I/O, no clock.
 
-The same kind of procedure as repair/heal.py, driven in the same way. Order: 1. one node is given all that is newer on
-any other (copy_all), then the others are given all that is newer on it. 2. Each is raised to the next membership epoch.
-3. Each becomes *member*.
+The procedure is a generator like those in repair/heal.py:
 
-Invariant kept for cp/registers.py: no node is a member before every node holds, for each key, the largest tag that any
-of them held when they were promoted. So whoever sees one member among its voters may read from majorities again:
+1. One node receives every newer key from the others (``copy_all``), and then they receive every newer key from it.
+2. Each node is raised to the next membership epoch.
+3. Each node becomes a *member*.
 
-- What was acknowledged before the promotion is in step 1's copies, on all nodes.
-- What was acknowledged since, by a majority of *promoted* nodes, was acknowledged before those nodes moved: a store
-  compares the guard in the same step. Any later majority meets them.
-- A read that believes in *promoted* guards only must hear all nodes, and a node that was moved refuses it.
+Invariant for cp/registers.py: no node is a member until every node has, for each key, the highest tag that any of them
+had at the promotion. So an instance that sees one member among its voters may use majority reads again:
 
-Killed in step 1 or 2: the next run starts over, all steps can be repeated. Killed in step 3: the next run finds a
-member, so all copies were made, and moves the others of its membership epoch. Two at once: the slower one is refused by
-the guards that the faster one moved.
+- Writes acknowledged before the promotion are on all nodes after step 1.
+- A later write was acknowledged by a majority of *promoted* nodes before their guards changed, because a store checks
+  the guard atomically. Any later majority intersects those nodes.
+- A read that knows only *promoted* guards must query all nodes, and a node whose guard has changed rejects it.
 
-A promoted node that is gone for good keeps all others waiting, and reads of keys that were not written since.
-``without`` names it: what only it held is lost. It was not raised in step 2, which tells it from a node that step 3 had
-left: when it comes back it must be emptied and repaired.
+All steps are idempotent, so after a crash in step 1 or 2 the next run starts over. After a crash in step 3 it finds a
+member, which proves that the copy finished, and converts the other nodes at that membership epoch. Of two concurrent
+runs, the slower one fails its guard checks.
+
+A permanently lost node blocks settling, and reads of keys not written since the promotion. ``without`` excludes it,
+which loses the writes that only it had. It misses step 2, which distinguishes it from a node that missed only step 3.
+If it returns, it must be wiped and repaired.
 """
 
 from __future__ import annotations
@@ -31,11 +32,11 @@ from ..repair.heal import copy_all, move
 from ..repair.plan import Code, Floor, Move, Moved, Progress, Seen, Steps, Stopped, look, majority, ours
 
 
-def promoted_at(seen: dict[str, Seen], region: str) -> tuple[dict[str, Guard], dict[str, Guard]]:
-    """(the copies that are not settled, those that are) of the highest region epoch at which some node is promoted."""
-    held = {n: s.guard for n, s in seen.items() if s.guard is not None and ours(s.guard, region, n)}
-    top = max((g.region_epoch for g in held.values()), default=0)
-    at_top = {n: g for n, g in held.items() if g.region_epoch == top}
+def promoted_at(states: dict[str, Seen], region: str) -> tuple[dict[str, Guard], dict[str, Guard]]:
+    """Return the guards of the (unsettled, settled) nodes at the highest region epoch."""
+    guards = {n: s.guard for n, s in states.items() if s.guard is not None and ours(s.guard, region, n)}
+    top = max((g.region_epoch for g in guards.values()), default=0)
+    at_top = {n: g for n, g in guards.items() if g.region_epoch == top}
     waiting = {n: g for n, g in at_top.items() if g.state == PROMOTED}
     return waiting, {n: g for n, g in at_top.items() if g.state == MEMBER}
 
@@ -47,12 +48,12 @@ def settle(
     without: frozenset[str] = frozenset(),
     copy: bool = True,
 ) -> Steps[dict[str, Guard]]:
-    """Returns the guards of those that were made members, none if there was nothing to do.
+    """Return the guards of the new members, which are empty if there was nothing to do.
 
-    ``copy`` False is a negative control of the tests.
+    The tests pass ``copy=False`` as a negative control.
     """
-    seen = yield from look(names)
-    waiting, members = promoted_at(seen, region)
+    states = yield from look(names)
+    waiting, members = promoted_at(states, region)
     waiting = {n: g for n, g in waiting.items() if n not in without}
     if not waiting:
         return {}
@@ -65,9 +66,9 @@ def settle(
                 f"{', '.join(late)}: the other nodes settled without it, so it must not be merged; wipe and repair it",
             )
     else:
-        _check_all_are_there(names, waiting, without)
+        _check_all_promoted(names, waiting, without)
         if copy:
-            yield from _copy(waiting, seen, progress)
+            yield from _copy(waiting, states, progress)
         goal = max(g.membership_epoch for g in waiting.values()) + 1
         yield from _move_all({n: (g, replace(g, membership_epoch=goal)) for n, g in waiting.items()})
     settled = {n: replace(g, state=MEMBER, membership_epoch=goal) for n, g in waiting.items()}
@@ -76,14 +77,14 @@ def settle(
 
 
 def _move_all(moves: dict[str, tuple[Guard, Guard]]) -> Steps[None]:
-    """All in one round: requests that meet nodes on both sides of it are refused and repeated."""
-    told = yield [(n, Move(before, after)) for n, (before, after) in moves.items()]
-    for (name, (before, after)), one in zip(moves.items(), told, strict=True):
-        if not isinstance(one, Moved):
+    """Change all guards in one round, because requests that see a mix of old and new guards must be retried."""
+    replies = yield [(n, Move(before, after)) for n, (before, after) in moves.items()]
+    for (name, (before, after)), reply in zip(moves.items(), replies, strict=True):
+        if not isinstance(reply, Moved):
             yield from move(name, before, after)
 
 
-def _check_all_are_there(names: tuple[str, ...], waiting: dict[str, Guard], without: frozenset[str]) -> None:
+def _check_all_promoted(names: tuple[str, ...], waiting: dict[str, Guard], without: frozenset[str]) -> None:
     missing = [n for n in names if n not in waiting and n not in without]
     if missing:
         raise Stopped(
@@ -96,10 +97,10 @@ def _check_all_are_there(names: tuple[str, ...], waiting: dict[str, Guard], with
         raise Stopped(Code.NO_MAJORITY, f"only {len(waiting)} nodes remain; a quorum needs {majority(names)}")
 
 
-def _copy(guards: dict[str, Guard], seen: dict[str, Seen], progress: Progress) -> Steps[None]:
-    floor = max(seen[n].floor for n in guards)
-    told = yield [(n, Floor(g, floor)) for n, g in guards.items()]
-    if not all(isinstance(t, Moved) for t in told):
+def _copy(guards: dict[str, Guard], states: dict[str, Seen], progress: Progress) -> Steps[None]:
+    floor = max(states[n].floor for n in guards)
+    replies = yield [(n, Floor(g, floor)) for n, g in guards.items()]
+    if not all(isinstance(t, Moved) for t in replies):
         raise Stopped(Code.UNREACHABLE, "a node is unreachable or its guard changed; run this again")
     first, *rest = guards
     for source, target in [(n, first) for n in rest] + [(first, n) for n in rest]:

@@ -1,4 +1,4 @@
-"""A node's status as `holdfast region status` prints it, and back again for the runbooks' Preflight. Pure: no I/O."""
+"""Converts node statuses to and from the JSON that `holdfast region status` prints. Pure: no I/O."""
 
 from __future__ import annotations
 
@@ -24,14 +24,14 @@ _OPTIONAL = (
 
 
 def document(settings: NodeSettings, own: Statuses, peers: Statuses, foreign_epoch: int = 0) -> dict[str, Any]:
-    """``epoch``: the highest that any node shows, be it a fence's; ``serving_epoch``: that of our voters."""
+    """Build the output. "epoch" is the highest known one, including fences; "serving_epoch" is that of our voters."""
     epochs = [s.guard.region_epoch for s in (*own.values(), *peers.values()) if s.guard is not None]
-    shown: dict[str, Any] = {"region": settings.region, "epoch": max([*epochs, foreign_epoch])}
-    shown |= {"serving_epoch": serving_epoch(own, settings.region)}
-    shown |= {"tombstone_grace_seconds": settings.tombstone_grace_sec}
+    fields: dict[str, Any] = {"region": settings.region, "epoch": max([*epochs, foreign_epoch])}
+    fields |= {"serving_epoch": serving_epoch(own, settings.region)}
+    fields |= {"tombstone_grace_seconds": settings.tombstone_grace_sec}
     if settings.changing:
-        shown["changing"] = sorted(settings.changing)
-    return shown | {"nodes": {n: dump(s) for n, s in own.items()}, "peers": {n: dump(s) for n, s in peers.items()}}
+        fields["changing"] = sorted(settings.changing)
+    return fields | {"nodes": {n: dump(s) for n, s in own.items()}, "peers": {n: dump(s) for n, s in peers.items()}}
 
 
 def dump(status: Status) -> dict[str, Any]:
@@ -39,45 +39,45 @@ def dump(status: Status) -> dict[str, Any]:
         return {"reachable": False, "reason": status.reason}
     guard = status.guard
     beat = status.heartbeat_ms
-    shown: dict[str, Any] = {"reachable": True, "role": status.role, "link": status.link}
-    shown |= {"state": guard.state if guard else None, "region": guard.region if guard else None}
-    shown |= {"node": guard.node if guard else None, "region_epoch": guard.region_epoch if guard else None}
-    shown |= {"membership_epoch": guard.membership_epoch if guard else None}
-    shown |= {"recorded_nodes": guard.nodes.split(",") if guard and guard.nodes else None}
-    shown |= {"incarnation": guard.incarnation if guard else None, "confirmed": status.is_confirmed}
-    shown |= {"keys": status.keys, "offset": status.offset, "lag_seconds": status.lag_seconds}
-    shown |= {
+    fields: dict[str, Any] = {"reachable": True, "role": status.role, "link": status.link}
+    fields |= {"state": guard.state if guard else None, "region": guard.region if guard else None}
+    fields |= {"node": guard.node if guard else None, "region_epoch": guard.region_epoch if guard else None}
+    fields |= {"membership_epoch": guard.membership_epoch if guard else None}
+    fields |= {"recorded_nodes": guard.nodes.split(",") if guard and guard.nodes else None}
+    fields |= {"incarnation": guard.incarnation if guard else None, "confirmed": status.is_confirmed}
+    fields |= {"keys": status.keys, "offset": status.offset, "lag_seconds": status.lag_seconds}
+    fields |= {
         "heartbeat": datetime.fromtimestamp(beat / 1000, UTC).isoformat(timespec="milliseconds") if beat else None
     }
     if status.role == "replica":
-        shown |= {"primary_offset": status.primary_offset, "link_down_seconds": status.link_down_seconds}
+        fields |= {"primary_offset": status.primary_offset, "link_down_seconds": status.link_down_seconds}
     if status.fenced_from or (guard is not None and guard.state == FENCED):
-        shown["fenced_from"] = status.fenced_from
+        fields["fenced_from"] = status.fenced_from
     unset = Status(True)
-    shown |= {name: getattr(status, name) for name in _OPTIONAL if getattr(status, name) != getattr(unset, name)}
+    fields |= {name: getattr(status, name) for name in _OPTIONAL if getattr(status, name) != getattr(unset, name)}
     problems = [p for p in (status.reason, status.trouble) if p]
-    return shown | ({"problem": "; ".join(problems)} if problems else {})
+    return fields | ({"problem": "; ".join(problems)} if problems else {})
 
 
-def load(name: str, shown: Mapping[str, Any]) -> Status:
-    """The part of a status that a promotion is judged by.
+def load(name: str, fields: Mapping[str, Any]) -> Status:
+    """Parse the fields that are needed to plan a promotion.
 
-    Hosts may run an older release than the runbook, so fields that it does not print get their defaults.
+    Hosts may run an older release than the runbook, so missing fields get their defaults.
     """
-    if not shown["reachable"]:
-        return Status(False, shown["reason"])
+    if not fields["reachable"]:
+        return Status(False, fields["reason"])
     guard = None
-    if shown.get("state"):
-        epochs = shown["region_epoch"], shown.get("membership_epoch", 1)
-        nodes = recorded(shown.get("recorded_nodes") or ())
-        guard = Guard(shown["state"], shown["region"], shown.get("node", name), *epochs, "", nodes)
-    beat = shown.get("heartbeat")
+    if fields.get("state"):
+        epochs = fields["region_epoch"], fields.get("membership_epoch", 1)
+        nodes = recorded(fields.get("recorded_nodes") or ())
+        guard = Guard(fields["state"], fields["region"], fields.get("node", name), *epochs, "", nodes)
+    beat = fields.get("heartbeat")
     return Status(
         True,
-        role=shown["role"],
+        role=fields["role"],
         guard=guard,
-        fenced_from=shown.get("fenced_from", ""),
+        fenced_from=fields.get("fenced_from", ""),
         heartbeat_ms=round(datetime.fromisoformat(beat).timestamp() * 1000) if beat else None,
-        trouble=shown.get("problem", ""),
-        **{field: shown[field] for field in _OPTIONAL if field in shown},
+        trouble=fields.get("problem", ""),
+        **{field: fields[field] for field in _OPTIONAL if field in fields},
     )

@@ -52,7 +52,7 @@ class Move:
 
 @dataclass(frozen=True, slots=True)
 class Vote:
-    """On every old primary that still holds the offer. COMMITTED also requires the fence at this very epoch."""
+    """Record a vote on every old primary that still holds the offer. COMMITTED also requires a fence at ``epoch``."""
 
     epoch: int
     value: str
@@ -63,7 +63,7 @@ Steps = Generator[Step | Move | Vote, Any, R]
 
 
 def record(epoch: int, value: str) -> str:
-    """As the guard stores it."""
+    """Format a switchover record as the guard stores it."""
     return f"{epoch}:{value}"
 
 
@@ -77,7 +77,11 @@ def committed(nodes: Statuses, epoch: int) -> bool:
 
 
 def _cannot_commit(old: Statuses, epoch: int, votes: tuple[str, ...]) -> bool:
-    """A voter that has reached the epoch without the offer never gets it. A wiped node may have forgotten its vote."""
+    """Whether too many nodes have one of ``votes``, or missed the offer, for a majority to commit.
+
+    A voter that reached the epoch without the offer never gets it. A wiped node does not count, because it may have
+    forgotten its vote.
+    """
 
     def against(node: Status) -> bool:
         if not node.primary or node.guard is None:
@@ -134,7 +138,7 @@ class Switchover:
     grace_sec: float
 
     def decide(self, delay_sec: float) -> Steps[None]:
-        """Returns once the switchover is committed. Raises RegionRefused if it never will be, or is another's to end.
+        """Return once the switchover is committed. Raises RegionRefused if it fails or another command takes over.
 
         For ``delay_sec`` this worker only watches, so that normally just one acts. The caller bounds the total time.
         """
@@ -150,25 +154,25 @@ class Switchover:
                 return
             guards = self._guards(old)
             if not self.begun(old) and not self.begun(new):
-                why = self._unready(old, new)
+                reason = self._unready(old, new)
                 if elapsed >= CATCH_UP_SEC:
-                    raise RegionRefused(why or "the fence was not written in time")
-                if why or elapsed >= CATCH_UP_SEC / 2:  # a worker that has given up would not promote its nodes
+                    raise RegionRefused(reason or "the fence was not written in time")
+                if reason or elapsed >= CATCH_UP_SEC / 2:  # a worker that has given up would not promote its nodes
                     continue
             if missed := {name: guard for name, guard in guards.items() if guard.region_epoch < self.epoch}:
                 fences = {name: replace(guard, state=FENCED, region_epoch=self.epoch) for name, guard in missed.items()}
                 yield Move(old, fences, record(self.epoch, OFFERED))
-            why = self._behind(new) or self._unfit(new)
-            if not why and not _cannot_commit(old, self.epoch, (CANCELLED,)):
+            reason = self._behind(new) or self._unfit(new)
+            if not reason and not _cannot_commit(old, self.epoch, (CANCELLED,)):
                 yield Vote(self.epoch, COMMITTED)
             elif elapsed >= CATCH_UP_SEC and (yield from self._reopen()):
-                raise RegionRefused(f"{why or 'the switchover was cancelled'}; {self.old} is serving again")
+                raise RegionRefused(f"{reason or 'the switchover was cancelled'}; {self.old} is serving again")
 
     def begun(self, nodes: Statuses) -> bool:
         return any(_epoch(node) == self.epoch for node in nodes.values())
 
     def _guards(self, old: Statuses) -> dict[str, Guard]:
-        """Those of the old primaries. Raises RegionRefused at a fence that is not this switchover's to lift."""
+        """The old primaries' guards. Raises RegionRefused if another command has fenced one of them."""
         guards = {name: guard for name, node in old.items() if (guard := node.original(self.old, name))}
         for name, guard in guards.items():
             ours = guard.region_epoch == _epoch(old[name]) == self.epoch
@@ -192,12 +196,12 @@ class Switchover:
         detached = {name: replace(node, role="primary") for name, node in new.items()}
         try:
             promote_plan(detached, {}, frozenset(), self.new, self.epoch, self.grace_sec)
-        except RegionRefused as why:
-            return str(why)
+        except RegionRefused as error:
+            return str(error)
         return differing((node.guard for node in new.values()), new)
 
     def _reopen(self) -> Steps[bool]:
-        """One attempt to lift the fence. Returns whether none of it was left."""
+        """Try once to lift the fence. Return True if no node was still fenced."""
         old, new = (yield Step.POLL_OLD), (yield Step.POLL_NEW)
         self._guards(old)
         try:

@@ -1,8 +1,8 @@
-"""Reads every key of some nodes, page by page: for `holdfast compare`, and for `holdfast region compare`.
+"""Scans all keys of several nodes page by page, for `holdfast compare` and `holdfast region compare`.
 
-Nearly all is the same everywhere, so a node is told what is expected of a page's versions (their SHA-1) and gives its
-own only where they differ. Memory is bounded: a page is a thousand keys without values, at most ``PAGES_AT_ONCE``
-pages are under way. All of it is plain reading, so that it works whatever the guards are.
+Nodes nearly always agree, so each is sent the SHA-1 of a page's versions and returns its own only if they differ.
+Memory use is bounded: a page has a thousand keys without values, and at most ``MAX_PAGES_IN_FLIGHT`` pages are pending.
+The scan only reads, and works regardless of the guards.
 """
 
 from __future__ import annotations
@@ -26,35 +26,35 @@ from ..settings import Address, RedisAccess
 T = TypeVar("T")
 
 PAGE_KEYS = 1000
-PAGES_AT_ONCE = 8
-ANSWER_SEC = 10.0
+MAX_PAGES_IN_FLIGHT = 8
+TIMEOUT_SEC = 10.0
 ATTEMPTS, PAUSE_SEC = 3, 0.5
-#: What a node answers whose versions are the expected ones.
-ALIKE: list[bytes] = []
+#: The reply of a node whose versions match the expected digest.
+DIGEST_MATCHES: list[bytes] = []
 
 
 class Unread(Exception):
-    """A node could not be read to its end."""
+    """A node could not be read completely."""
 
-    def __init__(self, node: str, why: str) -> None:
-        super().__init__(f"{node}: {why}")
-        self.node, self.why = node, why
+    def __init__(self, node: str, reason: str) -> None:
+        super().__init__(f"{node}: {reason}")
+        self.node, self.why = node, reason
 
 
 class Call:
-    """One read that is under way; repeated when it was not answered, as reading twice does no harm."""
+    """A read in flight. Reads are idempotent, so it is retried on failure."""
 
-    def __init__(self, link: NodeLink, failed: type[Unread], args: tuple[Any, ...], script: Script | None) -> None:
-        self._link, self._failed, self._args, self._script = link, failed, args, script
+    def __init__(self, link: NodeLink, error_type: type[Unread], args: tuple[Any, ...], script: Script | None) -> None:
+        self._link, self._failed, self._args, self._script = link, error_type, args, script
         self._future = self._send()
 
     def _send(self) -> Future[Outcome]:
         future: Future[Outcome] = Future()
-        self._link.submit(plain_command(self._args, time.monotonic() + ANSWER_SEC, future.set_result, self._script))
+        self._link.submit(plain_command(self._args, time.monotonic() + TIMEOUT_SEC, future.set_result, self._script))
         return future
 
     def result(self) -> Any:
-        """Raises Unread."""
+        """Wait for the reply. Raises Unread."""
         outcome = self._future.result()
         for _attempt in range(1, ATTEMPTS):
             if isinstance(outcome, Answer):
@@ -68,9 +68,9 @@ class Call:
 
 
 class Reads:
-    """Links of their own to one region's nodes. A context manager.
+    """A context manager with dedicated connections to one region's nodes.
 
-    ``contents``: versions come with what tells two contents under one of them apart (nodes/lua/_compare.lua).
+    With ``contents``, each version is followed by a digest of its value (nodes/lua/_compare.lua).
     """
 
     def __init__(
@@ -78,24 +78,24 @@ class Reads:
         nodes: Mapping[str, Address],
         access: RedisAccess,
         timeout_sec: float,
-        failed: type[Unread] = Unread,
+        error_type: type[Unread] = Unread,
         contents: bool = False,
     ) -> None:
-        self._failed, self._contents = failed, "1" if contents else ""
+        self._failed, self._contents = error_type, "1" if contents else ""
         self._links = Links(nodes, access, timeout_sec)
 
     def __enter__(self) -> Reads:
         self._links.start()
         return self
 
-    def __exit__(self, *_why: object) -> None:
+    def __exit__(self, *_exc_info: object) -> None:
         self._links.stop()
 
     def page(self, node: str, cursor: bytes, keys: int = PAGE_KEYS) -> Call:
         return self._script(node, scripts.REGION_COMPARE_PAGE, (), (cursor, keys, self._contents))
 
     def some(self, node: str, keys: list[bytes], expected: str = "") -> Call:
-        """Answers an empty list if the versions are those of which ``expected`` is the digest."""
+        """Look up ``keys``. The reply is an empty list if the digest of their versions equals ``expected``."""
         return self._script(node, scripts.REGION_COMPARE_SOME, tuple(keys), (expected, self._contents))
 
     def plain(self, node: str, *args: Any) -> Call:
@@ -107,9 +107,10 @@ class Reads:
 
 @dataclass(slots=True)
 class Page:
-    """Keys of one node, and what is asked of the others about them. ``flat``: key, version, kind, replaced, ...
+    """A page of one node's keys, with the pending lookups of those keys on other nodes.
 
-    ``peers``: of the other region, for `holdfast region compare`.
+    ``flat``: key, version, kind, replaced, and so on for each key. ``own``: lookups in this region. ``peers``: lookups
+    in the other region, for `holdfast region compare`.
     """
 
     node: str
@@ -120,10 +121,10 @@ class Page:
 
 
 class Walk:
-    """Each key of ``nodes`` once: of a later node only what no earlier one has.
+    """A scan of the union of the nodes' keys. Each node contributes only the keys that no earlier node has.
 
-    ``unread`` says which nodes were not read to their end, and why. ``rest_sec``: after each page of a node that
-    serves; then pages are as small as those of the divergence check.
+    ``unread``: node -> why it was not read completely. ``rest_sec``: the pause after each page, for nodes under live
+    traffic. It also shrinks pages to the size that the divergence check uses.
     """
 
     def __init__(self, reads: Reads, nodes: Iterable[str], unread: Mapping[str, str], rest_sec: float = 0) -> None:
@@ -132,35 +133,35 @@ class Walk:
         self._listed: set[bytes] = set()
 
     def pages(self) -> Iterator[Page]:
-        before: list[str] = []
+        scanned: list[str] = []
         for node in self._nodes:
             try:
-                yield from ahead(self._asked(node, before))
-            except Unread as why:
-                self.unread[why.node] = why.why
-            before.append(node)
+                yield from prefetch(self._start_lookups(node, scanned))
+            except Unread as error:
+                self.unread[error.node] = error.why
+            scanned.append(node)
 
-    def _asked(self, node: str, before: list[str]) -> Iterator[Page]:
-        for flat in self._new_on(node, before):
+    def _start_lookups(self, node: str, scanned: list[str]) -> Iterator[Page]:
+        for flat in self._new_on(node, scanned):
             keys, expected = flat[::4], digest(flat)
-            others = [n for n in self._nodes if n not in before and n != node and n not in self.unread]
+            others = [n for n in self._nodes if n not in scanned and n != node and n not in self.unread]
             yield Page(node, keys, flat, {n: self._own.some(n, keys, expected) for n in others})
 
-    def _new_on(self, node: str, before: list[str]) -> Iterator[list[bytes]]:
-        """Pages of what ``node`` has and none of ``before``, which were looked at already."""
+    def _new_on(self, node: str, scanned: list[str]) -> Iterator[list[bytes]]:
+        """Yield pages of the keys on ``node`` that none of the already ``scanned`` nodes has."""
         pages = filter(None, self._pages(node))
-        if not before:
+        if not scanned:
             yield from pages
             return
-        asked = ((flat, {n: self._own.some(n, flat[::4], digest(flat)) for n in before}) for flat in pages)
-        for flat, calls in ahead(asked):
+        lookups = ((flat, {n: self._own.some(n, flat[::4], digest(flat)) for n in scanned}) for flat in pages)
+        for flat, calls in prefetch(lookups):
             yield from self._without(flat, calls)
 
     def _without(self, flat: list[bytes], calls: dict[str, Call]) -> Iterator[list[bytes]]:
         kept = set(range(len(flat) // 4))
         for earlier, call in calls.items():
             rows = self._answer(earlier, call)
-            if rows == ALIKE:
+            if rows == DIGEST_MATCHES:
                 return
             if rows is not None:
                 kept -= {i for i, version in enumerate(rows[::3]) if version}
@@ -179,18 +180,18 @@ class Walk:
             yield flat
 
     def _answer(self, node: str, call: Call) -> list[bytes] | None:
-        """None: that node cannot be read any more; the others go on without it."""
+        """Return the reply, or None if the node is no longer readable. The scan then continues without it."""
         if node in self.unread:
             return None
         try:
-            told: list[bytes] = call.result()
-            return told
-        except Unread as why:
-            self.unread[node] = why.why
+            reply: list[bytes] = call.result()
+            return reply
+        except Unread as error:
+            self.unread[node] = error.why
             return None
 
     def _is_new(self, key: bytes) -> bool:
-        """SCAN may show a key twice."""
+        """Whether this is the first occurrence of the key. SCAN may return duplicates."""
         digest = blake2b(key, digest_size=16).digest()
         if digest in self._listed:
             return False
@@ -198,20 +199,20 @@ class Walk:
         return True
 
 
-def ahead(started: Iterable[T]) -> Iterator[T]:
-    """``started`` as it comes, with ``PAGES_AT_ONCE`` of it under way."""
-    under_way: deque[T] = deque()
-    for one in started:
-        under_way.append(one)
-        if len(under_way) >= PAGES_AT_ONCE:
-            yield under_way.popleft()
-    yield from under_way
+def prefetch(started: Iterable[T]) -> Iterator[T]:
+    """Yield the items in order, while keeping up to ``MAX_PAGES_IN_FLIGHT`` of them started."""
+    in_flight: deque[T] = deque()
+    for item in started:
+        in_flight.append(item)
+        if len(in_flight) >= MAX_PAGES_IN_FLIGHT:
+            yield in_flight.popleft()
+    yield from in_flight
 
 
 def digest(flat: list[bytes]) -> str:
-    """Of a page's versions, as region_compare_some.lua makes it."""
+    """The SHA-1 of a page's versions, as region_compare_some.lua computes it."""
     return sha1(b"\n".join(flat[1::4]), usedforsecurity=False).hexdigest()
 
 
-def alike(versions: list[bytes], rows: list[bytes]) -> set[int]:
+def matching_indexes(versions: list[bytes], rows: list[bytes]) -> set[int]:
     return {i for i, (a, b) in enumerate(zip(versions, rows[::3], strict=True)) if a == b}

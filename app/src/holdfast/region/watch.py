@@ -1,13 +1,11 @@
-"""Each second: does the other region serve at a higher epoch, or at the same? Run by every `serve` worker and by
-`replicate`.
+"""Checks every second whether the other region is active at the same or a higher epoch.
 
-`serve` looks at the other region, and lets the guard book know: from then on it answers *fenced*. On a standby it also
-remembers the heartbeats it saw, as a replica whose link is down shows no data. `replicate` also
-fences its own region's nodes with that epoch, confirms nodes that were started (region.may_confirm), writes the
-heartbeats by which a replica's lag is judged, and says in the audit log what became of its nodes.
+Each `serve` worker polls the other region and updates its guard book, which then rejects requests as *fenced*. On a
+standby it also caches the heartbeats, because a replica whose link is down refuses reads. In addition, `replicate`
+fences its own region's nodes at that epoch, confirms restarted nodes (``may_confirm``), writes the heartbeats that
+measure replication lag, and records its nodes' state changes in the audit log.
 
-A look is bounded by the network timeout; nodes that do not answer cost one connection attempt a second, and no log
-line.
+A poll is bounded by the network timeout. An unreachable node costs one connection attempt per second and is not logged.
 """
 
 from __future__ import annotations
@@ -32,17 +30,17 @@ from ..telemetry.logs import LOG, event
 from ..telemetry.metrics import Metrics
 from .detection import REPORT_GAP_MS
 from .lease import Lease, replicas_grant
-from .serving import may_confirm, to_close
+from .serving import may_confirm, to_self_fence
 from .witness import Witness
 
-#: Beyond the network timeout, which the first look takes where nobody answers.
-FIRST_LOOK_MARGIN_SEC = 0.5
-#: A node is confirmed within this time of what was seen, by its own clock: later the other region may be promoted.
+#: Added to the network timeout, which the first poll uses up if the other region is unreachable.
+FIRST_POLL_MARGIN_SEC = 0.5
+#: A confirmation must arrive this soon after the poll, by the node's clock. Later, the other region may be promoted.
 CONFIRM_WITHIN_MS = 3000
-#: A heartbeat is left alone that is younger than this: several processes write it.
+#: Several processes write the heartbeat, so one that is younger than this is not overwritten.
 HEARTBEAT_MS = 800
-#: Two regions at one epoch: nodes are fenced only after this time, so that processes of both regions see why.
-SHARED_SEC = 5.0
+#: In a split brain, wait this long before fencing, so that processes in both regions can detect the cause.
+SPLIT_BRAIN_DELAY_SEC = 5.0
 _AUDITED = {FENCED: "REGION_FENCED", PROMOTED: "REGION_PROMOTED", MEMBER: "REGION_SETTLED"}
 HEARTBEAT_METRIC = "region_replication_heartbeat_timestamp_seconds"
 UNCHANGED_METRIC = "region_replication_heartbeat_unchanged_seconds"
@@ -51,24 +49,22 @@ Notify = Callable[[str, dict[str, Any]], None]
 
 
 class PeerWatch:
-    """A thread; does nothing where there is no other region. ``start`` after any fork."""
+    """A thread that polls the other region, if there is one. Call ``start`` after any fork."""
 
     def __init__(self, settings: Settings, nodes: Nodes) -> None:
         self._settings, self._nodes = settings, nodes
         self._peers = RegionNodes(settings.peers, settings.redis, settings.network_timeout_sec)
-        #: The last heartbeat seen on each own node that is a replica, by its primary's clock in ms; when it was new to
-        #: us, by our monotonic clock.
+        #: Local replica -> (its last heartbeat in ms by the primary's clock, the monotonic time when we first saw it).
         self._heartbeats: dict[str, tuple[int, float]] = {}
-        self._stop, self._looked = threading.Event(), threading.Event()
+        self._stop, self._polled = threading.Event(), threading.Event()
         self._thread = threading.Thread(target=self._run, name="region", daemon=True)
 
     def start(self) -> None:
-        """Returns when the other region was looked at once, or cannot be: nobody may serve beside it for not having
-        looked yet."""
+        """Block until the first poll completes or times out, so that no request is served before that check."""
         if self._settings.peers:
             self._peers.start()
             self._thread.start()
-            self._looked.wait(self._settings.network_timeout_sec + FIRST_LOOK_MARGIN_SEC)
+            self._polled.wait(self._settings.network_timeout_sec + FIRST_POLL_MARGIN_SEC)
             self._nodes.every_second(self._heartbeat, "REGION_WATCH_ERROR")
 
     def stop(self) -> None:
@@ -79,15 +75,15 @@ class PeerWatch:
 
     def _run(self) -> None:
         while not self._stop.is_set():
-            began = time.monotonic()
+            started = time.monotonic()
             try:
-                self._look()
+                self._poll()
             except Exception:
                 LOG.exception("REGION_WATCH_ERROR")
-            self._stop.wait(max(ticks.SLACK_SEC, ticks.after(began) - time.monotonic()))
+            self._stop.wait(max(ticks.SLACK_SEC, ticks.after(started) - time.monotonic()))
 
     def expose(self, metrics: Metrics) -> None:
-        """What `holdfast region status` asks a running instance for when a replica's link is down."""
+        """Register the metrics that `holdfast region status` reads when a replica's link is down."""
         metrics.per_node(
             HEARTBEAT_METRIC,
             "Standby only: time of the last heartbeat seen on the node, by the active region's clock; NaN if none.",
@@ -106,10 +102,10 @@ class PeerWatch:
         )
 
     def _unchanged(self, node: str) -> float | None:
-        held = self._heartbeats.get(node)
-        return None if held is None else time.monotonic() - held[1]
+        beat = self._heartbeats.get(node)
+        return None if beat is None else time.monotonic() - beat[1]
 
-    def _look(self) -> None:
+    def _poll(self) -> None:
         self._learn(self._peers.ask(brief=True).wait())
 
     def _heartbeat(self) -> None:
@@ -128,24 +124,24 @@ class PeerWatch:
             self._heartbeats[node] = (heartbeat_ms, time.monotonic())
 
     def _learn(self, peers: dict[str, Status]) -> tuple[int, str]:
-        epoch, who = served_by(peers, self._settings.region)
+        epoch, peer = served_by(peers, self._settings.region)
         book = self._nodes.guards
         if book.learn_peer_epoch(epoch):
-            event(LOG, logging.WARNING, "PEER_REGION_SERVES", node=who, region_epoch=epoch)
+            event(LOG, logging.WARNING, "PEER_REGION_SERVES", node=peer, region_epoch=epoch)
         if epoch and epoch == book.served_epoch() and book.learn_shared_epoch(epoch):
-            cure = (
+            fix = (
                 "split brain: choose the region to keep and open it with runbooks/open_region.yml (or holdfast "
                 "region open there); then make the other region its standby"
             )
-            event(LOG, logging.ERROR, "TWO_REGIONS_AT_ONE_EPOCH", node=who, region_epoch=epoch, cure=cure)
-        self._looked.set()
-        return epoch, who
+            event(LOG, logging.ERROR, "TWO_REGIONS_AT_ONE_EPOCH", node=peer, region_epoch=epoch, cure=fix)
+        self._polled.set()
+        return epoch, peer
 
 
 class LeaseWatch(PeerWatch):
-    """That of `serve` with a witness: it also renews the worker's lease (region/lease.py).
+    """The watch for `serve` with a witness. It also renews the worker's lease (region/lease.py).
 
-    The polls of both regions' nodes normally renew it, so the witness is read only while the standby does not.
+    The polls of both regions' nodes normally renew it, so the witness is read only while the standby grants no lease.
     """
 
     def __init__(self, settings: Settings, nodes: Nodes, lease: Lease) -> None:
@@ -171,13 +167,13 @@ class LeaseWatch(PeerWatch):
             lambda: max(0.0, self._lease.until - ticks.boottime()),
         )
 
-    def _look(self) -> None:
-        sent, asked = ticks.boottime(), self._peers.ask(brief=True)
+    def _poll(self) -> None:
+        sent, poll = ticks.boottime(), self._peers.ask(brief=True)
         if not self._standby_grants and self._nodes.guards.served_epoch():
             [named] = self._witness.ask_region().wait()
             if isinstance(named, Answer) and named.value == self._settings.region.encode():
                 self._lease.renew(sent)
-        peers = asked.wait()
+        peers = poll.wait()
         self._standby_grants = replicas_grant({n: peers[n] for n in self._nodes.guards.members()})
         if self._standby_grants:
             self._lease.renew(sent)
@@ -194,25 +190,25 @@ class LeaseWatch(PeerWatch):
 
 
 class RegionWatch(PeerWatch):
-    """That of `replicate`."""
+    """The watch for `replicate`. It also fences and confirms this region's nodes, and writes their heartbeats."""
 
     def __init__(self, settings: Settings, nodes: Nodes, metrics: Metrics, notify: Notify) -> None:
         super().__init__(settings, nodes)
         self._own = RegionNodes(settings.nodes, settings.redis, settings.network_timeout_sec)
         self._notify = notify
-        self._seen: dict[str, Status] = {}
+        self._statuses: dict[str, Status] = {}
         self._states: dict[str, str] = {}
-        self._complaint = ("", "")
+        self._last_warning = ("", "")
         self._shared_since = math.inf
         metrics.per_node(
             "region_replication_lag_seconds",
             "Standby only: age of the newest heartbeat replicated from the node's primary; NaN if none.",
-            lambda: {n: _or_nan(self._of(n).lag_seconds) for n in settings.node_names},
+            lambda: {n: _or_nan(self._status(n).lag_seconds) for n in settings.node_names},
         )
         metrics.per_node(
             "region_replication_link_up",
             "Standby only: 1 if the node is connected to its primary; NaN if it is unreachable or not a replica.",
-            lambda: {n: _link(self._of(n)) for n in settings.node_names},
+            lambda: {n: _link(self._status(n)) for n in settings.node_names},
         )
         metrics.computed(
             "region_settled",
@@ -228,54 +224,54 @@ class RegionWatch(PeerWatch):
         super().stop()
         self._own.stop()
 
-    def _of(self, node: str) -> Status:
-        return self._seen.get(node, Status(False, "not checked yet"))
+    def _status(self, node: str) -> Status:
+        return self._statuses.get(node, Status(False, "not checked yet"))
 
-    def _look(self) -> None:
-        asked_own, asked_peers = self._own.ask(), self._peers.ask(brief=True)
-        own, peers = asked_own.wait(), asked_peers.wait()
+    def _poll(self) -> None:
+        own_poll, peer_poll = self._own.ask(), self._peers.ask(brief=True)
+        own, peers = own_poll.wait(), peer_poll.wait()
         for node, status in own.items():
             if status.role == "replica" and status.heartbeat_ms is not None:
                 self._remember(node, status.heartbeat_ms)
-        last = {n: held[0] for n, held in self._heartbeats.items()}
-        self._seen = {n: with_last_heartbeat(s, last.get(n), self._unchanged(n)) for n, s in own.items()}
-        self._say_what_became(own)
-        epoch, who = self._learn(peers)
-        self._fence(own, epoch, who)
+        last = {n: beat[0] for n, beat in self._heartbeats.items()}
+        self._statuses = {n: with_last_heartbeat(s, last.get(n), self._unchanged(n)) for n, s in own.items()}
+        self._audit_state_changes(own)
+        epoch, peer = self._learn(peers)
+        self._fence(own, epoch, peer)
         members = self._nodes.guards.members()
         waiting = self._confirm({n: own[n] for n in members}, {n: peers[n] for n in members})
-        cure = _cure(peers, self._settings.region) if waiting else ""
-        if (waiting, cure) != self._complaint:
-            self._complaint = (waiting, cure)
+        fix = _unconfirmed_fix(peers, self._settings.region) if waiting else ""
+        if (waiting, fix) != self._last_warning:
+            self._last_warning = (waiting, fix)
             if waiting:
-                event(LOG, logging.WARNING, "REGION_UNCONFIRMED", nodes=waiting, cure=cure)
+                event(LOG, logging.WARNING, "REGION_UNCONFIRMED", nodes=waiting, cure=fix)
 
-    def _fence(self, own: dict[str, Status], epoch: int, who: str) -> None:
+    def _fence(self, own: dict[str, Status], epoch: int, peer: str) -> None:
         region, now, book = self._settings.region, time.monotonic(), self._nodes.guards
         shared = book.withheld() == "two_regions"
         self._shared_since = min(self._shared_since, now) if shared else math.inf
-        overdue = book.shared_epoch if now - self._shared_since >= SHARED_SEC else 0
-        for node, (guard, fenced) in to_close(own, region, epoch, overdue).items():
-            why = f"{who} in the other region is or was active at region epoch {epoch}"
-            problem = self._own.move(node, own[node].run_id, guard, fenced, False, why)
-            event(LOG, logging.WARNING, "REGION_FENCE", node=node, region_epoch=epoch, why=why, problem=problem)
+        overdue = book.shared_epoch if now - self._shared_since >= SPLIT_BRAIN_DELAY_SEC else 0
+        for node, (guard, fenced) in to_self_fence(own, region, epoch, overdue).items():
+            reason = f"{peer} in the other region is or was active at region epoch {epoch}"
+            problem = self._own.move(node, own[node].run_id, guard, fenced, False, reason)
+            event(LOG, logging.WARNING, "REGION_FENCE", node=node, region_epoch=epoch, why=reason, problem=problem)
 
     def _confirm(self, own: dict[str, Status], peers: dict[str, Status]) -> str:
-        """Returns the nodes that nobody can confirm now."""
+        """Confirm restarted nodes, and return the names of those that cannot be confirmed yet."""
         region, waiting = self._settings.region, []
         for node, status in own.items():
             guard = status.original(region, node)
             if guard is None or guard.state not in VOTING or status.is_confirmed or status.clock_ms is None:
                 continue
-            why, latest = may_confirm(node, own, peers, region), status.clock_ms + CONFIRM_WITHIN_MS
-            if not why:
+            reason, latest = may_confirm(node, own, peers, region), status.clock_ms + CONFIRM_WITHIN_MS
+            if not reason:
                 waiting.append(node)
-            elif not self._own.move(node, status.run_id, guard, guard, True, why, latest_ms=latest):
-                self._notify("REGION_CONFIRMED", {"node": node, "region_epoch": guard.region_epoch, "reason": why})
+            elif not self._own.move(node, status.run_id, guard, guard, True, reason, latest_ms=latest):
+                self._notify("REGION_CONFIRMED", {"node": node, "region_epoch": guard.region_epoch, "reason": reason})
         return ", ".join(waiting)
 
     def _heartbeat(self) -> None:
-        """Write the heartbeats instead of reading them: ``_look`` does that."""
+        """Write the heartbeats. In this class, ``_poll`` reads them."""
         deadline = time.monotonic() + self._settings.network_timeout_sec
         keys = [scripts.GUARD, scripts.HEARTBEAT]
         for node in self._nodes.names:
@@ -284,7 +280,7 @@ class RegionWatch(PeerWatch):
                 args = [*guard.expectation(), HEARTBEAT_MS]
                 self._nodes.send(node, scripts.REGION_HEARTBEAT, keys, args, deadline, lambda _result: None)
 
-    def _say_what_became(self, own: dict[str, Status]) -> None:
+    def _audit_state_changes(self, own: dict[str, Status]) -> None:
         for node, status in own.items():
             if not status.reachable:
                 continue
@@ -297,12 +293,12 @@ class RegionWatch(PeerWatch):
             self._notify(_AUDITED[now], {"node": node, "region_epoch": guard.region_epoch, "reason": reason})
 
 
-def _cure(peers: dict[str, Status], region: str) -> str:
-    """What makes nodes count that nobody can confirm."""
-    epoch, who = superseded_by(peers, region)
+def _unconfirmed_fix(peers: dict[str, Status], region: str) -> str:
+    """The suggested fix for nodes that cannot be confirmed."""
+    epoch, peer = superseded_by(peers, region)
     if epoch:
         return (
-            f"split brain: {who} in the other region is voting at region epoch {epoch}. Choose the region to keep, "
+            f"split brain: {peer} in the other region is voting at region epoch {epoch}. Choose the region to keep, "
             "and in the other one run: holdfast region fence"
         )
     return "start the other nodes or the other region, or run runbooks/open_region.yml"

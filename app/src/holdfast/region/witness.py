@@ -19,7 +19,7 @@ NAME = "witness"
 
 
 class Witness:
-    """``start`` after any fork. If none is configured, it never answers."""
+    """A client for the witness. Call ``start`` after any fork. An unconfigured witness appears unreachable."""
 
     def __init__(self, settings: NodeSettings, timeout_sec: float) -> None:
         self.links = Links({NAME: settings.witness} if settings.witness else {}, settings.redis, timeout_sec)
@@ -35,18 +35,18 @@ class Witness:
         if reply is None:
             return None
         now_ms, words = reply[0], [word.decode() for word in reply[1]]
-        held = dict(zip(words[::2], words[1::2], strict=True))
-        reports = [text.split(" ", 1) for name, text in held.items() if name.startswith("agent:")]
+        fields = dict(zip(words[::2], words[1::2], strict=True))
+        reports = [text.split(" ", 1) for name, text in fields.items() if name.startswith("agent:")]
         record = Record(
-            held.get("state", ""),
-            held.get("region", ""),
-            int(held.get("term", 0)),
-            int(held.get("epoch", 0)),
-            held.get("by", ""),
-            held.get("note", ""),
+            fields.get("state", ""),
+            fields.get("region", ""),
+            int(fields.get("term", 0)),
+            int(fields.get("epoch", 0)),
+            fields.get("by", ""),
+            fields.get("note", ""),
         )
         fresh = [Report(*json.loads(text)[:4]) for at, text in reports if abs(now_ms - int(at)) < REPORT_STALE_MS]
-        return View(record, int(held.get("beat", 0)), fresh)
+        return View(record, int(fields.get("beat", 0)), fresh)
 
     def clients(self) -> list[dict[str, str]] | None:
         return list_clients(self.links, self._timeout).get(NAME)
@@ -69,7 +69,7 @@ def perform(
 ) -> R:
     """Run a procedure to its end. ``on_host`` does the steps that only the agent can do."""
 
-    def one(step: Action) -> Any:
+    def execute(step: Action) -> Any:
         match step:
             case Step.POLL_OWN:
                 return own.ask().wait()
@@ -87,4 +87,4 @@ def perform(
                 return on_host(step)
         raise ValueError(step)
 
-    return drive(steps, one)
+    return drive(steps, execute)
