@@ -21,7 +21,7 @@ from holdfast.compare.judge import (
 from holdfast.compare.report import Report, key_text
 from holdfast.nodes.guard import Guard
 from holdfast.nodes.status import Status
-from holdfast.repair.command import Lines
+from holdfast.repair.command import EventPrinter
 
 NAMES = ("a", "b", "c")
 NOW = 1_800_000_000_000
@@ -167,7 +167,7 @@ def test_invisible_characters_in_a_key_are_escaped(capsys, monkeypatch) -> None:
     report = Report("east", dict.fromkeys(NAMES, "192.0.2.1"), keys=1)
     report.add(found)
     monkeypatch.setattr("sys.stdout.isatty", lambda: True)
-    Lines().say("PARKED", key=key)
+    EventPrinter().emit("PARKED", key=key)
     for text in (report.text(str), key_text(found, "east", str), capsys.readouterr().out):
         assert r"ключ\u202e\u2028\x1b\\" in text
     assert report.as_json(str)["first"][0]["key"] == key

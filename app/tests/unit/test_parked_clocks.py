@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from holdfast.nodes.command import Answer
-from holdfast.repair.parked import LOOKS, ParkedCommand, Stopped
+from holdfast.repair.parked import MAX_POLLS, ParkedCommand, Stopped
 from holdfast.settings import NodeSettings, RedisAccess
 from holdfast.telemetry.audit import Audit
 
@@ -47,7 +47,7 @@ def command(nodes: SlowNodes) -> ParkedCommand:
 
 def judged(made: ParkedCommand) -> str:
     try:
-        made._check_clock("db_g1", made._look())
+        made._check_clock("db_g1", made._poll())
     except Stopped as why:
         return str(why)
     return ""
@@ -70,4 +70,4 @@ def test_the_quickest_reading_is_the_one_that_counts(monkeypatch: pytest.MonkeyP
 def test_a_node_that_is_always_late_is_not_judged(monkeypatch: pytest.MonkeyPatch) -> None:
     nodes = SlowNodes(monkeypatch, 0, iter(()), 126)
     assert "cannot be checked" in judged(command(nodes))
-    assert nodes.asked == 3 * LOOKS
+    assert nodes.asked == 3 * MAX_POLLS

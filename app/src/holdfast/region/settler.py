@@ -19,7 +19,7 @@ from ..nodes.command import Answer
 from ..nodes.guard import PROMOTED, Guard
 from ..nodes.pool import Nodes
 from ..repair.driver import RepairNodes
-from ..repair.merge_ap import ApMerge, Unread
+from ..repair.merge_ap import ApMerge, MergeFailed
 from ..repair.plan import Code, Progress, Stopped, check_recorded, look
 from ..settings import NodeSettings, Settings
 from ..telemetry.logs import LOG, event
@@ -57,7 +57,7 @@ def _align_marks(
     try:
         removed = merge.purge(others)
         merge.settle()
-    except Unread as error:
+    except MergeFailed as error:
         raise Stopped(Code.UNREACHABLE, f"{error}; this will be retried") from None
     if removed:
         log(f"{node}: removed {removed} AP entries that predate a tombstone collection")

@@ -1,1 +1,1 @@
-"""`holdfast bootstrap`, `repair` and `parked`: nodes that are blank, lost data, or hold what nobody may read yet."""
+"""Node maintenance: `holdfast bootstrap`, `repair`, `members` and `parked`."""

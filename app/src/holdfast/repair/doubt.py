@@ -1,11 +1,11 @@
-"""`holdfast repair --confirm`: values that may have been deleted, for a person to look at. Pure: no I/O, no clock.
+"""Finds possibly deleted values for the operator to review after `holdfast repair --confirm`. Pure: no I/O, no clock.
 
-A value at or below the floor of collection which one node has and another has not: either the other one collected its
-tombstone, and the value is from before that, or a majority wrote it that the other one was not in, and this is its last
-copy. No rule tells the two apart without a majority of nodes that kept their data. So the value stays, and is named.
+A value at or below the garbage collection floor that only some nodes have is ambiguous. Either it was deleted and the
+other nodes collected its tombstone, or they missed the write and this is its last copy. Without a majority of intact
+nodes the two cases look the same, so the value is kept and reported.
 
-Values that a *valid* node has are not in doubt: a member never holds anything older than what was collected (the
-invariant of cp/collect.py), so theirs were not.
+A value on a *valid* node is not in doubt, because a member never holds anything older than a collected tombstone (the
+invariant of cp/collect.py).
 """
 
 from __future__ import annotations
@@ -19,16 +19,16 @@ from .plan import Code, Page, Rows, Steps, Stopped, older_on
 ATTEMPTS = 5
 
 
-def doubtful(guards: dict[str, Guard], floor: str, kept: frozenset[str]) -> Steps[list[str]]:
-    """The keys in doubt, sorted. Before anything is copied; ``kept``: the nodes that were valid, perhaps none."""
+def doubtful(guards: dict[str, Guard], floor: str, intact: frozenset[str]) -> Steps[list[str]]:
+    """Return the sorted keys in doubt. Call it before copying anything. ``intact``: the valid nodes, if any."""
     found: set[str] = set()
     for source in guards:
-        if floor and source not in kept:
-            found |= yield from _on(source, guards, floor, kept)
+        if floor and source not in intact:
+            found |= yield from _scan_node(source, guards, floor, intact)
     return sorted(found)
 
 
-def _on(source: str, guards: dict[str, Guard], floor: str, kept: frozenset[str]) -> Steps[set[str]]:
+def _scan_node(source: str, guards: dict[str, Guard], floor: str, intact: frozenset[str]) -> Steps[set[str]]:
     cursor, run_id, failures = "0", "", 0
     found: set[str] = set()
     while failures < ATTEMPTS:
@@ -36,10 +36,10 @@ def _on(source: str, guards: dict[str, Guard], floor: str, kept: frozenset[str])
         if not isinstance(page, Rows):
             failures += 1
             continue
-        if run_id and page.run_id != run_id:  # restarted: the cursor belongs to a process that is gone
+        if run_id and page.run_id != run_id:  # the node restarted, which invalidates the cursor
             cursor, run_id, failures, found = "0", "", failures + 1, set()
             continue
-        doubted = yield from _of_page(page, source, guards, floor, kept)
+        doubted = yield from _check_page(page, source, guards, floor, intact)
         if doubted is None:
             failures += 1
             continue
@@ -50,35 +50,35 @@ def _on(source: str, guards: dict[str, Guard], floor: str, kept: frozenset[str])
     raise Stopped(Code.UNREACHABLE, f"{source} could not be read completely; run this again")
 
 
-def _of_page(
-    page: Rows, source: str, guards: dict[str, Guard], floor: str, kept: frozenset[str]
+def _check_page(
+    page: Rows, source: str, guards: dict[str, Guard], floor: str, intact: frozenset[str]
 ) -> Steps[set[str] | None]:
-    """None: a node did not answer."""
+    """Return the page's keys in doubt, or None if a node did not reply."""
     older = yield from older_on({n: g for n, g in guards.items() if n != source}, page)
     if older is None:
         return None
     keys = sorted({key for tags in older for key, tag in tags.items() if tag <= floor})
-    asked = [(n, key) for key in keys for n in guards]
-    if not asked:
+    queries = [(n, key) for key in keys for n in guards]
+    if not queries:
         return set()
-    told = yield [(n, Ask(guards[n], key, Query(want_value=False, bare=True))) for n, key in asked]
-    held: dict[str, dict[str, str]] = {key: {} for key in keys}
-    for (node, key), answer in zip(asked, told, strict=True):
-        if not isinstance(answer, Reply):
+    replies = yield [(n, Ask(guards[n], key, Query(want_value=False, bare=True))) for n, key in queries]
+    tags_by_key: dict[str, dict[str, str]] = {key: {} for key in keys}
+    for (node, key), reply in zip(queries, replies, strict=True):
+        if not isinstance(reply, Reply):
             return None
-        held[key][node] = answer.register.tag
-    open_ones = [
+        tags_by_key[key][node] = reply.register.tag
+    candidates = [
         key
-        for key, tags in held.items()
+        for key, tags in tags_by_key.items()
         if NO_TAG in tags.values()
         and max(tags.values()) == tags[source] <= floor
-        and all(tags[n] == NO_TAG for n in kept if n in tags)
+        and all(tags[n] == NO_TAG for n in intact if n in tags)
     ]
     found: set[str] = set()
-    for key in open_ones:  # one at a time: a value may be large
-        (answer,) = yield [(source, Ask(guards[source], key, Query(want_value=True)))]
-        if not isinstance(answer, Reply):
+    for key in candidates:  # one at a time: a value may be large
+        (reply,) = yield [(source, Ask(guards[source], key, Query(want_value=True)))]
+        if not isinstance(reply, Reply):
             return None
-        if not is_tombstone(answer.register.kind) and answer.register.tag != NO_TAG:
+        if not is_tombstone(reply.register.kind) and reply.register.tag != NO_TAG:
             found.add(key)
     return found

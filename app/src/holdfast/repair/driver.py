@@ -34,7 +34,7 @@ from .plan import (
     Told,
 )
 
-#: COUNT of a SCAN page, and the values fetched in one call: either blocks a node for a few milliseconds at most.
+#: The SCAN COUNT and the size limit of one fetch. Both keep a call from blocking a node for over a few milliseconds.
 PAGE_KEYS, FETCH_BYTES = 500, 256 * 1024
 #: Pause after a round in which some node did not answer.
 PAUSE_SEC = 0.3
@@ -42,7 +42,7 @@ T = TypeVar("T")
 
 
 class RepairNodes:
-    """A context manager: the links are stopped at the end."""
+    """A context manager for the connections that a repair uses."""
 
     def __init__(self, settings: NodeSettings) -> None:
         self.names = tuple(settings.nodes)
@@ -53,28 +53,28 @@ class RepairNodes:
         self._links.start()
         return self
 
-    def __exit__(self, *_why: object) -> None:
+    def __exit__(self, *_exc_info: object) -> None:
         self._links.stop()
 
     def drive(self, steps: Steps[T]) -> T:
-        """Run a procedure to its end. Raises what it raises (``Stopped``)."""
+        """Run a procedure to completion. Propagates its ``Stopped``."""
         return drive(steps, self._round)
 
     def ask(self, node: str, script: Script, keys: list[Any], args: list[Any]) -> Outcome:
-        """One script on one node."""
+        """Run one script on one node."""
         [outcome] = self.ask_all([(node, script, keys, args)])
         return outcome
 
     def ask_all(self, calls: list[Call]) -> list[Outcome]:
-        """Several scripts in parallel."""
+        """Run several scripts in parallel."""
         return self._links.run(calls, self._timeout)
 
-    def _round(self, wanted: Round) -> list[Told]:
-        outcomes = self.ask_all([(node, *_command(request)) for node, request in wanted])
-        told = [_told(request, outcome) for (_, request), outcome in zip(wanted, outcomes, strict=True)]
-        if any(isinstance(t, NotDone) for t in told):
+    def _round(self, requests: Round) -> list[Told]:
+        outcomes = self.ask_all([(node, *_command(request)) for node, request in requests])
+        replies = [_parse_reply(request, outcome) for (_, request), outcome in zip(requests, outcomes, strict=True)]
+        if any(isinstance(t, NotDone) for t in replies):
             time.sleep(PAUSE_SEC)
-        return told
+        return replies
 
 
 def _fields(guard: Guard | None) -> list[Any]:
@@ -90,32 +90,32 @@ def _command(step: Step) -> tuple[Script, list[Any], list[Any]]:
         keys: list[Any] = [scripts.GUARD, scripts.PEERS, scripts.CP_STATE]
         args = [*_fields(step.expected), *_fields(step.new), step.history, step.new.nodes]
         return scripts.REPAIR_MOVE, keys, args if step.batch is None else [*args, step.batch]
-    believed = step.guard.expectation(step.guard.state)
+    expected = step.guard.expectation(step.guard.state)
     if isinstance(step, Page):
-        return scripts.REPAIR_PAGE, [scripts.GUARD], [*believed, step.cursor, PAGE_KEYS]
+        return scripts.REPAIR_PAGE, [scripts.GUARD], [*expected, step.cursor, PAGE_KEYS]
     if isinstance(step, Compare):
-        return scripts.REPAIR_OLDER, [scripts.GUARD], [*believed, step.page]
+        return scripts.REPAIR_OLDER, [scripts.GUARD], [*expected, step.page]
     if isinstance(step, Fetch):
-        return scripts.REPAIR_FETCH, [scripts.GUARD, *map(scripts.cp_key, step.keys)], [*believed, FETCH_BYTES]
+        return scripts.REPAIR_FETCH, [scripts.GUARD, *map(scripts.cp_key, step.keys)], [*expected, FETCH_BYTES]
     if isinstance(step, Merge):
-        return scripts.REPAIR_MERGE, [scripts.GUARD, scripts.CP_STATE], [*believed, step.registers]
+        return scripts.REPAIR_MERGE, [scripts.GUARD, scripts.CP_STATE], [*expected, step.registers]
     if isinstance(step, Promise):
-        return scripts.REPAIR_PROMISES, [scripts.GUARD], [*believed, step.promises]
+        return scripts.REPAIR_PROMISES, [scripts.GUARD], [*expected, step.promises]
     if isinstance(step, Floor):
-        return scripts.REPAIR_FLOOR, [scripts.GUARD, scripts.CP_STATE], [*believed, step.floor]
+        return scripts.REPAIR_FLOOR, [scripts.GUARD, scripts.CP_STATE], [*expected, step.floor]
     if isinstance(step, Forget):
         keys = [scripts.GUARD, scripts.CP_STATE, *(scripts.cp_key(key) for key, _ in step.rows)]
-        return scripts.CP_COLLECT_DROP, keys, [*believed, "", *(tag for _, tag in step.rows)]
+        return scripts.CP_COLLECT_DROP, keys, [*expected, "", *(tag for _, tag in step.rows)]
     keys = scripts.cp_keys(step.key)
     if isinstance(step.request, Query):
-        return scripts.CP_QUERY, keys, [*believed, query_word(step.request)]
+        return scripts.CP_QUERY, keys, [*expected, query_word(step.request)]
     if not isinstance(step.request, Store):
         raise TypeError(f"a repair only queries and stores: {step.request}")
     register = step.request.register
-    return scripts.CP_STORE, keys, [*believed, register.tag, register.kind, register.value or b"", step.request.vouched]
+    return scripts.CP_STORE, keys, [*expected, register.tag, register.kind, register.value or b"", step.request.vouched]
 
 
-def _told(step: Step, outcome: Answer | Failed) -> Told:
+def _parse_reply(step: Step, outcome: Answer | Failed) -> Told:
     if isinstance(outcome, Failed):
         return NotDone(outcome.reason, outcome.certain)
     head, *rest = outcome.value

@@ -1,8 +1,8 @@
-"""Brings each CP key to all of some voters while clients use them. Pure: no I/O, no clock; driven like repair/heal.py.
+"""Syncs every CP key to all given voters under live traffic. Pure: no I/O, no clock; driven like repair/heal.py.
 
-A key that differs is read as a client reads it, but to the end that all hold it. So nothing is stored that a read might
-not store at any time, and a key that was deleted and collected stays so. Promises (cp/ballot.py) are copied as well: a
-larger promise is always safe.
+A differing key gets a client read that writes back to all voters. So nothing is stored that an ordinary read could not
+store, and a collected delete stays deleted. Promises (cp/ballot.py) are copied too, because a higher promise is always
+safe.
 """
 
 from __future__ import annotations
@@ -18,17 +18,17 @@ CHUNK = 16
 
 
 def level(voters: dict[str, Guard], progress: Progress) -> Steps[None]:
-    """Afterwards each of ``voters``, a majority or more, holds what any of them held before. Raises Stopped."""
+    """Give each of ``voters`` (at least a majority) everything that any of them had at the start. Raises Stopped."""
     for source in voters:
-        cursor, run_id, looked, copied = "0", "", 0, 0
+        cursor, run_id, scanned, copied = "0", "", 0, 0
         while cursor != "0" or not run_id:
             page, differing = yield from _page(voters, source, cursor)
-            if run_id not in ("", page.run_id):  # the cursor belongs to a process that is gone
+            if run_id not in ("", page.run_id):  # a restart invalidates the cursor
                 raise Stopped(Code.UNREACHABLE, f"{source}: restarted during the sync; run this again")
             for start in range(0, len(differing), CHUNK):
                 yield from _spread(voters, differing[start : start + CHUNK])
-            cursor, run_id, looked, copied = page.cursor, page.run_id, looked + page.count, copied + len(differing)
-            progress("level", source, looked, copied)
+            cursor, run_id, scanned, copied = page.cursor, page.run_id, scanned + page.count, copied + len(differing)
+            progress("level", source, scanned, copied)
 
 
 def _page(voters: dict[str, Guard], source: str, cursor: str) -> Steps[tuple[Rows, list[str]]]:
@@ -37,9 +37,9 @@ def _page(voters: dict[str, Guard], source: str, cursor: str) -> Steps[tuple[Row
     for _attempt in range(ATTEMPTS):
         (page,) = yield [(source, Page(voters[source], cursor))]
         if isinstance(page, Rows):
-            told = (yield [(n, Promise(g, page.promises)) for n, g in others.items()]) if page.promises else []
+            replies = (yield [(n, Promise(g, page.promises)) for n, g in others.items()]) if page.promises else []
             older = yield from older_on(others, page)
-            if older is not None and all(isinstance(t, Moved) for t in told):
+            if older is not None and all(isinstance(t, Moved) for t in replies):
                 return page, sorted({key for tags in older for key in tags})
     raise Stopped(Code.UNREACHABLE, "a node failed or was repaired during the key comparison; run this again")
 
@@ -49,11 +49,11 @@ def _spread(voters: dict[str, Guard], keys: list[str]) -> Steps[None]:
         reads = {key: Read(tuple(voters), everywhere=True) for key in keys}
         sends = [(key, read.start()) for key, read in reads.items()]
         while sends:
-            asked = [(key, node, send) for key, send in sends for node in send.to]
-            told = yield [(node, Ask(voters[node], key, send.request_to(node))) for key, node, send in asked]
+            requests = [(key, node, send) for key, send in sends for node in send.to]
+            replies = yield [(node, Ask(voters[node], key, send.request_to(node))) for key, node, send in requests]
             sends = []
-            for (key, node, send), answer in zip(asked, told, strict=True):
-                reply = answer if isinstance(answer, Reply | NotDone) else NotDone("guard", True)
+            for (key, node, send), result in zip(requests, replies, strict=True):
+                reply = result if isinstance(result, Reply | NotDone) else NotDone("guard", True)
                 if following := reads[key].on_reply(node, send.phase, reply):
                     sends.append((key, following))
         keys = [key for key, read in reads.items() if not read.decision or read.decision.verdict is not Verdict.SUCCESS]

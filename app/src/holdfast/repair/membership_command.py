@@ -1,4 +1,4 @@
-"""The command `holdfast members`: repair/membership.py on real nodes. Lines and exit codes are as `repair` has them."""
+"""The `holdfast members` command: runs repair/membership.py on real nodes. Output and exit codes match `repair`."""
 
 from __future__ import annotations
 
@@ -10,18 +10,18 @@ from functools import partial
 from ..errors import SettingsError
 from ..nodes.guard import Guard, fits, recorded
 from ..settings import NodeSettings
-from .command import Lines, RepairCommand, merge_all
+from .command import EventPrinter, RepairCommand, merge_all
 from .driver import RepairNodes
 from .membership import Change, Claim, Goal, members_of
-from .merge_ap import ApMerge, Unread
+from .merge_ap import ApMerge, MergeFailed
 from .plan import Code, Progress, Stopped, look, split, valid
 
-#: After each move of the guards: a request that met one has ended before the next.
-REST_SEC = 1.0
+#: The pause after each guard change, so that no request is hit by two of them.
+PAUSE_SEC = 1.0
 
 
 class MembersCommand(Change):
-    """Raises SettingsError for nodes that a region cannot have."""
+    """Raises SettingsError if the requested membership is invalid."""
 
     def __init__(self, settings: NodeSettings, wanted: Sequence[str], without: Sequence[str]) -> None:
         goal = Goal(settings.region, tuple(settings.nodes), settings.changing, frozenset(wanted), frozenset(without))
@@ -33,52 +33,52 @@ class MembersCommand(Change):
         if goal.without & goal.wanted:
             raise SettingsError("members: --without applies only to nodes that are leaving")
         super().__init__(goal)
-        self._settings, self._lines, self._nodes = settings, Lines(), RepairNodes(settings)
+        self._settings, self._events, self._nodes = settings, EventPrinter(), RepairNodes(settings)
 
     def run(self, check: bool) -> int:
         try:
             with self._nodes:
                 self._run(check)
-        except Stopped as why:
-            self._lines.say("MEMBERS_STOPPED", code=why.code.name.lower(), why=str(why))
-            return int(why.code)
+        except Stopped as error:
+            self._events.emit("MEMBERS_STOPPED", code=error.code.name.lower(), why=str(error))
+            return int(error.code)
         return int(Code.OK)
 
     def _run(self, check: bool) -> None:
-        seen = self._nodes.drive(look(self.goal.asked))
-        members = members_of(seen, self.goal)
-        able = valid(seen, members, self.goal.region, frozenset())
-        idle = [n for n in members if n in seen and n not in able]
-        self._lines.say("MEMBERS_PLAN", now=members, heal=idle, steps=self.goal.way(members), check=check)
-        if idle or split(able, members):
-            code = RepairCommand(self._settings.only(members)).run(idle, False, None, check)
+        states = self._nodes.drive(look(self.goal.required))
+        members = members_of(states, self.goal)
+        voters = valid(states, members, self.goal.region, frozenset())
+        non_voting = [n for n in members if n in states and n not in voters]
+        self._events.emit("MEMBERS_PLAN", now=members, heal=non_voting, steps=self.goal.way(members), check=check)
+        if non_voting or split(voters, members):
+            code = RepairCommand(self._settings.only(members)).run(non_voting, False, None, check)
             if code:
                 raise Stopped(Code(code), "some nodes are not voting and their repair failed; see holdfast health")
         if not check:
             self._nodes.drive(self.steps())
-            self._lines.say("MEMBERS_FINISHED", nodes=sorted(self.goal.wanted))
+            self._events.emit("MEMBERS_FINISHED", nodes=sorted(self.goal.wanted))
 
     def fresh(self) -> str:
         return secrets.token_hex(16)
 
     def progress(self, node: str) -> Progress:
-        return partial(self._lines.progress, node)
+        return partial(self._events.progress, node)
 
     def fill_ap(self, node: str, guard: Guard, claim: Claim) -> None:
-        merge_all(self._merge(node, guard), node, list(claim.guards), self._lines)
+        merge_all(self._merge(node, guard), node, list(claim.guards), self._events)
 
     def hand_over_ap(self, node: str, guard: Guard, claim: Claim) -> None:
-        for member, held in claim.guards.items():
+        for member, member_guard in claim.guards.items():
             try:
-                self._merge(member, held).take_over(node, guard, partial(self._lines.merged, member, node))
-            except Unread as why:
-                what = f"{node} may hold unreplicated AP writes, and they could not be copied to {member} ({why})"
-                raise Stopped(Code.UNREACHABLE, f"{what}; keep it running and run this again") from None
-        self._lines.say("MEMBERS_LEFT", node=node)
+                self._merge(member, member_guard).take_over(node, guard, partial(self._events.merged, member, node))
+            except MergeFailed as error:
+                message = f"{node} may hold unreplicated AP writes, and they could not be copied to {member} ({error})"
+                raise Stopped(Code.UNREACHABLE, f"{message}; keep it running and run this again") from None
+        self._events.emit("MEMBERS_LEFT", node=node)
 
     def moved(self, members: tuple[str, ...], epoch: int) -> None:
-        self._lines.say("MEMBERS_EPOCH", nodes=members, membership_epoch=epoch)
-        time.sleep(REST_SEC)
+        self._events.emit("MEMBERS_EPOCH", nodes=members, membership_epoch=epoch)
+        time.sleep(PAUSE_SEC)
 
     def _merge(self, node: str, guard: Guard) -> ApMerge:
         return ApMerge(self._nodes, node, guard, self._settings.max_clock_drift_ms)

@@ -1,8 +1,8 @@
-"""`holdfast parked list` and `holdfast parked restamp NODE`: entries whose version is too far in the future.
+"""`holdfast parked list` and `holdfast parked restamp NODE`: list and fix future-dated AP entries.
 
-A node whose clock ran ahead minted them; the others keep them parked. Once that clock is right again, its node writes
-them anew with versions of now, and the outbox carries which version each replaces. Safe to run again; it says what is
-left. Lines on standard output are JSON. Exit codes: ``Code``.
+A node whose clock ran ahead wrote them, and the other nodes park them instead of applying them. Once the clock is
+correct, that node rewrites them with current versions, and its outbox records which version each one replaces. The
+command is safe to rerun and reports what remains. It prints JSON lines, and ``Code`` lists the exit codes.
 """
 
 from __future__ import annotations
@@ -27,9 +27,9 @@ from .driver import RepairNodes
 PAGE_KEYS = 200
 CHUNK_ROWS, CHUNK_BYTES = 100, 1024 * 1024
 PASSES = 5
-#: Rounds of looks at all nodes, at most: on a busy machine some answers come too late to tell the time by.
-LOOKS = 6
-#: How long the other zones get to take over what was written anew.
+#: The maximum number of polls. On a busy machine, some replies are too slow to give a usable clock reading.
+MAX_POLLS = 6
+#: How long the other zones get to replicate the restamped entries.
 SETTLE_SEC = 15.0
 
 
@@ -43,14 +43,14 @@ class Code(IntEnum):
 
 
 class Stopped(Exception):
-    def __init__(self, code: Code, why: str) -> None:
-        super().__init__(why)
+    def __init__(self, code: Code, reason: str) -> None:
+        super().__init__(reason)
         self.code = code
 
 
 @dataclass(frozen=True, slots=True)
 class Entry:
-    """``state``: parked, or held (applied on that node although it is in the future)."""
+    """A future-dated entry. ``state`` is "parked", or "held" if that node has applied it."""
 
     node: str
     state: str
@@ -72,13 +72,13 @@ class ParkedCommand:
         self._nodes = RepairNodes(settings)
 
     def show(self) -> int:
-        """One line for each entry on each node that answers."""
+        """Print one line for each entry on each reachable node."""
         with self._nodes:
-            nodes = self._look()
+            nodes = self._poll()
             try:
                 now = self._now(nodes)
                 for entry in self._entries(nodes, now):
-                    _say(
+                    _emit(
                         "ENTRY_OF_THE_FUTURE",
                         node=entry.node,
                         state=entry.state,
@@ -87,24 +87,24 @@ class ParkedCommand:
                         origin=entry.version.origin,
                         ahead_ms=round(entry.version.milliseconds - now),
                     )
-            except Stopped as why:
-                return _stopped(why)
+            except Stopped as error:
+                return _stopped(error)
         return int(Code.OK)
 
     def restamp(self, origin: str, confirm: str | None) -> int:
         with self._nodes:
             try:
                 self._restamp(origin, confirm)
-            except Stopped as why:
-                return _stopped(why)
+            except Stopped as error:
+                return _stopped(error)
         return int(Code.OK)
 
     def _restamp(self, origin: str, confirm: str | None) -> None:
-        nodes = self._look()
+        nodes = self._poll()
         if origin not in nodes or nodes[origin].guard.state != MEMBER:
             raise Stopped(Code.NO_ANSWER, f"{origin} is unreachable or not a member: start or repair it first")
         self._check_clock(origin, nodes)
-        rows = self._of(origin, nodes)
+        rows = self._entries_from(origin, nodes)
         if confirm != origin:
             raise Stopped(
                 Code.NOT_CONFIRMED,
@@ -114,12 +114,12 @@ class ParkedCommand:
             )
         total = 0
         for _pass in range(PASSES):
-            total += self._write_anew(origin, nodes[origin].guard, rows)
+            total += self._rewrite(origin, nodes[origin].guard, rows)
             rows = self._settled(origin)
             if not rows:
                 break
-        absent = [n for n in self._nodes.names if n not in self._look()]
-        _say("RESTAMP_FINISHED", origin=origin, written_anew=total, left=len(rows), absent=absent)
+        absent = [n for n in self._nodes.names if n not in self._poll()]
+        _emit("RESTAMP_FINISHED", origin=origin, written_anew=total, left=len(rows), absent=absent)
         if rows or absent:
             raise Stopped(
                 Code.LEFT_OVER,
@@ -143,8 +143,8 @@ class ParkedCommand:
                 "correct it first (chronyc makestep), or new writes will be future-dated again",
             )
 
-    def _of(self, origin: str, nodes: dict[str, _Node]) -> dict[tuple[str, bytes], Entry]:
-        """The origin's entries wherever they are, the oldest version first; its own copy is the one kept."""
+    def _entries_from(self, origin: str, nodes: dict[str, _Node]) -> dict[tuple[str, bytes], Entry]:
+        """The origin's future-dated entries from all nodes, oldest first. Its own copy of an entry takes precedence."""
         found: dict[tuple[str, bytes], Entry] = {}
         for entry in self._entries(nodes, self._now(nodes)):
             if entry.version.origin == origin and (
@@ -153,20 +153,20 @@ class ParkedCommand:
                 found[str(entry.version), entry.key] = entry
         return dict(sorted(found.items()))
 
-    def _write_anew(self, origin: str, guard: Guard, rows: dict[tuple[str, bytes], Entry]) -> int:
-        """Also with no rows: the origin's own clock is taken down."""
+    def _rewrite(self, origin: str, guard: Guard, rows: dict[tuple[str, bytes], Entry]) -> int:
+        """Restamp ``rows``. The script runs even if there are none, because it also resets the origin's HLC."""
         waiting, keys = list(rows.values()), [scripts.GUARD, scripts.OUTBOX, scripts.AP_STATE, scripts.PARKED]
         while True:
-            part: list[Entry] = []
+            batch: list[Entry] = []
             size = 0
-            while waiting and len(part) < CHUNK_ROWS and size < CHUNK_BYTES:
-                part.append(waiting.pop(0))
-                size += len(part[-1].value)
-            args: list[Any] = [*guard.expectation(), self._drift, len(part)]
-            for entry in part:
+            while waiting and len(batch) < CHUNK_ROWS and size < CHUNK_BYTES:
+                batch.append(waiting.pop(0))
+                size += len(batch[-1].value)
+            args: list[Any] = [*guard.expectation(), self._drift, len(batch)]
+            for entry in batch:
                 args += [entry.key, str(entry.version), entry.kind, entry.value]
-            minted = self._ask(origin, scripts.AP_RESTAMP, keys, args)[0]
-            for entry, version, before in zip(part, minted[::2], minted[1::2], strict=True):
+            minted = self._call(origin, scripts.AP_RESTAMP, keys, args)[0]
+            for entry, version, before in zip(batch, minted[::2], minted[1::2], strict=True):
                 self._audit.record(
                     "ENTRY_RESTAMPED",
                     key=entry.key.decode(),
@@ -179,28 +179,30 @@ class ParkedCommand:
                 return len(rows)
 
     def _settled(self, origin: str) -> dict[tuple[str, bytes], Entry]:
-        """What is still of the future when the others had time to catch up."""
-        until = time.monotonic() + SETTLE_SEC
+        """Wait for replication, then return the entries that are still future-dated."""
+        deadline = time.monotonic() + SETTLE_SEC
         while True:
-            left = self._of(origin, self._look())
-            if not left or time.monotonic() > until:
-                return left
+            remaining = self._entries_from(origin, self._poll())
+            if not remaining or time.monotonic() > deadline:
+                return remaining
             time.sleep(0.5)
 
-    def _look(self) -> dict[str, _Node]:
-        """The nodes that answer, each with the quickest reading of its clock. The first round only opens the
-        connections: it would spoil the readings."""
-        found = self._look_once()
-        for _round in range(1, LOOKS):
-            before, found = found if _round > 1 else {}, self._look_once()
-            for name, held in before.items():
-                if name in found and held.reading.round_trip_ms < found[name].reading.round_trip_ms:
-                    found[name] = _Node(found[name].guard, held.reading)
+    def _poll(self) -> dict[str, _Node]:
+        """Return the reachable nodes, each with the clock reading that had the shortest round trip.
+
+        The first round is discarded, because opening the connections distorts its readings.
+        """
+        found = self._poll_once()
+        for _round in range(1, MAX_POLLS):
+            before, found = found if _round > 1 else {}, self._poll_once()
+            for name, earlier in before.items():
+                if name in found and earlier.reading.round_trip_ms < found[name].reading.round_trip_ms:
+                    found[name] = _Node(found[name].guard, earlier.reading)
             if all(clocks.says_enough(node.reading, self._drift) for node in found.values()):
                 break
         return found
 
-    def _look_once(self) -> dict[str, _Node]:
+    def _poll_once(self) -> dict[str, _Node]:
         found: dict[str, _Node] = {}
         keys = [scripts.GUARD, scripts.AP_STATE, scripts.PEERS, scripts.PARKED, scripts.OUTBOX]
         for name in self._nodes.names:
@@ -215,7 +217,7 @@ class ParkedCommand:
         return found
 
     def _now(self, nodes: dict[str, _Node]) -> float:
-        """Now as most nodes have it, in ms since the epoch."""
+        """The median of the nodes' clocks, in Unix milliseconds."""
         if not nodes:
             raise Stopped(Code.NO_ANSWER, "no node is reachable: start the nodes")
         ahead = sorted(n.reading.ahead_ms for n in nodes.values())
@@ -230,14 +232,14 @@ class ParkedCommand:
             ):
                 cursor = b"0"
                 while True:
-                    _guard, cursor, flat, _run = self._ask(name, script, keys, [cursor, PAGE_KEYS, *extra])
+                    _guard, cursor, flat, _run = self._call(name, script, keys, [cursor, PAGE_KEYS, *extra])
                     for at in range(0, len(flat), 5):
                         key, version, kind, value, _replaces = flat[at : at + 5]
                         yield Entry(name, state, key, Version.parse(version.decode()), kind, value)
                     if cursor == b"0":
                         break
 
-    def _ask(self, node: str, script: scripts.Script, keys: list[Any], args: list[Any]) -> list[Any]:
+    def _call(self, node: str, script: scripts.Script, keys: list[Any], args: list[Any]) -> list[Any]:
         outcome = self._nodes.ask(node, script, keys, args)
         if not isinstance(outcome, Answer):
             raise Stopped(Code.NO_ANSWER, f"{node}: {outcome.reason}; run this again when it is reachable")
@@ -247,11 +249,11 @@ class ParkedCommand:
         return rest
 
 
-def _say(name: str, **fields: Any) -> None:
+def _emit(name: str, **fields: Any) -> None:
     sys.stdout.write(json.dumps({"event": name, **fields}) + "\n")
     sys.stdout.flush()
 
 
-def _stopped(why: Stopped) -> int:
-    _say("PARKED_STOPPED", code=why.code.name.lower(), why=str(why))
-    return int(why.code)
+def _stopped(error: Stopped) -> int:
+    _emit("PARKED_STOPPED", code=error.code.name.lower(), why=str(error))
+    return int(error.code)

@@ -1,4 +1,7 @@
-"""What `holdfast repair` may say to nodes and hear from them, and which nodes may be believed. Pure: no I/O."""
+"""The requests and replies of `holdfast repair`, and the rules for which nodes to trust. Pure: no I/O.
+
+A node executes a request with a ``guard`` field only if it has exactly that guard.
+"""
 
 from __future__ import annotations
 
@@ -11,7 +14,7 @@ from typing import Any, TypeVar
 from ..cp.contract import Ask, Differs, NotDone, Reply
 from ..nodes.guard import FENCED, MEMBER, PROMOTED, Guard, differing, recorded
 
-#: Data that goes from one node to another unread, so that a copy costs this process little per key.
+#: Data that passes between nodes without being decoded, which keeps the CPU cost per key low.
 Packed = Any
 
 
@@ -30,7 +33,7 @@ class Code(IntEnum):
 
 
 class Stopped(Exception):
-    """The repair cannot go on; nothing is broken by that. ``str`` says why and what to do."""
+    """The repair cannot continue, but has done no harm. The message gives the cause and the fix."""
 
     def __init__(self, code: Code, message: str) -> None:
         super().__init__(message)
@@ -39,18 +42,18 @@ class Stopped(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Look:
-    """Show the guard, whether the node holds nothing else, and the server's run id."""
+    """Read the guard, the server's run ID, and whether the node is otherwise empty. The reply is ``Seen``."""
 
 
 @dataclass(frozen=True, slots=True)
 class Move:
-    """Replace the guard ``expected`` by ``new`` in one step. Expected None: only on a node that holds nothing at all.
+    """Atomically replace the guard ``expected`` with ``new``. If ``expected`` is None, the node must be empty.
 
-    Becoming *recovering* also forgets how far the node had applied the others' AP writes, and ends what a collection
-    had begun there; the fresh incarnation becomes the batch under which only this repair vouches.
+    Becoming *recovering* also resets the node's AP replication positions and aborts any collection on it. The fresh
+    incarnation becomes the batch ID, so that only this repair can vouch for stores below the floor.
 
-    ``history``: that of the nodes it is healed from; the node's own is raised to it.
-    ``batch``: only if this is still the node's last batch of collection, whose lock ends; None: whichever it is.
+    ``history``: the sources' restore epoch, to which the node's own is raised.
+    ``batch``: unless None, this must still be the node's last collection batch, whose lock is then released.
     """
 
     expected: Guard | None
@@ -61,7 +64,7 @@ class Move:
 
 @dataclass(frozen=True, slots=True)
 class Page:
-    """A page of SCAN: keys and tags. Executed only under exactly this guard."""
+    """Read one SCAN page of keys and tags."""
 
     guard: Guard
     cursor: str
@@ -69,8 +72,7 @@ class Page:
 
 @dataclass(frozen=True, slots=True)
 class Compare:
-    """Which registers of another node's page are older on this node, or missing. Executed only under exactly this
-    guard."""
+    """Find the registers of another node's page that are older or missing on this node."""
 
     guard: Guard
     page: Packed
@@ -78,8 +80,7 @@ class Compare:
 
 @dataclass(frozen=True, slots=True)
 class Fetch:
-    """Read the registers of the first of ``keys``: at least one, and as many as fit a size limit. Executed only under
-    exactly this guard."""
+    """Read the registers of a prefix of ``keys``: at least one, and as many as fit a size limit."""
 
     guard: Guard
     keys: tuple[str, ...]
@@ -87,8 +88,7 @@ class Fetch:
 
 @dataclass(frozen=True, slots=True)
 class Merge:
-    """A ``Store`` of each fetched register, vouched for by the guard's incarnation; not done if one is refused.
-    Executed only under exactly this guard."""
+    """Store each fetched register, vouched for by the guard's incarnation. Fails if any store is rejected."""
 
     guard: Guard
     registers: Packed
@@ -96,7 +96,7 @@ class Merge:
 
 @dataclass(frozen=True, slots=True)
 class Promise:
-    """Raise each key's promise to that of another node's page. Executed only under exactly this guard."""
+    """Raise each key's promise to that in another node's page."""
 
     guard: Guard
     promises: Packed
@@ -107,19 +107,19 @@ class Seen:
     guard: Guard | None
     empty: bool
     run_id: str
-    #: The node's floor: the largest tag a collection has named there.
+    #: The garbage collection floor: the highest tag that a collection has named on this node.
     floor: str = ""
-    #: The region epoch from which on its history was cut back (region/adoption.py); 0: it never was.
+    #: The region epoch of its last point-in-time restore (region/adoption.py), or 0.
     history: int = 0
-    #: A copy that a promotion (or an adoption) marked *recovering* and never made a voter.
+    #: A promotion or adoption marked it *recovering*, but never made it a voter.
     marked: bool = False
-    #: The last batch of collection that has locked the node.
+    #: The last collection batch that locked the node.
     batch: str = ""
 
 
 @dataclass(frozen=True, slots=True)
 class Floor:
-    """Raise the node's floor of collection; executed only under exactly this guard."""
+    """Raise the node's garbage collection floor."""
 
     guard: Guard
     floor: str
@@ -127,7 +127,7 @@ class Floor:
 
 @dataclass(frozen=True, slots=True)
 class Forget:
-    """Remove registers that hold exactly the given tag; executed only under exactly this guard."""
+    """Remove the registers that still have exactly the given tags."""
 
     guard: Guard
     rows: tuple[tuple[str, str], ...]
@@ -140,7 +140,7 @@ class Moved:
 
 @dataclass(frozen=True, slots=True)
 class Rows:
-    """``page``: the keys and tags of ``count`` registers. ``promises``: of the same part of the node; empty if none."""
+    """The reply to ``Page``: the keys and tags of ``count`` registers, and any promises in the same SCAN page."""
 
     run_id: str
     cursor: str
@@ -151,14 +151,14 @@ class Rows:
 
 @dataclass(frozen=True, slots=True)
 class Older:
-    """``tags``: by key, as the page has them."""
+    """The reply to ``Compare``: key -> the page's tag, for each key on which the node is behind."""
 
     tags: dict[str, str]
 
 
 @dataclass(frozen=True, slots=True)
 class Fetched:
-    """``count``: how many of the keys were read. ``registers``: those of them that exist."""
+    """The reply to ``Fetch``: the number of keys read, and the registers of those that exist."""
 
     count: int
     registers: Packed
@@ -169,7 +169,7 @@ Told = Seen | Moved | Rows | Older | Fetched | Reply | Differs | NotDone
 Round = list[tuple[str, Step]]
 T = TypeVar("T")
 Steps = Generator[Round, list[Told], T]
-#: Called with (phase, source, keys looked at, keys copied).
+#: Called with (phase, source, keys scanned, keys copied).
 Progress = Callable[[str, str, int, int], None]
 
 
@@ -178,39 +178,42 @@ def majority(names: tuple[str, ...]) -> int:
 
 
 def look(names: tuple[str, ...]) -> Steps[dict[str, Seen]]:
-    """All nodes that answer. Stops if two names are one server."""
-    told = yield [(n, Look()) for n in names]
-    seen = {n: t for n, t in zip(names, told, strict=True) if isinstance(t, Seen)}
-    twice = [n for n, s in seen.items() if Counter(o.run_id for o in seen.values())[s.run_id] > 1]
-    if twice:
-        raise Stopped(Code.WRONG_NODE, f"{', '.join(twice)}: one server is listed under several names; correct NODES")
-    return seen
+    """Return the state of each reachable node. Raises Stopped if two names refer to the same server."""
+    replies = yield [(n, Look()) for n in names]
+    states = {n: t for n, t in zip(names, replies, strict=True) if isinstance(t, Seen)}
+    duplicates = [n for n, s in states.items() if Counter(o.run_id for o in states.values())[s.run_id] > 1]
+    if duplicates:
+        raise Stopped(
+            Code.WRONG_NODE, f"{', '.join(duplicates)}: one server is listed under several names; correct NODES"
+        )
+    return states
 
 
 def older_on(nodes: dict[str, Guard], rows: Rows) -> Steps[list[dict[str, str]] | None]:
     """For each of ``nodes``, the keys and tags of ``rows`` that it is behind on. None: a node did not answer."""
-    told = yield [(n, Compare(g, rows.page)) for n, g in nodes.items()]
-    older = [t.tags for t in told if isinstance(t, Older)]
-    return older if len(older) == len(told) else None
+    replies = yield [(n, Compare(g, rows.page)) for n, g in nodes.items()]
+    older = [t.tags for t in replies if isinstance(t, Older)]
+    return older if len(older) == len(replies) else None
 
 
-def check_recorded(seen: dict[str, Seen], names: tuple[str, ...]) -> None:
-    """Stops if the nodes have others recorded than ``names``: a majority of these is none of those."""
-    why = differing((s.guard for s in seen.values()), names)
-    if why:
-        raise Stopped(Code.WRONG_NODE, f"{why}; nothing was changed")
+def check_recorded(states: dict[str, Seen], names: tuple[str, ...]) -> None:
+    """Raise Stopped if ``names`` differs from the recorded membership, because their quorums might not intersect."""
+    reason = differing((s.guard for s in states.values()), names)
+    if reason:
+        raise Stopped(Code.WRONG_NODE, f"{reason}; nothing was changed")
 
 
-def valid(seen: dict[str, Seen], names: tuple[str, ...], region: str, without: frozenset[str]) -> dict[str, Guard]:
-    """The members that kept their data. A member behind the majority's epoch is stale: it must be healed itself.
-    So is one that has other nodes recorded, which an interrupted change of them has left.
+def valid(states: dict[str, Seen], names: tuple[str, ...], region: str, without: frozenset[str]) -> dict[str, Guard]:
+    """Return the members whose data is intact.
 
-    Where no epoch has a majority, a raise was interrupted: those one epoch behind the highest count as well.
+    A member needs repair itself if it is behind the majority's epoch, or if an interrupted change left it with a
+    different membership. If no epoch has a majority, a raise was interrupted, and nodes one epoch behind the highest
+    count too.
     """
-    top = top_region_epoch(seen, region)
+    top = top_region_epoch(states, region)
     members = {
         n: s.guard
-        for n, s in seen.items()
+        for n, s in states.items()
         if s.guard is not None and s.guard.state == MEMBER and ours(s.guard, region, n) and s.guard.region_epoch == top
     }
     members = {n: g for n, g in members.items() if g.nodes in ("", recorded(names))}
@@ -221,48 +224,48 @@ def valid(seen: dict[str, Seen], names: tuple[str, ...], region: str, without: f
 
 
 def check_settled(seen: dict[str, Seen], region: str) -> None:
-    """Stops while the copies of a promotion are not settled: then only region/settle.py may move data and guards."""
-    held = [s.guard for n, s in seen.items() if s.guard is not None and ours(s.guard, region, n)]
-    top = max((g.region_epoch for g in held), default=0)
-    states = {g.state for g in held if g.region_epoch == top}
+    """Raise Stopped while a promotion is settling, when only region/settle.py may change data and guards."""
+    guards = [s.guard for n, s in seen.items() if s.guard is not None and ours(s.guard, region, n)]
+    top = max((g.region_epoch for g in guards), default=0)
+    states = {g.state for g in guards if g.region_epoch == top}
     if PROMOTED in states and MEMBER not in states:
         raise Stopped(Code.UNSETTLED, "the region was promoted and has not settled yet; see holdfast region status")
 
 
-def top_region_epoch(seen: dict[str, Seen], region: str) -> int:
-    return max((s.guard.region_epoch for n, s in seen.items() if s.guard and ours(s.guard, region, n)), default=1)
+def top_region_epoch(states: dict[str, Seen], region: str) -> int:
+    return max((s.guard.region_epoch for n, s in states.items() if s.guard and ours(s.guard, region, n)), default=1)
 
 
-def split(able: dict[str, Guard], names: tuple[str, ...]) -> bool:
-    """Valid nodes enough, but no epoch has a majority: a raise was interrupted, nobody can vote until it is ended."""
-    epochs = Counter(g.membership_epoch for g in able.values())
-    return len(able) >= majority(names) and max(epochs.values()) < majority(names)
+def split(voters: dict[str, Guard], names: tuple[str, ...]) -> bool:
+    """Whether an interrupted raise left enough valid nodes but no majority at any epoch, which blocks all quorums."""
+    epochs = Counter(g.membership_epoch for g in voters.values())
+    return len(voters) >= majority(names) and max(epochs.values()) < majority(names)
 
 
-def check_target(name: str, seen: dict[str, Seen], region: str) -> Seen:
-    """Stops unless the node may be healed by merging."""
-    if name not in seen:
+def check_target(name: str, states: dict[str, Seen], region: str) -> Seen:
+    """Raise Stopped unless the node can be repaired by merging."""
+    if name not in states:
         raise Stopped(Code.UNREACHABLE, f"{name}: unreachable; start it and run this again")
-    guard = seen[name].guard
+    guard = states[name].guard
     if guard is None:
-        if not seen[name].empty:
+        if not states[name].empty:
             raise Stopped(Code.DATA_WITHOUT_GUARD, f"{name}: has data but no guard; find out where the data came from")
-        return seen[name]
+        return states[name]
     if not ours(guard, region, name):
         raise Stopped(Code.WRONG_NODE, f"{name}: its guard belongs to node {guard.node} in region {guard.region}")
     if guard.state == FENCED:
         raise Stopped(Code.FENCED, f"{name}: fenced, so this region must not serve")
-    if (guard.state == PROMOTED or seen[name].marked) and not seen[name].empty:
+    if (guard.state == PROMOTED or states[name].marked) and not states[name].empty:
         raise Stopped(
             Code.MUST_EMPTY,
             f"{name}: excluded from a promotion, so its data must not be merged; wipe the node and run this again",
         )
-    if guard.region_epoch < top_region_epoch(seen, region) and not seen[name].empty:
+    if guard.region_epoch < top_region_epoch(states, region) and not states[name].empty:
         raise Stopped(
             Code.MUST_EMPTY,
             f"{name}: its data is from an older region epoch and must not be merged; wipe the node and run this again",
         )
-    return seen[name]
+    return states[name]
 
 
 def ours(guard: Guard, region: str, name: str) -> bool:
