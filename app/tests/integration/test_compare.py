@@ -15,7 +15,7 @@ from test_ap import ZONES
 from test_tombstones import guard
 
 from holdfast import settings
-from holdfast.ap.merging import Merging
+from holdfast.ap.merging import Merger
 from holdfast.compare.heal import Healer
 from holdfast.compare.judge import Difference, Entry, KeyResult
 from holdfast.cp.registers import Read
@@ -223,7 +223,7 @@ def test_a_healer_that_stood_still_between_reading_and_writing_revives_nothing(
         return late
 
     monkeypatch.setattr(Read, "_begin_store", then(Read._begin_store))
-    monkeypatch.setattr(Merging, "some", then(Merging.some))
+    monkeypatch.setattr(Merger, "read_entries", then(Merger.read_entries))
     with Healer(settings.load(cluster.env("cp", NETWORK_TIMEOUT_SEC="20"))) as healer:
         healer.heal([found])
     assert stood, "the healer had read it before"

@@ -9,7 +9,7 @@ from typing import Any
 from events import Events
 
 from holdfast.ap import divergence
-from holdfast.ap.collect import Done, Looked, Marks, highest
+from holdfast.ap.collect import Done, Marks, NodeState, highest
 from holdfast.ap.divergence import Digest
 from holdfast.ap.positions import Position
 from holdfast.kinds import Kind, is_gone
@@ -231,7 +231,7 @@ class ApNode:
 
     def digest(self, incarnation: str, cycle: int, cutoff: int, gone: int) -> Digest:
         """Make this node's digest of a cycle and keep it. ``gone``: tombstones up to then are left out."""
-        m, total = self.memory, divergence.Sum()
+        m, total = self.memory, divergence.DigestBuilder()
         if m.incarnation != incarnation or m.state != "member":
             raise Refused("guard")
         for row in self.digest_rows(cutoff, gone):
@@ -300,7 +300,7 @@ class ApNode:
         gone = [(k, v) for k, (v, x) in self.memory.values.items() if is_gone(kind(x), now)]
         return tuple((k, v) for k, v in gone if Version.parse(v).milliseconds <= now - grace)
 
-    def look(self, incarnation: str, keys: tuple[str, ...], hide_deadlines: bool = False) -> Looked:
+    def look(self, incarnation: str, keys: tuple[str, ...], hide_deadlines: bool = False) -> NodeState:
         m = self._expect(incarnation)
         self.looked_ms = max(self.looked_ms, self.clock())
         held = tuple(
@@ -308,7 +308,7 @@ class ApNode:
             for v, x in (m.values.get(k, ("", "")) for k in keys)
         )
         parked = frozenset(key for _, key in m.parked)
-        return Looked(self.clock(), m.sequence, m.marks.mark, m.marks.done, self.positions(), held, parked)
+        return NodeState(self.clock(), m.sequence, m.marks.mark, m.marks.done, self.positions(), held, parked)
 
     def raise_mark(self, incarnation: str, mark: int, floor: str) -> Done:
         m = self._expect(incarnation)

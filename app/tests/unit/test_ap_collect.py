@@ -9,15 +9,15 @@ import pytest
 
 from holdfast.ap import divergence
 from holdfast.ap.collect import (
-    LOOKS,
+    MAX_POLLS,
     Collected,
     Done,
     Drop,
     Failed,
     Look,
-    Looked,
     Mark,
     Marks,
+    NodeState,
     Reason,
     Send,
     Step,
@@ -35,14 +35,14 @@ NOW, GRACE = 1_000_000, 1000
 OLDER, OLD, NEWER = (str(Version(1, ms, 0, "a")) for ms in (5000, 6000, 7000))
 #: Every node has applied 5 entries of each other one.
 KNOWN = {n: {o: Position(f"inc-{o}", 5, None) for o in NODES if o != n} for n in NODES}
-FINE = {n: Looked(NOW, 5, 3, 3, KNOWN[n], ((OLD, "d"),)) for n in NODES}
+FINE = {n: NodeState(NOW, 5, 3, 3, KNOWN[n], ((OLD, "d"),)) for n in NODES}
 ROWS = (("k", OLD),)
 
 
 class Region:
     """Answers looks with ``looks``; what else is asked for is noted."""
 
-    def __init__(self, looks: dict[str, Looked | Failed], other: Callable[[str, Step], Told] | None = None) -> None:
+    def __init__(self, looks: dict[str, NodeState | Failed], other: Callable[[str, Step], Told] | None = None) -> None:
         self.looks, self.other = looks, other or (lambda _n, s: Done(len(s.rows) if isinstance(s, Drop) else 0))
         self.asked: list[tuple[str, Step]] = []
 
@@ -61,7 +61,7 @@ class Region:
         return [s for _, s in self.asked if isinstance(s, kind)]
 
 
-def changed(node: str, **fields: object) -> dict[str, Looked | Failed]:
+def changed(node: str, **fields: object) -> dict[str, NodeState | Failed]:
     return {**FINE, node: replace(FINE[node], **fields)}  # type: ignore[arg-type]
 
 
@@ -92,7 +92,7 @@ def test_what_all_nodes_hold_is_marked_everywhere_and_then_removed() -> None:
         (changed("b", positions={"c": Position("inc-c", 5, None)}), Reason.LAG),
     ],
 )
-def test_whatever_is_not_certain_stays(looks: dict[str, Looked | Failed], reason: Reason) -> None:
+def test_whatever_is_not_certain_stays(looks: dict[str, NodeState | Failed], reason: Reason) -> None:
     region = Region(looks)
     result = region.run()
     assert (result.count, result.reason) == (0, reason)
@@ -138,7 +138,7 @@ def test_positions_are_waited_for_and_a_lost_look_meanwhile_is_no_failure() -> N
             return result
 
     assert run() == Collected(1)
-    assert seen == 3 < LOOKS
+    assert seen == 3 < MAX_POLLS
 
 
 def test_a_node_that_lacks_a_tombstone_is_sent_it_but_not_over_something_newer() -> None:

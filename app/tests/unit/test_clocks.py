@@ -63,7 +63,7 @@ def test_judgement_has_hysteresis_and_trusts_what_it_cannot_judge() -> None:
     assert not good(False, 300, DRIFT)
     assert good(False, 250, DRIFT)
     assert good(False, None, DRIFT)
-    assert clocks.AGAIN < clocks.LIMIT < 1
+    assert clocks.RECOVERY_THRESHOLD < clocks.BAD_THRESHOLD < 1
 
 
 class Nodes:

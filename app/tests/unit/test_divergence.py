@@ -7,7 +7,7 @@ import random
 from holdfast.ap import divergence
 from holdfast.ap.divergence import (
     Digest,
-    Sum,
+    DigestBuilder,
     bucket_of,
     cutoff_ms,
     differing,
@@ -29,7 +29,7 @@ def version(ms: int, origin: str = "n1", counter: int = 0) -> Version:
 
 
 def digest(entries: dict[bytes, Version], cutoff: int = 1 << 40, order: int = 0) -> Digest:
-    total = Sum()
+    total = DigestBuilder()
     rows = [(k, v) for k, v in entries.items() if v.milliseconds <= cutoff]
     random.Random(order).shuffle(rows)
     for key, held in rows:

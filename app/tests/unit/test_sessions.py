@@ -11,7 +11,7 @@ from holdfast.ap import http_sessions
 from holdfast.ap.http_sessions import HttpSessions
 from holdfast.ap.positions import Position, unmet
 from holdfast.ap.service import ApWritten
-from holdfast.ap.session_records import Shown
+from holdfast.ap.session_records import ClientCookie
 from holdfast.ap.sessions import (
     LOST,
     Session,
@@ -81,11 +81,11 @@ def test_cookies() -> None:
 
 class FakeAp:
     def __init__(self) -> None:
-        self.shown: list[Shown | None] = []
+        self.shown: list[ClientCookie | None] = []
 
-    def write(self, key: str, value: bytes, session: Session, shown: Shown | None, ttl_ms: int | None) -> Any:
+    def write(self, key: str, value: bytes, session: Session, shown: ClientCookie | None, ttl_ms: int | None) -> Any:
         self.shown.append(shown)
-        return ApWritten("v", ("a",), session, ("a~x", 60) if shown == Shown() else None)
+        return ApWritten("v", ("a",), session, ("a~x", 60) if shown == ClientCookie() else None)
 
 
 def test_a_flood_without_cookies_begins_few_sessions(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -94,10 +94,10 @@ def test_a_flood_without_cookies_begins_few_sessions(monkeypatch: pytest.MonkeyP
     ap = FakeAp()
     sessions = HttpSessions(ap, ("s" * 32,), 3600)  # type: ignore[arg-type]
     given = [name for _ in range(1000) for name, _v in sessions.write("k", "v", None, None)[1] if name == "Set-Cookie"]
-    assert len(given) == http_sessions.NEW_AT_ONCE
+    assert len(given) == http_sessions.NEW_SESSIONS_BURST
     clock[0] += 0.5
     for _ in range(1000):
         sessions.write("k", "v", None, None)
-    assert ap.shown.count(Shown()) == http_sessions.NEW_AT_ONCE + http_sessions.NEW_PER_SEC // 2
+    assert ap.shown.count(ClientCookie()) == http_sessions.NEW_SESSIONS_BURST + http_sessions.NEW_SESSIONS_PER_SEC // 2
     sessions.write("k", "v", None, "HOLDFAST_SESSION=forged")
-    assert ap.shown[-1] == Shown(None, strange=True), "a client that shows one is never left out"
+    assert ap.shown[-1] == ClientCookie(None, invalid=True), "a client that shows one is never left out"

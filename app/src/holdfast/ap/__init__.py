@@ -1,1 +1,1 @@
-"""The AP face: any node takes a write, and `holdfast replicate` brings it to the others."""
+"""AP mode: any node accepts a write, and `holdfast replicate` copies it to the others."""

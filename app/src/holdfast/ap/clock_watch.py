@@ -1,5 +1,4 @@
-"""Watches the clocks of all nodes for an AP instance: they mint the versions. A bad one is written to only as a last
-resort."""
+"""Monitors the nodes' clocks, which generate AP versions. A node with a bad clock gets writes only as a last resort."""
 
 from __future__ import annotations
 
@@ -32,14 +31,14 @@ class ClockWatch:
         self._lock = BriefLock()
 
     def order(self, nodes: tuple[str, ...]) -> tuple[str, ...]:
-        """The same nodes, those with a good clock first; unchanged when all are alike."""
+        """Sort nodes with good clocks first, and otherwise keep their order."""
         good = self._good
         return tuple(sorted(nodes, key=lambda n: not good[n]))
 
     def latest(self, node: str, until: float) -> int | None:
-        """The last ms that the node's clock has passed at ``until`` (seconds, monotonic); None if it was never read.
+        """A lower bound in ms for the node's clock at the monotonic time ``until``, or None if it was never read.
 
-        Never late, unless the clock was set back since it was read, a second ago.
+        The bound holds unless the clock was set back since the last reading, about a second ago.
         """
         readings = self._readings.get(node)
         return None if readings is None else clocks.deadline(*readings, until * 1000)
@@ -48,7 +47,7 @@ class ClockWatch:
         self._readings[node] = (reading, self._readings.get(node, (reading,))[0])
 
     def look(self) -> None:
-        """Read all clocks at once; when the last has answered or failed, judge each by the others. Never blocks."""
+        """Read all clocks concurrently, and compare them once every read has finished. Never blocks."""
         sent = time.monotonic()
         readings: dict[str, clocks.Reading] = {}
         pending = set(self._nodes.names)
@@ -61,12 +60,12 @@ class ClockWatch:
                     self.record(name, readings[name])
                 pending.remove(name)
                 if not pending:
-                    self._judge(readings)
+                    self._evaluate(readings)
 
         for name in self._nodes.names:
             self._nodes.send(name, scripts.CLOCK_READ, [], [], sent + self._timeout, partial(done, name))
 
-    def _judge(self, readings: dict[str, clocks.Reading]) -> None:
+    def _evaluate(self, readings: dict[str, clocks.Reading]) -> None:
         offsets = {n: clocks.offset(n, readings, self._drift) for n in self._nodes.names}
         before = self._good
         self._good = {n: clocks.good(before[n], offsets[n], self._drift) for n in self._nodes.names}

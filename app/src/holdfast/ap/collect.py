@@ -1,40 +1,41 @@
-"""Collecting tombstones of the AP face: the pure part. No I/O, no clock; driven like cp/collect.py.
+"""Garbage collection of AP tombstones. Pure: no I/O, no clock; driven like cp/collect.py.
 
-A tombstone of version t of a key may go only when no node can ever again take an older version of that key. One batch,
-on *all* N configured nodes, each step complete before the next, each under the guards of step 1 (member, one epoch, the
-same incarnation):
+A tombstone with version t may be removed only when no node can ever again accept an older version of its key. A batch
+runs on *all* N configured nodes. Each step completes before the next starts, and requires the guards seen in step 1
+(member, one epoch, the same incarnation):
 
-1. Look, one atomic step on each node: it holds exactly t, nothing of the key is parked, its own clock says that t is
-   older than the grace, and its outbox ends at a sequence number, its head.
-2. Wait: each node's position in each other's outbox is at or beyond that other's head of step 1.
-3. Mark: every node's mark grows to the batch's, which is above every mark seen; its HLC grows to t at least. From then
-   on it refuses each page of a copy (full merge, repair, comparison of digests) that was asked for under an older mark.
-4. Drop: every node removes the key if it still has exactly t, so a newer write of the key wins.
+1. Look: each node atomically reports that it holds exactly t, that no entry of the key is parked, that t is older than
+   the grace period by its own clock, and the last sequence number of its outbox (its head).
+2. Wait until every node has applied every other node's outbox up to the head from step 1.
+3. Mark: every node raises its mark to the batch's, which is above every mark seen, and its HLC to at least t. From then
+   on it rejects any page of a bulk copy (full merge, repair or anti-entropy) requested under an older mark.
+4. Drop: every node removes the key if it still holds exactly t, so a newer write survives.
 
-Nobody is judged by how long it was silent: while one node is away nothing is collected, however old a tombstone is.
+Nodes are never timed out: while one is unreachable, nothing is collected, however old the tombstone is.
 
-Invariant: once step 4 has begun, no node takes a version s < t of the key, applied or parked. Take the first that does,
-X, after its step 1 (there it held t, and until its step 4 t wins). s can come
+Invariant: once step 4 has started, no node accepts (applies or parks) a version s < t of the key. Suppose that X is the
+first to do so after its step 1. It held t then, and t wins until its step 4. Every source of s is ruled out:
 
-- from a client's write on X: minted above X's HLC, which is at least t.
-- from the outbox of O. O held t at step 1, so what it mints later is above t, and s is at or before O's head. Then X's
-  position had passed s at step 2. A batch that was under way compares the position it expects, and positions go back
-  only on a node that becomes *recovering*, under a new incarnation, which ends this batch or comes after it (below).
-- from a page of a copy, read from O. Read after O's step 1: then O held s after it and X is not the first. Read before:
-  X was asked for its mark before that page was asked for, so before X's step 3 (step 1 is complete by then), and now
-  refuses the page. This is what bounds a full merge: not time, but the mark at its beginning.
-- from X's parked entries: there was none at step 1, and parking s counts as taking it.
-- from X's disk, restored. That is why ``done`` is noted in step 4: all nodes were marked before, so data whose mark is
-  below another node's ``done`` is of before. Repair removes from it what is at or below the floor before anybody reads
-  it (repair/merge_ap.py): at step 2 every node had applied what X held then, so nothing is lost that was not
-  superseded. A full merge, a comparison and this module refuse a node whose mark is below another's ``done``.
-- from a restamp, the one step that takes an HLC back: to the clock plus the drift, on a node whose clock the others
-  confirm. t is behind every node's clock by the grace.
+- A client's write on X: its version is above X's HLC, which is at least t.
+- The outbox of a node O: O held t at step 1, so its later writes are above t, and s is at or before its head. So X's
+  position had passed s at step 2. A replication batch in flight checks the position it expects. Positions go back only
+  when a node becomes *recovering* with a new incarnation, which either aborts this collection or follows it (see
+  below).
+- A page of a bulk copy from O. If it was read after O's step 1, then O held s after that step, and X is not the first.
+  Otherwise X's mark was read before the page, and thus before X's step 3 (which follows every step 1), so X now rejects
+  the page. A full merge is therefore bounded by the mark at its start, not by time.
+- X's parked entries: there were none at step 1, and parking s counts as accepting it.
+- X's disk, after a restore. This is why step 4 records ``done``: all nodes were marked by then, so data whose mark is
+  below another node's ``done`` predates the collection. Repair removes its entries at or below the floor before they
+  can be read (repair/merge_ap.py). At step 2 every node had applied what X held, so only superseded entries are lost.
+  Full merges, comparisons and this module all reject such a node.
+- A restamp, the only operation that lowers an HLC. It lowers it to the clock plus the drift, on a node whose clock the
+  others confirm, while t is a grace period behind every node's clock.
 
-A collector may therefore die anywhere, and two may run: a mark that is not above the one held is refused, so of two
-batches with one mark at most one gets past step 3. A delayed drop removes exactly t, which is still right. Nodes remove
-at different moments; a node that lacks t while others hold it (a lost drop) is sent t again and all collect it later.
-The digests leave out tombstones that may have been collected (ap/divergence.py). Clocks and the grace decide only when.
+So a collector may crash at any point, and two may run at once. A node rejects a mark that is not above its own, so at
+most one of two batches with the same mark passes step 3. A delayed drop removes exactly t, which is still correct.
+Nodes drop at different times. If a drop is lost, the nodes without t are sent it again, and all collect it later.
+Digests omit tombstones that may have been collected (ap/divergence.py). Clocks and the grace period affect only timing.
 
 A value that has expired by every node's clock goes the same way, as the argument uses only its version. It is never
 turned into a tombstone: that would be a second content under t, and under a new version it could beat a renewal.
@@ -57,17 +58,17 @@ from ..nodes.horizon import CLOSED, Checkpoint
 from ..versions import Version, hlc_of
 from .positions import Position
 
-#: Looks at the positions before a batch is put off, and the rest before each in seconds.
-LOOKS, LOOK_REST_SEC = 12, 0.15
+#: How often step 2 polls the positions before it postpones the batch, and the pause before each poll.
+MAX_POLLS, POLL_PAUSE_SEC = 12, 0.15
 
 
 @dataclass(frozen=True, slots=True)
 class Marks:
-    """What a node knows of collections, and whether its data is from before one.
+    """A node's garbage collection state, which shows whether its data predates a collection.
 
-    ``mark``: the last batch that was announced here. ``done``: the last that removed something here; it was announced
-    on every node before that, so a node whose mark is below another's ``done`` has data of before that batch.
-    ``floor``: the largest version a batch has named, '' for none.
+    ``mark``: the last batch announced on this node. ``done``: the last batch that removed something here. Every node
+    was marked before that, so a node whose mark is below another's ``done`` has data from before that batch.
+    ``floor``: the highest version in any batch, or ''.
     """
 
     mark: int = 0
@@ -80,12 +81,12 @@ class Marks:
         return Marks(int(mark), int(done), floor)
 
     def before(self, other: Marks) -> bool:
-        """This node's data is from before a collection that the other took part in."""
+        """Whether this node's data predates a collection that the other node took part in."""
         return self.mark < other.done
 
 
 def highest(marks: Iterable[Marks]) -> Marks:
-    """Each field's largest."""
+    """The field-by-field maximum."""
     found = list(marks)
     floors = [m.floor for m in found if m.floor]
     return Marks(
@@ -96,7 +97,7 @@ def highest(marks: Iterable[Marks]) -> Marks:
 
 
 class Reason(Enum):
-    """Why a batch, or part of it, waits."""
+    """Why all or part of a batch could not be collected."""
 
     MEMBER_AWAY = "member_away"
     OLD_DATA = "old_data"
@@ -109,7 +110,7 @@ class Reason(Enum):
 
 @dataclass(frozen=True, slots=True)
 class Look:
-    """Steps 1 and 2. ``rest_sec``: how long to wait before it is sent."""
+    """Read a node's state for steps 1 and 2, after a pause of ``rest_sec``."""
 
     guard: Guard
     keys: tuple[str, ...]
@@ -118,7 +119,7 @@ class Look:
 
 @dataclass(frozen=True, slots=True)
 class Send:
-    """Tombstones for a node that lacks them, as a page of a copy that was read under ``mark``."""
+    """Send tombstones to a node that lacks them. They count as a bulk copy page requested under ``mark``."""
 
     guard: Guard
     mark: int
@@ -127,7 +128,7 @@ class Send:
 
 @dataclass(frozen=True, slots=True)
 class Copy:
-    """Expired values for a node that lacks them: it merges what ``source`` has now, as a page of a copy."""
+    """Copy expired values to a node that lacks them, by merging the current entries of ``source`` as a bulk copy."""
 
     guard: Guard
     source: str
@@ -152,8 +153,11 @@ class Drop:
 
 
 @dataclass(frozen=True, slots=True)
-class Looked:
-    """``held``: (version, kind) of each key asked for, empty texts for nothing. ``more_parked``: not all are named."""
+class NodeState:
+    """The reply to ``Look``.
+
+    ``held``: (version, kind) of each requested key, or empty strings. ``more_parked``: ``parked`` is truncated.
+    """
 
     now_ms: int
     sequence: int
@@ -167,27 +171,27 @@ class Looked:
 
 @dataclass(frozen=True, slots=True)
 class Done:
-    """A Send, Copy, Mark or Drop took place; ``count``: tombstones removed."""
+    """A Send, Copy, Mark or Drop succeeded. ``count`` is the number of tombstones removed."""
 
     count: int = 0
 
 
 @dataclass(frozen=True, slots=True)
 class Failed:
-    """No answer, another guard, or the mark was refused."""
+    """The node did not reply, its guard has changed, or it rejected the mark."""
 
     why: str
 
 
 Step = Look | Send | Copy | Mark | Drop
-Told = Looked | Done | Failed
+Told = NodeState | Done | Failed
 Round = list[tuple[str, Step]]
 Collecting = Generator[Round, list[Told], "Collected"]
 
 
 @dataclass(frozen=True, slots=True)
 class Collected:
-    """How many tombstones went from all nodes; what held up the others, if anything did."""
+    """The number of tombstones removed from all nodes, and what blocked the rest, if anything."""
 
     count: int = 0
     reason: Reason | None = None
@@ -204,103 +208,109 @@ def collect(
     expired: frozenset[str] = frozenset(),
     horizon: Checkpoint = CLOSED,
 ) -> Collecting:
-    """One batch of (key, version), tombstones of one node. ``members``: the nodes that vote, with their guards.
-    ``expired``: the keys among them that are expired values instead.
+    """Collect one batch of (key, version) tombstones found on one node. ``members``: the voters and their guards.
 
-    ``enough`` below the number of nodes and no waiting for positions are negative controls of the tests.
+    ``expired``: the keys in the batch that are expired values instead. The tests lower ``enough`` and turn off
+    ``wait_for_positions`` as negative controls.
     """
     enough = enough or len(names)
-    away = ", ".join(n for n in names if n not in members)
+    absent = ", ".join(n for n in names if n not in members)
     if len(members) < enough or len({(g.region_epoch, g.membership_epoch) for g in members.values()}) != 1:
-        return Collected(0, Reason.MEMBER_AWAY, f"all nodes are required; not voting: {away or 'some'}")
-    told = yield [(n, Look(g, tuple(k for k, _ in rows))) for n, g in members.items()]
-    looks = {n: t for n, t in zip(members, told, strict=True) if isinstance(t, Looked)}
-    if len(looks) < enough:
-        return _silent(members, told)
-    members = {n: members[n] for n in looks}
-    done = max(look.done for look in looks.values())
-    before = ", ".join(n for n, look in looks.items() if look.mark < done)
-    if before:
-        return Collected(0, Reason.OLD_DATA, f"data predates a collection: holdfast repair {before} --suspect")
-    ready, waits = _ready(rows, looks, members, grace_ms, horizon.ap_hlc)
-    if missing := _missing(rows, expired, looks, members):
+        return Collected(0, Reason.MEMBER_AWAY, f"all nodes are required; not voting: {absent or 'some'}")
+    replies = yield [(n, Look(g, tuple(k for k, _ in rows))) for n, g in members.items()]
+    states = {n: t for n, t in zip(members, replies, strict=True) if isinstance(t, NodeState)}
+    if len(states) < enough:
+        return _unavailable(members, replies)
+    members = {n: members[n] for n in states}
+    done = max(state.done for state in states.values())
+    stale = ", ".join(n for n, state in states.items() if state.mark < done)
+    if stale:
+        return Collected(0, Reason.OLD_DATA, f"data predates a collection: holdfast repair {stale} --suspect")
+    ready, blocked = _ready(rows, states, members, grace_ms, horizon.ap_hlc)
+    if missing := _missing(rows, expired, states, members):
         yield missing
     if not ready:
-        return waits
-    heads = {n: Position(members[n].incarnation, look.sequence, None) for n, look in looks.items()}
-    for attempt in range(LOOKS + 1):
-        late = lagging(heads, {n: look.positions for n, look in looks.items()}) if wait_for_positions else ""
+        return blocked
+    heads = {n: Position(members[n].incarnation, state.sequence, None) for n, state in states.items()}
+    for attempt in range(MAX_POLLS + 1):
+        late = lagging(heads, {n: state.positions for n, state in states.items()}) if wait_for_positions else ""
         if not late:
             break
-        if attempt == LOOKS:
+        if attempt == MAX_POLLS:
             return Collected(0, Reason.LAG, late)
-        told = yield [(n, Look(g, (), LOOK_REST_SEC)) for n, g in members.items()]
-        # A node that did not answer this time is asked again; its guard is compared in step 3 in any case.
-        looks |= {n: t for n, t in zip(members, told, strict=True) if isinstance(t, Looked)}
-    mark = max(*(look.mark + 1 for look in looks.values()), min(look.now_ms for look in looks.values()))
+        replies = yield [(n, Look(g, (), POLL_PAUSE_SEC)) for n, g in members.items()]
+        # A node that did not reply is polled again. Step 3 checks its guard in any case.
+        states |= {n: t for n, t in zip(members, replies, strict=True) if isinstance(t, NodeState)}
+    mark = max(*(state.mark + 1 for state in states.values()), min(state.now_ms for state in states.values()))
     floor = max((v for _, v in ready), key=lambda v: Version.parse(v).order())
-    told = yield [(n, Mark(g, mark, floor)) for n, g in members.items()]
-    if not all(isinstance(t, Done) for t in told):
+    replies = yield [(n, Mark(g, mark, floor)) for n, g in members.items()]
+    if not all(isinstance(t, Done) for t in replies):
         return Collected(0, Reason.OVERTAKEN, "a node changed during the pass, or another collector ran first")
     safe = min(mark, horizon.at_ms + 1) if all(hlc_of(v) <= horizon.ap_hlc for _, v in ready) else mark
-    told = yield [(n, Drop(g, mark, ready, safe)) for n, g in members.items()]
-    counts = [t.count for t in told if isinstance(t, Done)]
+    replies = yield [(n, Drop(g, mark, ready, safe)) for n, g in members.items()]
+    counts = [t.count for t in replies if isinstance(t, Done)]
     if len(counts) < len(members):
-        return _silent(members, told)
-    return Collected(min(counts), waits.reason, waits.why)
+        return _unavailable(members, replies)
+    return Collected(min(counts), blocked.reason, blocked.why)
 
 
-def _silent(members: dict[str, Guard], told: list[Told]) -> Collected:
-    why = ", ".join(f"{n}: {t.why}" for n, t in zip(members, told, strict=True) if isinstance(t, Failed))
-    return Collected(0, Reason.MEMBER_AWAY, f"all nodes are required; {why}")
+def _unavailable(members: dict[str, Guard], replies: list[Told]) -> Collected:
+    reason = ", ".join(f"{n}: {t.why}" for n, t in zip(members, replies, strict=True) if isinstance(t, Failed))
+    return Collected(0, Reason.MEMBER_AWAY, f"all nodes are required; {reason}")
 
 
 def _ready(
-    rows: tuple[tuple[str, str], ...], looks: dict[str, Looked], members: dict[str, Guard], grace_ms: int, horizon: str
+    rows: tuple[tuple[str, str], ...],
+    states: dict[str, NodeState],
+    members: dict[str, Guard],
+    grace_ms: int,
+    horizon: str,
 ) -> tuple[tuple[tuple[str, str], ...], Collected]:
-    """The rows that pass step 1, and what holds up the others (the last reason found)."""
+    """Return the rows that pass step 1, and the last reason found for rejecting one."""
     ready: list[tuple[str, str]] = []
-    waits = Collected()
-    limit = min(look.now_ms for look in looks.values()) - grace_ms
+    blocked = Collected()
+    limit = min(state.now_ms for state in states.values()) - grace_ms
     epoch = min(g.region_epoch for g in members.values())
     for i, (key, raw) in enumerate(rows):
         version = Version.parse(raw)
-        early = version.hlc <= horizon and any(is_value(look.held[i][1]) for look in looks.values())
-        if any(look.more_parked or key in look.parked for look in looks.values()):
-            waits = Collected(0, Reason.PARKED, "future-dated entries are parked: see holdfast parked list")
+        early = version.hlc <= horizon and any(is_value(state.held[i][1]) for state in states.values())
+        if any(state.more_parked or key in state.parked for state in states.values()):
+            blocked = Collected(0, Reason.PARKED, "future-dated entries are parked: see holdfast parked list")
         elif (version.milliseconds > limit and not early) or version.region_epoch > epoch:
-            waits = Collected(0, Reason.CLOCK, "by one node's clock, the tombstone is still within its grace period")
-        elif any(look.held[i][0] != raw or not is_gone(look.held[i][1], look.now_ms) for look in looks.values()):
-            waits = Collected(0, Reason.NOT_EVERYWHERE, "some nodes do not have these tombstones, or have newer writes")
+            blocked = Collected(0, Reason.CLOCK, "by one node's clock, the tombstone is still within its grace period")
+        elif any(state.held[i][0] != raw or not is_gone(state.held[i][1], state.now_ms) for state in states.values()):
+            blocked = Collected(
+                0, Reason.NOT_EVERYWHERE, "some nodes do not have these tombstones, or have newer writes"
+            )
         else:
             ready.append((key, raw))
-    return tuple(ready), waits
+    return tuple(ready), blocked
 
 
 def _missing(
-    rows: tuple[tuple[str, str], ...], expired: frozenset[str], looks: dict[str, Looked], members: dict[str, Guard]
+    rows: tuple[tuple[str, str], ...], expired: frozenset[str], states: dict[str, NodeState], members: dict[str, Guard]
 ) -> Round:
-    """The steps that give each node the rows of which it holds nothing, or something older."""
+    """The steps that send each node the rows that it lacks or has in an older version."""
     steps: Round = []
-    for node, look in looks.items():
+    for node, state in states.items():
         tombstones: list[tuple[str, str]] = []
         values: dict[str, list[str]] = {}
         for i, (key, version) in enumerate(rows):
-            held = look.held[i][0]
+            held = state.held[i][0]
             if held and Version.parse(held).order() >= Version.parse(version).order():
                 continue
             if key not in expired:
                 tombstones.append((key, version))
-            elif source := next((n for n, other in looks.items() if other.held[i][0] == version), None):
+            elif source := next((n for n, other in states.items() if other.held[i][0] == version), None):
                 values.setdefault(source, []).append(key)
         if tombstones:
-            steps.append((node, Send(members[node], look.mark, tuple(tombstones))))
+            steps.append((node, Send(members[node], state.mark, tuple(tombstones))))
         steps += [(node, Copy(members[node], source, tuple(keys))) for source, keys in values.items()]
     return steps
 
 
 def lagging(heads: dict[str, Position], positions: dict[str, dict[str, Position]]) -> str:
-    """Who has not applied an origin's outbox up to its head, as text; '' if all have. Same incarnations only."""
+    """Describe a node that has not applied an origin's outbox (same incarnation) up to its head, or return ''."""
     for node, known in positions.items():
         for origin, head in heads.items():
             position = known.get(origin)

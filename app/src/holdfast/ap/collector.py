@@ -1,8 +1,8 @@
-"""Drives ap/collect.py in `holdfast replicate`: scans the nodes for old AP tombstones, page by page, one node a pass.
+"""Runs ap/collect.py in `holdfast replicate`. Each pass scans one node for old AP tombstones, page by page.
 
-One in the region: of the replicators that hold their zone's lease, the one that holds the collector's lease, which is
-kept on the node whose name comes first (all nodes are needed anyway). The lease only saves work. It rests after each
-page. A batch waits for replication, so it is filled from several pages.
+One collector runs per region: the replicator that holds both its zone's lease and the collector lease. The latter is
+stored on the first node by name, since collection needs all nodes anyway, and only avoids duplicate work. Each batch
+waits for replication, so it is filled from several pages.
 """
 
 from __future__ import annotations
@@ -30,9 +30,9 @@ from .collect import (
     Drop,
     Failed,
     Look,
-    Looked,
     Mark,
     Marks,
+    NodeState,
     Reason,
     Round,
     Send,
@@ -40,17 +40,17 @@ from .collect import (
     Told,
     collect,
 )
-from .merging import Broken, Merging
+from .merging import MergeAborted, Merger
 from .positions import parse_peers
 
 PAGE_KEYS = 200
-#: Between two pages, and the longest time between two passes.
+#: The pause between pages, and the longest pause between passes.
 PAGE_PAUSE_SEC, PASS_PAUSE_SEC = 0.05, 60.0
 LEASE_MS = 15_000
 
 
 class ApTombstoneCollector:
-    """A thread; works while ``held`` (the zone's lease) is set and until ``stop`` is."""
+    """A thread that collects while ``held`` (the zone's lease) is set, until ``stop`` is set."""
 
     def __init__(
         self,
@@ -67,10 +67,10 @@ class ApTombstoneCollector:
         self._timeout = max(2.0, settings.network_timeout_sec * 3)
         self._pause = min(PASS_PAUSE_SEC, max(0.5, settings.expiry_grace_sec / 4))
         self._nodes, self._owner, self._held, self._stop = nodes, owner, held, stop
-        self._keeper, self._leading, self._asked = min(nodes.names), False, float("-inf")
-        self._passes, self._waits = 0, Collected()
+        self._lease_node, self._leading, self._renewed_at = min(nodes.names), False, float("-inf")
+        self._passes, self._last_blocked = 0, Collected()
         self._horizon, self._collected = horizon, collected
-        self._merging = Merging(settings, nodes, lambda _node, _twins: 0)
+        self._merging = Merger(settings, nodes, lambda _node, _twins: 0)
         self._waiting = metrics.gauge(
             "ap_tombstones_waiting",
             "Expired AP tombstones that the last pass could not remove; 0 unless this is the active collector.",
@@ -91,46 +91,49 @@ class ApTombstoneCollector:
                     self._pass(self._nodes.names[self._passes % len(self._nodes.names)])
                     self._passes += 1
                 else:
-                    self._show(0, Collected())
+                    self._report(0, Collected())
             except Exception:
                 LOG.exception("TOMBSTONES_ERROR")
             self._stop.wait(self._pause)
         if self._leading:
-            self._take(1)
+            self._acquire_lease(1)
 
     def _lead(self) -> bool:
-        """Take or keep the collector's lease. While the keeper is away nobody leads, as nothing can be collected."""
-        if self._leading and time.monotonic() - self._asked < LEASE_MS / 3000:
+        """Acquire or renew the collector lease.
+
+        This fails while its node is down, when nothing can be collected anyway.
+        """
+        if self._leading and time.monotonic() - self._renewed_at < LEASE_MS / 3000:
             return True
-        asked = time.monotonic()
-        leading = self._take(LEASE_MS)
+        started = time.monotonic()
+        leading = self._acquire_lease(LEASE_MS)
         if leading != self._leading:
             event(LOG, 20, "TOMBSTONES_LEASE", mode="ap", held=leading)
-        self._leading, self._asked = leading, asked
+        self._leading, self._renewed_at = leading, started
         return leading
 
-    def _take(self, length_ms: int) -> bool:
-        guard = self._nodes.guards.voters().get(self._keeper)
+    def _acquire_lease(self, length_ms: int) -> bool:
+        guard = self._nodes.guards.voters().get(self._lease_node)
         if guard is None or self._nodes.guards.unsettled_epoch():
             return False
         keys = [scripts.GUARD, scripts.COLLECTOR_KEY]
-        reply = self._ask(self._keeper, scripts.LEASE, keys, [*guard.expectation(), self._owner, length_ms])
+        reply = self._call(self._lease_node, scripts.LEASE, keys, [*guard.expectation(), self._owner, length_ms])
         return isinstance(reply, list) and reply[0] == 1
 
     def _pass(self, node: str) -> None:
-        """All old tombstones of one node."""
-        cursor, waiting, waits = b"0", 0, Collected()
+        """Collect all old tombstones found on one node."""
+        cursor, waiting, blocked = b"0", 0, Collected()
         text: list[str] = []
         while self._held.is_set() and not self._stop.is_set() and self._lead():
             members = self._nodes.guards.voters()
             if node not in members:
-                self._show(waiting, Collected(0, Reason.MEMBER_AWAY, f"all nodes are required; not voting: {node}"))
+                self._report(waiting, Collected(0, Reason.MEMBER_AWAY, f"all nodes are required; not voting: {node}"))
                 return
             horizon = self._horizon(members[node].region_epoch)
             args = [*members[node].expectation(), cursor, PAGE_KEYS, self._grace_ms, horizon.ap_hlc]
-            reply = self._ask(node, scripts.AP_COLLECT_SCAN, [scripts.GUARD, scripts.AP_STATE], args)
+            reply = self._call(node, scripts.AP_COLLECT_SCAN, [scripts.GUARD, scripts.AP_STATE], args)
             if isinstance(reply, str):
-                self._show(waiting, Collected(0, Reason.MEMBER_AWAY, f"all nodes are required; {node}: {reply}"))
+                self._report(waiting, Collected(0, Reason.MEMBER_AWAY, f"all nodes are required; {node}: {reply}"))
                 return
             cursor, _seen, flat = reply
             text += [field.decode() for field in flat]
@@ -140,49 +143,51 @@ class ApTombstoneCollector:
                 steps = collect(rows, members, self._nodes.names, self._grace_ms, expired=expired, horizon=horizon)
                 result, text = drive(steps, self._round), []
                 waiting += len(rows) - result.count
-                waits = result if result.reason else waits
+                blocked = result if result.reason else blocked
                 if result.count:
                     self._collected.labels("ap").inc(result.count)
                     event(LOG, 20, "TOMBSTONES_COLLECTED", mode="ap", count=result.count)
             if cursor == b"0":
-                self._show(waiting, waits)
+                self._report(waiting, blocked)
                 return
             self._stop.wait(PAGE_PAUSE_SEC)
 
-    def _show(self, waiting: int, waits: Collected) -> None:
+    def _report(self, waiting: int, blocked: Collected) -> None:
         self._waiting.set(waiting)
         self._blocked = dict.fromkeys(Reason, 0.0)
-        if waits.reason:
-            self._blocked[waits.reason] = 1.0
-        if waits.why and waits.why != self._waits.why:
+        if blocked.reason:
+            self._blocked[blocked.reason] = 1.0
+        if blocked.why and blocked.why != self._last_blocked.why:
             event(
                 LOG,
                 20,
                 "TOMBSTONES_WAIT",
                 mode="ap",
                 count=waiting,
-                reason=waits.reason.value if waits.reason else "",
-                why=waits.why,
+                reason=blocked.reason.value if blocked.reason else "",
+                why=blocked.why,
             )
-        self._waits = waits
+        self._last_blocked = blocked
 
-    def _round(self, wanted: Round) -> list[Told]:
-        rest = max((s.rest_sec for _, s in wanted if isinstance(s, Look)), default=0.0)
-        if rest and self._stop.wait(rest):
-            return [Failed("stopping") for _ in wanted]
-        calls = [(node, *_command(step, self._drift)) for node, step in wanted if not isinstance(step, Copy)]
+    def _round(self, requests: Round) -> list[Told]:
+        pause = max((s.rest_sec for _, s in requests if isinstance(s, Look)), default=0.0)
+        if pause and self._stop.wait(pause):
+            return [Failed("stopping") for _ in requests]
+        calls = [(node, *_command(step, self._drift)) for node, step in requests if not isinstance(step, Copy)]
         results = iter(self._nodes.run(calls, self._timeout))
-        return [self._copy(n, step) if isinstance(step, Copy) else _told(step, next(results)) for n, step in wanted]
+        return [
+            self._copy(n, step) if isinstance(step, Copy) else _parse_reply(step, next(results)) for n, step in requests
+        ]
 
     def _copy(self, node: str, step: Copy) -> Told:
         try:
-            self._merging.take(node, step.guard, step.source, [key.encode() for key in step.keys])
-        except Broken as why:
-            return Failed(str(why))
+            self._merging.merge(node, step.guard, step.source, [key.encode() for key in step.keys])
+        except MergeAborted as error:
+            return Failed(str(error))
         return Done()
 
-    def _ask(self, node: str, script: scripts.Script, keys: list[Any], args: list[Any]) -> list[Any] | str:
-        """The reply, or why there is none."""
+    def _call(self, node: str, script: scripts.Script, keys: list[Any], args: list[Any]) -> list[Any] | str:
+        """Return the reply, or an error message."""
         result = self._nodes.call(node, script, keys, args, time.monotonic() + self._timeout)
         if isinstance(result, Answer):
             value: list[Any] = result.value
@@ -190,36 +195,36 @@ class ApTombstoneCollector:
         return "its guard changed" if isinstance(result, Refused) else result.reason
 
 
-def fence(
-    ask: Callable[[str, scripts.Script, list[Any], list[Any]], list[Any]], local: str, origin: str
+def prepare_merge(
+    call: Callable[[str, scripts.Script, list[Any], list[Any]], list[Any]], local: str, origin: str
 ) -> tuple[int, str]:
-    """Before ``origin`` is copied: the local mark, under which the pages are applied; and why not to copy, or ''."""
+    """Prepare a full merge of ``origin``. Return the local mark to apply its pages under, and a refusal or ''."""
     ours, theirs = (
-        Marks.parse(ask(n, scripts.AP_MARKS, [scripts.GUARD, scripts.AP_STATE], [])[1:]) for n in (local, origin)
+        Marks.parse(call(n, scripts.AP_MARKS, [scripts.GUARD, scripts.AP_STATE], [])[1:]) for n in (local, origin)
     )
-    why = f"{origin} has data that predates a tombstone collection: run holdfast repair {origin} --suspect"
-    return ours.mark, why if theirs.before(ours) else ""
+    reason = f"{origin} has data that predates a tombstone collection: run holdfast repair {origin} --suspect"
+    return ours.mark, reason if theirs.before(ours) else ""
 
 
 def _command(step: Look | Send | Mark | Drop, drift_ms: int) -> tuple[scripts.Script, list[Any], list[Any]]:
-    believed = step.guard.expectation()
+    expected = step.guard.expectation()
     keys: list[Any] = [scripts.GUARD, scripts.AP_STATE]
     if isinstance(step, Look):
         keys += [scripts.PEERS, scripts.PARKED, *map(scripts.ap_key, step.keys)]
-        return scripts.AP_COLLECT_LOOK, keys, [*believed]
+        return scripts.AP_COLLECT_LOOK, keys, [*expected]
     if isinstance(step, Mark):
-        return scripts.AP_COLLECT_MARK, keys, [*believed, step.mark, step.floor]
+        return scripts.AP_COLLECT_MARK, keys, [*expected, step.mark, step.floor]
     named = [scripts.ap_key(key) for key, _ in step.rows]
     if isinstance(step, Drop):
-        return scripts.AP_COLLECT_DROP, [*keys, *named], [*believed, step.mark, *(v for _, v in step.rows), step.safe]
+        return scripts.AP_COLLECT_DROP, [*keys, *named], [*expected, step.mark, *(v for _, v in step.rows), step.safe]
     keys = [scripts.GUARD, scripts.PEERS, scripts.AP_STATE, scripts.PARKED, *named]
-    args: list[Any] = [*believed, step.guard.node, "*", step.mark, drift_ms, len(step.rows)]
+    args: list[Any] = [*expected, step.guard.node, "*", step.mark, drift_ms, len(step.rows)]
     for key, version in step.rows:
         args += [key, version, "d", "", ""]
     return scripts.AP_APPLY, keys, args
 
 
-def _told(step: Step, result: Result) -> Told:
+def _parse_reply(step: Step, result: Result) -> Told:
     if isinstance(result, Refused):
         return Failed("its guard changed")
     if not isinstance(result, Answer):
@@ -231,7 +236,7 @@ def _told(step: Step, result: Result) -> Told:
         return Done(value[0] if isinstance(step, Drop) else 0)
     now, sequence, mark, done, peers, held, parked, more = value
     text = [field.decode() for field in held]
-    return Looked(
+    return NodeState(
         int(now),
         int(sequence),
         int(mark),

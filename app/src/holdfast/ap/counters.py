@@ -1,4 +1,4 @@
-"""What `holdfast replicate` counts of its pulling, by origin."""
+"""The replication metrics of `holdfast replicate`, by origin."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from ..telemetry.logs import LOG, event
 from ..telemetry.metrics import Metrics
 
 
-class Twins:
-    """Two contents under one version. Must never happen; counted and told, since only a person can find the cause.
+class VersionCollisions:
+    """Reports entries with the same version but different values, an invariant violation that needs an operator.
 
-    A version is minted once, so this is a rotten bit, a file that was restored while the node served, or a bug. Which
-    of the two was right cannot be told. ``rank`` in nodes/lua/_ap.lua decides which one stays, on every node alike.
+    A version is generated only once, so the cause is bit rot, a file restored under a running node, or a bug. The
+    correct value cannot be determined. ``rank`` in nodes/lua/_ap.lua picks the same winner on every node.
     """
 
     def __init__(self, metrics: Metrics, origins: tuple[str, ...], audit: Audit) -> None:
@@ -23,9 +23,9 @@ class Twins:
         )
 
     def note(self, node: str, flat: Sequence[bytes]) -> int:
-        """``flat``: key, version, ... of what came from ``node`` and was held here with another content.
+        """Record collisions with entries from ``node`` and return their number. ``flat`` alternates keys and versions.
 
-        Returns how many. The keys are in the audit log only, which knows pseudonyms.
+        Keys go only to the audit log, which can pseudonymize them.
         """
         count = len(flat) // 2
         if count:
@@ -52,5 +52,5 @@ class Counters:
         self.merges = metrics.counter("ap_full_merges_total", "Full merges finished, by origin.", label)
         self.errors = metrics.counter("ap_replication_errors_total", "Failed replication rounds, by origin.", label)
         self.conflicts = metrics.counter("lww_conflicts_total", "Write conflicts resolved by last writer wins.", label)
-        self.twins = Twins(metrics, origins, audit)
+        self.twins = VersionCollisions(metrics, origins, audit)
         self.active = metrics.gauge("ap_replication_active", "1 if this process holds the zone's lease.")

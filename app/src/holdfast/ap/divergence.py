@@ -1,14 +1,16 @@
-"""AP: do two nodes hold the same entries? Digests, their comparison, and which entries to take, as pure functions.
+"""AP anti-entropy: builds and compares digests, and decides which entries to copy. Pure: no I/O, no clock.
 
 A digest covers every entry (key, version, kind, value) whose version is at most ``cutoff_ms(cycle)``. All zones derive
-the cutoff from the cycle's number, so digests of one cycle cover the same entries whenever each was made. Each entry is
-a 64-bit hash, put into one of ``BUCKETS`` by itself; a bucket is the XOR of its hashes, so the order does not matter.
+the cutoff from the cycle number, so one cycle's digests cover the same entries regardless of when they were made. Each
+entry has a 64-bit hash, which also selects one of ``BUCKETS``. A bucket is the XOR of its hashes, so order is
+irrelevant.
 
-An entry that is overwritten between two nodes' scans makes one bucket differ without any divergence. Therefore buckets
-only say where to look: only those that differ in two cycles running are compared key by key, and an entry counts as
-missing only if this node *now* holds an older version or none, although replication should have brought it (``due``).
-Two contents under one version (rotten bits, a restored file, a bug) must never be; if they are, the one with the larger
-``rank`` wins on every node, also when entries are applied (lua/_ap.lua). No I/O, no clock.
+An entry overwritten between two nodes' scans makes a bucket differ without any divergence, so buckets are only a hint.
+Those that differ in two consecutive cycles are compared key by key. An entry counts as missing only if this node *now*
+has an older version or none, although replication should have delivered it (``due``).
+
+One version must never have two values. If bit rot, a restored file or a bug causes that, the higher ``rank`` wins on
+every node, both here and when entries are applied (lua/_ap.lua).
 """
 
 from __future__ import annotations
@@ -24,44 +26,44 @@ from .positions import Position
 
 BUCKETS = 1024
 HASH_HEX = 16
-#: Entries younger than this at the start of a cycle are left out: they may still be on their way.
+#: Entries younger than this at the start of a cycle are omitted, because they may still be in flight.
 LAG_MS = 10_000
-#: What an origin has not delivered for this long is taken from whoever holds it.
+#: If replication from an origin stalls for this long, its entries are copied from any node that has them.
 STALLED_MS = 60_000
-#: A cycle is over, and nodes' clocks agree, to within this.
+#: An upper bound on the duration of a cycle plus the clock skew between nodes.
 COLLECTION_SLACK_MS = 600_000
-#: A page of one script hashes about this many bytes of values at most: a millisecond or two of its node.
+#: The target size of the values that one script call hashes, which blocks the node for a millisecond or two.
 PAGE_BYTES = 256 * 1024
 PAGE_KEYS = 200
-#: What the hashes are made of. Digests of another form are not compared: all of their buckets would differ.
-_FORM = b"2 "
+#: The version of the hash format. Digests in another format are ignored, because all their buckets would differ.
+_FORMAT = b"2 "
 _PACKED = struct.Struct(f">Q{BUCKETS}Q")
 
 
 @dataclass(frozen=True, slots=True)
 class Digest:
-    """One node's entries in one cycle; ``incarnation`` is that of the history it was made of."""
+    """A summary of one node's entries in one cycle, and the node's ``incarnation`` at that time."""
 
     incarnation: str
     entries: int
     buckets: tuple[int, ...]
 
     def pack(self) -> bytes:
-        return self.incarnation.encode() + b" " + _FORM + _PACKED.pack(self.entries, *self.buckets)
+        return self.incarnation.encode() + b" " + _FORMAT + _PACKED.pack(self.entries, *self.buckets)
 
     @staticmethod
     def unpack(raw: bytes) -> Digest | None:
-        """None: not a digest of this form."""
+        """Return None unless ``raw`` is a digest in the current format."""
         incarnation, _, rest = raw.partition(b" ")
-        if len(rest) != len(_FORM) + _PACKED.size or not rest.startswith(_FORM):
+        if len(rest) != len(_FORMAT) + _PACKED.size or not rest.startswith(_FORMAT):
             return None
-        entries, *buckets = _PACKED.unpack(rest[len(_FORM) :])
+        entries, *buckets = _PACKED.unpack(rest[len(_FORMAT) :])
         return Digest(incarnation.decode("utf-8", "replace"), entries, tuple(buckets))
 
 
 @dataclass(frozen=True, slots=True)
 class Missing:
-    """An entry that another node has and this one should have. ``twin``: held here too, with a content that loses."""
+    """An entry to copy from another node. ``twin``: this node has the same version with a lower-ranked value."""
 
     key: bytes
     version: Version
@@ -71,18 +73,18 @@ class Missing:
 
 def entry_hash(key: bytes, version: bytes, kind: bytes, value: bytes) -> int:
     """What lua/ap_digest.lua computes for an entry."""
-    whole = hashlib.sha1(b"\n".join((key, version, kind, value)), usedforsecurity=False).hexdigest()
-    return int(whole[:HASH_HEX], 16)
+    sha1 = hashlib.sha1(b"\n".join((key, version, kind, value)), usedforsecurity=False).hexdigest()
+    return int(sha1[:HASH_HEX], 16)
 
 
 def rank(kind: bytes, value: bytes) -> bytes:
-    """Of two contents under one version the larger rank wins: a tombstone, or the larger SHA-1; as in lua/_ap.lua."""
-    whole = hashlib.sha1(kind + b"\n" + value, usedforsecurity=False).hexdigest()
-    return (b"1" if is_tombstone(kind) else b"0") + whole.encode()
+    """The tie-breaker for equal versions, as in lua/_ap.lua: a tombstone wins, then the higher SHA-1."""
+    sha1 = hashlib.sha1(kind + b"\n" + value, usedforsecurity=False).hexdigest()
+    return (b"1" if is_tombstone(kind) else b"0") + sha1.encode()
 
 
 def page_keys(keys: int, hashed: int) -> int:
-    """How many keys to ask for in the next page, when ``keys`` had ``hashed`` bytes of values."""
+    """The size of the next page, given that the last one had ``keys`` keys and ``hashed`` bytes of values."""
     if hashed > PAGE_BYTES:
         return max(1, keys * PAGE_BYTES // hashed)
     return min(PAGE_KEYS, keys * 2) if hashed * 2 <= PAGE_BYTES else keys
@@ -92,15 +94,15 @@ def bucket_of(entry: int) -> int:
     return (entry & 0xFFF) % BUCKETS
 
 
-class Sum:
-    """Adds up the pages of one scan."""
+class DigestBuilder:
+    """Builds a digest from the pages of one scan."""
 
     def __init__(self) -> None:
         self.entries = 0
         self._buckets = [0] * BUCKETS
 
     def add(self, page: bytes) -> None:
-        """``page``: hashes of 16 hex digits, one after the other."""
+        """Add a page of concatenated hashes, each of 16 hex digits."""
         buckets = self._buckets
         for at in range(0, len(page), HASH_HEX):
             entry = int(page[at : at + HASH_HEX], 16)
@@ -117,10 +119,10 @@ def cutoff_ms(cycle: int, period_ms: int, lag_ms: int = LAG_MS) -> int:
 
 
 def collected_ms(cycle: int, period_ms: int, grace_ms: int) -> int:
-    """The youngest tombstone, in ms since the epoch, that the cycle's digests leave out.
+    """The time of the newest tombstone that the cycle's digests omit, in Unix milliseconds.
 
-    Nodes remove a tombstone at different moments once it is older than the grace (ap/collect.py), perhaps while the
-    cycle lasts. The collector itself sends those that are left out to nodes that lack them.
+    Once a tombstone is past its grace period, nodes remove it at different times (ap/collect.py), possibly during the
+    cycle. The collector itself sends such tombstones to nodes that lack them.
     """
     return ended_ms(cycle, period_ms, grace_ms) - grace_ms
 
@@ -131,16 +133,16 @@ def ended_ms(cycle: int, period_ms: int, grace_ms: int) -> int:
 
 
 def next_cycle(now_ms: int, period_ms: int, last: int, took_ms: int) -> int | None:
-    """The cycle to begin now, None: not yet. ``last``: the latest one begun, which took ``took_ms`` to sum up.
+    """Return the cycle to start now, or None. ``last`` is the previous cycle, whose scan took ``took_ms``.
 
-    A scan that is longer than the period makes every second, fourth, ... cycle only, so that zones still meet in some.
+    If a scan outlasts the period, only every second, fourth, ... cycle runs, so that zones still have cycles in common.
     """
-    stretch = 1
-    while stretch * period_ms < took_ms:
-        stretch *= 2
-    cycle = now_ms // period_ms // stretch * stretch
-    # Further back than the stretch explains: the clock was ahead and has been corrected.
-    return cycle if cycle > last or last - cycle >= stretch else None
+    stride = 1
+    while stride * period_ms < took_ms:
+        stride *= 2
+    cycle = now_ms // period_ms // stride * stride
+    # A cycle at least a full stride before the last one means that the clock was ahead and has been corrected.
+    return cycle if cycle > last or last - cycle >= stride else None
 
 
 def differing(ours: Digest, theirs: Digest) -> frozenset[int]:
@@ -160,10 +162,10 @@ def due(
     answering: Mapping[str, bool],
     lag_ms: int,
 ) -> bool:
-    """Should replication have brought this entry to ``node`` by now, or will it not for long?
+    """Whether replication should have delivered this entry to ``node`` by now, or is stalled.
 
-    Yes for the node's own (lost) entries and those of origins no longer known; for another origin if the node caught up
-    with it after the cutoff, or has not for ``STALLED_MS``, or never did and the origin does not answer.
+    True for the node's own (lost) entries and those of removed origins. For another origin, true if the node caught up
+    with it after the cutoff, has not caught up for ``STALLED_MS``, or never did and the origin is unreachable.
     """
     if version.origin == node or version.origin not in answering:
         return True
@@ -175,7 +177,10 @@ def due(
 
 
 def missing(theirs: Sequence[tuple[bytes, bytes, bytes, bytes]], held: Sequence[tuple[bytes, bytes]]) -> list[Missing]:
-    """Of the other node's (key, version, rank, hash) those above the (version, rank) held here (b"", b"": nothing)."""
+    """Return the other node's (key, version, rank, hash) entries that beat the local (version, rank) in ``held``.
+
+    An absent local entry is (b"", b"").
+    """
     found = []
     for (key, raw, content, entry), (ours, our_content) in zip(theirs, held, strict=True):
         version, twin = Version.parse(raw.decode()), ours == raw

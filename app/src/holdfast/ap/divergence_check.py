@@ -1,9 +1,9 @@
-"""Finds and repairs divergence between the zone's own node and each of the others; one thread of `holdfast replicate`.
+"""The anti-entropy thread of `holdfast replicate`: finds and repairs divergence between the local node and the others.
 
-Each cycle: sum up the own node in small pages, with rests; keep the digest there; compare with
-the digests the other zones kept. Buckets that differ twice running are compared key by key with that node, and what is
-newer there is merged here, last writer wins. Each zone repairs only itself, so both directions converge. A restart, a
-new guard or a lost lease in the middle of a scan ends it; the next cycle begins anew.
+Each cycle scans the local node in small pages, stores its digest there, and compares that with the other zones'
+digests. Buckets that differ twice in a row are compared key by key, and newer entries are merged by last-writer-wins.
+Each zone repairs only itself, so both directions converge. A restart, a guard change or a lost lease aborts the scan,
+and the next cycle starts over.
 """
 
 from __future__ import annotations
@@ -21,18 +21,18 @@ from ..settings import Settings
 from ..telemetry.logs import LOG, event
 from ..telemetry.metrics import Metrics
 from . import divergence
-from .counters import Twins
+from .counters import VersionCollisions
 from .divergence import Digest
-from .merging import Broken, Merging
+from .merging import MergeAborted, Merger
 from .positions import Position, parse_peers
 
-#: Rest after a page, which costs Redis about a millisecond. Fixed, so that a busy machine does not stretch the scan.
+#: The pause after a page, which costs Redis about a millisecond. Fixed, so that a busy machine does not slow the scan.
 REST_SEC = 0.005
 KEEP_CYCLES = 8
 
 
 class DivergenceCheck:
-    """``run`` until ``stop``; works only while ``held`` (the zone's lease)."""
+    """Runs checks while ``held`` (the zone's lease) is set, until ``stop`` is set."""
 
     def __init__(
         self,
@@ -40,14 +40,14 @@ class DivergenceCheck:
         nodes: Nodes,
         metrics: Metrics,
         horizon: Horizon,
-        twins: Twins,
+        twins: VersionCollisions,
         lag_ms: int = divergence.LAG_MS,
     ) -> None:
         self._settings, self._nodes, self._local, self._lag = settings, nodes, settings.local_node, lag_ms
         self._period_ms = int(settings.divergence_check_sec * 1000)
         self._grace_ms = int(settings.tombstone_grace_sec * 1000)
         self._horizon, self._expiry_grace_ms = horizon, int(settings.expiry_grace_sec * 1000)
-        self._merging = Merging(settings, nodes, twins.note, self._rest)
+        self._merging = Merger(settings, nodes, twins.note, self._pause)
         self._others = tuple(n for n in nodes.names if n != self._local)
         self._stop, self._held = threading.Event(), threading.Event()
         self._last = self._took_ms = 0
@@ -80,10 +80,10 @@ class DivergenceCheck:
         """Returns the seconds until the next cycle if this one has been compared with every node, otherwise 0."""
         started = time.monotonic()
         try:
-            guard, now, positions = self._look()
-            self._sum_up(guard, now)
-        except Broken as why:
-            event(LOG, 20, "DIVERGENCE_CHECK_PUT_OFF", node=self._local, why=str(why))
+            guard, now, positions = self._read_status()
+            self._build_digest(guard, now)
+        except MergeAborted as error:
+            event(LOG, 20, "DIVERGENCE_CHECK_PUT_OFF", node=self._local, why=str(error))
             return 0.0
         except Exception:
             LOG.exception("DIVERGENCE_ERROR")
@@ -92,8 +92,8 @@ class DivergenceCheck:
         for other in self._waiting():
             try:
                 self._compare(other, guard, positions)
-            except Broken as why:
-                event(LOG, 20, "DIVERGENCE_CHECK_PUT_OFF", node=other, why=str(why))
+            except MergeAborted as error:
+                event(LOG, 20, "DIVERGENCE_CHECK_PUT_OFF", node=other, why=str(error))
             except Exception:
                 LOG.exception("DIVERGENCE_ERROR", extra={"fields": {"node": other}})
                 self._stop.wait(5.0)
@@ -104,27 +104,27 @@ class DivergenceCheck:
         """The nodes with which the newest digest has not been compared."""
         return [n for n in self._others if self._compared[n] < max(self._own, default=0)]
 
-    def _look(self) -> tuple[Guard, int, dict[str, Position]]:
+    def _read_status(self) -> tuple[Guard, int, dict[str, Position]]:
         keys = [scripts.GUARD, scripts.AP_STATE, scripts.PEERS, scripts.PARKED, scripts.OUTBOX]
-        fields, now, _seq, _parked, _outbox, peers = self._merging.ask(self._local, scripts.AP_STATUS, keys, [])
+        fields, now, _seq, _parked, _outbox, peers = self._merging.call(self._local, scripts.AP_STATUS, keys, [])
         return self._merging.admit(self._local, fields), int(now), parse_peers(peers)
 
-    def _sum_up(self, guard: Guard, now_ms: int) -> None:
-        """If a cycle is due, make the own node's digest and keep it there."""
+    def _build_digest(self, guard: Guard, now_ms: int) -> None:
+        """If a cycle is due, compute the local node's digest and store it on that node."""
         cycle = divergence.next_cycle(now_ms, self._period_ms, self._last, self._took_ms)
         if cycle is None:
             return
         started = time.monotonic()
-        total = divergence.Sum()
-        if cycle < self._last:  # the clock was corrected: what was made in its future counts no more
+        builder = divergence.DigestBuilder()
+        if cycle < self._last:  # the clock was set back, so discard the digests of future cycles
             self._own, self._compared = {}, dict.fromkeys(self._others, 0)
         self._last = cycle
         for page in self._pages(self._local, guard, cycle, ""):
-            total.add(page)
-        digest = total.digest(guard.incarnation)
+            builder.add(page)
+        digest = builder.digest(guard.incarnation)
         oldest = cycle - KEEP_CYCLES
         args = [*guard.expectation(), cycle, digest.pack(), oldest]
-        self._merging.ask(self._local, scripts.AP_DIGEST_PUT, [scripts.GUARD, scripts.DIGESTS], args)
+        self._merging.call(self._local, scripts.AP_DIGEST_PUT, [scripts.GUARD, scripts.DIGESTS], args)
         self._own = {c: d for c, d in self._own.items() if c > oldest} | {cycle: digest}
         self._took_ms = int((time.monotonic() - started) * 1000)
         event(LOG, 10, "DIVERGENCE_DIGEST", cycle=cycle, entries=digest.entries, took_ms=self._took_ms)
@@ -132,21 +132,21 @@ class DivergenceCheck:
     def _compare(self, other: str, ours: Guard, positions: dict[str, Position]) -> None:
         if not self._nodes.answering(other) or other not in self._nodes.guards.members():
             return
-        fields, flat = self._merging.ask(other, scripts.AP_DIGEST_GET, [scripts.GUARD, scripts.DIGESTS], [])
+        fields, flat = self._merging.call(other, scripts.AP_DIGEST_GET, [scripts.GUARD, scripts.DIGESTS], [])
         guard = self._merging.admit(other, fields)
         if guard.region_epoch != ours.region_epoch:
-            raise Broken("the node is at a different region epoch")
+            raise MergeAborted("the node is at a different region epoch")
         theirs = {int(c): Digest.unpack(d) for c, d in zip(flat[::2], flat[1::2], strict=True)}
         common = [c for c in self._own if theirs.get(c) is not None and c > self._compared[other]]
         if not common:
             return
         cycle = max(common)
         self._compared[other] = cycle
-        mine, there = self._own[cycle], theirs[cycle]
-        if there is None or there.incarnation != guard.incarnation or mine.incarnation != ours.incarnation:
+        mine, remote = self._own[cycle], theirs[cycle]
+        if remote is None or remote.incarnation != guard.incarnation or mine.incarnation != ours.incarnation:
             self._suspects.pop(other, None)
             return
-        differ = divergence.differing(mine, there)
+        differ = divergence.differing(mine, remote)
         confirmed = differ & self._suspects.get(other, frozenset())
         self._suspects[other] = differ
         self._divergent[other] = 0.0
@@ -161,26 +161,26 @@ class DivergenceCheck:
         cutoff = divergence.cutoff_ms(cycle, self._period_ms, self._lag)
         answering = {n: self._nodes.answering(n) for n in self._others}
         found: list[bytes] = []
-        places: set[int] = set()
+        divergent: set[int] = set()
         for flat in self._pages(other, guard, cycle, divergence.wanted_flags(buckets)):
             rows = list(zip(flat[::4], flat[1::4], flat[2::4], flat[3::4], strict=True))
             if not rows:
                 continue
-            held = self._merging.some(self._local, [r[0] for r in rows], values=False)
+            held = self._merging.read_entries(self._local, [r[0] for r in rows], values=False)
             for entry in divergence.missing(rows, list(zip(held[::2], held[1::2], strict=True))):
                 if entry.twin or divergence.due(entry.version, self._local, cutoff, positions, answering, self._lag):
                     found.append(entry.key)
-                    places.add(entry.bucket)
+                    divergent.add(entry.bucket)
         if not found:
             return
-        self._divergent[other] = float(len(places))
-        event(LOG, 30, "DIVERGENCE_FOUND", node=other, buckets=len(places), entries=len(found), cycle=cycle)
-        taken = self._merging.take(self._local, ours, other, found)
-        self.repaired.labels(other).inc(taken)
-        event(LOG, 30, "DIVERGENCE_REPAIRED", node=other, entries=taken, cycle=cycle)
+        self._divergent[other] = float(len(divergent))
+        event(LOG, 30, "DIVERGENCE_FOUND", node=other, buckets=len(divergent), entries=len(found), cycle=cycle)
+        merged = self._merging.merge(self._local, ours, other, found)
+        self.repaired.labels(other).inc(merged)
+        event(LOG, 30, "DIVERGENCE_REPAIRED", node=other, entries=merged, cycle=cycle)
 
     def _pages(self, node: str, guard: Guard, cycle: int, wanted: str) -> Iterator[Any]:
-        """Every page of one scan of ``node``, with rests. Raises Broken when it is no longer the same history."""
+        """Scan ``node``, pausing between pages. Raises MergeAborted if it restarts or its guard changes."""
         youngest = f"{max(0, divergence.cutoff_ms(cycle, self._period_ms, self._lag)):012x}"
         collected = f"{max(0, divergence.collected_ms(cycle, self._period_ms, self._grace_ms)):012x}"
         # While nothing is collected early, expired values stay in the digest, as they do in older replicators'.
@@ -189,18 +189,18 @@ class DivergenceCheck:
         expired = f"{max(0, divergence.collected_ms(cycle, self._period_ms, grace_ms)):012x}"
         cursor, run_id, keys = b"0", b"", 1
         while True:
-            fields, cursor, page, server, hashed = self._merging.ask(
+            fields, cursor, page, server, hashed = self._merging.call(
                 node, scripts.AP_DIGEST, [scripts.GUARD], [cursor, keys, youngest, wanted, collected, ended, expired]
             )
             keys = divergence.page_keys(keys, hashed)
             if self._merging.admit(node, fields) != guard or run_id not in (b"", server):
-                raise Broken("the node restarted or its guard changed during the scan")
+                raise MergeAborted("the node restarted or its guard changed during the scan")
             run_id = server
             yield page
             if cursor == b"0":
                 return
-            self._rest(REST_SEC)
+            self._pause(REST_SEC)
 
-    def _rest(self, seconds: float) -> None:
+    def _pause(self, seconds: float) -> None:
         if self._stop.wait(seconds) or not self._held.is_set():
-            raise Broken("stopping, or the lease was lost")
+            raise MergeAborted("stopping, or the lease was lost")

@@ -1,7 +1,7 @@
-"""AP requests with their sessions, from the client's headers to the answer's: the token, the cookie. No web framework.
+"""Handles the session token and cookie headers of AP requests, independently of any web framework.
 
-A client that sends X-Session-Token, also an empty one, uses only the token and is given no cookie. Any other client
-gets the cookie with a write; reads that show it are honoured as far as its record and a token shown beside it say.
+A client that sends X-Session-Token, even an empty one, uses only the token and gets no cookie. Any other client gets a
+cookie when it writes. A read with a cookie covers the writes in its session record and in any token sent with it.
 """
 
 from __future__ import annotations
@@ -12,12 +12,12 @@ from ..locks import BriefLock
 from ..nodes.command import Admit
 from ..telemetry.audit import derive_key
 from .service import ApRead, ApService, ApWritten
-from .session_records import Shown
+from .session_records import ClientCookie
 from .sessions import COOKIE, Session, cookie_identity, cookie_value, decode, encode, find_cookie
 
 SESSION_HEADER = "X-Session-Token"
-#: Most sessions a process begins in a second, and at once: a flood of clients without cookies must not fill a node.
-NEW_PER_SEC, NEW_AT_ONCE = 100, 200
+#: The per-process rate limit for new sessions, so that a flood of clients without cookies cannot fill a node.
+NEW_SESSIONS_PER_SEC, NEW_SESSIONS_BURST = 100, 200
 
 Headers = list[tuple[str, str]]
 
@@ -29,17 +29,19 @@ class HttpSessions:
         self._ap, self._ttl = ap, ttl_sec
         self._token_keys = tuple(derive_key(k, "holdfast session token 1") for k in secret_keys)
         self._cookie_keys = tuple(derive_key(k, "holdfast session cookie 1") for k in secret_keys)
-        self._allowance, self._counted = float(NEW_AT_ONCE), time.monotonic()
+        self._allowance, self._refilled_at = float(NEW_SESSIONS_BURST), time.monotonic()
         self._lock = BriefLock()
 
     def write(
         self, key: str, value: bytes | None, token: str | None, cookies: str | None, ttl_ms: int | None = None
     ) -> tuple[ApWritten, Headers]:
-        """Write, or (None) delete. ``token``, ``cookies``: the headers, None if there was none. Raises as AP does."""
+        """Write, or delete if ``value`` is None. ``token`` and ``cookies`` are the headers. Raises like ApService."""
         base = (decode(token, *self._token_keys) if token else None) or Session()
-        shown = self._shown(cookies) if token is None else None
+        client_cookie = self._client_cookie(cookies) if token is None else None
         ap = self._ap
-        written = ap.delete(key, base, shown) if value is None else ap.write(key, value, base, shown, ttl_ms)
+        written = (
+            ap.delete(key, base, client_cookie) if value is None else ap.write(key, value, base, client_cookie, ttl_ms)
+        )
         headers = [(SESSION_HEADER, encode(written.session, self._token_keys[0]))]
         if written.cookie is not None:
             headers.append(self._set_cookie(*written.cookie))
@@ -48,31 +50,33 @@ class HttpSessions:
     def read(
         self, key: str, token: str | None, cookies: str | None, admit: Admit | None = None
     ) -> tuple[ApRead, Headers]:
-        """Nothing a client shows is an error: what is not ours, or not there any more, is answered as not honoured."""
+        """Read a key. An invalid or expired session is not an error: it results in read_your_writes being False."""
         session = decode(token, *self._token_keys) if token else None
         known = session is not None or not token
         value = find_cookie(cookies) if token != "" else None
         identity = cookie_identity(value, *self._cookie_keys) if value is not None else None
         if value is not None and identity is None:
             known = False
-        answer = self._ap.read(key, session, known, identity, admit)
-        if identity is None or not answer.prolonged:
-            return answer, []
-        return answer, [self._set_cookie(identity, self._ttl)]
+        result = self._ap.read(key, session, known, identity, admit)
+        if identity is None or not result.prolonged:
+            return result, []
+        return result, [self._set_cookie(identity, self._ttl)]
 
-    def _shown(self, cookies: str | None) -> Shown | None:
-        """The cookie session of a write; None when none was shown and too many are being begun."""
+    def _client_cookie(self, cookies: str | None) -> ClientCookie | None:
+        """Return the cookie session for a write, or None if there is no cookie and new sessions are rate-limited."""
         value = find_cookie(cookies)
         if value is None:
-            return Shown() if self._may_begin() else None
+            return ClientCookie() if self._allow_new_session() else None
         identity = cookie_identity(value, *self._cookie_keys)
-        return Shown(identity, strange=identity is None)
+        return ClientCookie(identity, invalid=identity is None)
 
-    def _may_begin(self) -> bool:
+    def _allow_new_session(self) -> bool:
         with self._lock:
             now = time.monotonic()
-            self._allowance = min(NEW_AT_ONCE, self._allowance + (now - self._counted) * NEW_PER_SEC)
-            self._counted = now
+            self._allowance = min(
+                NEW_SESSIONS_BURST, self._allowance + (now - self._refilled_at) * NEW_SESSIONS_PER_SEC
+            )
+            self._refilled_at = now
             if self._allowance < 1:
                 return False
             self._allowance -= 1

@@ -1,9 +1,7 @@
-"""Merges entries of one node into another that should have them, last writer wins: for the comparison of digests, and
-for `holdfast compare --heal`.
+"""Merges selected entries between nodes by last-writer-wins, for anti-entropy and `holdfast compare --heal`.
 
-What is merged counts as a page of a copy: the target's mark is asked for before the entries are, and the target
-refuses them if tombstones were collected since (ap/collect.py). So nothing deleted comes back, and any number may merge
-at once.
+As in any bulk copy, the target's mark is read before the entries, and the target rejects them if tombstones have been
+collected since (ap/collect.py). So no deleted key is resurrected, and any number of merges can run concurrently.
 """
 
 from __future__ import annotations
@@ -22,60 +20,73 @@ from .collect import Marks
 VALUE_BYTES = 2 * 1024 * 1024
 
 
-class Broken(Exception):
-    """This cannot be finished now; the text says why."""
+class MergeAborted(Exception):
+    """The operation cannot be completed now. The message says why."""
 
 
-class Merging:
-    """``note``: told of entries that the target held under the same version with another content (a node, and key,
-    version, ...); returns how many. ``rest``: called after each chunk with the seconds to rest; may raise."""
+class Merger:
+    """Copies entries between nodes.
+
+    ``on_collision`` gets the source node and a flat list of the keys and versions for which the target had a different
+    value, and returns their number. ``pause`` is called after each chunk with the seconds to wait, and may raise.
+    """
 
     def __init__(
         self,
         settings: Settings,
         nodes: Nodes,
-        note: Callable[[str, Sequence[bytes]], int],
-        rest: Callable[[float], None] = time.sleep,
+        on_collision: Callable[[str, Sequence[bytes]], int],
+        pause: Callable[[float], None] = time.sleep,
     ) -> None:
-        self._nodes, self._note, self._rest = nodes, note, rest
+        self._nodes, self._on_collision, self._pause = nodes, on_collision, pause
         self._drift_ms = settings.max_clock_drift_ms
         self._timeout = max(2.0, settings.network_timeout_sec * 3)
 
-    def take(self, target: str, ours: Guard, other: str, keys: list[bytes]) -> int:
-        """Merge the other node's present entries of ``keys`` into ``target``, whose guard is ``ours``. Returns how many
-        changed something. Raises Broken."""
-        taken, at, chunk = 0, 0, 8
-        while at < len(keys):
-            # For each part: while keys keep expiring, the mark changes about once a second.
-            mine, theirs = self._marks(target), self._marks(other)
+    def merge(self, target: str, guard: Guard, source: str, keys: list[bytes]) -> int:
+        """Merge the current entries of ``keys`` from ``source`` into ``target``, which must have ``guard``.
+
+        Returns the number of entries that changed the target. Raises MergeAborted.
+        """
+        merged, start, chunk = 0, 0, 8
+        while start < len(keys):
+            # Read the marks for each batch: while keys keep expiring, they change about once a second.
+            mine, theirs = self._marks(target), self._marks(source)
             if theirs.before(mine):
-                raise Broken(f"{other} has data that predates a collection: run holdfast repair {other} --suspect")
-            part = keys[at : at + chunk]
-            at += len(part)
-            flat = self.some(other, part, values=True)
-            args: list[Any] = [*ours.expectation(), other, "*", mine.mark, self._drift_ms]
-            rows = [(k, *flat[i * 4 : i * 4 + 4]) for i, k in enumerate(part) if flat[i * 4]]
+                raise MergeAborted(
+                    f"{source} has data that predates a collection: run holdfast repair {source} --suspect"
+                )
+            batch = keys[start : start + chunk]
+            start += len(batch)
+            flat = self.read_entries(source, batch, values=True)
+            args: list[Any] = [*guard.expectation(), source, "*", mine.mark, self._drift_ms]
+            rows = [(k, *flat[i * 4 : i * 4 + 4]) for i, k in enumerate(batch) if flat[i * 4]]
             args.append(len(rows))
             for row in rows:
                 args += row
-            places = [scripts.GUARD, scripts.PEERS, scripts.AP_STATE, scripts.PARKED, *(b"ap:" + r[0] for r in rows)]
-            reply = self.ask(target, scripts.AP_APPLY, places, args)
+            redis_keys = [
+                scripts.GUARD,
+                scripts.PEERS,
+                scripts.AP_STATE,
+                scripts.PARKED,
+                *(b"ap:" + r[0] for r in rows),
+            ]
+            reply = self.call(target, scripts.AP_APPLY, redis_keys, args)
             if reply[0] == b"MARK":
-                raise Broken("tombstones were collected during the merge")
-            taken += reply[0] + self._note(other, reply[5])
+                raise MergeAborted("tombstones were collected during the merge")
+            merged += reply[0] + self._on_collision(source, reply[5])
             size = sum(len(f) for f in flat)
             chunk = max(1, chunk // 2) if size > VALUE_BYTES else min(200, chunk * 2)
-            self._rest(0.02)
-        return taken
+            self._pause(0.02)
+        return merged
 
     def _marks(self, node: str) -> Marks:
-        fields, *marks = self.ask(node, scripts.AP_MARKS, [scripts.GUARD, scripts.AP_STATE], [])
+        fields, *marks = self.call(node, scripts.AP_MARKS, [scripts.GUARD, scripts.AP_STATE], [])
         self.admit(node, fields)
         return Marks.parse(marks)
 
-    def some(self, node: str, keys: list[bytes], values: bool) -> list[bytes]:
-        places = [scripts.GUARD, *(b"ap:" + k for k in keys)]
-        fields, flat = self.ask(node, scripts.AP_SOME, places, ["1" if values else "0"])
+    def read_entries(self, node: str, keys: list[bytes], values: bool) -> list[bytes]:
+        redis_keys = [scripts.GUARD, *(b"ap:" + k for k in keys)]
+        fields, flat = self.call(node, scripts.AP_SOME, redis_keys, ["1" if values else "0"])
         self.admit(node, fields)
         found: list[bytes] = flat
         return found
@@ -84,12 +95,12 @@ class Merging:
         guard = Guard.from_fields(fields)
         self._nodes.learn(node, guard)
         if guard is None or not self._nodes.guards.is_ours(node, guard):
-            raise Broken(f"{node} is not a member: {self._nodes.guard_state(node)}")
+            raise MergeAborted(f"{node} is not a member: {self._nodes.guard_state(node)}")
         return guard
 
-    def ask(self, node: str, script: scripts.Script, keys: list[Any], args: list[Any]) -> list[Any]:
+    def call(self, node: str, script: scripts.Script, keys: list[Any], args: list[Any]) -> list[Any]:
         result = self._nodes.call(node, script, keys, args, time.monotonic() + self._timeout)
         if isinstance(result, Answer):
             value: list[Any] = result.value
             return value
-        raise Broken(f"{node}: {result.reason}" if hasattr(result, "reason") else f"{node}: guard changed")
+        raise MergeAborted(f"{node}: {result.reason}" if hasattr(result, "reason") else f"{node}: guard changed")

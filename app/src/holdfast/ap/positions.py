@@ -1,8 +1,8 @@
-"""AP: the decisions of multi-primary replication and of reads, as pure functions (no I/O, no clock).
+"""Replication positions, and the decisions that AP replication and reads base on them. Pure: no I/O, no clock.
 
 Staleness is replication lag, not the age of a value: for each other node, the time since this zone was last known to
-hold everything that node had. ``caught_up_ms`` is that moment on the *reading* node's own clock, stored in the same
-script that applied the data, so no two clocks are compared and a dead replicator shows as growing lag.
+have all of that node's writes. ``caught_up_ms`` is that time on the *reading* node's own clock, stored by the script
+that applied the data. So no two clocks are compared, and a dead replicator shows up as growing lag.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ class Position:
 
 
 def parse_peers(flat: list[bytes]) -> dict[str, Position]:
-    """From origin, position, ... as a node keeps them; without what is no position."""
+    """Parse a flat list of origins and positions, skipping malformed positions."""
     peers: dict[str, Position] = {}
     for origin, text in zip(flat[::2], flat[1::2], strict=True):
         position = Position.parse(text.decode())
@@ -46,12 +46,12 @@ def parse_peers(flat: list[bytes]) -> dict[str, Position]:
 
 
 def raw_position(flat: list[bytes], origin: str) -> str:
-    """That of one origin as the node has it, for a script that compares it; '' for none."""
+    """One origin's position exactly as stored, for a compare-and-swap, or '' if there is none."""
     return dict(zip(flat[::2], flat[1::2], strict=True)).get(origin.encode(), b"").decode()
 
 
 def staleness(node: str, nodes: Iterable[str], peers: Mapping[str, Position], now_ms: int) -> dict[str, int | None]:
-    """For each other node the lag of ``node`` behind it in ms; None is unknown (also when the clock went back)."""
+    """The lag of ``node`` behind each other node in ms. None means unknown, as after a backward clock step."""
     lags: dict[str, int | None] = {}
     for other in nodes:
         if other == node:
@@ -71,10 +71,10 @@ def worst(lags: Mapping[str, int | None]) -> int | None:
 def unmet(
     session: Session, node: str, incarnation: str, own_sequence: int, peers: Mapping[str, Position], parked: int = 0
 ) -> set[str]:
-    """The origins of the session's writes that ``node`` cannot be shown to hold.
+    """Return the origins of session writes that ``node`` does not provably have.
 
-    ``parked``: entries the node keeps without applying them. Its positions are beyond those, so while there are any
-    nothing of another origin is sure to be seen. Writes under a dead incarnation are missing for good.
+    ``parked``: the number of entries that it has received but not applied. Its positions are already past those, so
+    while there are any, no other origin's write is certain. Writes under a dead incarnation always count as missing.
     """
     missing = set(session.dead)
     for origin, (wanted_incarnation, wanted) in session.writes.items():
@@ -86,7 +86,7 @@ def unmet(
 
 
 class Next(Enum):
-    """What a replicator does after it looked at an origin's outbox."""
+    """The replicator's next action after reading an origin's outbox."""
 
     APPLY = "apply"
     IDLE = "idle"
@@ -94,30 +94,30 @@ class Next(Enum):
 
 
 def judge(cursor: Position | None, incarnation: str, head: int, sequences: Sequence[int]) -> Next:
-    """Decide from the cursor and what a pull returned.
+    """Choose the next action from the cursor and the result of a pull.
 
-    ``head``: the last sequence number the origin minted; ``sequences``: those of the entries returned, which must
-    follow the cursor without a gap. No cursor, another incarnation, a head behind the cursor (history was cut) and a
-    gap (the outbox was trimmed past us) all lead to the one full merge.
+    ``head``: the origin's last sequence number. ``sequences``: those of the returned entries, which must follow the
+    cursor without a gap. A full merge is needed if there is no cursor, the incarnation has changed, the head is behind
+    the cursor (history was truncated), or there is a gap (the outbox was trimmed past the cursor).
     """
     if cursor is None or cursor.incarnation != incarnation or head < cursor.sequence:
         return Next.FULL_MERGE
     if not sequences:
         return Next.IDLE if head == cursor.sequence else Next.FULL_MERGE
     first = cursor.sequence + 1
-    # Comparing ranges is cheap: a batch without a gap comes as one (see dense).
+    # A batch without gaps arrives as a range (see ``dense``), and comparing ranges is cheap.
     if range(first, first + len(sequences)) != (sequences if isinstance(sequences, range) else dense(sequences)):
         return Next.FULL_MERGE
     return Next.APPLY
 
 
 def dense(sequences: Sequence[int]) -> Sequence[int]:
-    """Growing ``sequences`` as a range if none is missing between the first and the last, otherwise as they are."""
+    """Convert ascending ``sequences`` to the form that ``between`` returns."""
     return between(sequences[0], sequences[-1], len(sequences)) if sequences else range(0)
 
 
 def between(first: int, last: int, count: int) -> Sequence[int]:
-    """``count`` growing numbers from ``first`` to ``last``: the range, or only the two ends if some are missing."""
+    """Represent ``count`` ascending numbers as a range, or as just (first, last) if they have gaps."""
     return range(first, last + 1) if last - first + 1 == count else (first, last)
 
 

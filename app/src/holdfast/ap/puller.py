@@ -1,6 +1,6 @@
-"""Pulls one other zone's outbox and applies it to the zone's own node.
+"""Pulls another zone's outbox and applies it to the local node.
 
-A batch goes from one node to the other as it is, and while one is applied the next is already being pulled.
+Batches pass between the nodes without being decoded, and the next batch is prefetched while one is applied.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from ..nodes.pool import Nodes, Result
 from ..settings import Settings
 from ..telemetry.audit import Audit
 from ..telemetry.logs import LOG, event
-from .collector import fence
+from .collector import prepare_merge
 from .counters import Counters
 from .positions import Next, Position, between, judge, raw_position
 
@@ -32,12 +32,12 @@ BEAT_MS = 500
 MIN_CLOCK_RATE = 0.9
 BATCH_ENTRIES = 500
 BATCH_BYTES = 4 * 1024 * 1024
-#: States in which the zone's own node takes entries.
+#: The guard states in which the local node accepts entries.
 ADMITTED = (*VOTING, RECOVERING)
 
 
 class Skip(Exception):
-    """This round cannot be done now; the text says why. The next round tries again."""
+    """This round failed for the reason in the message. The next round retries."""
 
 
 class Full(Skip):
@@ -46,8 +46,10 @@ class Full(Skip):
 
 @dataclass(frozen=True, slots=True)
 class _Local:
-    """The zone's own node at one moment: its guard, its clock in ms and the raw position of the origin that it has
-    stored. ``read_at`` (monotonic): when the reply with that clock reading had arrived."""
+    """A snapshot of the local node: its guard, its clock in ms and its raw position in the origin's outbox.
+
+    ``read_at`` is the monotonic time at which the clock reading arrived.
+    """
 
     guard: Guard
     now_ms: int
@@ -61,7 +63,7 @@ class _Local:
 
 @dataclass(frozen=True, slots=True)
 class _Pulled:
-    """``asked_ms``: the local node's clock before the origin was asked; all that is older is in or before the batch."""
+    """The result of a pull. ``asked_ms``: the local node's clock before it; ``head`` covers all earlier writes."""
 
     guard: Guard
     head: int
@@ -72,12 +74,12 @@ class _Pulled:
 
 
 @dataclass(frozen=True, slots=True)
-class _Ahead:
-    """A pull that is under way: what will follow the sequence number ``after``."""
+class _PendingPull:
+    """A pull in flight, for the entries that follow the sequence number ``after``."""
 
     after: int
     asked_ms: int
-    box: queue.SimpleQueue[Result]
+    replies: queue.SimpleQueue[Result]
 
 
 class Puller:
@@ -91,24 +93,24 @@ class Puller:
         self._drift = settings.max_clock_drift_ms
         self._timeout = max(2.0, settings.network_timeout_sec * 3)
         self._nodes, self._counters, self._audit = nodes, counters, audit
-        self._ahead: _Ahead | None = None
+        self._prefetch: _PendingPull | None = None
         self._search_at = 0.0  # monotonic; see _search_for_deletes
-        self._mark = 0  # the local node's, when the full merge began (ap/collect.py)
-        #: What the last round left, so that neither a long backlog nor an idle origin needs a look in each round.
-        self._known: _Local | None = None
+        self._mark = 0  # the local node's mark at the start of the full merge (ap/collect.py)
+        #: The local state after the last round, cached so that not every round has to read it again.
+        self._cached: _Local | None = None
         self._beat_at = 0.0  # monotonic
-        #: After a round that found nothing new: (sequence number, monotonic time). No other round is needed before the
-        #: origin has an entry behind that number, or the time has come.
+        #: After a round that found nothing new: (sequence number, monotonic time). The next round can wait until the
+        #: origin has a later entry or that time is reached.
         self.idle: tuple[int, float] | None = None
 
     def step(self, held: threading.Event) -> bool:
-        """One round. True if there may be more at once. Raises Skip."""
-        began = time.monotonic()
-        next_beat = ticks.after(began, BEAT_MS / 1000)
-        local, self._known, self.idle = self._known, None, None
-        if local is None or (self._ahead is None and began - local.read_at >= 2 * BEAT_MS / 1000):
-            local, self._beat_at = self._look(), 0.0
-        raw, was_ahead = local.position, self._ahead is not None
+        """Run one round. Return True if the next should follow immediately. Raises Skip."""
+        started = time.monotonic()
+        next_beat = ticks.after(started, BEAT_MS / 1000)
+        local, self._cached, self.idle = self._cached, None, None
+        if local is None or (self._prefetch is None and started - local.read_at >= 2 * BEAT_MS / 1000):
+            local, self._beat_at = self._read_local(), 0.0
+        raw, was_prefetched = local.position, self._prefetch is not None
         cursor = Position.parse(raw) if raw else None
         pulled = self._pull(cursor.sequence if cursor else 0, local)
         self.acknowledged = pulled.acknowledged
@@ -118,43 +120,48 @@ class Puller:
             self._full_merge(local, raw, pulled, held)
             return True
         if decision is Next.IDLE:
-            if began >= self._beat_at:
+            if started >= self._beat_at:
                 position = Position(incarnation, cursor.sequence, pulled.asked_ms)
                 try:
                     local = _local(local.guard, self._apply(local.guard, raw, position, []), str(position))
                 except Skip:
-                    if self._beat_at:  # the guard or the cursor may have changed since the last look
+                    if self._beat_at:  # the cached guard or cursor may be stale
                         return True
                     raise
                 self._beat_at = next_beat
-            self._known, self.idle = local, (cursor.sequence, self._beat_at)
+            self._cached, self.idle = local, (cursor.sequence, self._beat_at)
             return False
         last = pulled.sequences[-1]
         position = Position(incarnation, last, pulled.asked_ms if last == pulled.head else cursor.caught_up_ms)
         if last < pulled.head:
-            self._ahead = self._ask_ahead(last, local.clock_ms())
+            self._prefetch = self._start_pull(last, local.clock_ms())
         try:
-            self._known = _local(local.guard, self._replay(local.guard, raw, position, pulled.batch), str(position))
+            self._cached = _local(local.guard, self._replay(local.guard, raw, position, pulled.batch), str(position))
         except Full:
             self._search_for_deletes(lambda: self._replay_rest(local, cursor, last, pulled.head, held))
             raise
-        if last == pulled.head and not was_ahead:
+        if last == pulled.head and not was_prefetched:
             self._beat_at = next_beat
         return last < pulled.head
 
     def _search_for_deletes(self, search: Callable[[], object]) -> None:
-        """The deletes that would make room on a full node may come after values that it has no room for. ``search``
-        offers it all the rest; as that may be long, it runs at most a tenth of the time."""
-        began = time.monotonic()
-        if began >= self._search_at:
+        """Run ``search``, which offers a full node the rest of the backlog, for at most a tenth of the time.
+
+        Deletes that would free memory may be queued behind values that do not fit.
+        """
+        started = time.monotonic()
+        if started >= self._search_at:
             try:
                 search()
             finally:
-                self._search_at = began + max(1.0, (time.monotonic() - began) * 10)
+                self._search_at = started + max(1.0, (time.monotonic() - started) * 10)
 
     def _replay_rest(self, local: _Local, cursor: Position, after: int, head: int, held: threading.Event) -> None:
-        """The cursor is compared and stays. Last-writer-wins needs no order, and no tombstone is collected before the
-        cursor has passed it (ap/collect.py)."""
+        """Apply the rest of the outbox without advancing the cursor.
+
+        This is safe because last-writer-wins is order-independent, and no tombstone is collected before the cursor has
+        passed it (ap/collect.py).
+        """
         while after < head and held.is_set():
             pulled = self._pull(after, local)
             if not pulled.sequences or pulled.guard.incarnation != cursor.incarnation:
@@ -163,39 +170,39 @@ class Puller:
                 self._replay(local.guard, local.position, cursor, pulled.batch)
             after = pulled.sequences[-1]
 
-    def _look(self) -> _Local:
+    def _read_local(self) -> _Local:
         keys = [scripts.GUARD, scripts.AP_STATE, scripts.PEERS, scripts.PARKED, scripts.OUTBOX]
-        fields, now, _seq, _parked, _outbox, peers = self._ask(self._local, scripts.AP_STATUS, keys, [])
+        fields, now, _seq, _parked, _outbox, peers = self._call(self._local, scripts.AP_STATUS, keys, [])
         guard = self._admit(self._local, fields)
         return _local(guard, int(now), raw_position(peers, self.origin))
 
     def _pull(self, after: int, local: _Local) -> _Pulled:
-        ahead, self._ahead = self._ahead, None
-        if ahead is None or ahead.after != after:
-            ahead = self._ask_ahead(after, local.clock_ms())
+        pending, self._prefetch = self._prefetch, None
+        if pending is None or pending.after != after:
+            pending = self._start_pull(after, local.clock_ms())
         try:
-            result = ahead.box.get(timeout=self._timeout)
+            result = pending.replies.get(timeout=self._timeout)
         except queue.Empty:
             raise Skip(f"{self.origin}: timeout") from None
-        fields, head, acknowledged, count, first, last, batch = self._answer(self.origin, result)
+        fields, head, acknowledged, count, first, last, batch = self._unwrap(self.origin, result)
         guard = self._admit(self.origin, fields)
         if guard.region_epoch != local.guard.region_epoch:
             raise Skip(f"region epoch of {self.origin} is {guard.region_epoch}, ours is {local.guard.region_epoch}")
         sequences = between(int(first), int(last), count) if count else range(0)
-        return _Pulled(guard, int(head), Position.parse(acknowledged.decode()), sequences, batch, ahead.asked_ms)
+        return _Pulled(guard, int(head), Position.parse(acknowledged.decode()), sequences, batch, pending.asked_ms)
 
-    def _ask_ahead(self, after: int, asked_ms: int) -> _Ahead:
-        box: queue.SimpleQueue[Result] = queue.SimpleQueue()
+    def _start_pull(self, after: int, asked_ms: int) -> _PendingPull:
+        replies: queue.SimpleQueue[Result] = queue.SimpleQueue()
         keys = [scripts.GUARD, scripts.OUTBOX, scripts.AP_STATE, scripts.PEERS]
         args = [after, BATCH_ENTRIES, BATCH_BYTES, self._local]
-        self._nodes.send(self.origin, scripts.AP_PULL, keys, args, time.monotonic() + self._timeout, box.put)
-        return _Ahead(after, asked_ms, box)
+        self._nodes.send(self.origin, scripts.AP_PULL, keys, args, time.monotonic() + self._timeout, replies.put)
+        return _PendingPull(after, asked_ms, replies)
 
     def _replay(self, guard: Guard, expected: str, position: Position, batch: bytes) -> int:
         """Apply a batch as it was pulled. Returns the local node's clock in ms."""
         keys: list[Any] = [scripts.GUARD, scripts.PEERS, scripts.AP_STATE, scripts.PARKED]
         args = [*guard.expectation(*ADMITTED), self.origin, expected, str(position), self._drift, batch]
-        return self._note(self._ask(self._local, scripts.AP_REPLAY, keys, args))
+        return self._record_result(self._call(self._local, scripts.AP_REPLAY, keys, args))
 
     def _apply(self, guard: Guard, expected: str, position: Position | None, page: Sequence[int | bytes]) -> int:
         """Move the cursor to ``position`` or, if that is None, apply a ``page`` of a full merge (number of entries,
@@ -209,28 +216,28 @@ class Puller:
             self._drift,
             *(page or [0]),
         ]
-        return self._note(self._ask(self._local, scripts.AP_APPLY, keys, args))
+        return self._record_result(self._call(self._local, scripts.AP_APPLY, keys, args))
 
-    def _note(self, reply: list[Any]) -> int:
-        """Count what an apply did; returns the local node's clock in ms."""
+    def _record_result(self, reply: list[Any]) -> int:
+        """Record the metrics and audit events of an apply. Returns the local node's clock in ms."""
         if reply[0] in (b"CURSOR", b"MARK"):
             raise Skip("another replicator moved the cursor, or tombstones were collected during a full merge")
-        applied, lost, parked, now, losers, twins = reply
+        applied, lost, parked, now, losers, collisions = reply
         self._counters.applied.labels(self.origin).inc(applied)
         self._counters.lost.labels(self.origin).inc(lost)
         self._counters.parked.labels(self.origin).inc(parked)
         for key, version in zip(losers[::2], losers[1::2], strict=True):
             self._counters.conflicts.labels(self.origin).inc()
             self._audit.record("LWW_DISCARDED", key=key.decode(), version=version.decode(), node=self._local)
-        self._counters.twins.note(self.origin, twins)
+        self._counters.twins.note(self.origin, collisions)
         if parked:
             event(LOG, 30, "ENTRIES_PARKED", origin=self.origin, count=parked)
         return int(now)
 
     def _full_merge(self, local: _Local, raw: str, pulled: _Pulled, held: threading.Event) -> None:
-        """Cursor first, then a copy of everything by last-writer-wins, parked entries too; then on from that cursor."""
+        """Merge all of the origin's entries, including parked ones, then resume from the head read before the merge."""
         event(LOG, 30 if raw else 20, "FULL_MERGE_STARTED", origin=self.origin, cursor=raw, head=pulled.head)
-        self._mark, too_old = fence(self._ask, self._local, self.origin)
+        self._mark, too_old = prepare_merge(self._call, self._local, self.origin)
         if too_old:
             raise Skip(too_old)
         copy = partial(self._copy, local, raw, pulled, held)
@@ -248,7 +255,7 @@ class Puller:
     ) -> int:
         keys, cursor, merged, run_id = [scripts.GUARD, scripts.PARKED], b"0", 0, b""
         while True:
-            fields, cursor, count, page, server = self._ask(self.origin, scripts.AP_SCAN, keys, [cursor, part])
+            fields, cursor, count, page, server = self._call(self.origin, scripts.AP_SCAN, keys, [cursor, part])
             if self._admit(self.origin, fields) != pulled.guard or run_id not in (b"", server):
                 raise Skip("the origin restarted or its guard changed during the full merge")
             run_id = server
@@ -264,16 +271,16 @@ class Puller:
     def _admit(self, node: str, fields: list[bytes]) -> Guard:
         guard = Guard.from_fields(fields)
         self._nodes.learn(node, guard)
-        # An origin that is being healed has not got everything yet: a merge now would be taken for a complete one.
+        # A recovering origin has incomplete data, and a merge from it would be mistaken for a complete one.
         states = ADMITTED if node == self._local else (*VOTING, LEFT)
         if guard is None or guard.state not in states or guard.region != self._region or guard.node != node:
             raise Skip(f"{node} is not a member: {self._nodes.guard_state(node)}")
         return guard
 
-    def _ask(self, node: str, script: scripts.Script, keys: list[Any], args: list[Any]) -> list[Any]:
-        return self._answer(node, self._nodes.call(node, script, keys, args, time.monotonic() + self._timeout))
+    def _call(self, node: str, script: scripts.Script, keys: list[Any], args: list[Any]) -> list[Any]:
+        return self._unwrap(node, self._nodes.call(node, script, keys, args, time.monotonic() + self._timeout))
 
-    def _answer(self, node: str, result: Result) -> list[Any]:
+    def _unwrap(self, node: str, result: Result) -> list[Any]:
         if isinstance(result, Answer):
             value: list[Any] = result.value
             return value

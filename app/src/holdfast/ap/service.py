@@ -1,4 +1,4 @@
-"""The AP face: one node is enough, the zone's own if it can, another zone's otherwise; last writer wins."""
+"""Reads and writes in AP mode. A request needs one node, preferably the zone's own, and the last writer wins."""
 
 from __future__ import annotations
 
@@ -17,20 +17,20 @@ from ..nodes.guard import Guard
 from ..nodes.pool import Nodes, Refused, Result
 from ..versions import TOMBSTONE, VALUE, ZERO, hlc_of
 from .positions import Position, parse_peers, staleness, unmet, worst
-from .session_records import Records, Shown
+from .session_records import ClientCookie, Records
 from .sessions import Session, home_of
 
-#: How much of a read's time may be spent waiting for replication to bring the session's writes here.
+#: The fraction of a read's timeout that it may spend waiting for the session's writes to replicate.
 SESSION_WAIT_SHARE = 0.25
 SESSION_POLL_SEC = 0.02
 _NOT_ADMITTED = Failed("no_room", True)
-#: A script's arguments after the guard's, or what makes them of the moment (monotonic) until which the node has time.
+#: A script's arguments after the guard's, or a function that builds them from the call's monotonic deadline.
 Arguments = list[Any] | Callable[[float], list[Any]]
 
 
 @dataclass(slots=True)
 class ApWritten:
-    """``session`` is the one handed in with this write; ``cookie`` the id and seconds of a cookie to be set, if any."""
+    """The result of a write. ``session`` now includes it. ``cookie``: the ID and lifetime in seconds, if one is set."""
 
     version: str
     acks: tuple[str, ...]
@@ -41,8 +41,10 @@ class ApWritten:
 
 @dataclass(slots=True)
 class ApRead:
-    """``value`` None: never written, deleted or expired. ``read_your_writes`` is None without a session.
-    ``prolonged``: the record of the session is kept longer from now on, and so must be its cookie."""
+    """The result of a read. ``value`` is None if the key is absent. ``read_your_writes`` is None without a session.
+
+    ``prolonged``: the session record's lifetime was extended, so the cookie must be renewed too.
+    """
 
     value: bytes | None
     version: str
@@ -63,8 +65,8 @@ class ApListing:
 
 
 @dataclass(slots=True)
-class _Seen:
-    """One ap_read answer."""
+class _ReadReply:
+    """A parsed reply of ap_read.lua."""
 
     node: str
     incarnation: str
@@ -80,11 +82,13 @@ class _Seen:
 
 
 class ApService:
-    """``by_clock`` puts nodes whose clock is known bad behind the others: the executing node mints the version.
+    """Executes AP requests.
 
-    ``latest`` (node, monotonic seconds): the last ms that the node's clock has passed by then. The node refuses a write
-    that reaches it later, because its version would be above writes acknowledged meanwhile. None: not known, so it is
-    not refused, and nothing is written elsewhere once it may be on its way.
+    ``by_clock`` sorts nodes with a bad clock last, because the executing node generates the version.
+
+    ``latest(node, monotonic seconds)`` converts a deadline to ms on the node's clock. The node rejects a write that
+    arrives later, because its version would beat writes acknowledged in the meantime. If it returns None (unknown), the
+    write has no deadline, and is not retried on another node once it may be in flight.
     """
 
     def __init__(
@@ -107,20 +111,25 @@ class ApService:
         self._drift = max_clock_drift_ms
         self._hlc = ZERO
         self._lock = BriefLock()
-        self._records = Records(self._ask, session_ttl_sec)
+        self._records = Records(self._call, session_ttl_sec)
 
     def write(
-        self, key: str, value: bytes, session: Session, shown: Shown | None = None, ttl_ms: int | None = None
+        self,
+        key: str,
+        value: bytes,
+        session: Session,
+        client_cookie: ClientCookie | None = None,
+        ttl_ms: int | None = None,
     ) -> ApWritten:
-        """Durable on one disk when it returns; noted in the record of the session ``shown``, unless that is None.
+        """Write durably to one node, and add the write to the session record of ``client_cookie``, if given.
 
-        Raises Unavailable, OutcomeUnknown, Fenced.
+        Raises Unavailable, OutcomeUnknown or Fenced.
         """
-        return self._write(key, VALUE if ttl_ms is None else str(ttl_ms), value, session, shown)
+        return self._write(key, VALUE if ttl_ms is None else str(ttl_ms), value, session, client_cookie)
 
-    def delete(self, key: str, session: Session, shown: Shown | None = None) -> ApWritten:
-        """A tombstone; deleting what is not there succeeds."""
-        return self._write(key, TOMBSTONE, b"", session, shown)
+    def delete(self, key: str, session: Session, client_cookie: ClientCookie | None = None) -> ApWritten:
+        """Write a tombstone. Deleting an absent key succeeds."""
+        return self._write(key, TOMBSTONE, b"", session, client_cookie)
 
     def read(
         self,
@@ -130,35 +139,35 @@ class ApService:
         identity: str | None = None,
         admit: Admit | None = None,
     ) -> ApRead:
-        """The value here and how far behind it may be. ``session_known`` False: something was shown and is not ours.
-        ``identity``: of a session with a record, which is taken together with ``session``.
+        """Read a value and its staleness.
 
-        Raises Unavailable, Fenced; NoRoom if ``admit`` refuses a reply.
+        ``session_known`` is False if the client sent an invalid token or cookie. ``identity`` names a session record,
+        which is merged with ``session``. Raises Unavailable or Fenced, or NoRoom if ``admit`` refuses a reply.
         """
         deadline = time.monotonic() + self._timeout
-        seen = self._read_first(key, deadline, admit, identity)
-        prolonged, honoured = seen.prolonged, None
+        reply = self._read_first(key, deadline, admit, identity)
+        prolonged, honoured = reply.prolonged, None
         if identity is not None:
-            record = self._records.of(identity, seen.node, seen.record, seen.now_ms, deadline)
+            record = self._records.resolve(identity, reply.node, reply.record, reply.now_ms, deadline)
             prolonged = prolonged or (record is not None and record.prolonged)
             session_known = session_known and record is not None
             session = record.session.merged(session or Session()) if record is not None else session
         if not session_known:
             honoured = False
         elif session is not None:
-            seen, honoured = self._honour(key, session, seen, deadline, admit)
-        lag = worst(staleness(seen.node, self._nodes.guards.members(), seen.peers, seen.now_ms))
-        self._remember(seen.version)
-        found = kinds.is_value(seen.kind)
+            reply, honoured = self._await_session(key, session, reply, deadline, admit)
+        lag = worst(staleness(reply.node, self._nodes.guards.members(), reply.peers, reply.now_ms))
+        self._remember(reply.version)
+        found = kinds.is_value(reply.kind)
         return ApRead(
-            value=seen.value if found else None,
-            version=seen.version,
+            value=reply.value if found else None,
+            version=reply.version,
             staleness_ms=lag,
             stale=lag is None or lag > self._max_staleness,
-            source=seen.node,
+            source=reply.node,
             read_your_writes=honoured,
             prolonged=prolonged,
-            expires_ms=kinds.parse(seen.kind).expires_ms if found else None,
+            expires_ms=kinds.parse(reply.kind).expires_ms if found else None,
         )
 
     def page(self, prefix: str, after: str, limit: int, values: bool, admit: Admit | None = None) -> ApListing:
@@ -169,11 +178,11 @@ class ApService:
         reasons: list[str] = []
         indexing = False
         for node in self._order:
-            result = self._ask(node, scripts.AP_LIST, [scripts.GUARD, scripts.PEERS], args, deadline, screen=screen)
+            result = self._call(node, scripts.AP_LIST, [scripts.GUARD, scripts.PEERS], args, deadline, screen=screen)
             if result is _NOT_ADMITTED:
                 raise NoRoom
             if not isinstance(result, Answer):
-                reasons.append(f"{node}: {_why(result)}")
+                reasons.append(f"{node}: {_failure_reason(result)}")
             elif not result.value:
                 indexing = True
             else:
@@ -187,7 +196,7 @@ class ApService:
                 return ApListing(listing.Listing(items, last.decode() or None), lag, stale, node)
         if indexing:
             raise Unavailable("the replicators are still building the key index; try again").because(INDEXING)
-        raise self._none_left(reasons)
+        raise self._no_node_error(reasons)
 
     def not_ready(self) -> str | None:
         """None if some member node answers, otherwise the reason's code."""
@@ -200,7 +209,9 @@ class ApService:
         answering = [n for n in self._order if self._nodes.answering(n) and self._nodes.guards.usable(n)]
         return bool(answering) and all(n in full for n in answering)
 
-    def _write(self, key: str, kind: str, value: bytes, session: Session, shown: Shown | None) -> ApWritten:
+    def _write(
+        self, key: str, kind: str, value: bytes, session: Session, client_cookie: ClientCookie | None
+    ) -> ApWritten:
         """``kind``: as ap_write.lua takes it."""
         deadline = time.monotonic() + self._timeout
         script = scripts.AP_DELETE if kind == TOMBSTONE else scripts.AP_WRITE
@@ -208,28 +219,28 @@ class ApService:
         reasons: list[str] = []
         deadlines: dict[str, tuple[float, int | None]] = {}
         abandoned = ZERO
-        keeping = self._records.keeping(shown) if shown is not None else None
+        session_write = self._records.for_write(client_cookie) if client_cookie is not None else None
         order = self._by_clock(self._order)
         for node in order:
-            keep = keeping.at(node, deadline) if keeping is not None else None
+            update = session_write.update_for(node, deadline) if session_write is not None else None
             with self._lock:
-                floor = max(self._hlc, abandoned, session.hlc, keep.hlc if keep is not None else ZERO)
+                floor = max(self._hlc, abandoned, session.hlc, update.hlc if update is not None else ZERO)
             keys = [scripts.GUARD, scripts.ap_key(key), scripts.OUTBOX, scripts.AP_STATE]
-            noted: list[Any] = []
-            if keep is not None:
-                keys, noted = [*keys, scripts.session_key(keep.identity)], list(keep.arguments)
-            args = partial(self._write_arguments, node, [kind, value, key, floor, self._drift], noted, deadlines)
-            result = self._ask(node, script, keys, args, deadline, order[-1])
+            session_args: list[Any] = []
+            if update is not None:
+                keys, session_args = [*keys, scripts.session_key(update.identity)], list(update.arguments)
+            args = partial(self._write_arguments, node, [kind, value, key, floor, self._drift], session_args, deadlines)
+            result = self._call(node, script, keys, args, deadline, order[-1])
             if isinstance(result, Answer):
                 version, sequence, incarnation, prolonged, *expires = map(bytes.decode, result.value)
                 self._remember(version)
-                cookie = (keep.identity, keep.seconds) if keep is not None and prolonged == "1" else None
+                cookie = (update.identity, update.seconds) if update is not None and prolonged == "1" else None
                 after = session.with_write(node, incarnation, int(sequence), hlc_of(version))
                 return ApWritten(version, (node,), after, cookie, int(expires[0]) if expires else None)
-            reasons.append(f"{node}: {_why(result)}")
+            reasons.append(f"{node}: {_failure_reason(result)}")
             full = full or result == FULL
             if isinstance(result, Failed) and not result.certain:
-                # Going on may write the value twice, with two versions. The abandoned one must not beat later writes.
+                # A retry may write the value twice, with two versions. The abandoned one must not beat later writes.
                 maybe_stored = True
                 until, latest = deadlines[node]
                 if latest is None or node == order[-1]:
@@ -239,71 +250,72 @@ class ApService:
             raise OutcomeUnknown(f"no node confirmed in time; the write may still take effect ({'; '.join(reasons)})")
         if full and not self._nodes.guards.withheld():
             raise Unavailable(f"nothing was written; {STORE_FULL_MESSAGE} ({'; '.join(reasons)})").because(STORE_FULL)
-        raise self._none_left(reasons)
+        raise self._no_node_error(reasons)
 
     def _write_arguments(
         self,
         node: str,
         value: list[Any],
-        noted: list[Any],
+        session_args: list[Any],
         deadlines: dict[str, tuple[float, int | None]],
         until: float,
     ) -> list[Any]:
         latest = self._latest(node, until)
         deadlines[node] = (until, latest)
-        return [*value, "" if latest is None else latest, *noted]
+        return [*value, "" if latest is None else latest, *session_args]
 
-    def _read_first(self, key: str, deadline: float, admit: Admit | None, identity: str | None) -> _Seen:
+    def _read_first(self, key: str, deadline: float, admit: Admit | None, identity: str | None) -> _ReadReply:
         reasons: list[str] = []
         for node in self._order:
-            seen = self._read_at(node, key, deadline, admit, identity)
-            if isinstance(seen, _Seen):
-                return seen
-            reasons.append(f"{node}: {_why(seen)}")
-        raise self._none_left(reasons)
+            reply = self._read_at(node, key, deadline, admit, identity)
+            if isinstance(reply, _ReadReply):
+                return reply
+            reasons.append(f"{node}: {_failure_reason(reply)}")
+        raise self._no_node_error(reasons)
 
-    def _honour(
-        self, key: str, session: Session, seen: _Seen, deadline: float, admit: Admit | None
-    ) -> tuple[_Seen, bool]:
-        """Wait a bounded time for the session's writes to arrive, then ask an origin, then say that it cannot.
+    def _await_session(
+        self, key: str, session: Session, reply: _ReadReply, deadline: float, admit: Admit | None
+    ) -> tuple[_ReadReply, bool]:
+        """Try to provide read-your-writes: wait briefly for replication, then read from the writes' origins.
 
-        Writes under a history that has ended keep the answer from being True; the others are looked for all the same.
+        Returns the reply and whether it covers the session. Writes under a dead incarnation make that False, but the
+        other writes are still awaited.
         """
-        living, whole = replace(session, dead=frozenset()), not session.dead
+        live, complete = replace(session, dead=frozenset()), not session.dead
         wait_until = min(time.monotonic() + self._timeout * SESSION_WAIT_SHARE, deadline)
         while True:
-            missing = _missing(living, seen)
+            missing = _missing(live, reply)
             if not missing:
-                return seen, whole
-            if time.monotonic() + SESSION_POLL_SEC >= wait_until or not self._can_arrive(living, missing):
+                return reply, complete
+            if time.monotonic() + SESSION_POLL_SEC >= wait_until or not self._can_arrive(live, missing):
                 break
             time.sleep(SESSION_POLL_SEC)
-            again = self._read_at(seen.node, key, deadline, admit)
-            if not isinstance(again, _Seen):
+            retry = self._read_at(reply.node, key, deadline, admit)
+            if not isinstance(retry, _ReadReply):
                 break
-            seen = again
-        for origin in sorted(missing & set(self._nodes.names) - {seen.node}):
-            there = self._read_at(origin, key, deadline, admit) if origin in missing else None
-            # Fewer others would not do: it may lack what this node has.
-            if isinstance(there, _Seen) and (lacks := _missing(living, there)) < missing:
-                seen, missing = there, lacks
+            reply = retry
+        for origin in sorted(missing & set(self._nodes.names) - {reply.node}):
+            remote = self._read_at(origin, key, deadline, admit) if origin in missing else None
+            # Require a strict subset: an origin that merely misses fewer writes may lack some that this node has.
+            if isinstance(remote, _ReadReply) and (lacks := _missing(live, remote)) < missing:
+                reply, missing = remote, lacks
                 if not missing:
-                    return seen, whole
-        return seen, False
+                    return reply, complete
+        return reply, False
 
     def _can_arrive(self, session: Session, missing: set[str]) -> bool:
-        """Waiting is of no use where all that is missing is of origins that do not exist or whose history has ended."""
+        """Whether waiting can help: some missing write must be from an origin's current incarnation."""
         guards = {origin: self._nodes.guards.known(origin) for origin in missing}
         return any(g is not None and g.incarnation == session.writes[o][0] for o, g in guards.items())
 
     def _read_at(
         self, node: str, key: str, deadline: float, admit: Admit | None, identity: str | None = None
-    ) -> _Seen | Refused | Failed:
+    ) -> _ReadReply | Refused | Failed:
         keys = [scripts.GUARD, scripts.ap_key(key), scripts.AP_STATE, scripts.PEERS, scripts.PARKED]
         args: list[Any] = []
         if identity is not None and home_of(identity) == node:
             keys, args = [*keys, scripts.session_key(identity)], [self._records.ttl_ms]
-        result = self._ask(
+        result = self._call(
             node, scripts.AP_READ, keys, args, deadline, screen=partial(_screen, admit) if admit else None
         )
         if not isinstance(result, Answer):
@@ -312,7 +324,7 @@ class ApService:
             return result
         version, kind, value, now, sequence, peers, parked, prolonged, record = result.value
         guard = self._nodes.guards.known(node)
-        return _Seen(
+        return _ReadReply(
             node,
             guard.incarnation if guard else "",
             version.decode(),
@@ -326,7 +338,7 @@ class ApService:
             record,
         )
 
-    def _ask(
+    def _call(
         self,
         node: str,
         script: scripts.Script,
@@ -336,23 +348,23 @@ class ApService:
         last: str = "",
         screen: Callable[[Result], Result] | None = None,
     ) -> Result:
-        """Ask with the guard believed; if it was another one that may serve too, believe that and ask once more."""
+        """Run a script with the cached guard. If the node reports a different usable guard, retry once with that."""
         result: Result = Failed("not_member", True)
         for _attempt in range(2):
             guard: Guard | None = self._nodes.guards.usable(node)
             if guard is None:
                 return result
-            # A node that does not answer gets half of what is left, so that there is time for the next one.
+            # Every node but the last gets half of the remaining time, which leaves time to try the next.
             now = time.monotonic()
             share = 1.0 if node == (last or self._order[-1]) else 0.5
             until = now + max(0.0, deadline - now) * share
-            given = args(until) if callable(args) else args
-            result = self._nodes.call(node, script, keys, [*guard.expectation(), *given], until, screen)
+            script_args = args(until) if callable(args) else args
+            result = self._nodes.call(node, script, keys, [*guard.expectation(), *script_args], until, screen)
             if not isinstance(result, Refused) or result.guard == guard:
                 break
         return result
 
-    def _none_left(self, reasons: list[str]) -> Unavailable | Fenced:
+    def _no_node_error(self, reasons: list[str]) -> Unavailable | Fenced:
         withheld = self._nodes.guards.withheld() or ("fenced" if self._is_fenced() else None)
         if withheld:
             return Fenced(WITHHELD[withheld])
@@ -365,7 +377,7 @@ class ApService:
         ]
 
     def _remember(self, version: str) -> None:
-        """The largest HLC this instance has seen goes into its next write."""
+        """Track the highest HLC that this instance has seen, which is the floor for its next write."""
         if version:
             hlc = hlc_of(version)
             with self._lock:
@@ -373,12 +385,12 @@ class ApService:
 
 
 def _screen(admit: Admit, result: Result) -> Result:
-    """For a reply of ap_read."""
+    """Apply admission control to a reply of ap_read.lua."""
     return _NOT_ADMITTED if isinstance(result, Answer) and not admit(len(result.value[2])) else result
 
 
 def _screen_page(admit: Admit, result: Result) -> Result:
-    """For a reply of ap_list."""
+    """Apply admission control to a reply of ap_list.lua."""
     if isinstance(result, Answer) and result.value and not admit(sum(map(len, result.value[0]))):
         return _NOT_ADMITTED
     return result
@@ -394,11 +406,11 @@ def _outlast(failure: Failed, until: float, latest_ms: int) -> str:
     return f"{max(0, latest_ms + 1):012x}0000"
 
 
-def _missing(session: Session, seen: _Seen) -> set[str]:
-    return unmet(session, seen.node, seen.incarnation, seen.sequence, seen.peers, seen.parked)
+def _missing(session: Session, reply: _ReadReply) -> set[str]:
+    return unmet(session, reply.node, reply.incarnation, reply.sequence, reply.peers, reply.parked)
 
 
-def _why(result: Result) -> str:
+def _failure_reason(result: Result) -> str:
     if isinstance(result, Refused):
         return f"guard {result.guard.state if result.guard else 'missing'}"
     return result.reason if isinstance(result, Failed) else "answered"

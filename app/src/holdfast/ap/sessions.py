@@ -1,11 +1,14 @@
-"""A session: which writes a client has made, so that any zone can honour read-your-writes. Pure.
+"""Sessions, which record a client's writes so that any zone can provide read-your-writes. Pure.
 
-It travels in two ways. The token (header X-Session-Token) holds it, signed:
-"2." base64url(JSON [hlc, [[origin, incarnation, sequence], ...], [dead origin, ...]]) "." HMAC-SHA-256 (first 32 hex
-digits, over all before it). Tokens of the first format (JSON {origin: [incarnation, sequence]}, no "2.") are still
-read. The cookie holds a signed id only, ``<home node>~<random>.<HMAC>``; the record lies on the home node. Both are
-signed so that a client cannot make reads wait for writes that never were. Keys can be rotated: an older key is still
-accepted, the first one signs.
+A client carries its session in one of two forms:
+
+- The token (header X-Session-Token) contains it: "2." base64url(JSON [hlc, [[origin, incarnation, sequence], ...],
+  [dead origin, ...]]) "." HMAC-SHA-256 (the first 32 hex digits, over everything before it). Tokens in the first format
+  (JSON {origin: [incarnation, sequence]}, without "2.") are still accepted.
+- The cookie contains only an ID, ``<home node>~<random>.<HMAC>``. The record is stored on the home node.
+
+Both are signed, so that a client cannot make reads wait for nonexistent writes. To allow rotation, the first key signs
+and all keys are accepted.
 """
 
 from __future__ import annotations
@@ -20,17 +23,17 @@ from ..versions import ZERO
 
 MAX_TOKEN = 2048
 COOKIE = "HOLDFAST_SESSION"
-#: Stands among the dead origins for a session whose record could not be found: what it held is not known.
+#: A placeholder in ``dead`` for a session whose record was lost, so that its writes are unknown.
 UNKNOWN = "?"
 _compact = json.JSONEncoder(separators=(",", ":")).encode
 
 
 @dataclass(frozen=True, slots=True)
 class Session:
-    """The last write of this client on each origin: node -> (incarnation, sequence).
+    """The client's last write on each origin: node -> (incarnation, sequence).
 
-    ``dead``: origins where it wrote under an incarnation that has ended since; nobody can tell any more whether those
-    writes are seen, so they count as missing for good. ``hlc``: the largest clock of its writes.
+    ``dead``: origins where it wrote under an incarnation that has since ended. Those writes can no longer be tracked,
+    so they always count as missing. ``hlc``: the highest HLC of its writes.
     """
 
     writes: Mapping[str, tuple[str, int]] = field(default_factory=dict)
@@ -38,14 +41,14 @@ class Session:
     hlc: str = ZERO
 
     def with_write(self, origin: str, incarnation: str, sequence: int, hlc: str = ZERO) -> Session:
-        held = self.writes.get(origin)
-        if held is not None and held[0] == incarnation and held[1] >= sequence:
+        previous = self.writes.get(origin)
+        if previous is not None and previous[0] == incarnation and previous[1] >= sequence:
             return replace(self, hlc=max(self.hlc, hlc))
-        dead = self.dead | {origin} if held is not None and held[0] != incarnation else self.dead
+        dead = self.dead | {origin} if previous is not None and previous[0] != incarnation else self.dead
         return Session({**self.writes, origin: (incarnation, sequence)}, dead, max(self.hlc, hlc))
 
     def merged(self, other: Session) -> Session:
-        """Both together; two incarnations of one origin cannot both be alive."""
+        """Combine two sessions. An origin that appears with two incarnations is added to ``dead``."""
         both = replace(self, dead=self.dead | other.dead, hlc=max(self.hlc, other.hlc))
         for origin, (incarnation, sequence) in other.writes.items():
             both = both.with_write(origin, incarnation, sequence)
@@ -83,7 +86,7 @@ def cookie_value(identity: str, key: bytes) -> str:
 
 
 def cookie_identity(value: str, *keys: bytes) -> str | None:
-    """The id in a cookie's value, or None if it is not one of ours."""
+    """Return the session ID in a cookie's value, or None if the signature is invalid."""
     identity, dot, signature = value.rpartition(".")
     if not dot or len(value) > 256 or not value.isascii() or not _signed(identity, signature, 24, keys):
         return None
@@ -105,7 +108,7 @@ def find_cookie(header: str | None) -> str | None:
 
 
 def from_record(flat: list[bytes], now_ms: int) -> Session | None:
-    """From a record's fields and values; None if there is no record. Fields: see ``lua/_session.lua``."""
+    """Parse a record's fields (see ``lua/_session.lua``), or return None if there is no record."""
     fields = {f.decode(): v.decode() for f, v in zip(flat[::2], flat[1::2], strict=True)}
     if not fields:
         return None
@@ -120,7 +123,7 @@ def from_record(flat: list[bytes], now_ms: int) -> Session | None:
 
 
 def to_record(session: Session) -> list[str]:
-    """The fields and values a new record begins with, but for ``dead_until``."""
+    """The initial fields and values of a new record, except ``dead_until``."""
     flat = ["hlc", session.hlc]
     for origin, (incarnation, sequence) in session.writes.items():
         flat += [f"w:{origin}", f"{incarnation} {sequence}"]

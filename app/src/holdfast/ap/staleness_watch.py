@@ -1,4 +1,4 @@
-"""Watches, for one zone, how far its node is behind the others, and gives the metrics their values."""
+"""Measures how far the zone's node lags behind the others, and exposes that as metrics."""
 
 from __future__ import annotations
 
@@ -16,39 +16,41 @@ from .positions import parse_peers, staleness
 
 
 class StalenessWatch:
-    """``look`` asks ``node``, and never blocks. Between two looks, and when the node is away, the age goes on growing.
+    """``look`` polls ``node`` without blocking. The reported lag keeps growing between polls and while it is down.
 
-    Where the region does not serve nothing is pulled, so there is no lag to tell of.
+    An inactive region does not replicate, so it reports no lag.
     """
 
     def __init__(self, nodes: Nodes, node: str, timeout_sec: float) -> None:
         self._nodes, self._node, self._timeout = nodes, node, timeout_sec
         self._lock = threading.Lock()
         self._lags: dict[str, int | None] = {n: None for n in nodes.names if n != node}
-        self._looked = time.monotonic()
+        self._polled_at = time.monotonic()
         self._parked = 0
         self._outbox = 0
 
     def look(self) -> None:
         keys = [scripts.GUARD, scripts.AP_STATE, scripts.PEERS, scripts.PARKED, scripts.OUTBOX]
         started = time.monotonic()
-        self._nodes.send(self._node, scripts.AP_STATUS, keys, [], started + self._timeout, partial(self._note, started))
+        self._nodes.send(
+            self._node, scripts.AP_STATUS, keys, [], started + self._timeout, partial(self._on_reply, started)
+        )
 
-    def _note(self, started: float, result: Result) -> None:
+    def _on_reply(self, started: float, result: Result) -> None:
         if not isinstance(result, Answer):
             return
         _guard, now, _seq, parked, outbox, peers = result.value
         lags = staleness(self._node, self._nodes.guards.members(), parse_peers(peers), int(now))
         with self._lock:
-            self._lags, self._looked = lags, started
+            self._lags, self._polled_at = lags, started
             self._parked, self._outbox = int(parked), int(outbox)
 
     def lags(self) -> dict[str, int | None]:
-        """Milliseconds per other node as of now; None is unknown."""
+        """The current lag in ms behind each other node, or None if unknown."""
         closed = self._nodes.guard_state(self._node) in (FENCED, REPLICA)
         closed = closed or self._node not in self._nodes.guards.members()
         with self._lock:
-            since = int((time.monotonic() - self._looked) * 1000)
+            since = int((time.monotonic() - self._polled_at) * 1000)
             return {n: None if lag is None or closed else lag + since for n, lag in self._lags.items()}
 
     def expose(self, metrics: Metrics) -> None:

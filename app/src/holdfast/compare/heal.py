@@ -24,7 +24,7 @@ import time
 from collections import Counter, defaultdict
 from concurrent.futures import ThreadPoolExecutor
 
-from ..ap.merging import Broken, Merging
+from ..ap.merging import MergeAborted, Merger
 from ..cp.service import CpService
 from ..errors import ServiceError
 from ..nodes.pool import Nodes
@@ -44,7 +44,7 @@ class Healer:
         self._nodes = Nodes(settings)
         self._watch = PeerWatch(settings, self._nodes)
         self._cp = CpService(self._nodes, max(2.0, settings.network_timeout_sec * 3))
-        self._merging = Merging(settings, self._nodes, lambda _node, flat: len(flat) // 2)
+        self._merging = Merger(settings, self._nodes, lambda _node, flat: len(flat) // 2)
         self._pool = ThreadPoolExecutor(CONCURRENCY)
         self.healed = 0
         self.problems: Counter[str] = Counter()
@@ -99,12 +99,12 @@ class Healer:
                 batch = keys[start : start + batch_size]
                 try:
                     self._copy_keys(target, source, [key[3:] for key in batch])
-                except Broken as error:
+                except MergeAborted as error:
                     failed |= dict.fromkeys(batch, str(error))
         return failed
 
     def _copy_keys(self, target: str, source: str, keys: list[bytes]) -> None:
         guard = self._nodes.guards.usable(target)
         if guard is None:
-            raise Broken(f"{target} is not writable: {self._nodes.guard_state(target)}")
-        self._merging.take(target, guard, source, keys)
+            raise MergeAborted(f"{target} is not writable: {self._nodes.guard_state(target)}")
+        self._merging.merge(target, guard, source, keys)

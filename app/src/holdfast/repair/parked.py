@@ -198,7 +198,7 @@ class ParkedCommand:
             for name, earlier in before.items():
                 if name in found and earlier.reading.round_trip_ms < found[name].reading.round_trip_ms:
                     found[name] = _Node(found[name].guard, earlier.reading)
-            if all(clocks.says_enough(node.reading, self._drift) for node in found.values()):
+            if all(clocks.is_precise(node.reading, self._drift) for node in found.values()):
                 break
         return found
 
