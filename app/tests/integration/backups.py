@@ -22,7 +22,7 @@ from holdfast import cli, moments
 from holdfast.backup.scratch_node import ScratchNode
 
 COMMAND = [sys.executable, "-m", "holdfast", "backup"]
-#: The same, and says at the end how much memory it ever had (the kernel's count begins anew with each program).
+#: Like COMMAND, but finally prints its peak memory. The kernel resets that counter on exec.
 MEASURED = """
 import json, re, sys
 from pathlib import Path
@@ -46,15 +46,15 @@ class Ran:
         return any(e["event"] == name for e in self.events)
 
     def refused(self, cause: str, code: int = 4) -> bool:
-        """It said why in these words, and a cure."""
-        said = self.event("BACKUP_REFUSED")
-        assert cause in said["why"], said
-        assert said["cure"], said
+        """Whether it exited with ``code``. Asserts that the refusal mentions ``cause`` and has a fix."""
+        output = self.event("BACKUP_REFUSED")
+        assert cause in output["why"], output
+        assert output["cure"], output
         return self.code == code
 
 
 class Backups:
-    """The store of one node; ``name`` of the node is db_g1 unless told otherwise."""
+    """The backup store of the node ``name``."""
 
     def __init__(self, cluster: Cluster, store: Path, name: str = "db_g1") -> None:
         self.cluster, self.store, self.name = cluster, store, name
@@ -62,7 +62,7 @@ class Backups:
         self.data = self.node.directory / "data"
 
     def run(self, *arguments: object) -> Ran:
-        """In this process: a start of Python is most of what a command costs."""
+        """Run the command in this process, because starting Python would take most of its time."""
         out = io.StringIO()
         quiet = mock.patch("holdfast.telemetry.logs.configure")  # the test run's own logs stay as they are
         with quiet, contextlib.redirect_stdout(out), mock.patch.dict(os.environ, self.cluster.env("cp")):
@@ -70,7 +70,7 @@ class Backups:
         return Ran(code, [json.loads(line) for line in out.getvalue().splitlines()])
 
     def launch(self, *arguments: object) -> Ran:
-        """In a process of its own, as an operator does."""
+        """Run the command in a subprocess, as an operator does."""
         done = subprocess.run(
             [sys.executable, "-c", MEASURED, *map(str, arguments)],
             env=self.cluster.env("cp"),
@@ -130,7 +130,7 @@ def write(client: Any, number: int, value: bytes = b"x") -> str:
 
 
 def rewrite(client: Any) -> None:
-    """One rewrite, from its begin to its end."""
+    """Run an AOF rewrite and wait for it to finish."""
     wait_for("no rewrite runs", lambda: client.info("persistence")["aof_rewrite_in_progress"] == 0)
     before = client.info("persistence")["aof_rewrites"]
     client.bgrewriteaof()
@@ -143,7 +143,7 @@ def rewrite(client: Any) -> None:
 
 
 def next_second(extra: float = 0.05) -> float:
-    """Waits until a new second has begun, and says which."""
+    """Wait for the next second to start, and return it."""
     time.sleep(1 - time.time() % 1 + extra)
     return float(int(time.time()))
 
@@ -180,5 +180,5 @@ class Load:
         while not self._over.is_set():
             rewrite(client)
             self.rewrites += 1
-            # Redis lets a file live for two rewrites: time enough for the watch also on a machine that is busy.
+            # A file survives for two rewrites, so this gives the watcher enough time even on a busy machine.
             self._over.wait(0.5)

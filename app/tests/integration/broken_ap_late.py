@@ -1,5 +1,8 @@
-"""The service with another latest time of AP writes: ``python broken_ap_late.py serve``. LATEST: ``none``, as while no
-clock has been read; otherwise one that never comes, for a negative control."""
+"""The service without effective AP write deadlines: ``python broken_ap_late.py serve``.
+
+With LATEST=none the deadline is unknown, as before the first clock reading. Otherwise it never expires, as a negative
+control.
+"""
 
 from __future__ import annotations
 

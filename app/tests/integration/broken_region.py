@@ -1,4 +1,4 @@
-"""Negative control: `holdfast` that takes promoted copies for settled, so that a majority is enough for every read."""
+"""Negative control: `holdfast` that treats promoted nodes as settled, so that every read needs only a majority."""
 
 from holdfast.cli import main
 from holdfast.cp import service

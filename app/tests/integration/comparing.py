@@ -15,12 +15,12 @@ SOURCE = Path(__file__).resolve().parents[2] / "src"
 
 
 def compare(region: Region, out: Path, *more: str) -> tuple[int, dict[str, Any], list[dict[str, Any]]]:
-    code, told, words = region.region("compare", "--out", str(out), *more)
+    code, result, stderr = region.region("compare", "--out", str(out), *more)
     lines = [json.loads(text) for text in out.read_text().splitlines()] if out.exists() else []
-    assert code in (0, 3, 4), words
+    assert code in (0, 3, 4), stderr
     assert lines[-1]["type"] == "summary"
     assert lines[-1]["lines"] == len(lines) - 1
-    return code, told, lines[:-1]
+    return code, result, lines[:-1]
 
 
 def replay(
@@ -28,7 +28,7 @@ def replay(
 ) -> tuple[int, dict[str, Any], str]:
     secret = file.parent / f"token-{token}"
     secret.write_text(TOKENS.get(token, token) + "\n")
-    given = [word for face, app in urls.items() for word in (f"--url-{face}", f"http://127.0.0.1:{app.port}")]
+    given = [word for mode, app in urls.items() for word in (f"--url-{mode}", f"http://127.0.0.1:{app.port}")]
     command = [
         *program(launch),
         "region",

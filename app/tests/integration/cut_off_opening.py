@@ -1,5 +1,4 @@
-"""`holdfast region open` that is killed after so many moves of a node's guard (MOVES):
-``python cut_off_opening.py region open ...``."""
+"""`holdfast region open`, killed after MOVES guard changes: ``python cut_off_opening.py region open ...``."""
 
 import os
 import signal

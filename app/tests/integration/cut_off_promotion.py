@@ -1,5 +1,7 @@
-"""`holdfast region promote` during which a node dies (the process VICTIM) when all copies are marked and none is
-promoted yet: ``python cut_off_promotion.py region promote ...``."""
+"""`holdfast region promote` that kills a node (process ID VICTIM) after all are marked and before any is promoted.
+
+Usage: ``python cut_off_promotion.py region promote ...``.
+"""
 
 import os
 import signal

@@ -1,6 +1,8 @@
-"""`holdfast region fence` on a region that is just being settled: before each of its first moves of a node, somebody
-else moves that node. RACES: how often, for each node. FENCES: fences it at that epoch. ATTEMPTS: how often fence tries,
-for the negative control."""
+"""`holdfast region fence` with a competing guard change just before its own, as during settling.
+
+RACES: the number of races per node. FENCES: the competitor fences at this epoch instead. ATTEMPTS: overrides the number
+of attempts, for the negative control.
+"""
 
 import os
 from collections import Counter

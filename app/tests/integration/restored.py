@@ -1,4 +1,4 @@
-"""A region whose nodes are backed up and put back to one moment, all or some of them."""
+"""A test region whose nodes can be backed up and restored to a point in time."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from two_regions import FAST, NAMES, Region
 
 
 class Restorable(Region):
-    """Its files tell the time. ``stores``: the backups of each node."""
+    """A region with AOF timestamps enabled. ``stores``: each node's backups."""
 
     def __init__(self, root: Path, name: str = "east") -> None:
         super().__init__(root, name)
@@ -23,7 +23,7 @@ class Restorable(Region):
             node.extra = [*FAST, "aof-timestamp-enabled yes"]
 
     def moment_between(self) -> int:
-        """Two seconds pass; what was acknowledged before is in a restore to the answer, what begins now is not."""
+        """Wait about two seconds, and return a restore point that separates earlier writes from later ones."""
         moment = int(next_second()) + 1
         time.sleep(max(0.0, moment + 1.05 - time.time()))
         return moment
@@ -35,11 +35,11 @@ class Restorable(Region):
             assert done.code == 0, done.events
 
     def fence(self, epoch: int) -> None:
-        code, told, words = self.region("fence", "--epoch", str(epoch), "--reason", "before a restore")
-        assert code == 0, (told, words)
+        code, result, stderr = self.region("fence", "--epoch", str(epoch), "--reason", "before a restore")
+        assert code == 0, (result, stderr)
 
     def put_back(self, name: str, moment: float) -> None:
-        """Stops the node, keeps its data aside, starts it on what is restored."""
+        """Stop the node, move its data aside, and start it on the restored data."""
         store, node = self.stores[name], self.nodes[name]
         into = self.root / f"{name}.{moment}"
         done = store.restore(moment, into)
@@ -53,7 +53,7 @@ class Restorable(Region):
         return self.nodes[name].directory / "data.before"
 
     def take_back(self, name: str) -> None:
-        """The inverse of ``put_back``; one node as the role `restore` does it, marked as not voting."""
+        """Undo ``put_back``. One node is also marked as recovering, as the `restore` role does."""
         if name == "db_g2":
             assert self.stores[name].run("mark", "--directory", self.kept(name)).code == 0
         self.nodes[name].kill()
@@ -62,19 +62,19 @@ class Restorable(Region):
         self.nodes[name].start()
 
     def adopt(self, epoch: int, *more: str) -> dict[str, object]:
-        code, told, words = self.region("adopt", "--epoch", str(epoch), *more)
-        assert code == 0, (told, words)
-        return told
+        code, result, stderr = self.region("adopt", "--epoch", str(epoch), *more)
+        assert code == 0, (result, stderr)
+        return result
 
     def command(self, *words: str) -> str:
-        """What a command of the service wrote, however it ended."""
+        """Run a `holdfast` command and return its output, whatever its exit code."""
         done = subprocess.run(
             [loaded(), "-m", "holdfast", *words], env=self.env("cp"), capture_output=True, text=True, timeout=60
         )
         return done.stdout + done.stderr
 
     def holding(self, text: str) -> list[str]:
-        """What of all nodes' data holds ``text`` anywhere."""
+        """List the keys on all nodes whose fields contain ``text``."""
         found = []
         for name, node in self.nodes.items():
             client = node.client()

@@ -1,4 +1,4 @@
-"""The AP face: local writes, replication between three zones, convergence, deletes, staleness, sessions."""
+"""AP mode: local writes, replication between three zones, convergence, deletes, staleness and sessions."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ ZONES = ("db_g1", "db_g2", "db_g3")
 
 
 def start(cluster: Cluster, **extra: str) -> tuple[list[App], list[App]]:
-    """The instances have more patience than as shipped: a stall of the machine makes none write to another zone."""
+    """Start all zones, with a longer timeout than the default so that a stall sends no write to another zone."""
     apps = [cluster.run("serve", "ap", z, NETWORK_TIMEOUT_SEC="5") for z in ZONES]
     return apps, [cluster.run("replicate", "ap", z, **extra) for z in ZONES]
 
@@ -49,7 +49,7 @@ def test_replication_converges_with_concurrent_writers(cluster: Cluster) -> None
     assert sum(r.metric('lww_conflicts_total{node="db_g1"}') for r in replicators[1:]) > 0
 
 
-def test_reads_are_fresh_when_idle_and_unknown_is_not_zero(cluster: Cluster) -> None:
+def test_staleness_is_unknown_without_a_replicator_and_low_when_idle(cluster: Cluster) -> None:
     app = cluster.run("serve", "ap")
     assert app.write("k", "1").status == 200
     alone = app.read("k").json
@@ -61,7 +61,7 @@ def test_reads_are_fresh_when_idle_and_unknown_is_not_zero(cluster: Cluster) -> 
     replicator = cluster.run("replicate", "ap")
     wait_for("known", lambda: app.read("k").json["staleness_ms"] is not None)
     time.sleep(1.5)
-    # Longer ago than this nothing was written: an age of the value could only grow.
+    # The last write is older than 1500 ms, so this fails if staleness measures the value's age.
     idle = wait_for("fresh while idle", lambda: (seen := app.read("k").json)["staleness_ms"] < 1500 and seen)
     assert idle["stale"] is False
     wait_for("metric", lambda: 0 <= app.metric('data_staleness_ms{node="db_g2"}') < 3000)
@@ -85,7 +85,7 @@ def test_local_node_down_uses_another_zone_and_catches_up_afterwards(cluster: Cl
     wait_for("convergence", lambda: converged(cluster))
 
 
-def test_all_nodes_down(cluster: Cluster) -> None:
+def test_requests_fail_as_unavailable_when_all_nodes_are_down(cluster: Cluster) -> None:
     app = cluster.run("serve", "ap")
     for node in cluster.nodes.values():
         node.kill()
@@ -126,7 +126,7 @@ def test_gap_and_new_incarnation_lead_to_a_full_merge(cluster: Cluster) -> None:
     assert second.metric('ap_full_merges_total{node="db_g1"}') == 2
 
 
-def test_resumes_from_its_cursor_without_a_merge(cluster: Cluster) -> None:
+def test_a_restarted_replicator_resumes_from_its_cursor_without_a_full_merge(cluster: Cluster) -> None:
     app = cluster.run("serve", "ap")
     first = cluster.run("replicate", "ap", "db_g2")
     wait_for("first merge", lambda: first.metric('ap_full_merges_total{node="db_g1"}') == 1)
@@ -166,7 +166,7 @@ def test_a_version_from_the_future_is_parked_and_applied_when_its_time_has_come(
     replicator = cluster.run("replicate", "ap", "db_g2")
     wait_for("first merge", lambda: replicator.metric('ap_full_merges_total{node="db_g1"}') == 1)
     origin, reader = (cluster.nodes[n].client() for n in ("db_g1", "db_g2"))
-    ahead = int(time.time() * 1000) + 6000  # so long it must stay parked for a busy machine to see it
+    ahead = int(time.time() * 1000) + 6000  # long enough for a busy machine to see it parked
     origin.hset("holdfast:ap", "hlc", f"{ahead:012x}0000")
     app.write("future", "1")
     wait_for("parked", lambda: reader.hlen("holdfast:parked") == 1)
@@ -185,7 +185,7 @@ def test_one_replicator_per_zone_is_active_and_another_takes_over(cluster: Clust
     wait_for("second takes over", lambda: second.metric("ap_replication_active") == 1)
 
 
-def test_session_token_across_zones(cluster: Cluster) -> None:
+def test_a_session_token_gives_read_your_writes_across_zones(cluster: Cluster) -> None:
     here, there = cluster.run("serve", "ap", "db_g1"), cluster.run("serve", "ap", "db_g2")
     token = here.write("k", "mine").headers["X-Session-Token"]
     answer = there.read("k", headers={"X-Session-Token": token}).json

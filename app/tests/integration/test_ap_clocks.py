@@ -9,7 +9,7 @@ from cluster import App, Cluster, wait_for
 from test_parked import parked
 from wrong_clock import WrongClock
 
-#: With the 500 ms of a deployment an answer that takes 125 ms says too little of a clock; a busy machine takes longer.
+#: With the default of 500 ms, readings slower than 125 ms are discarded, and a busy machine is often that slow.
 DRIFT_MS = 2000
 
 
@@ -42,11 +42,11 @@ def test_writes_go_to_a_zone_whose_clock_is_good(cluster: Cluster, clocks: list[
     wait_for("good again", lambda: app.metric('node_clock_good{node="db_g1"}') == 1)
     assert app.write("k", "3").json["acks"] == ["db_g1"]
 
-    def told() -> set[tuple[str, str]]:
+    def logged() -> set[tuple[str, str]]:
         return {(e["stream"], e["event"]) for e in app.entries() if e["event"].startswith("CLOCK_")}
 
-    said = {(s, e) for s in ("log", "audit") for e in ("CLOCK_BAD", "CLOCK_GOOD")}
-    wait_for("in both streams", lambda: told() == said)
+    expected = {(s, e) for s in ("log", "audit") for e in ("CLOCK_BAD", "CLOCK_GOOD")}
+    wait_for("in both streams", lambda: logged() == expected)
 
 
 def test_a_bad_clock_is_still_written_to_when_no_other_node_answers(cluster: Cluster, clocks: list[WrongClock]) -> None:
@@ -58,7 +58,7 @@ def test_a_bad_clock_is_still_written_to_when_no_other_node_answers(cluster: Clu
     wait_for("written at home", lambda: app.write("k", "1").json.get("acks") == ["db_g1"])
 
 
-def test_clocks_that_disagree_all_over_change_nothing(cluster: Cluster, clocks: list[WrongClock]) -> None:
+def test_no_clock_is_marked_bad_when_all_disagree(cluster: Cluster, clocks: list[WrongClock]) -> None:
     for clock, ahead in zip(clocks, (0, 12_000, -12_000), strict=True):
         clock.ahead_ms = ahead
     app = start(cluster, *clocks)

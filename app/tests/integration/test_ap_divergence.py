@@ -1,4 +1,4 @@
-"""AP divergence on real nodes: damage done behind replication's back is repaired and reported; health is quiet."""
+"""AP anti-entropy on real nodes: damage that bypasses replication is repaired and reported, with no false alarms."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def test_damage_on_one_node_is_found_repaired_and_reported(cluster: Cluster) -> 
     wanted = contents(cluster, "db_g1")
     client = cluster.nodes["db_g2"].client()
     client.delete("ap:k1", "ap:k2", "ap:k3")  # written by db_g2 and db_g3; a tombstone
-    for name in ("db_g1", "db_g2"):  # db_g1 wrote it: only a third node holds what is left of a lost history
+    for name in ("db_g1", "db_g2"):  # its origin db_g1 loses it too, so only db_g3 still has it
         assert cluster.nodes[name].client().delete("ap:k6") == 1
     client.hset("ap:changed", mapping=old)
     outdated = dict(old) | {b"v": b"outdated"}
@@ -45,13 +45,13 @@ def test_damage_on_one_node_is_found_repaired_and_reported(cluster: Cluster) -> 
     wait_for("damage is repaired", lambda: converged(cluster), BOUND, pause=0.2)
     assert contents(cluster, "db_g3") == wanted | {b"ap:only-here": outdated}
     wait_for("counted: five on db_g2, two on db_g1, one on db_g3", lambda: repaired(replicators) == 8)
-    wait_for("reported", lambda: told(replicators) >= {"DIVERGENCE_FOUND", "DIVERGENCE_REPAIRED"})
+    wait_for("reported", lambda: divergence_events(replicators) >= {"DIVERGENCE_FOUND", "DIVERGENCE_REPAIRED"})
     gauges = [(r, f'ap_divergent_buckets{{node="{o}"}}') for r in replicators for o in ZONES if o != zone_of(r)]
     wait_for("reported as over", lambda: sum(r.metric(g) for r, g in gauges) == 0)
     assert repaired(replicators) == 8
 
 
-def told(replicators: list[App]) -> set[str]:
+def divergence_events(replicators: list[App]) -> set[str]:
     return {e["event"] for r in replicators for e in r.entries() if e["event"].startswith("DIVERGENCE_")}
 
 
@@ -73,7 +73,7 @@ def test_a_busy_healthy_system_reports_nothing(cluster: Cluster) -> None:
     assert not [e for r in replicators for e in r.entries() if e["event"] == "DIVERGENCE_FOUND"]
 
 
-def test_a_restart_in_between_does_not_end_the_checks(cluster: Cluster) -> None:
+def test_divergence_checks_continue_after_a_node_restart(cluster: Cluster) -> None:
     apps, replicators = start(cluster, DIVERGENCE_CHECK_SEC=PERIOD)
     apps[0].write("k", "1")
     wait_for("checks", lambda: checks(replicators) >= 1)

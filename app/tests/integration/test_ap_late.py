@@ -1,4 +1,4 @@
-"""A write that its node comes to late wins over nothing acknowledged; nodes that are full get room by themselves."""
+"""A delayed AP write never overrides an acknowledged one, and full nodes recover by themselves."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def running(cluster: Cluster, launch: tuple[str, ...] | None = None) -> App:
 
 
 def overtaken(cluster: Cluster, app: App) -> str:
-    """Write A and then B while the zone's own node hangs; let it go on, and return what every zone ends with."""
+    """Write A and then B while the local node is paused, resume it, and return the value that all zones converge on."""
     wait_for("the node takes writes", lambda: app.write("k", "before").json.get("acks") == ["db_g1"])
     node = cluster.nodes["db_g1"]
     node.signal(signal.SIGSTOP)
@@ -36,12 +36,12 @@ def overtaken(cluster: Cluster, app: App) -> str:
         node.signal(signal.SIGCONT)
     assert (first.status, second.status) == (200, 200), "another zone's node took them"
     assert first.json["acks"] != ["db_g1"]
-    node.client().ping()  # on a new connection: what was sent before is through
+    node.client().ping()  # a reply on a new connection means that earlier requests were processed
     wait_for("convergence", lambda: converged(cluster))
     return contents(cluster, "db_g2")[b"ap:k"][b"v"].decode()
 
 
-def test_a_write_that_its_node_comes_to_late_is_refused(cluster: Cluster) -> None:
+def test_a_write_that_reaches_its_node_after_the_deadline_is_rejected(cluster: Cluster) -> None:
     assert overtaken(cluster, running(cluster)) == "B"
 
 
@@ -77,14 +77,14 @@ def test_a_link_that_delays_only_requests_lets_no_abandoned_write_through(cluste
         proxies.stop()
 
 
-def test_without_the_latest_time_it_would_win(cluster: Cluster) -> None:
-    """A look at the node's clock may be under way when it is stopped. Then A waits behind it and is never sent."""
+def test_control_without_a_deadline_the_delayed_write_wins(cluster: Cluster) -> None:
+    """Retries, because A is never sent if it queues behind a clock reading that is in flight when the node pauses."""
     app = running(cluster, BROKEN)
     wait_for("a write that was sent", lambda: overtaken(cluster, app) == "A", 60)
 
 
-def test_while_the_clock_of_a_hanging_node_is_not_known_no_other_one_takes_its_write(cluster: Cluster) -> None:
-    """Or it would be acknowledged there, overwritten, and come back when the node goes on."""
+def test_a_write_to_a_hung_node_with_an_unknown_clock_is_not_retried_elsewhere(cluster: Cluster) -> None:
+    """Otherwise it could be acknowledged elsewhere, be overwritten, and reappear when the node resumes."""
     app = cluster.run("serve", "ap", launch=BROKEN, LATEST="none")
     assert wait_for("the node knows the script", lambda: app.write("k", "before").status == 200)
     node = cluster.nodes["db_g1"]
@@ -98,7 +98,7 @@ def test_while_the_clock_of_a_hanging_node_is_not_known_no_other_one_takes_its_w
 
 
 def test_full_nodes_take_writes_again_once_the_missing_zone_is_back(cluster: Cluster) -> None:
-    """The outbox of a zone that is away fills the others; when it has pulled, they trim although they are full."""
+    """Outboxes fill the other nodes while a zone is down. Once it catches up, they are trimmed despite being full."""
     apps, _replicators = start(cluster, OUTBOX_MAX_BYTES="1073741824")
     wait_for("caught up", lambda: apps[0].read("k").status == 404)
     away = cluster.nodes["db_g3"]

@@ -1,4 +1,4 @@
-"""A zone that has nothing new is waited for, and not asked all the time."""
+"""The replicator blocks on an idle zone's outbox instead of polling it."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ RARE_BEATS = (str(Path(__file__).with_name("rare_beats.py")),)
 
 
 def counted(cluster: Cluster, command: str, what: str = "calls") -> int:
-    """On the origin."""
+    """A command counter from the origin's INFO commandstats."""
     return int(cluster.nodes["db_g1"].client().info("commandstats").get(f"cmdstat_{command}", {}).get(what, 0))
 
 
@@ -28,7 +28,7 @@ def arrives(cluster: Cluster, app: App, key: str) -> None:
     wait_for(f"{key} has arrived", lambda: cluster.nodes["db_g2"].client().exists(f"ap:{key}"))
 
 
-def test_a_write_ends_the_wait(cluster: Cluster) -> None:
+def test_a_write_wakes_the_blocked_replicator(cluster: Cluster) -> None:
     app = cluster.run("serve", "ap", "db_g1", NETWORK_TIMEOUT_SEC="5")
     replicator = cluster.run("replicate", "ap", "db_g2", launch=RARE_BEATS, NETWORK_TIMEOUT_SEC="5")
     for key in ("first", "second"):
@@ -43,7 +43,7 @@ def test_a_write_ends_the_wait(cluster: Cluster) -> None:
     assert replicator.process.returncode == 0
 
 
-def test_a_stop_ends_a_wait_of_an_hour(cluster: Cluster) -> None:
+def test_stop_interrupts_a_long_outbox_wait(cluster: Cluster) -> None:
     watch = OutboxWatch("db_g1", settings.load(cluster.env("ap", "db_g2", NETWORK_TIMEOUT_SEC="5")))
     watch.start()
     waiting = threading.Thread(target=watch.wait, args=(0, time.monotonic() + 3600), daemon=True)
@@ -54,7 +54,7 @@ def test_a_stop_ends_a_wait_of_an_hour(cluster: Cluster) -> None:
     wait_for("the wait has ended", lambda: not waiting.is_alive())
 
 
-def test_a_node_with_the_rights_of_the_first_release_is_asked_instead(cluster: Cluster) -> None:
+def test_the_replicator_polls_a_node_whose_acl_lacks_xread(cluster: Cluster) -> None:
     cluster.nodes["db_g1"].client().execute_command("ACL", "SETUSER", "service", "-xread")
     app = cluster.run("serve", "ap", "db_g1", NETWORK_TIMEOUT_SEC="5")
     cluster.run("replicate", "ap", "db_g2", launch=RARE_BEATS, NETWORK_TIMEOUT_SEC="5")

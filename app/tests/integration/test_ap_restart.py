@@ -1,4 +1,4 @@
-"""What a script wrote in several commands is there after a node's restart: Redis replays its file as `default`."""
+"""A script's multi-command writes survive a restart, for which Redis replays the AOF as the user `default`."""
 
 from __future__ import annotations
 
@@ -31,8 +31,8 @@ def test_ap_writes_survive_the_restart_of_their_node(cluster: Cluster) -> None:
 
 
 @pytest.mark.parametrize("rule", ["user default off", "user default off resetkeys resetchannels -@all"])
-def test_without_rights_for_default_they_would_not(cluster: Cluster, rule: str) -> None:
-    """The control. A Redis that has the gap closed says so by failing here: then the rule may be tightened again."""
+def test_control_ap_writes_are_not_loaded_if_the_default_user_lacks_permissions(cluster: Cluster, rule: str) -> None:
+    """If this fails, Redis has fixed the problem and the ACL rule can be tightened again."""
     app = cluster.run("serve", "ap")
     assert app.write("k", "x").status == 200
     before = contents(cluster, "db_g1")

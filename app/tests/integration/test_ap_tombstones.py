@@ -1,4 +1,4 @@
-"""AP tombstones are collected from real nodes, when all of them are there; and nothing deleted comes back."""
+"""AP tombstones on real nodes are collected only while all nodes are up, and no deleted key is resurrected."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def run(cluster: Cluster, node: str, script: scripts.Script, keys: list[Any], ar
 
 
 def page(cluster: Cluster, node: str, key: bytes, entry: dict[bytes, bytes], mark: bytes) -> list[Any]:
-    """A page of a copy with one entry, asked for when the node's mark was ``mark``."""
+    """Apply a one-entry bulk copy page that was requested when the node's mark was ``mark``."""
     keys = ["holdfast:guard", "holdfast:peers", "holdfast:ap", "holdfast:parked", b"ap:" + key]
     args = [*guard(cluster, node).expectation(), "db_g1", "*", mark, 500, 1, key]
     return run(cluster, node, scripts.AP_APPLY, keys, [*args, entry[b"ver"], entry[b"k"], entry[b"v"], b""])
@@ -45,7 +45,7 @@ def mark(cluster: Cluster, node: str) -> bytes:
     return cluster.nodes[node].client().hget("holdfast:ap", "mark") or b"0"
 
 
-def test_deletes_leave_all_nodes_and_nothing_of_before_brings_a_value_back(cluster: Cluster) -> None:
+def test_tombstones_are_collected_and_delayed_messages_resurrect_nothing(cluster: Cluster) -> None:
     apps, replicators = start(cluster, TOMBSTONE_GRACE_SEC=GRACE, DIVERGENCE_CHECK_SEC="0.5")
     apps[1].write("keep", "this")
     for i in range(40):
@@ -76,12 +76,12 @@ def test_deletes_leave_all_nodes_and_nothing_of_before_brings_a_value_back(clust
     before = checks(replicators)
     wait_for("the comparison went on", lambda: checks(replicators) >= before + 3)
     assert repaired(replicators) == 0, "zones that remove at different moments are no divergence"
-    # The control of the mark: under the present one the page is taken.
+    # Negative control: with the current mark, the same page is accepted.
     assert page(cluster, "db_g1", b"gone1", old, mark(cluster, "db_g1"))[0] == b"OK"
     assert apps[0].read("gone1").json["value"] == "value"
 
 
-def test_nothing_is_collected_while_a_node_is_away_and_it_goes_on_afterwards(cluster: Cluster) -> None:
+def test_collection_pauses_while_a_node_is_down_and_then_resumes(cluster: Cluster) -> None:
     apps, replicators = start(cluster, TOMBSTONE_GRACE_SEC=GRACE)
     apps[0].write("first", "x")
     apps[0].delete("first")
@@ -104,8 +104,8 @@ def test_nothing_is_collected_while_a_node_is_away_and_it_goes_on_afterwards(clu
     assert any("all nodes are required" in e["why"] for e in waits)
 
 
-def test_a_tombstone_that_a_node_lost_is_sent_again_and_then_goes(cluster: Cluster) -> None:
-    apps, _ = start(cluster, TOMBSTONE_GRACE_SEC="4", DIVERGENCE_CHECK_SEC="600")  # time to do the damage in
+def test_a_lost_tombstone_is_resent_and_then_collected(cluster: Cluster) -> None:
+    apps, _ = start(cluster, TOMBSTONE_GRACE_SEC="4", DIVERGENCE_CHECK_SEC="600")  # leaves time to inject the fault
     apps[0].write("k", "x")
     apps[0].delete("k")
     wait_for("everywhere", lambda: converged(cluster) and entries(cluster)["db_g2"] == 1, pause=0.005)
@@ -114,7 +114,7 @@ def test_a_tombstone_that_a_node_lost_is_sent_again_and_then_goes(cluster: Clust
     wait_for("collected", lambda: set(entries(cluster).values()) == {0})
 
 
-def test_a_restored_disk_brings_nothing_back(cluster: Cluster) -> None:
+def test_a_restored_disk_resurrects_no_deleted_key(cluster: Cluster) -> None:
     apps, replicators = start(cluster, TOMBSTONE_GRACE_SEC=GRACE)
     apps[0].write("gone", "x")
     apps[0].write("keep", "y")
@@ -131,8 +131,8 @@ def test_a_restored_disk_brings_nothing_back(cluster: Cluster) -> None:
     arguments = [loaded(), "-m", "holdfast", "repair", "db_g3", "--suspect"]
     done = subprocess.run(arguments, env=cluster.env("ap"), capture_output=True, text=True, timeout=60)
     assert done.returncode == 0, done.stdout + done.stderr
-    said = [json.loads(line) for line in done.stdout.splitlines()]
-    assert [e for e in said if e["event"] == "REPAIR_AP_PURGED"], "the restored entries were below the floor"
+    output = [json.loads(line) for line in done.stdout.splitlines()]
+    assert [e for e in output if e["event"] == "REPAIR_AP_PURGED"], "the restored entries were below the floor"
     replicators.append(cluster.run("replicate", "ap", "db_g3", TOMBSTONE_GRACE_SEC=GRACE))
     merged = 'ap_full_merges_total{node="db_g3"}'
     wait_for("its peers have merged it", lambda: all(r.metric(merged) >= 2 for r in replicators[:2]))
@@ -143,5 +143,5 @@ def test_a_restored_disk_brings_nothing_back(cluster: Cluster) -> None:
 
 
 def marks_agree(cluster: Cluster) -> bool:
-    """Nodes are marked one after the other."""
+    """Whether all nodes have the same collection state, which they reach at different times."""
     return len({tuple(cluster.nodes[n].client().hmget("holdfast:ap", "done", "floor")) for n in ZONES}) == 1

@@ -1,4 +1,4 @@
-"""Two values under one version are settled alike everywhere; a restamp that was copied removes what it replaced."""
+"""Nodes converge when one version has two values, and a full merge of a restamp removes the replaced version."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def winner(*contents_of_one_version: tuple[bytes, bytes]) -> tuple[bytes, bytes]
 
 
 def rot(client: redis.Redis, key: str, kind: bytes, value: bytes) -> tuple[bytes, bytes]:
-    """Put another content under the version that is there; returns the one that was there."""
+    """Replace the kind and value without changing the version, and return the previous ones."""
     before = client.hmget(f"ap:{key}", "k", "v")
     client.hset(f"ap:{key}", mapping={"k": kind, "v": value})
     return before[0], before[1]
@@ -45,7 +45,7 @@ def told(replicators: list[App]) -> set[str]:
 
 
 def rotten(apps: list[App], cluster: Cluster) -> dict[bytes, tuple[bytes, bytes]]:
-    """Rotten bits on db_g2: two values and a tombstone. Returns what must be everywhere in the end."""
+    """Corrupt values and a tombstone on db_g2. Return the state that all nodes must converge on."""
     for key in ("one", "two", "deleted", "large"):
         assert apps[0].write(key, "x" * (300_000 if key == "large" else 10)).status == 200
     assert apps[0].delete("deleted").status == 200
@@ -57,7 +57,7 @@ def rotten(apps: list[App], cluster: Cluster) -> dict[bytes, tuple[bytes, bytes]
     return wanted
 
 
-def test_two_values_under_one_version_are_found_reported_and_one_stays_everywhere(cluster: Cluster) -> None:
+def test_two_values_under_one_version_are_reported_and_converge(cluster: Cluster) -> None:
     apps, replicators = start(cluster, DIVERGENCE_CHECK_SEC=PERIOD)
     wanted = rotten(apps, cluster)
     assert wanted[b"ap:deleted"] == (b"d", b""), "a delete does not come undone"
@@ -76,7 +76,7 @@ def test_two_values_under_one_version_are_found_reported_and_one_stays_everywher
 
 
 @pytest.mark.long
-def test_negative_control_digests_without_values_do_not_see_it(cluster: Cluster) -> None:
+def test_negative_control_digests_without_values_miss_a_corrupt_value(cluster: Cluster) -> None:
     apps = [cluster.run("serve", "ap", z) for z in ZONES]
     launch = broken("digest_without_values")
     replicators = [cluster.run("replicate", "ap", z, launch, DIVERGENCE_CHECK_SEC=PERIOD) for z in ZONES]
@@ -90,7 +90,10 @@ def test_negative_control_digests_without_values_do_not_see_it(cluster: Cluster)
 
 
 def restamped(cluster: Cluster, launch: tuple[str, ...]) -> tuple[redis.Redis, set[bytes]]:
-    """db_g3 is not replicating while db_g1 restamps, and finds the outbox trimmed. Returns it, and one more parked."""
+    """Restamp on db_g1 while db_g3 is not replicating, so that db_g3 then needs a full merge.
+
+    Returns a client for db_g3, and an extra parked entry that must remain.
+    """
     apps = [cluster.run("serve", "ap", z) for z in ZONES]
     replicators = [cluster.run("replicate", "ap", z, launch) for z in ZONES]
     origin, reader = cluster.nodes["db_g1"].client(), cluster.nodes["db_g3"].client()
@@ -110,7 +113,7 @@ def restamped(cluster: Cluster, launch: tuple[str, ...]) -> tuple[redis.Redis, s
     assert origin.eval(source, len(keys), *keys, *guard.expectation(), 500, len(futures), *rows)[0] == b"OK"
     wait_for("the zone that replicates has it", lambda: contents(cluster, "db_g2") == contents(cluster, "db_g1"))
     assert cluster.nodes["db_g2"].client().hlen("holdfast:parked") == 0
-    # One more of the same key and origin that nobody has written anew.
+    # Park another version with the same key and origin, which was not restamped.
     version, key = futures[0]
     kept = b"%08x.%012x%04x.db_g1|%s" % (1, int(version[9:21], 16) + 7, 0, key)
     reader.hset("holdfast:parked", kept, reader.hget("holdfast:parked", b"|".join(futures[0])))
@@ -120,7 +123,7 @@ def restamped(cluster: Cluster, launch: tuple[str, ...]) -> tuple[redis.Redis, s
     return reader, {kept}
 
 
-def test_what_a_restamp_replaced_goes_away_also_where_it_was_copied_in_a_full_merge(cluster: Cluster) -> None:
+def test_a_full_merge_removes_parked_versions_that_a_restamp_replaced(cluster: Cluster) -> None:
     reader, kept = restamped(cluster, ("-m", "holdfast"))
     assert set(reader.hkeys("holdfast:parked")) == kept, "only what was replaced is gone"
     assert contents(cluster, "db_g3") == contents(cluster, "db_g1")
@@ -128,7 +131,9 @@ def test_what_a_restamp_replaced_goes_away_also_where_it_was_copied_in_a_full_me
 
 
 @pytest.mark.parametrize("build", ["copies_without_marks"])
-def test_negative_control_a_copy_without_marks_leaves_it_parked(cluster: Cluster, build: str) -> None:
+def test_negative_control_a_merge_without_the_replaced_versions_leaves_them_parked(
+    cluster: Cluster, build: str
+) -> None:
     reader, kept = restamped(cluster, broken(build))
     assert len(reader.hkeys("holdfast:parked")) == 3 + len(kept)
 

@@ -95,7 +95,7 @@ def test_losing_the_witness_or_the_standby_fails_no_request(world):
 
 
 @pytest.mark.long
-def test_a_runbook_pauses_it_too_much_lag_is_refused_and_an_operator_can_claim(world):
+def test_takeover_is_paused_by_a_runbook_and_refused_over_the_rpo_but_can_be_claimed_manually(world):
     old = world.west.run("serve", "cp")
     world.arm()
     lock = world.east.root / "runbook.lock"
@@ -119,10 +119,10 @@ def test_a_runbook_pauses_it_too_much_lag_is_refused_and_an_operator_can_claim(w
 
     assert world.east.region("auto")[1]["claimable"]
     world.cut_loose()
-    began = time.monotonic()
-    code, _, words = world.east.region("promote", "--epoch", "11", "--claim")
-    assert code == 0, words
-    assert time.monotonic() - began > WAIT_SEC
+    started = time.monotonic()
+    code, _, stderr = world.east.region("promote", "--epoch", "11", "--claim")
+    assert code == 0, stderr
+    assert time.monotonic() - started > WAIT_SEC
     assert (world.held("state"), world.held("region")) == ("off", "east")
 
 
@@ -134,24 +134,24 @@ def test_a_takeover_survives_the_death_of_every_agent(world):
     wait_for("the claim", lambda: world.held("state") == "claimed")
     for agent in world.agents:
         agent.process.send_signal(signal.SIGKILL)
-    began = time.monotonic()
+    started = time.monotonic()
     for name in NAMES:
         world.agent(world.east, name)
     wait_for("east serves", new.ready)
-    assert time.monotonic() - began > WAIT_SEC
+    assert time.monotonic() - started > WAIT_SEC
 
 
 def reactivate(world, fence, *command):
     assert world.west.region("fence", "--epoch", str(fence), "--reason", "test")[0] == 0
-    code, _, words = world.west.region(*command)
-    assert (code, world.held("state"), world.switches()) == (0, "off", ["off"] * 3), words
+    code, _, stderr = world.west.region(*command)
+    assert (code, world.held("state"), world.switches()) == (0, "off", ["off"] * 3), stderr
 
 
 def test_arming_is_refused_until_it_is_safe_and_opening_or_restoring_disarms(world):
     def refused(cause, **extra):
-        code, _, words = world.auto("on", **extra)
-        assert (code, world.held("state")) in ((6, "off"), (6, "")), words
-        assert cause in words
+        code, _, stderr = world.auto("on", **extra)
+        assert (code, world.held("state")) in ((6, "off"), (6, "")), stderr
+        assert cause in stderr
 
     refused("127.0.0.1", WITNESS=f"127.0.0.1:{world.witness.port}")
     unleased = world.west.run("serve", "cp", WITNESS="")

@@ -1,4 +1,4 @@
-"""Backups of running nodes, and restores to a moment, with real Redis. The cluster is shared, each test has a store."""
+"""Backups of running nodes and point-in-time restores, with real Redis. Tests share the cluster but not a store."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from test_repair import repair
 from holdfast.backup.scratch_node import ScratchNode
 
 
-def test_every_second_under_load_while_rewrites_loop(backups: Backups, tmp_path: Path) -> None:
+def test_every_second_is_restorable_under_load_and_continuous_rewrites(backups: Backups, tmp_path: Path) -> None:
     with backups.watched():
         first = backups.collect("--census")
         with Load(backups, 0) as load:
@@ -41,7 +41,7 @@ def test_every_second_under_load_while_rewrites_loop(backups: Backups, tmp_path:
     assert backups.run("check", "--store", backups.store).code == 0
 
 
-def test_a_second_between_two_writes_has_the_first_and_not_the_second(backups: Backups, tmp_path: Path) -> None:
+def test_a_restore_between_two_writes_has_only_the_first(backups: Backups, tmp_path: Path) -> None:
     app = backups.cluster.run("serve")
     with backups.watched():
         backups.collect()
@@ -71,7 +71,7 @@ def test_rewrites_between_two_backups_lose_no_history(backups: Backups, tmp_path
 
 
 def test_without_a_watch_lost_history_is_known_and_refused(backups: Backups, tmp_path: Path) -> None:
-    """The control of the test before: nobody held the files, so the moments between are not there, and it says so."""
+    """Negative control for the previous test: without hard links, the rewrites delete the history."""
     client = backups.node.client()
     before = backups.collect()
     assert before.has("BACKUP_NOT_WATCHED")
@@ -91,7 +91,7 @@ def test_without_a_watch_lost_history_is_known_and_refused(backups: Backups, tmp
 
 
 def test_a_restored_node_does_not_vote_before_repair(backups: Backups, tmp_path: Path) -> None:
-    """After the volume is gone: restored, started twice, seen as recovering, healed."""
+    """After the volume is lost and restored, the node stays recovering across restarts until it is repaired."""
     cluster, node = backups.cluster, backups.node
     app = cluster.run("serve")
     with backups.watched():
@@ -110,16 +110,16 @@ def test_a_restored_node_does_not_vote_before_repair(backups: Backups, tmp_path:
         assert repair(cluster, "db_g1")[0] == 0
         assert node.client().exists("cp:later")
         assert cluster.bootstrap()[1]["nodes"]["db_g1"]["state"] == "member"
-        assert backups.collect().has("BACKUP_LINE_BEGAN")  # the restored directory is a history of its own
+        assert backups.collect().has("BACKUP_LINE_BEGAN")  # the restored directory starts a new timeline
         rewrite(node.client())
         next_second()
         rewrite(node.client())
-        assert not backups.collect().has("BACKUP_LINE_BEGAN")  # and the watch has found it
+        assert not backups.collect().has("BACKUP_LINE_BEGAN")  # and the watcher now follows it
     app.stop()
 
 
-def test_data_that_comes_back_does_not_vote_before_repair(backups: Backups, tmp_path: Path) -> None:
-    """Put aside, and back after others were written: marked, it is recovering. The control is the same without."""
+def test_a_marked_old_data_directory_does_not_vote_before_repair(backups: Backups, tmp_path: Path) -> None:
+    """The directory misses later writes. The unmarked round is the negative control."""
     cluster, node, aside = backups.cluster, backups.node, tmp_path / "aside"
     app = cluster.run("serve")
     assert app.write("kept", "1").status == 200
@@ -136,8 +136,8 @@ def test_data_that_comes_back_does_not_vote_before_repair(backups: Backups, tmp_
         shutil.rmtree(backups.data)
         shutil.copytree(aside, backups.data)
         node.start()
-        said = cluster.bootstrap()[1]["nodes"]["db_g1"]["state"]
-        assert said == ("recovering" if marked else "member")
+        output = cluster.bootstrap()[1]["nodes"]["db_g1"]["state"]
+        assert output == ("recovering" if marked else "member")
     assert node.client().exists("cp:kept")
     assert repair(cluster, "db_g1")[0] == 0
     assert cluster.bootstrap()[1]["nodes"]["db_g1"]["state"] == "member"
@@ -146,8 +146,8 @@ def test_data_that_comes_back_does_not_vote_before_repair(backups: Backups, tmp_
     app.stop()
 
 
-def test_what_cannot_be_marked_is_refused(backups: Backups, tmp_path: Path) -> None:
-    """A command more behind half a command would make Redis refuse the file, or worse, read it as its argument."""
+def test_mark_refuses_a_missing_or_truncated_aof(backups: Backups, tmp_path: Path) -> None:
+    """Redis would reject a command appended to a partial one or, worse, read it as an argument."""
     assert backups.run("mark", "--directory", tmp_path).refused("No such file")
     backups.node.kill()
     try:
@@ -163,11 +163,11 @@ def test_what_cannot_be_marked_is_refused(backups: Backups, tmp_path: Path) -> N
         backups.node.start()
 
 
-def test_verify_compares_every_key_and_notices_one(backups: Backups, tmp_path: Path) -> None:
+def test_verify_checks_every_key_and_detects_a_single_wrong_one(backups: Backups, tmp_path: Path) -> None:
     client, into = backups.node.client(), tmp_path / "r"
     for number in range(40):
         write(client, number)
-    client.set("holdfast:session:x", "1", px=1500)  # goes by itself, perhaps between two starts
+    client.set("holdfast:session:x", "1", px=1500)  # expires, possibly between two starts
     assert backups.collect("--census").code == 0
     write(client, 1_000_000)
     client.hset("cp:key5", mapping={"t": "00000001.ffffffffffffffff." + "0" * 28, "v": "younger"})
@@ -175,8 +175,8 @@ def test_verify_compares_every_key_and_notices_one(backups: Backups, tmp_path: P
     assert backups.restore("newest", into).code == 0
     good = backups.verify("newest", into)
     assert good.code == 0
-    said = good.event("BACKUP_VERIFIED")
-    assert (said["keys"], said["same"], said["younger"], len(said["load_sec"])) == (40, 39, 1, 3)
+    output = good.event("BACKUP_VERIFIED")
+    assert (output["keys"], output["same"], output["younger"], len(output["load_sec"])) == (40, 39, 1, 3)
     older = "00000001.0000000000000001." + "0" * 28
     for number, damage in enumerate(
         [
@@ -217,10 +217,10 @@ def test_truncation_and_a_flipped_bit_are_noticed(backups: Backups, tmp_path: Pa
                 assert not into.exists()
             path.write_bytes(whole)
     assert backups.keys_at("newest", tmp_path / "whole") == {"cp:key0", "cp:key1"}
-    assert not [p for p in tmp_path.iterdir() if p.name.startswith(".")]  # nothing half made is left
+    assert not [p for p in tmp_path.iterdir() if p.name.startswith(".")]  # no temporary files remain
 
 
-def test_a_damaged_base_costs_time_and_no_history(backups: Backups, tmp_path: Path) -> None:
+def test_restore_falls_back_to_an_older_base_if_the_newest_is_damaged(backups: Backups, tmp_path: Path) -> None:
     client = backups.node.client()
     with backups.watched():
         backups.collect()
@@ -240,8 +240,8 @@ def test_a_damaged_base_costs_time_and_no_history(backups: Backups, tmp_path: Pa
     assert keys_of(tmp_path / "r") == {"cp:key0", "cp:key1"}
 
 
-def test_an_incremental_file_that_was_cut_begins_a_new_line(backups: Backups, tmp_path: Path) -> None:
-    """As Redis does after a write that failed: the end goes, and other commands take its place."""
+def test_a_truncated_incremental_file_starts_a_new_timeline(backups: Backups, tmp_path: Path) -> None:
+    """Redis truncates the file after a failed write, and then appends other commands."""
     node = backups.node
     write(node.client(), 0)
     last = max(backups.data.glob("appendonlydir/*.incr.aof"), key=lambda p: int(p.name.split(".")[2]))
@@ -258,7 +258,7 @@ def test_an_incremental_file_that_was_cut_begins_a_new_line(backups: Backups, tm
     assert backups.keys_at("newest", tmp_path / "r") == {"cp:key0", "cp:key2"}
 
 
-def test_a_backup_that_was_killed_is_made_up_by_the_next(backups: Backups, tmp_path: Path) -> None:
+def test_the_backup_after_a_killed_one_is_complete(backups: Backups, tmp_path: Path) -> None:
     client = backups.node.client()
     backups.collect()
     write(client, 0)
@@ -273,7 +273,7 @@ def test_a_backup_that_was_killed_is_made_up_by_the_next(backups: Backups, tmp_p
     assert backups.keys_at("newest", tmp_path / "r") == {"cp:key0", "cp:key1"}
 
 
-def test_without_timestamps_moments_are_in_doubt(backups: Backups, tmp_path: Path) -> None:
+def test_a_time_range_without_timestamps_is_refused_as_ambiguous(backups: Backups, tmp_path: Path) -> None:
     client = backups.node.client()
     with backups.watched():
         write(client, 0)
@@ -315,7 +315,7 @@ def test_memory_does_not_grow_with_the_data(backups: Backups, tmp_path: Path) ->
         assert done.event("MEMORY")["kib"] < small + 24 * 1024, done.events
 
 
-def test_pruning_leaves_what_the_last_hours_need(backups: Backups, tmp_path: Path) -> None:
+def test_pruning_keeps_the_retention_period_restorable(backups: Backups, tmp_path: Path) -> None:
     client = backups.node.client()
     with backups.watched():
         for number in range(3):

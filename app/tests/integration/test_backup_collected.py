@@ -1,4 +1,4 @@
-"""`holdfast backup verify` tells keys that were collected since the census from keys that a restore lost."""
+"""`holdfast backup verify` distinguishes keys garbage-collected since the census from keys that a restore lost."""
 
 from __future__ import annotations
 
@@ -103,7 +103,7 @@ def test_the_removal_of_a_live_value_does_not_count(history, tmp_path) -> None:
     assert rejected(verify(backups, tmp_path / "r", set())) == {"cp:dropped"}
 
 
-def test_a_gap_in_the_history_excuses_nothing(copy, tmp_path) -> None:
+def test_missing_keys_fail_verification_if_the_history_has_a_gap(copy, tmp_path) -> None:
     sets.paths(copy.store)[1].unlink()
     assert rejected(verify(copy, tmp_path / "r", both("plain"))) == both("plain", "collected")
 

@@ -1,4 +1,4 @@
-"""What a restore would change, and single keys of the past: `holdfast backup compare, extract, beside`."""
+"""Previewing a restore, and restoring single keys: `holdfast backup compare`, `extract` and `compare-keys`."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from holdfast.backup.compare import Comparison, compare
 
 
 def aside(east: Restorable, moment: float, names: tuple[str, ...] = NAMES) -> dict[str, Path]:
-    """Restored directories; no node is touched."""
+    """Restore into scratch directories without touching the nodes."""
     made = {n: east.root / f"{n}.{moment}" for n in names}
     for name, into in made.items():
         done = east.stores[name].restore(moment, into)
@@ -46,8 +46,8 @@ def beside(east: Restorable, app: App, files: list[Path], out: Path) -> list[dic
     return done.events
 
 
-def replay(east: Restorable, app: App, face: str, out: Path, *more: str) -> dict[str, Any]:
-    about = (f"--url-{face}=http://127.0.0.1:{app.port}", f"--token-file={east.root / 'token'}")
+def replay(east: Restorable, app: App, mode: str, out: Path, *more: str) -> dict[str, Any]:
+    about = (f"--url-{mode}=http://127.0.0.1:{app.port}", f"--token-file={east.root / 'token'}")
     return json.loads(east.command("region", "replay", str(out), *about, *more).splitlines()[-1])
 
 
@@ -61,14 +61,14 @@ def test_a_restore_is_previewed_key_by_key(east: Restorable) -> None:
     made = aside(east, between, ("db_g1",))
     store = east.stores["db_g1"]
     done = store.run("compare", "db_g1", "--directory", made["db_g1"])
-    told = done.event("BACKUP_COMPARED")
-    assert (done.code, told["moment"]) == (0, shown(between))
-    newest = told["cp"].pop("newest_write_undone")
+    result = done.event("BACKUP_COMPARED")
+    assert (done.code, result["moment"]) == (0, shown(between))
+    newest = result["cp"].pop("newest_write_undone")
     assert newest >= shown(after), "of the newest write that is lost"
-    assert told["cp"] == {"same": 0, "changed": 1, "gone": 3, "back": 1}
-    del told["ap"]["newest_write_undone"]
-    assert told["ap"] == {"same": 0, "changed": 1, "gone": 1, "back": 1}
-    assert {(e["face"], e["key"], e["what"]) for e in told["examples"]} == {
+    assert result["cp"] == {"same": 0, "changed": 1, "gone": 3, "back": 1}
+    del result["ap"]["newest_write_undone"]
+    assert result["ap"] == {"same": 0, "changed": 1, "gone": 1, "back": 1}
+    assert {(e["face"], e["key"], e["what"]) for e in result["examples"]} == {
         *((f, k, w) for f in ("cp", "ap") for k, w in (("k", "changed"), ("deleted", "back"), ("new", "gone"))),
         ("cp", "same", "gone"),
         ("cp", "__later", "gone"),
@@ -98,7 +98,7 @@ def test_a_restore_is_previewed_key_by_key(east: Restorable) -> None:
 
 
 @pytest.mark.parametrize("face", ["cp", "ap"])
-def test_a_key_is_shown_as_it_was_and_written_back_as_an_ordinary_write(
+def test_a_backed_up_key_is_shown_and_replayed_as_an_ordinary_write(
     east: Restorable, tmp_path: Path, face: str
 ) -> None:
     cp, ap = start(east)
@@ -133,7 +133,7 @@ def test_a_key_is_shown_as_it_was_and_written_back_as_an_ordinary_write(
     assert many.refused(f"more than 2 {face} keys")
 
 
-def test_what_a_majority_had_is_taken_from_whoever_has_it_and_a_deleted_key_stays_as_it_is(
+def test_key_restore_uses_the_newest_version_of_any_node_and_replays_no_delete(
     east: Restorable, tmp_path: Path
 ) -> None:
     cp, _ap = start(east)
@@ -177,7 +177,7 @@ def test_what_a_majority_had_is_taken_from_whoever_has_it_and_a_deleted_key_stay
 
 
 class Fake:
-    """Answers SCAN and HMGET over a million keys that exist only as numbers."""
+    """A fake node that answers SCAN and HMGET for ``count`` generated keys."""
 
     def __init__(self, count: int, version: str) -> None:
         self.count, self.version, self.most = count, version.encode(), 0

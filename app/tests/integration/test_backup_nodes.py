@@ -1,4 +1,4 @@
-"""What `holdfast backup` refuses, and nodes that are down, or follow another. With real Redis, as in test_backup.py."""
+"""`holdfast backup` with bad input, nodes that are down, and replicas. Uses real Redis, like test_backup.py."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def test_bad_input_is_refused_before_anything_changes(
         fcntl.flock(lock, fcntl.LOCK_EX)
         assert backups.collect().refused("another backup")
     assert not into.exists()
-    (tmp_path / ".r.restoring" / "half").mkdir(parents=True)  # of one that was killed
+    (tmp_path / ".r.restoring" / "half").mkdir(parents=True)  # left by a killed restore
     assert backups.restore("newest", into).code == 0
     assert not (tmp_path / ".r.restoring").exists()
     assert sorted(p.name for p in into.iterdir()) == ["appendonlydir", "restored.json"]
@@ -75,32 +75,32 @@ def test_a_node_that_is_down_is_refused_and_its_files_stay_held(backups: Backups
     assert not backups.collect().has("BACKUP_LINE_BEGAN")
 
 
-def test_a_follower_is_backed_up_but_not_while_its_file_lacks_its_new_history(tmp_path: Path) -> None:
+def test_a_replica_is_backed_up_except_during_the_rewrite_after_a_resync(tmp_path: Path) -> None:
     cluster = Cluster(tmp_path / "c")
     for node in cluster.nodes.values():
         node.extra = ["aof-timestamp-enabled yes", "masteruser tester", f"masterauth {PASSWORD}"]
     try:
         cluster.start()
         source, node = cluster.nodes["db_g1"], cluster.nodes["db_g2"]
-        client, follower = source.client(), Backups(cluster, tmp_path / "c" / "store", "db_g2")
+        client, replica = source.client(), Backups(cluster, tmp_path / "c" / "store", "db_g2")
         for number in range(500):
             write(client, number)
-        assert follower.collect().code == 0
+        assert replica.collect().code == 0
         client.config_set("repl-diskless-sync-delay", 0)
         node.client().config_set("rdb-key-save-delay", 8000)  # its rewrite takes four seconds
         node.client().replicaof("127.0.0.1", source.port)
         wait_for("it follows", lambda: node.client().info("replication")["master_link_status"] == "up")
         assert node.client().dbsize() >= 500
-        assert follower.collect().refused("resynced")
-        wait_for("its file is whole", lambda: follower.collect().code == 0, pause=0.2)
-        assert len(follower.keys_at("newest", tmp_path / "r")) == 500
-        listed = follower.run("list", "--store", follower.store)
+        assert replica.collect().refused("resynced")
+        wait_for("its file is whole", lambda: replica.collect().code == 0, pause=0.2)
+        assert len(replica.keys_at("newest", tmp_path / "r")) == 500
+        listed = replica.run("list", "--store", replica.store)
         assert [e["keys"] >= 500 for e in listed.events if e["event"] == "BACKUP_SET"] == [False, True]
     finally:
         cluster.stop()
 
 
-def test_the_scratch_redis_is_the_first_to_go_without_memory_and_says_why_it_did_not_start(tmp_path: Path) -> None:
+def test_the_scratch_redis_is_the_first_oom_victim_and_reports_startup_errors(tmp_path: Path) -> None:
     with ScratchNode(tmp_path) as node:
         assert Path(f"/proc/{node._process.pid}/oom_score_adj").read_text() == "1000\n"
     (tmp_path / "appendonlydir" / "appendonly.aof.manifest").write_text("nonsense\n")

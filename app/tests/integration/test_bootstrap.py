@@ -13,7 +13,7 @@ from cluster import Cluster
 
 @pytest.fixture
 def blank(tmp_path: Path) -> Iterator[Cluster]:
-    """Three nodes nobody has stamped."""
+    """Three nodes without guards."""
     cluster = Cluster(tmp_path)
     try:
         for node in cluster.nodes.values():
@@ -27,7 +27,7 @@ def states(report: dict[str, dict[str, dict[str, object]]]) -> list[object]:
     return [n["state"] for n in report["nodes"].values()]
 
 
-def test_stamps_once_and_check_changes_nothing(blank: Cluster) -> None:
+def test_bootstrap_is_idempotent_and_check_changes_nothing(blank: Cluster) -> None:
     code, report = blank.bootstrap("--check")
     assert code == 0
     assert report["changed"] is True
@@ -59,7 +59,7 @@ def test_data_without_a_guard_is_refused(blank: Cluster) -> None:
     assert blank.nodes["db_g1"].client().dbsize() == 0
 
 
-def test_a_later_blank_node_becomes_recovering_even_with_one_away(blank: Cluster) -> None:
+def test_a_wiped_node_becomes_recovering_even_while_another_is_down(blank: Cluster) -> None:
     blank.bootstrap()
     blank.nodes["db_g1"].client().flushall()
     blank.nodes["db_g2"].kill()
@@ -67,14 +67,14 @@ def test_a_later_blank_node_becomes_recovering_even_with_one_away(blank: Cluster
     assert (code, states(report)) == (0, ["recovering", "unreachable", "member"])
 
 
-def test_one_server_under_two_names(blank: Cluster) -> None:
+def test_one_server_under_two_names_is_refused(blank: Cluster) -> None:
     port = blank.nodes["db_g1"].port
     code, report = blank.bootstrap(NODES=f"db_g1=127.0.0.1:{port},db_g2=localhost:{port}")
     assert (code, report["changed"]) == (5, False)
     assert states(report)[1] == "duplicate"
 
 
-def test_a_node_of_another_name(blank: Cluster) -> None:
+def test_swapped_node_addresses_are_refused(blank: Cluster) -> None:
     blank.bootstrap()
     swapped = (
         f"db_g1=127.0.0.1:{blank.nodes['db_g2'].port},db_g2=127.0.0.1:{blank.nodes['db_g1'].port},"
@@ -84,14 +84,14 @@ def test_a_node_of_another_name(blank: Cluster) -> None:
     assert (code, states(report)) == (5, ["foreign", "foreign", "member"])
 
 
-def test_several_at_once_leave_members_only(blank: Cluster) -> None:
+def test_concurrent_bootstraps_make_every_node_a_member(blank: Cluster) -> None:
     with ThreadPoolExecutor(4) as pool:
         results = list(pool.map(lambda _: blank.bootstrap(), range(4)))
     assert [code for code, _ in results] == [0] * 4
     assert {n.client().hget("holdfast:guard", "state") for n in blank.nodes.values()} == {b"member"}
 
 
-def test_wrong_password_and_missing_settings_are_told_apart(blank: Cluster) -> None:
+def test_a_wrong_password_and_missing_settings_have_different_exit_codes(blank: Cluster) -> None:
     (blank.secrets / "redis_password").write_text("not-the-password-at-all")
     code, report = blank.bootstrap()
     assert code == 3

@@ -1,4 +1,4 @@
-"""`holdfast compare` on real nodes: each difference has its cause and cure, and healing loses and revives nothing."""
+"""`holdfast compare` on real nodes: each difference gets a cause and a fix, and healing loses or resurrects nothing."""
 
 from __future__ import annotations
 
@@ -24,11 +24,11 @@ HOUR_MS = 3_600_000
 
 
 def compare(cluster: Cluster, *arguments: str, **extra: str) -> tuple[int, dict[str, Any]]:
-    code, text = said(cluster, "--json", *arguments, **extra)
+    code, text = run_compare(cluster, "--json", *arguments, **extra)
     return code, json.loads(text)
 
 
-def said(cluster: Cluster, *arguments: str, **extra: str) -> tuple[int, str]:
+def run_compare(cluster: Cluster, *arguments: str, **extra: str) -> tuple[int, str]:
     done = subprocess.run(
         [loaded(), "-m", "holdfast", "compare", *arguments],
         env=cluster.env("cp", **{"NETWORK_TIMEOUT_SEC": COMMAND_TIMEOUT_SEC, **extra}),
@@ -41,42 +41,42 @@ def said(cluster: Cluster, *arguments: str, **extra: str) -> tuple[int, str]:
 
 
 def tag(number: int = 0, ms: int = HOUR_MS) -> str:
-    """Of a CP write of ``ms`` ago."""
+    """The tag of a CP write made ``ms`` ago."""
     return f"00000001.{int(time.time() * 1000) - ms:016x}.{number:028x}"
 
 
 def version(origin: str, number: int = 0, ms: int = HOUR_MS) -> str:
-    """Of an AP write of ``ms`` ago."""
+    """The version of an AP write made ``ms`` ago."""
     return f"00000001.{int(time.time() * 1000) - ms:012x}{number:04x}.{origin}"
 
 
 def put(cluster: Cluster, nodes: Iterable[str], key: str, at: str, value: str = "x", kind: str = "v") -> None:
-    """What a write of long ago has left on these nodes."""
+    """Store an entry with the version ``at`` directly on these nodes."""
     field = "t" if key.startswith("cp:") else "ver"
     for node in nodes:
         cluster.nodes[node].client().hset(key, mapping={field: at, "k": kind, "v": value})
 
 
-def classes(told: dict[str, Any]) -> dict[str, str]:
-    return {one["key"]: one["class"] for one in told["first"]}
+def classes(result: dict[str, Any]) -> dict[str, str]:
+    return {one["key"]: one["class"] for one in result["first"]}
 
 
 def values(cluster: Cluster, key: str) -> list[bytes | None]:
     return [node.client().hget(key, "v") for node in cluster.nodes.values()]
 
 
-def test_nodes_that_agree_are_one_line_and_a_key_that_is_written_is_no_difference(cluster: Cluster) -> None:
+def test_identical_nodes_print_one_line_and_recent_writes_are_not_differences(cluster: Cluster) -> None:
     put(cluster, ZONES, "cp:old", tag())
     put(cluster, ZONES, "ap:old", version("db_g1"))
     put(cluster, ZONES[:2], "cp:deleted", tag(), "", "d")
     put(cluster, ZONES[:1], "cp:young", tag(ms=2000))
     put(cluster, ZONES[:1], "ap:young", version("db_g1", ms=2000))
-    assert said(cluster) == (0, "4 keys are identical on the 3 nodes of lab.\n")
-    code, text = said(cluster, "--key", "young", "--mode", "cp")
+    assert run_compare(cluster) == (0, "4 keys are identical on the 3 nodes of lab.\n")
+    code, text = run_compare(cluster, "--key", "young", "--mode", "cp")
     assert (code, "still replicating" in text) == (0, True), text
 
 
-def test_each_difference_has_its_cause_and_healing_leaves_only_what_is_named(cluster: Cluster) -> None:
+def test_differences_are_classified_and_heal_reports_those_it_cannot_fix(cluster: Cluster) -> None:
     replicating(cluster)
     put(cluster, ZONES, "cp:same", tag())
     put(cluster, ZONES[:2], "cp:missed", tag(1))
@@ -98,29 +98,29 @@ def test_each_difference_has_its_cause_and_healing_leaves_only_what_is_named(clu
         "lost": "missed",
         "future": "parked",
     }
-    code, told = compare(cluster)
-    assert (code, told["result"], told["differ"], classes(told)) == (4, "differ", 7, wanted), told
-    cures = {(one["class"], one["face"]): one["next"] for one in told["causes"]}
-    assert cures["parked", "ap"] == "holdfast parked restamp db_g1"
-    assert cures["missed", "cp"] == cures["missed", "ap"] == cures["minority", "cp"] == "holdfast compare --heal"
-    assert "holdfast compare --heal" not in cures["two_contents", "cp"]
-    assert "other" not in json.dumps(told["first"]), "values are never shown"
-    code, text = said(cluster, AUDIT_PSEUDONYMISE="on")
+    code, result = compare(cluster)
+    assert (code, result["result"], result["differ"], classes(result)) == (4, "differ", 7, wanted), result
+    fixes = {(one["class"], one["face"]): one["next"] for one in result["causes"]}
+    assert fixes["parked", "ap"] == "holdfast parked restamp db_g1"
+    assert fixes["missed", "cp"] == fixes["missed", "ap"] == fixes["minority", "cp"] == "holdfast compare --heal"
+    assert "holdfast compare --heal" not in fixes["two_contents", "cp"]
+    assert "other" not in json.dumps(result["first"]), "values are never shown"
+    code, text = run_compare(cluster, AUDIT_PSEUDONYMISE="on")
     assert code == 4
     assert "minority" in text
     assert "cp older" not in text, "keys are shown as the audit log has them"
 
-    code, told = compare(cluster, "--heal")
-    assert (code, told["healed"], told["problems"]) == (4, 5, {}), told
-    assert classes(told) == {"twins": "two_contents", "future": "parked"}, "what it cannot heal"
-    assert told["differ"] == 2
+    code, result = compare(cluster, "--heal")
+    assert (code, result["healed"], result["problems"]) == (4, 5, {}), result
+    assert classes(result) == {"twins": "two_contents", "future": "parked"}, "what it cannot heal"
+    assert result["differ"] == 2
     assert values(cluster, "cp:older") == [b"new"] * 3
     for key in ("cp:missed", "cp:minority", "ap:twins", "ap:lost"):
         assert len(set(values(cluster, key))) == 1, key
     assert values(cluster, "cp:twins") == [b"other", b"one", b"one"]
 
 
-def test_a_replicator_that_stands_still_is_named(cluster: Cluster) -> None:
+def test_a_stalled_replicator_is_reported_as_lag(cluster: Cluster) -> None:
     now = int(time.time() * 1000)
     for node in ZONES:
         inc = {o: guard(cluster, o).incarnation for o in ZONES if o != node}
@@ -128,14 +128,14 @@ def test_a_replicator_that_stands_still_is_named(cluster: Cluster) -> None:
         peers = {o: f"{i} 0 {min(at, now)}" for o, i in inc.items()}
         cluster.nodes[node].client().hset("holdfast:peers", mapping=peers)
     put(cluster, ZONES[:2], "ap:late", version("db_g1", ms=HOUR_MS // 2))
-    code, text = said(cluster)
+    code, text = run_compare(cluster)
     assert code == 4
     assert "ap lag: not replicated to db_g3" in text, text
     assert "on 127.0.0.1: docker logs --tail 50 app_replicate" in text
 
 
-def test_what_may_have_been_deleted_and_collected_is_never_brought_back(cluster: Cluster) -> None:
-    """A disk that was restored behind the node's back has what the others deleted and collected."""
+def test_heal_never_spreads_a_possibly_deleted_key(cluster: Cluster) -> None:
+    """After an undetected disk restore, a node has keys that the others deleted and collected."""
     app = cluster.run("serve", "cp")
     floor = tag(ms=HOUR_MS // 2)
     for node in cluster.nodes.values():
@@ -145,41 +145,41 @@ def test_what_may_have_been_deleted_and_collected_is_never_brought_back(cluster:
     for node in ZONES[:2]:
         cluster.nodes[node].client().hset("holdfast:ap", mapping={"mark": 7, "done": 7, "floor": version("db_g1", 1)})
     put(cluster, ZONES[1:], "cp:alive", tag(1))
-    code, told = compare(cluster, "--heal")
-    assert (code, told.get("healed"), told["differ"]) == (4, 1, 2), told
-    assert {one["class"] for one in told["first"]} == {"in_doubt"}
-    assert {one["next"] for one in told["causes"] if one["face"] == "ap"} == {"holdfast repair db_g3 --suspect"}
+    code, result = compare(cluster, "--heal")
+    assert (code, result.get("healed"), result["differ"]) == (4, 1, 2), result
+    assert {one["class"] for one in result["first"]} == {"in_doubt"}
+    assert {one["next"] for one in result["causes"] if one["face"] == "ap"} == {"holdfast repair db_g3 --suspect"}
     assert values(cluster, "cp:deleted") == values(cluster, "ap:deleted") == [None, None, b"x"]
     assert values(cluster, "cp:alive") == [b"x"] * 3, "a majority has it: it was not deleted"
     assert app.read("alive").json["value"] == "x"
 
 
-def test_a_node_that_is_away_is_named_and_the_others_are_compared_and_healed(cluster: Cluster) -> None:
+def test_a_down_node_is_reported_and_the_others_are_compared_and_healed(cluster: Cluster) -> None:
     put(cluster, ZONES[:1], "cp:one", tag())
     cluster.nodes["db_g3"].kill()
-    code, told = compare(cluster, "--heal")
-    assert (code, told["result"], list(told["unread"]), told["healed"]) == (3, "incomplete", ["db_g3"], 1), told
-    code, text = said(cluster)
+    code, result = compare(cluster, "--heal")
+    assert (code, result["result"], list(result["unread"]), result["healed"]) == (3, "incomplete", ["db_g3"], 1), result
+    code, text = run_compare(cluster)
     assert code == 3
     assert "1 key is identical on the 2 nodes of lab that were read.\nNot read: db_g3: it is unreachable" in text
 
 
 def test_one_key_is_shown_node_by_node_and_usage_is_checked(cluster: Cluster) -> None:
     put(cluster, ZONES[:2], "cp:cart/17", at := tag())
-    code, text = said(cluster, "--key", "cart/17", "--face", "cp")
+    code, text = run_compare(cluster, "--key", "cart/17", "--face", "cp")
     assert code == 4
     assert "The CP key cart/17 is inconsistent." in text
     assert f"version {at}" in text
     assert "  db_g3  nothing\n" in text
-    code, text = said(cluster, "--key", "cart/17")
+    code, text = run_compare(cluster, "--key", "cart/17")
     assert (code, "--key and --mode" in text) == (2, True)
-    assert said(cluster, "--key", "cart/17", "--mode", "cp", "--heal")[0] == 0
-    assert said(cluster, "--key", "cart/17", "--face", "cp")[1].startswith("The CP key cart/17 is consistent.")
+    assert run_compare(cluster, "--key", "cart/17", "--mode", "cp", "--heal")[0] == 0
+    assert run_compare(cluster, "--key", "cart/17", "--face", "cp")[1].startswith("The CP key cart/17 is consistent.")
 
 
 def served(cluster: Cluster) -> dict[str, App]:
-    """An instance of each face, and replicators that collect deletes at once and repair nothing by themselves."""
-    apps = {face: cluster.run("serve", face, NETWORK_TIMEOUT_SEC="5") for face in ("cp", "ap")}
+    """Start an instance for each mode, and replicators with fast tombstone collection and no anti-entropy."""
+    apps = {mode: cluster.run("serve", mode, NETWORK_TIMEOUT_SEC="5") for mode in ("cp", "ap")}
     replicating(cluster, TOMBSTONE_GRACE_SEC="0.5")
     return apps
 
@@ -196,28 +196,28 @@ def caught_up(cluster: Cluster, zone: str) -> bool:
 
 
 @pytest.mark.parametrize("face", ["cp", "ap"])
-def test_a_healer_that_stood_still_between_reading_and_writing_revives_nothing(
+def test_a_healer_paused_between_read_and_write_resurrects_nothing(
     cluster: Cluster, face: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Meanwhile the key was deleted, and the delete was collected: no node has a trace of it."""
+    """During the pause, the key is deleted and its tombstone is collected on all nodes."""
     app = served(cluster)[face]
     key = f"{face}:gone"
     at = tag() if face == "cp" else version("db_g1")
     put(cluster, ZONES[:2], key, at)
     held = {z: Entry(at, "", "v") if z != "db_g3" else Entry() for z in ZONES}
     found = KeyResult(key.encode(), held, Difference("missed", ZONES[:2], ZONES[2:], ZONES[2:]))
-    stood: list[str] = []
+    paused: list[str] = []
 
-    def stand_still() -> None:
-        if not stood:
-            stood.append(key)
+    def pause() -> None:
+        if not paused:
+            paused.append(key)
             assert app.delete("gone").status == 200
             wait_for("collected", lambda: not any(n.client().exists(key) for n in cluster.nodes.values()))
 
     def then(do: Callable[..., Any]) -> Callable[..., Any]:
         def late(*given: Any, **named: Any) -> Any:
             done = do(*given, **named)
-            stand_still()
+            pause()
             return done
 
         return late
@@ -226,7 +226,7 @@ def test_a_healer_that_stood_still_between_reading_and_writing_revives_nothing(
     monkeypatch.setattr(Merger, "read_entries", then(Merger.read_entries))
     with Healer(settings.load(cluster.env("cp", NETWORK_TIMEOUT_SEC="20"))) as healer:
         healer.heal([found])
-    assert stood, "the healer had read it before"
+    assert paused, "the healer had read it before"
     assert values(cluster, key) == [None] * 3
     assert app.read("gone").status == 404
 
@@ -235,9 +235,7 @@ KEYS = 240
 
 
 @pytest.mark.parametrize("keys", [KEYS, pytest.param(10 * KEYS, marks=pytest.mark.long)])
-def test_healing_beside_clients_collection_and_a_second_healer_loses_and_revives_nothing(
-    cluster: Cluster, keys: int
-) -> None:
+def test_healing_is_safe_with_concurrent_clients_collection_and_another_healer(cluster: Cluster, keys: int) -> None:
     """Each key is missing on one node. Clients go through them, overwrite one, delete the next and leave the third."""
     apps = served(cluster)
     for place, node in enumerate(ZONES):
@@ -260,23 +258,23 @@ def test_healing_beside_clients_collection_and_a_second_healer_loses_and_revives
             assert done.status == 200, done.body
         if all(healer.poll() is not None for healer in healers):
             break
-    told = [json.loads(healer.communicate(timeout=300)[0]) for healer in healers]
-    assert sum(one.get("healed", 0) for one in told) > 0, told
+    result = [json.loads(healer.communicate(timeout=300)[0]) for healer in healers]
+    assert sum(one.get("healed", 0) for one in result) > 0, result
     code, last = compare(cluster, "--heal")
     assert code == 0, last
     left = {f"k{i}": "old" for i in range(keys)} | touched
     wanted = {key: value.encode() for key, value in left.items() if value is not None}
-    for face, app in apps.items():
-        assert {key: app.read(key).json.get("value") for key in touched} == touched, face
-        wait_for(f"{face}: the same on all nodes", lambda f=face: all(c == wanted for c in contents(cluster, f)))
+    for mode, app in apps.items():
+        assert {key: app.read(key).json.get("value") for key in touched} == touched, mode
+        wait_for(f"{mode}: the same on all nodes", lambda f=mode: all(c == wanted for c in contents(cluster, f)))
 
 
-def contents(cluster: Cluster, face: str) -> list[dict[str, bytes]]:
-    """Key and value, deleted ones included as long as there is anything of them."""
+def contents(cluster: Cluster, mode: str) -> list[dict[str, bytes]]:
+    """Each node's keys and values, including uncollected tombstones."""
     found = []
     for node in cluster.nodes.values():
         client = node.client()
-        keys = list(client.scan_iter(f"{face}:*", count=1000))
+        keys = list(client.scan_iter(f"{mode}:*", count=1000))
         with client.pipeline(transaction=False) as pipe:
             for key in keys:
                 pipe.hget(key, "v")

@@ -1,4 +1,4 @@
-"""`holdfast health` beside real nodes: it finds the cause of each fault in time, and nothing where there is none."""
+"""`holdfast health` on real nodes: it diagnoses each fault in time, and reports nothing when healthy."""
 
 from __future__ import annotations
 
@@ -28,51 +28,51 @@ WITHIN_SECONDS = 5
 
 def health(cluster: Cluster, *arguments: str, **extra: str) -> tuple[int, str]:
     command, env = [*program(None), "health", *arguments], cluster.env("cp", **extra)
-    began = time.monotonic()
+    started = time.monotonic()
     done = subprocess.run(command, env=env, capture_output=True, text=True, timeout=60)
-    assert time.monotonic() - began < WITHIN_SECONDS
+    assert time.monotonic() - started < WITHIN_SECONDS
     assert done.returncode in (0, 3, 4), done.stderr
     return done.returncode, done.stdout
 
 
 def findings(cluster: Cluster, **extra: str) -> dict[str, str]:
-    """Each, with what is said of it and the command that comes next."""
+    """Return "CODE node" -> the finding's summary and suggested command."""
     found = json.loads(health(cluster, "--json", **extra)[1])["findings"]
     return {" ".join([f["code"], f["labels"].get("node", "")]).strip(): f"{f['what']} {f['next']}" for f in found}
 
 
-def test_each_fault_has_its_cause_and_cure(regions: Regions) -> None:
+def test_each_node_fault_is_reported_with_its_cause_and_fix(regions: Regions) -> None:
     west, east = regions.west, regions.east
     app, standby = west.run("serve"), east.run("serve")
     wait_for("serves", app.ready)
-    beside, there = {"LISTEN": f"127.0.0.1:{app.port}"}, {"LISTEN": f"127.0.0.1:{standby.port}"}
-    code, said = health(west, **beside)
-    assert (code, said.count("3 of 3")) == (0, 2)
-    assert findings(east, **there) == {}
+    local, standby_env = {"LISTEN": f"127.0.0.1:{app.port}"}, {"LISTEN": f"127.0.0.1:{standby.port}"}
+    code, output = health(west, **local)
+    assert (code, output.count("3 of 3")) == (0, 2)
+    assert findings(east, **standby_env) == {}
 
     west.nodes["db_g3"].signal(signal.SIGSTOP)
-    found = findings(west, **beside)
+    found = findings(west, **local)
     assert list(found) == ["NodeDown db_g3", "QuorumAtRisk"]
     assert "hung" in found["NodeDown db_g3"]
     assert "docker restart db_g3" in found["QuorumAtRisk"]
     west.nodes["db_g3"].signal(signal.SIGCONT)
 
     west.nodes["db_g2"].kill()
-    found = findings(west, **beside)
+    found = findings(west, **local)
     assert "not running" in found["NodeDown db_g2"]
     assert "docker start db_g2" in found["NodeDown db_g2"]
 
     west.nodes["db_g3"].kill()
-    code, said = health(west, **beside)
+    code, output = health(west, **local)
     assert code == 4
-    assert said.split("\n\n")[1].startswith("CRITICAL QuorumLost\n  1 of 3 ")
+    assert output.split("\n\n")[1].startswith("CRITICAL QuorumLost\n  1 of 3 ")
 
     west.nodes["db_g1"].kill()
-    assert "the other region are down" in findings(east, **there)["NoRegionServes"]
+    assert "the other region are down" in findings(east, **standby_env)["NoRegionServes"]
 
 
-def test_a_region_that_nobody_has_confirmed_has_the_command_that_does(regions: Regions) -> None:
-    """As after a power cut of everything."""
+def test_an_unconfirmed_region_gets_the_open_region_command(regions: Regions) -> None:
+    """This is the state after a power cut in both regions."""
     for region in (regions.west, regions.east):
         region.kill_nodes()
     for node in regions.west.nodes.values():
@@ -82,7 +82,7 @@ def test_a_region_that_nobody_has_confirmed_has_the_command_that_does(regions: R
     assert "docker compose" in found["ZoneNotReady"]
 
 
-def test_a_wrong_password_and_a_foreign_certificate_are_told_from_dead_nodes(tmp_path: Path) -> None:
+def test_password_and_certificate_errors_are_distinguished_from_dead_nodes(tmp_path: Path) -> None:
     ca, other = authority(tmp_path, "ca"), authority(tmp_path, "other")
     mine, foreign = (certificate(tmp_path, of, f"of-{of.name}", "IP:127.0.0.1") for of in (ca, other))
     cluster = Cluster(tmp_path, Tls(ca.with_suffix(".crt"), *mine))
@@ -99,8 +99,10 @@ def test_a_wrong_password_and_a_foreign_certificate_are_told_from_dead_nodes(tmp
         cluster.stop()
 
 
-def test_a_host_that_is_silent_is_told_from_a_node_that_is(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The kernel answers no further connection to a server whose queue is full."""
+def test_an_unreachable_host_is_distinguished_from_a_hung_node(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The kernel ignores new connections to a server whose accept queue is full."""
     access = load_redis(cluster.env("cp"))
     with socket.create_server(("127.0.0.1", 0), backlog=0) as server, contextlib.ExitStack() as waiting:
         address = Address(*server.getsockname())
@@ -109,9 +111,9 @@ def test_a_host_that_is_silent_is_told_from_a_node_that_is(cluster: Cluster, mon
             client = waiting.enter_context(socket.socket())
             client.setblocking(False)
             client.connect_ex((address.host, address.port))
-        for answers, said in ((True, HUNG), (False, SILENT)):
+        for answers, output in ((True, HUNG), (False, SILENT)):
             monkeypatch.setattr(bare, "pings", lambda _host, answers=answers: answers)
-            assert bare.reach(address, access) == said
+            assert bare.reach(address, access) == output
     assert bare.reach(address, access) == REFUSED
 
 
@@ -125,7 +127,7 @@ HEARTBEAT = {**ALERT, "labels": {"alertname": "Watchdog"}, "annotations": {"rece
 
 
 class Monitor(http.server.BaseHTTPRequestHandler):
-    """Answers as Prometheus does. A real one is asked on the lab."""
+    """A fake Prometheus. The lab tests use a real one."""
 
     def do_GET(self) -> None:
         allowed = self.headers["Authorization"] == "Basic aG9zdHM6cHc=" and self.path == "/api/v1/alerts"
@@ -139,23 +141,24 @@ class Monitor(http.server.BaseHTTPRequestHandler):
 
 
 @pytest.mark.parametrize(("password", "found"), [("pw", ["DiskFills"]), ("old", ["MonitoringBroken"])])
-def test_what_monitors_say_is_there_too(cluster: Cluster, password: str, found: list[str]) -> None:
+def test_the_report_includes_monitor_alerts_or_the_failure_to_read_them(
+    cluster: Cluster, password: str, found: list[str]
+) -> None:
     app = cluster.run("serve")
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Monitor) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         given = {"addresses": [f"http://127.0.0.1:{server.server_port}"], "username": "hosts", "password": password}
         (cluster.secrets / "monitors.json").write_text(json.dumps(given))
         proxies = dict.fromkeys(("http_proxy", "https_proxy"), "http://127.0.0.1:1") | {"no_proxy": ""}
-        code, said = health(cluster, LISTEN=f"127.0.0.1:{app.port}", **proxies)
+        code, output = health(cluster, LISTEN=f"127.0.0.1:{app.port}", **proxies)
         server.shutdown()
     assert code == 3
-    assert [block.split()[1] for block in said.split("\n\n")[1:]] == found
-    assert ("disks, clocks" in said) == (password == "old")
-    assert ("monitoring_receivers" in said) == (password == "pw")
+    assert [block.split()[1] for block in output.split("\n\n")[1:]] == found
+    assert ("disks, clocks" in output) == (password == "old")
+    assert ("monitoring_receivers" in output) == (password == "pw")
 
 
-def test_while_a_region_is_put_back_to_a_moment(east: Restorable) -> None:
-    """Nobody is served meanwhile, and it says so at each step; afterwards nothing is wrong."""
+def test_an_outage_is_reported_throughout_a_region_restore_and_clears_afterwards(east: Restorable) -> None:
     app = east.run("serve")
     wait_for("serves", app.ready)
     east.collect()
@@ -163,17 +166,17 @@ def test_while_a_region_is_put_back_to_a_moment(east: Restorable) -> None:
     moment = east.moment_between()
     app.write("k", "second")
     east.collect()
-    beside = {"LISTEN": f"127.0.0.1:{app.port}"}
+    local = {"LISTEN": f"127.0.0.1:{app.port}"}
     east.fence(2)
-    assert "east was fenced at region epoch 2" in findings(east, **beside)["NoRegionServes"]
+    assert "east was fenced at region epoch 2" in findings(east, **local)["NoRegionServes"]
     for name in east.nodes:
         east.put_back(name, moment)
-        assert list(findings(east, **beside)) == ["NoRegionServes"]
+        assert list(findings(east, **local)) == ["NoRegionServes"]
     east.adopt(3, "--to", shown(moment))
     wait_for("serves", lambda: app.read("k").status == 200)
-    wait_for("nothing is wrong", lambda: findings(east, **beside) == {})
+    wait_for("nothing is wrong", lambda: findings(east, **local) == {})
 
 
-def test_a_node_whose_record_is_damaged(cluster: Cluster) -> None:
+def test_a_node_with_a_corrupt_guard_is_reported_as_not_voting(cluster: Cluster) -> None:
     cluster.nodes["db_g2"].client().hset("holdfast:guard", "region_epoch", "three")
     assert "holdfast bootstrap" in findings(cluster)["NodeNotVoting db_g2"]

@@ -35,7 +35,7 @@ def remove_nodes(cluster: Cluster) -> None:
 
 @pytest.fixture
 def growing(cluster: Cluster) -> Cluster:
-    """Three nodes, and two empty ones beside them."""
+    """Three members and two empty nodes."""
     return add_nodes(cluster)
 
 
@@ -69,7 +69,7 @@ def records(cluster: Cluster, names: tuple[str, ...]) -> set[tuple[str, str]]:
 
 
 def only_on(cluster: Cluster, app: App, key: str, holders: tuple[str, ...], members: tuple[str, ...]) -> None:
-    """As if the others had missed the write."""
+    """Write a key, then remove it from all but ``holders``, as if the others had missed the write."""
     assert app.write(key, key).status == 200
     for name in members:
         client = cluster.nodes[name].client()
@@ -113,7 +113,7 @@ def session(written) -> dict[str, str]:
     return {name: value for name, value in written.headers.items() if name == "X-Session-Token"}
 
 
-def test_from_three_to_five_and_back_and_no_request_fails(growing: Cluster) -> None:
+def test_growing_to_five_nodes_and_shrinking_to_three_fails_no_request(growing: Cluster) -> None:
     for name in FIVE:
         growing.run("replicate", "ap", name, **CHANGING)
     cp, ap, new = serve(growing), serve(growing, "ap"), serve(growing, "ap", "db_g5")
@@ -121,8 +121,8 @@ def test_from_three_to_five_and_back_and_no_request_fails(growing: Cluster) -> N
     assert new.write("old", "old").json["acks"] == ["db_g1"], "its own node has not joined"
     wait_for("nodes that have not joined make nothing stale", lambda: ap.read("old").json["stale"] is False)
     with clients(cp, ap, new):
-        said = [json.loads(line) for line in holdfast(growing, "members", *FIVE).splitlines()]
-        assert [len(line["nodes"]) for line in said if line["event"] == "MEMBERS_EPOCH"] == [3, 4, 4, 5, 5]
+        output = [json.loads(line) for line in holdfast(growing, "members", *FIVE).splitlines()]
+        assert [len(line["nodes"]) for line in output if line["event"] == "MEMBERS_EPOCH"] == [3, 4, 4, 5, 5]
         assert records(growing, FIVE) == {("member", ",".join(FIVE))}
         assert all(
             node.client().hget(key, "v") == b"old" for node in growing.nodes.values() for key in ("cp:old", "ap:old")
@@ -168,7 +168,7 @@ def test_format_2_data_goes_from_three_nodes_to_five_and_back(growing: Cluster) 
         assert app.kv("GET", "kept").body == binary
 
 
-def test_ap_writes_that_only_a_leaving_node_has_stay_with_their_session(five: Cluster) -> None:
+def test_unreplicated_ap_writes_of_a_removed_node_survive_with_read_your_writes(five: Cluster) -> None:
     written = serve(five, "ap", "db_g5").write("k", "the last copy")
     assert written.json["acks"] == ["db_g5"]
     five.nodes["db_g5"].kill()
@@ -181,7 +181,7 @@ def test_ap_writes_that_only_a_leaving_node_has_stay_with_their_session(five: Cl
     assert (read["value"], read["read_your_writes"]) == ("the last copy", True)
 
 
-def test_nodes_that_are_gone_are_given_up_and_no_cp_write_with_them(five: Cluster) -> None:
+def test_removing_lost_nodes_loses_no_cp_write(five: Cluster) -> None:
     cp = serve(five)
     only_on(five, cp, "late", FIVE[2:], FIVE)
     for name in FIVE[3:]:
@@ -192,7 +192,7 @@ def test_nodes_that_are_gone_are_given_up_and_no_cp_write_with_them(five: Cluste
 
 
 def cut_off_switch(cluster: Cluster, moved: tuple[str, ...]) -> None:
-    """What a run leaves that is killed while db_g4 joins."""
+    """Create the state left by a run that was killed while db_g4 joined."""
     first = cluster.nodes["db_g1"].client().hgetall("holdfast:guard")
     del first[b"confirmed"]
     cluster.nodes["db_g4"].client().hset("holdfast:guard", mapping=first | {b"node": "db_g4"})
@@ -203,7 +203,9 @@ def cut_off_switch(cluster: Cluster, moved: tuple[str, ...]) -> None:
 
 
 @pytest.mark.parametrize(("moved", "wanted"), [(1, FIVE), (2, THREE)])
-def test_a_switch_that_was_cut_off_serves_and_goes_on_or_back(growing: Cluster, moved: int, wanted) -> None:
+def test_an_interrupted_switch_keeps_serving_and_can_be_finished_or_rolled_back(
+    growing: Cluster, moved: int, wanted
+) -> None:
     cp = serve(growing)
     only_on(growing, cp, "old", THREE[1:], THREE)
     cut_off_switch(growing, THREE[:moved])
@@ -225,7 +227,7 @@ def test_a_disk_that_is_lost_in_the_middle_of_a_switch_needs_the_last_resort(gro
     assert wait_for("a read", lambda: cp.read("old").json.get("value")) == "old"
 
 
-def test_what_cannot_be_is_refused_and_nothing_is_changed(growing: Cluster) -> None:
+def test_an_invalid_membership_change_is_refused_and_changes_nothing(growing: Cluster) -> None:
     before = [node.client().hgetall("holdfast:guard") for node in growing.nodes.values()]
     assert "an even number" in holdfast(growing, "members", *FIVE[:4], code=2)
     assert "db_g9: unknown node" in holdfast(growing, "members", *FIVE[:4], "db_g9", code=2)
@@ -239,7 +241,7 @@ def test_what_cannot_be_is_refused_and_nothing_is_changed(growing: Cluster) -> N
 
 
 @pytest.mark.parametrize("reached", [pytest.param(THREE, marks=pytest.mark.long), FIVE])
-def test_the_standby_takes_over_before_the_change_has_ended(regions: Regions, reached) -> None:
+def test_failover_works_during_a_membership_change(regions: Regions, reached) -> None:
     west, east = add_nodes(regions.west), add_nodes(regions.east)
     for name in FIVE[3:]:
         west.peers[name], east.peers[name] = east.nodes[name].port, west.nodes[name].port
@@ -255,7 +257,7 @@ def test_the_standby_takes_over_before_the_change_has_ended(regions: Regions, re
     assert serve(east).read("k").json["value"] == "k"
 
 
-def test_a_region_is_restored_to_a_moment_when_it_had_five_nodes(five: Restorable) -> None:
+def test_a_three_node_region_is_restored_to_a_time_when_it_had_five(five: Restorable) -> None:
     cp = serve(five)
     five.collect()
     only_on(five, cp, "k", FIVE[2:], FIVE)
@@ -267,8 +269,8 @@ def test_a_region_is_restored_to_a_moment_when_it_had_five_nodes(five: Restorabl
     five.fence(2)
     for name in THREE:
         five.put_back(name, moment)
-    code, _, said = five.region("adopt", "--epoch=3", "--to", shown(moment), "--without=db_g3")
+    code, _, output = five.region("adopt", "--epoch=3", "--to", shown(moment), "--without=db_g3")
     assert code != 0
-    assert "omits db_g4, db_g5" in said, "two of five may miss a write"
+    assert "omits db_g4, db_g5" in output, "two of five may miss a write"
     five.adopt(3, "--to", shown(moment))
     assert serve(five, CHANGING_NODES="").read("k").json["value"] == "k"

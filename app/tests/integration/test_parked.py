@@ -1,4 +1,4 @@
-"""`holdfast parked`: entries from a node whose clock ran ahead are listed, and written anew at their origin."""
+"""`holdfast parked`: future-dated entries are listed, and restamped at their origin."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def far_ahead(cluster: Cluster) -> str:
     return f"{int(time.time() * 1000) + HOUR_MS:012x}0000"
 
 
-def test_entries_of_the_future_are_written_anew_at_their_origin(cluster: Cluster) -> None:
+def test_future_dated_entries_are_listed_and_restamped(cluster: Cluster) -> None:
     apps, _replicators = start(cluster)
     apps[1].write("both", "before")
     wait_for("convergence", lambda: converged(cluster) and contents(cluster, "db_g1"))
@@ -67,7 +67,7 @@ def test_entries_of_the_future_are_written_anew_at_their_origin(cluster: Cluster
     assert (code, lines[-1]["written_anew"]) == (0, 0), "safe to run again"
 
 
-def test_an_entry_parked_elsewhere_that_its_origin_lost_is_written_from_there(cluster: Cluster) -> None:
+def test_an_entry_that_its_origin_lost_is_restamped_from_a_parked_copy(cluster: Cluster) -> None:
     apps, _replicators = start(cluster)
     wait_for("merged", lambda: converged(cluster))
     origin, reader = cluster.nodes["db_g1"].client(), cluster.nodes["db_g2"].client()
@@ -81,7 +81,7 @@ def test_an_entry_parked_elsewhere_that_its_origin_lost_is_written_from_there(cl
     assert reader.hlen("holdfast:parked") == 0
 
 
-def test_a_node_that_cannot_be_judged_or_does_not_answer_is_refused(cluster: Cluster) -> None:
+def test_restamp_is_refused_if_the_node_is_down_or_its_clock_cannot_be_checked(cluster: Cluster) -> None:
     cluster.nodes["db_g3"].kill()
     code, lines = parked(cluster, "restamp", "db_g1", "--confirm", "db_g1")
     assert (code, lines[-1]["code"]) == (4, "clock"), lines

@@ -1,4 +1,4 @@
-"""The other region is gone, or hangs: that costs requests nothing, and neither threads nor log lines pile up."""
+"""When the other region is down or hung, requests stay fast and neither threads nor log lines accumulate."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def threads(app: App) -> int:
 
 
 def threads_at_rest(app: App) -> int:
-    """Without that of a request which was just answered."""
+    """The thread count once it is stable, which excludes the thread of a request that just finished."""
     last = -1
     while last != (last := threads(app)):
         time.sleep(0.5)
@@ -36,7 +36,7 @@ def threads_at_rest(app: App) -> int:
 @pytest.mark.parametrize(
     "how", [pytest.param("gone", marks=pytest.mark.long), pytest.param("hangs", marks=pytest.mark.alone)]
 )
-def test_another_region_that_is_away_costs_nothing(regions: Regions, how: str) -> None:
+def test_an_unreachable_standby_adds_no_latency_threads_or_log_lines(regions: Regions, how: str) -> None:
     app = regions.west.run("serve", "cp")
     pulls = regions.west.run("replicate", "ap")
     wait_for("serves", app.ready)
@@ -62,22 +62,20 @@ def test_another_region_that_is_away_costs_nothing(regions: Regions, how: str) -
     assert (quiet, pulls.entries()[lines[1] :]) == ([], [])
 
 
-def test_a_node_of_this_region_that_is_slow_is_waited_for(regions: Regions) -> None:
-    """Or a busy host would look like a lost one to who promotes."""
+def test_status_waits_for_a_slow_node_of_its_own_region(regions: Regions) -> None:
+    """Otherwise a promotion would mistake a busy host for a lost one."""
     node = regions.west.nodes["db_g2"]
     with ThreadPoolExecutor(1) as pool:
         node.signal(signal.SIGSTOP)
         try:
             asked = pool.submit(regions.west.region, "status")
-            time.sleep(
-                POLL_TIMEOUT_SEC + 1
-            )  # more than a first look takes; less than is waited for, also by a slow command
+            time.sleep(POLL_TIMEOUT_SEC + 1)  # longer than the first poll, but well within the retry
         finally:
             node.signal(signal.SIGCONT)
         assert asked.result()[1]["nodes"]["db_g2"]["reachable"]
 
 
-def test_a_node_that_hangs_for_good_ends_the_look(regions: Regions) -> None:
+def test_status_reports_a_hung_node_as_timed_out(regions: Regions) -> None:
     regions.west.nodes["db_g2"].signal(signal.SIGSTOP)
     try:
         seen = regions.west.region("status")[1]["nodes"]

@@ -1,4 +1,4 @@
-"""A region comes back after a failover: what only it has is found, judged and written back, on real nodes."""
+"""On real nodes, an old region's unreplicated writes are found, classified and replayed after a failover."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from comparing import compare, replay
 from two_regions import NAMES, Regions
 
 HERE = Path(__file__).resolve().parent
-HARD = 'a/ü€ "%2F\\/\u2028?x=1#'  # a key that every layer might spoil
+HARD = 'a/ü€ "%2F\\/\u2028?x=1#'  # a key that needs escaping in every layer
 LARGE = "ü" * (512 * 1024)  # 1 MiB
 
 
@@ -25,10 +25,10 @@ def _source(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PYTHONPATH", str(HERE.parents[1] / "src"))
 
 
-def by_class(lines: list[dict[str, Any]], face: str) -> dict[str, set[str]]:
+def by_class(lines: list[dict[str, Any]], mode: str) -> dict[str, set[str]]:
     found: dict[str, set[str]] = {"safe": set(), "conflict": set()}
     for line in lines:
-        if line["face"] == face:
+        if line["face"] == mode:
             found[line["class"]].add(line["key"])
     return found
 
@@ -38,13 +38,13 @@ CONFLICT = {"both", "both-deleted"}
 
 
 def held(app: App) -> dict[str, tuple[str | None, str | None]]:
-    """What a client is told of each key that a replay might write: the code of a refusal, or the version."""
+    """The (error code, version) that a client reads for each key that a replay might write."""
     answers = {key: app.read(key) for key in SAFE | CONFLICT | {"one-node"}}
     return {key: (answer.code, answer.json.get("version")) for key, answer in answers.items()}
 
 
 def lose(regions: Regions) -> tuple[App, App]:
-    """West serves, is cut off, serves on, is fenced; east is promoted and written to. Returns east's two faces."""
+    """Give west unreplicated writes, fail over to east and write there. Return east's CP and AP instances."""
     west, east = regions.west, regions.east
     pulls = west.run("replicate", "ap")
     old = {"cp": west.run("serve", "cp"), "ap": west.run("serve", "ap")}
@@ -71,8 +71,8 @@ def lose(regions: Regions) -> tuple[App, App]:
         assert app.delete("never").status == 200
     stamp = f"00000001.{int(time.time() * 1000):016x}.{9:028x}"
     west.nodes["db_g2"].client().hset("cp:one-node", mapping={"t": stamp, "k": "v", "v": "not acknowledged"})
-    code, told, words = west.region("fence", "--epoch", "2", "--reason", "drill")
-    assert code == 0, (told, words)
+    code, result, stderr = west.region("fence", "--epoch", "2", "--reason", "drill")
+    assert code == 0, (result, stderr)
     for app in old.values():
         app.stop()
     regions.fail_over()
@@ -90,23 +90,23 @@ def lose(regions: Regions) -> tuple[App, App]:
     return new
 
 
-def test_what_was_lost_is_found_and_what_is_safe_comes_back(regions: Regions, tmp_path: Path) -> None:
+def test_unreplicated_writes_are_listed_and_the_safe_ones_are_replayed(regions: Regions, tmp_path: Path) -> None:
     cp, ap = lose(regions)
     out = tmp_path / "lost.jsonl"
-    code, told, lines = compare(regions.west, out)
-    assert (code, told["result"], told["complete"]) == (4, "found", True), told
-    assert (told["region"], told["serving"], told["epoch"]) == ("west", "east", 2)
+    code, result, lines = compare(regions.west, out)
+    assert (code, result["result"], result["complete"]) == (4, "found", True), result
+    assert (result["region"], result["serving"], result["epoch"]) == ("west", "east", 2)
     assert out.stat().st_mode & 0o777 == 0o600
-    # "kept" was written over too, seconds after it came through: a heartbeat that tells may have come since, or not.
-    told_apart = {face: count == 2 for face, count in told["superseded"].items()}
-    wrote_over = {face: CONFLICT if known else CONFLICT | {"kept"} for face, known in told_apart.items()}
+    # "kept" was overwritten seconds after it was replicated. Whether a heartbeat proves that depends on timing.
+    proven = {mode: count == 2 for mode, count in result["superseded"].items()}
+    wrote_over = {mode: CONFLICT if known else CONFLICT | {"kept"} for mode, known in proven.items()}
     assert by_class(lines, "cp") == {"safe": SAFE | {"one-node"}, "conflict": wrote_over["cp"]}
     assert by_class(lines, "ap") == {"safe": SAFE, "conflict": wrote_over["ap"]}
-    assert set(told["superseded"].values()) <= {1, 2}, "long-ago, and kept if that is known"
-    assert told["moot"] == {"cp": 2, "ap": 2}, "deleted-twice, never"
-    counted = {face: len(keys) for face, keys in wrote_over.items()}
-    assert told["found"]["cp"] == {"safe": 6, "conflict": counted["cp"], "undone": 0, "unacknowledged": 1, "drill": 1}
-    assert told["found"]["ap"] == {"safe": 5, "conflict": counted["ap"], "undone": 0, "unacknowledged": 0, "drill": 1}
+    assert set(result["superseded"].values()) <= {1, 2}, "long-ago, and kept if that is known"
+    assert result["moot"] == {"cp": 2, "ap": 2}, "deleted-twice, never"
+    counted = {mode: len(keys) for mode, keys in wrote_over.items()}
+    assert result["found"]["cp"] == {"safe": 6, "conflict": counted["cp"], "undone": 0, "unacknowledged": 1, "drill": 1}
+    assert result["found"]["ap"] == {"safe": 5, "conflict": counted["ap"], "undone": 0, "unacknowledged": 0, "drill": 1}
     cps = {line["key"]: line for line in lines if line["face"] == "cp"}
     assert cps["one-node"] | {"there": None, "nodes": ["db_g2"], "acknowledged": False} == cps["one-node"]
     assert cps["lost"] | {"kind": "value", "value": "after lost", "acknowledged": True} == cps["lost"]
@@ -120,10 +120,12 @@ def test_what_was_lost_is_found_and_what_is_safe_comes_back(regions: Regions, tm
     assert cps["__drill:r:z:w1"]["drill"] is True
     assert next(ln for ln in lines if ln["face"] == "ap" and ln["key"] == "lost")["nodes"] == ["db_g1"]
 
-    conflicts = {face: app.read("both").json for face, app in (("cp", cp), ("ap", ap))}
-    code, told, words = replay(out, "--of", "west", cp=cp, ap=ap)
-    assert (code, told["replayed"], told["already"], told["changed"], told["failed"]) == (0, 11, 0, 0, 0), words
-    assert told["left"] == {"safe": 2, "conflict": sum(counted.values()), "undone": 0}, "drills and conflicts"
+    conflicts = {mode: app.read("both").json for mode, app in (("cp", cp), ("ap", ap))}
+    code, result, stderr = replay(out, "--of", "west", cp=cp, ap=ap)
+    assert (code, result["replayed"], result["already"], result["changed"], result["failed"]) == (0, 11, 0, 0, 0), (
+        stderr
+    )
+    assert result["left"] == {"safe": 2, "conflict": sum(counted.values()), "undone": 0}, "drills and conflicts"
     for app in (cp, ap):
         for key in ("lost", "over", HARD):
             assert app.read(key).json["value"] == f"after {key}"
@@ -137,41 +139,41 @@ def test_what_was_lost_is_found_and_what_is_safe_comes_back(regions: Regions, tm
     assert [(e["actor"], e["operation"]) for e in written] == [("boss", "write")], "in the audit log, as any write"
 
     versions = {key: cp.read(key).json["version"] for key in ("lost", "over", "large")}
-    code, told, words = replay(out, cp=cp, ap=ap)
-    assert (code, told["replayed"], told["already"]) == (0, 0, 11), "run again it does nothing more"
+    code, result, stderr = replay(out, cp=cp, ap=ap)
+    assert (code, result["replayed"], result["already"]) == (0, 0, 11), "run again it does nothing more"
     assert versions == {key: cp.read(key).json["version"] for key in versions}
-    code, told, lines = compare(regions.west, out)
+    code, result, lines = compare(regions.west, out)
     assert by_class(lines, "cp") == {"safe": {"__drill:r:z:w1"}, "conflict": wrote_over["cp"]}
-    code, told, words = replay(out, "--class", "conflict", "--key", "both", "--drills", cp=cp)
-    assert (code, told["replayed"]) == (0, 1), words
+    code, result, stderr = replay(out, "--class", "conflict", "--key", "both", "--drills", cp=cp)
+    assert (code, result["replayed"]) == (0, 1), stderr
     assert cp.read("both").json["value"] == "after both"
 
-    # Control: it is by the last heartbeats that came through that "long-ago" is known to have come through.
+    # Negative control: without the last replicated heartbeats, "long-ago" becomes a conflict.
     for node in regions.east.nodes.values():
         assert node.client().hdel("holdfast:guard", "copied_ms") == 1
     lines = compare(regions.west, out)[2]
-    assert [by_class(lines, face)["conflict"] & {"long-ago"} for face in ("cp", "ap")] == [{"long-ago"}] * 2
+    assert [by_class(lines, mode)["conflict"] & {"long-ago"} for mode in ("cp", "ap")] == [{"long-ago"}] * 2
 
 
-def test_what_changed_meanwhile_is_left_and_named(regions: Regions, tmp_path: Path) -> None:
+def test_replay_skips_and_reports_keys_changed_since_the_comparison(regions: Regions, tmp_path: Path) -> None:
     cp, ap = lose(regions)
     out = tmp_path / "lost.jsonl"
     compare(regions.west, out)
     assert cp.write("over", "by a client").status == 200
     assert cp.write("lost", "by a client").status == 200
     assert cp.delete("deleted").status == 200
-    code, told, words = replay(out, cp=cp)
-    assert (code, told["result"], sorted(told["changed_keys"])) == (4, "changed", ["lost", "over"]), words
-    assert (told["replayed"], told["already"]) == (3, 1)
+    code, result, stderr = replay(out, cp=cp)
+    assert (code, result["result"], sorted(result["changed_keys"])) == (4, "changed", ["lost", "over"]), stderr
+    assert (result["replayed"], result["already"]) == (3, 1)
     assert cp.read("over").json["value"] == cp.read("lost").json["value"] == "by a client"
     assert ap.read("lost").code == "not_found", "no URL of that face was given"
     # Control: without the read before the write the client's value is overwritten.
-    code, told, words = replay(out, launch=(str(HERE / "broken_replay.py"),), cp=cp)
-    assert (code, told["changed"]) == (0, 0), words
+    code, result, stderr = replay(out, launch=(str(HERE / "broken_replay.py"),), cp=cp)
+    assert (code, result["changed"]) == (0, 0), stderr
     assert cp.read("over").json["value"] == "after over"
 
 
-def test_what_is_not_replayed(regions: Regions, tmp_path: Path) -> None:
+def test_replay_refuses_bad_arguments_tokens_and_files(regions: Regions, tmp_path: Path) -> None:
     cp, ap = lose(regions)
     out = tmp_path / "lost.jsonl"
     compare(regions.west, out)
@@ -203,31 +205,31 @@ def test_what_is_not_replayed(regions: Regions, tmp_path: Path) -> None:
     assert len(written) <= 1, "nothing was written, but for the one line that showed a wrong epoch"
 
 
-def test_what_is_not_compared(regions: Regions, tmp_path: Path) -> None:
+def test_compare_refuses_bad_arguments_and_unsuitable_regions(regions: Regions, tmp_path: Path) -> None:
     out = tmp_path / "lost.jsonl"
-    code, told, words = regions.west.region("compare", "--out", str(out))
-    assert (code, told["result"]) == (6, "refused"), "the other region does not serve"
-    assert "no node in PEER_NODES" in words
-    code, told, words = regions.west.region("compare", "--out", str(out), PEER_NODES="")
+    code, result, stderr = regions.west.region("compare", "--out", str(out))
+    assert (code, result["result"]) == (6, "refused"), "the other region does not serve"
+    assert "no node in PEER_NODES" in stderr
+    code, result, stderr = regions.west.region("compare", "--out", str(out), PEER_NODES="")
     assert code == 2
-    assert "PEER_NODES" in words
+    assert "PEER_NODES" in stderr
     assert regions.west.region("compare", "--out", str(out), "--without", "db_g9")[0] == 2
     regions.west.region("fence", "--epoch", "2", "--reason", "drill")
     regions.fail_over()
-    code, told, words = regions.east.region("compare", "--out", str(out))
-    assert (code, told["result"]) == (6, "refused"), "the serving region is not the old one"
+    code, result, stderr = regions.east.region("compare", "--out", str(out))
+    assert (code, result["result"]) == (6, "refused"), "the serving region is not the old one"
     assert not out.exists()
     regions.east.nodes["db_g3"].kill()
-    code, told, words = regions.west.region("compare", "--out", str(out))
+    code, result, stderr = regions.west.region("compare", "--out", str(out))
     assert code == 6
-    assert "--without-peer db_g3" in words
+    assert "--without-peer db_g3" in stderr
     assert regions.west.region("compare", "--out", str(out), "--without-peer", "db_g3")[0] == 0
-    code, told, words = regions.west.region("compare", "--out", str(tmp_path / "no" / "x"))
+    code, result, stderr = regions.west.region("compare", "--out", str(tmp_path / "no" / "x"))
     assert code in (2, 6)
 
 
 def fill(regions: Regions, count: int, size: int = 20) -> None:
-    """Registers of west, of before the cut."""
+    """Store registers in west and wait until they are replicated."""
     for node in regions.west.nodes.values():
         pipe = node.client().pipeline(transaction=False)
         for i in range(count):
@@ -237,7 +239,7 @@ def fill(regions: Regions, count: int, size: int = 20) -> None:
     regions.in_step()
 
 
-def test_nodes_that_go_away_leave_a_file_that_says_so(regions: Regions, tmp_path: Path) -> None:
+def test_a_node_failure_marks_the_output_as_incomplete(regions: Regions, tmp_path: Path) -> None:
     fill(regions, 20_000)
     cp, _ap = lose(regions)
     out = tmp_path / "lost.jsonl"
@@ -247,9 +249,9 @@ def test_nodes_that_go_away_leave_a_file_that_says_so(regions: Regions, tmp_path
         running = subprocess.Popen(command, env=regions.west.env("cp"), stdout=subprocess.PIPE, stderr=subprocess.PIPE)
         wait_for("it reads", lambda: list(tmp_path.glob("*.part")), pause=0.001)
         victim.kill()
-        told = json.loads(running.communicate(timeout=60)[0])
-        assert (running.returncode, told["result"], told["complete"]) == (3, "incomplete", False), told
-        assert node in told["problem"]
+        result = json.loads(running.communicate(timeout=60)[0])
+        assert (running.returncode, result["result"], result["complete"]) == (3, "incomplete", False), result
+        assert node in result["problem"]
         summary = json.loads(out.read_text().splitlines()[-1])
         assert (summary["type"], summary["complete"]) == ("summary", False)
         assert replay(out, cp=cp)[0] == 6
@@ -263,20 +265,20 @@ def test_nodes_that_go_away_leave_a_file_that_says_so(regions: Regions, tmp_path
     assert not list(tmp_path.glob("*.part"))
 
 
-def test_a_dead_old_node_is_given_up_by_name_only(regions: Regions, tmp_path: Path) -> None:
+def test_a_dead_node_of_the_old_region_must_be_excluded_explicitly(regions: Regions, tmp_path: Path) -> None:
     lose(regions)
     regions.west.nodes["db_g3"].kill()
     out = tmp_path / "lost.jsonl"
-    code, told, lines = compare(regions.west, out)
-    assert (code, told["complete"]) == (3, False)
+    code, result, lines = compare(regions.west, out)
+    assert (code, result["complete"]) == (3, False)
     assert by_class(lines, "cp")["safe"] >= SAFE
-    code, told, lines = compare(regions.west, out, "--without", "db_g3")
-    assert (code, told["complete"], told["without"]) == (4, True, ["db_g3"])
+    code, result, lines = compare(regions.west, out, "--without", "db_g3")
+    assert (code, result["complete"], result["without"]) == (4, True, ["db_g3"])
     one = next(line for line in lines if line["key"] == "one-node")
     assert one["acknowledged"] is True, "the node that is gone may have made it a majority"
 
 
-def test_through_standard_output(regions: Regions) -> None:
+def test_out_dash_writes_the_list_to_stdout_and_the_summary_to_stderr(regions: Regions) -> None:
     lose(regions)
     command = [sys.executable, "-m", "holdfast", "region", "compare", "--out", "-", "--json"]
     env = regions.west.env("cp", AUDIT_PSEUDONYMISE="on")
@@ -291,18 +293,18 @@ def test_through_standard_output(regions: Regions) -> None:
     assert SECRET_KEY not in done.stdout + done.stderr
 
 
-def test_nothing_lost(regions: Regions, tmp_path: Path) -> None:
+def test_compare_finds_nothing_after_a_clean_switchover(regions: Regions, tmp_path: Path) -> None:
     fill(regions, 1000)
     regions.west.region("fence", "--epoch", "2", "--reason", "drill")
     regions.fail_over()
     for node in regions.west.nodes.values():
-        node.client().config_set("min-replicas-to-write", 1)  # it refuses whatever may write, as with a full disk
-    code, told, lines = compare(regions.west, tmp_path / "lost.jsonl")
-    assert (code, told["result"], told["keys"], lines) == (0, "ok", 1000, [])
+        node.client().config_set("min-replicas-to-write", 1)  # rejects all writes, as with a full disk
+    code, result, lines = compare(regions.west, tmp_path / "lost.jsonl")
+    assert (code, result["result"], result["keys"], lines) == (0, "ok", 1000, [])
     assert {regions.east.guard(n)["copied_ms"] for n in NAMES} == {""}, "nobody had written a heartbeat"
 
 
-def test_a_killed_replay_is_ended_by_the_next_and_both_keep_their_rate(regions: Regions, tmp_path: Path) -> None:
+def test_a_killed_replay_can_be_rerun_and_respects_the_rate_limit(regions: Regions, tmp_path: Path) -> None:
     count, rate = 300, 100
     regions.west.region("fence", "--epoch", "2", "--reason", "drill")
     regions.fail_over()
@@ -326,9 +328,9 @@ def test_a_killed_replay_is_ended_by_the_next_and_both_keep_their_rate(regions: 
     first.wait()
     assert len(node.keys("cp:k*")) < count
     started = time.monotonic()
-    code, told, words = replay(out, "--rate", str(rate), cp=cp)
+    code, result, stderr = replay(out, "--rate", str(rate), cp=cp)
     assert time.monotonic() - started > count / rate - 0.1
-    assert (code, told["replayed"] + told["already"]) == (0, count), (told, words)
-    assert told["already"] > 50
-    assert told["replayed"] > 0
+    assert (code, result["replayed"] + result["already"]) == (0, count), (result, stderr)
+    assert result["already"] > 50
+    assert result["replayed"] > 0
     assert cp.read("k7").json["value"] == "value 7"

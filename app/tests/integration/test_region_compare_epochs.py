@@ -1,5 +1,4 @@
-"""What `region compare` finds when the serving region is at a higher epoch than that of its promotion, or was not the
-one that was promoted last. On real nodes; each verdict beside one that is the same as ever."""
+"""`region compare` when the active region's epoch rose after its promotion or it was not promoted last."""
 
 from __future__ import annotations
 
@@ -13,13 +12,13 @@ from two_regions import NAMES, Region, Regions
 
 
 def found(region: Region, out: Path) -> tuple[dict[str, dict[str, str]], dict[str, object]]:
-    """({face: {key: class}}, what was told)."""
-    _code, told, lines = compare(region, out)
+    """Return ({mode: {key: class}}, the command's summary)."""
+    _code, result, lines = compare(region, out)
     classes: dict[str, dict[str, str]] = {"cp": {}, "ap": {}}
     for line in lines:
         classes[line["face"]][line["key"]] = line["class"]
-    assert told["complete"] is True, told
-    return classes, told
+    assert result["complete"] is True, result
+    return classes, result
 
 
 def cut(regions: Regions) -> None:
@@ -29,7 +28,7 @@ def cut(regions: Regions) -> None:
 
 
 def long_ago(region: Region) -> None:
-    """A register that every copy surely has."""
+    """Store a register that is old enough to have certainly been replicated."""
     for name in NAMES:
         long_ago_on(region, name)
 
@@ -45,13 +44,13 @@ def write(app: App, *keys: str, value: str) -> None:
 
 
 def fence(region: Region, epoch: int) -> None:
-    code, told, words = region.region("fence", "--epoch", str(epoch), "--reason", "test")
-    assert code == 0, (told, words)
+    code, result, stderr = region.region("fence", "--epoch", str(epoch), "--reason", "test")
+    assert code == 0, (result, stderr)
 
 
 def unfence(region: Region, epoch: int) -> None:
-    code, told, words = region.region("unfence", "--epoch", str(epoch), "--confirm", region.name)
-    assert code == 0, (told, words)
+    code, result, stderr = region.region("unfence", "--epoch", str(epoch), "--confirm", region.name)
+    assert code == 0, (result, stderr)
 
 
 @pytest.mark.parametrize(
@@ -62,10 +61,10 @@ def unfence(region: Region, epoch: int) -> None:
         *(pytest.param(how, False, marks=pytest.mark.long) for how in ("unfenced", "adopted")),
     ],
 )
-def test_what_both_wrote_is_no_less_lost_once_the_epoch_has_moved(
+def test_conflicts_are_still_found_after_the_active_region_raises_its_epoch(
     regions: Regions, tmp_path: Path, how: str, known: bool
 ) -> None:
-    """``known``: the nodes tell at which epoch they were promoted; repaired from nothing since, they do not."""
+    """``known``: the nodes still record the promotion's epoch, which a wipe and repair would erase."""
     west, east = regions.west, regions.east
     west.run("replicate", "ap")
     old = west.run("serve", "cp"), west.run("serve", "ap")
@@ -93,7 +92,7 @@ def test_what_both_wrote_is_no_less_lost_once_the_epoch_has_moved(
     if how == "unfenced":
         unfence(east, 3)
     elif how == "adopted":
-        for node in east.nodes.values():  # it has served for so long since
+        for node in east.nodes.values():  # as if east had served for ten minutes
             node.client().set("holdfast:heartbeat", int(time.time() * 1000) + 600_000)
         words = ("adopt", "--epoch", "4", "--fenced-at", "3", "--confirm", "east")
         assert east.region(*words)[0] == 0
@@ -104,17 +103,17 @@ def test_what_both_wrote_is_no_less_lost_once_the_epoch_has_moved(
     for node in west.nodes.values():
         node.start()
     fence(west, {"no move": 2, "unfenced": 3, "adopted": 4}[how])
-    classes, told = found(west, tmp_path / "lost.jsonl")
+    classes, result = found(west, tmp_path / "lost.jsonl")
     both, only = ("undone", "undone") if how == "adopted" else ("conflict", "safe")
     assert classes["ap"] == {"k": both, "over": only}
-    # It is by the heartbeats that "long-ago" is known to have come through, and those may be the adoption's.
+    # Only the heartbeats prove that "long-ago" was replicated, and they might date from the adoption.
     doubted = {"long-ago": both} if how == "adopted" and not known else {}
     assert classes["cp"] == {"k": both, "over": only, **doubted}
-    assert told["parted_epoch"] == 2, told
+    assert result["parted_epoch"] == 2, result
 
 
 def two_regions(regions: Regions) -> dict[str, App]:
-    """Both serve at epoch 2, out of each other's sight, until they see each other and close."""
+    """Cause a split brain at epoch 2, then end the partition so that both regions fence themselves."""
     west, east = regions.west, regions.east
     apps = {"west": west.run("serve", "cp"), "east": east.run("serve", "cp")}
     west.run("replicate", "ap")
@@ -129,7 +128,7 @@ def two_regions(regions: Regions) -> dict[str, App]:
     fence(west, 2)
     unfence(west, 2)
     regions.fail_over(2)
-    wait_for("east settled", lambda: east.states() == ["member"] * 3)  # until then a write may meet a vote that moves
+    wait_for("east settled", lambda: east.states() == ["member"] * 3)  # until then, a guard change may fail a write
     wait_for("east", lambda: apps["east"].write("west first", "acknowledged by east").status == 200)
     wait_for("west", lambda: apps["west"].write("west last", "acknowledged by west").status == 200)
     time.sleep(0.1)
@@ -144,31 +143,31 @@ def two_regions(regions: Regions) -> dict[str, App]:
 
 
 @pytest.mark.parametrize("stays", [pytest.param("east", marks=pytest.mark.long), "west"])
-def test_of_two_regions_the_one_that_stays_keeps_what_it_acknowledged(
+def test_after_a_split_brain_the_chosen_region_keeps_its_acknowledged_writes(
     regions: Regions, tmp_path: Path, stays: str
 ) -> None:
     apps = two_regions(regions)
     chosen, other = (regions.east, regions.west) if stays == "east" else (regions.west, regions.east)
-    code, told, words = chosen.region("open", "--confirm", stays)
-    assert (code, told["why"], told["epoch"]) == (0, "two_regions", 3), words
-    assert 0 < told["lost_seconds"] < 60, "what the other one wrote since they parted"
-    code, told, words = other.region("open", "--confirm", other.name)
-    assert (code, f"{stays} has voting nodes" in words) == (6, True), words
+    code, result, stderr = chosen.region("open", "--confirm", stays)
+    assert (code, result["why"], result["epoch"]) == (0, "two_regions", 3), stderr
+    assert 0 < result["lost_seconds"] < 60, "what the other one wrote since they parted"
+    code, result, stderr = other.region("open", "--confirm", other.name)
+    assert (code, f"{stays} has voting nodes" in stderr) == (6, True), stderr
     wait_for("it serves", apps[stays].ready)
     wait_for("settled", lambda: chosen.states() == ["member"] * 3)
     if stays == "east":
-        long_ago_on(regions.east, NAMES[0])  # as one that missed what the two others acknowledged
+        long_ago_on(regions.east, NAMES[0])  # as if this node had missed the later write
     out = tmp_path / "lost.jsonl"
-    classes, told = found(other, out)
+    classes, result = found(other, out)
     both = dict.fromkeys(("west first", "west last", "before the fence"), "conflict")
     if stays == "east":
-        # What it promoted is older than "west only", and is known to hold "long-ago".
+        # East's "west only" is older than west's, and "long-ago" is known to have been replicated.
         assert classes["cp"] == {**both, "west only": "safe"}
     else:
-        # "west only" is a copy of what west wrote over, and east wrote "long-ago" knowing the one there.
+        # West overwrote the "west only" that east has, and east overwrote "long-ago" after replicating it.
         assert classes["cp"] == {**both, "east only": "safe", "long-ago": "safe"}
-    assert told["superseded"] == {"cp": 1, "ap": 0}, told
-    code, done, words = replay(out, cp=apps[stays])
-    assert (code, done["replayed"], done["left"]["conflict"]) == (0, len(classes["cp"]) - 3, 3), words
+    assert result["superseded"] == {"cp": 1, "ap": 0}, result
+    code, done, stderr = replay(out, cp=apps[stays])
+    assert (code, done["replayed"], done["left"]["conflict"]) == (0, len(classes["cp"]) - 3, 3), stderr
     for key in both:
         assert apps[stays].read(key).json["value"] == f"acknowledged by {stays}", key

@@ -1,4 +1,4 @@
-"""Fencing while others move guards, and regions that meet again after a partition."""
+"""Fencing during concurrent guard changes, and regions that reconnect after a partition."""
 
 from __future__ import annotations
 
@@ -13,50 +13,50 @@ from two_regions import NAMES, WITHIN_SECONDS, Region, Regions
 RACING = (str(Path(__file__).resolve().parent / "racing_fence.py"),)
 
 
-def test_a_fence_goes_on_where_settling_moves_guards_under_it(regions: Regions) -> None:
-    code, told, words = regions.west.region("fence", "--epoch", "2", "--reason", "race", launch=RACING, RACES="2")
-    assert (code, told["fenced"]) == (0, list(NAMES)), words
+def test_fence_retries_after_a_concurrent_guard_change(regions: Regions) -> None:
+    code, result, stderr = regions.west.region("fence", "--epoch", "2", "--reason", "race", launch=RACING, RACES="2")
+    assert (code, result["fenced"]) == (0, list(NAMES)), stderr
     assert regions.west.states() == ["fenced"] * 3
     assert {regions.west.guard(n)["membership_epoch"] for n in NAMES} == {"3"}, "the race was real"
-    assert words.count("REGION_FENCED") == 3
+    assert stderr.count("REGION_FENCED") == 3
 
 
-def test_a_fence_that_somebody_else_was_faster_with_is_one(regions: Regions) -> None:
-    code, told, words = regions.west.region(
+def test_fence_succeeds_if_another_process_fenced_first(regions: Regions) -> None:
+    code, result, stderr = regions.west.region(
         "fence", "--epoch", "2", "--reason", "race", launch=RACING, RACES="1", FENCES="3"
     )
-    assert (code, told["fenced"]) == (0, list(NAMES)), words
+    assert (code, result["fenced"]) == (0, list(NAMES)), stderr
     assert {regions.west.guard(n)["region_epoch"] for n in NAMES} == {"3"}
 
 
 def test_control_a_fence_that_tries_once_leaves_the_region_serving(regions: Regions) -> None:
-    code, told, words = regions.west.region(
+    code, result, stderr = regions.west.region(
         "fence", "--epoch", "2", "--reason", "race", launch=RACING, RACES="1", ATTEMPTS="1"
     )
-    assert (code, told["fenced"]) == (3, []), words
-    assert "changed its guard" in told["nodes"]["db_g1"]
+    assert (code, result["fenced"]) == (3, []), stderr
+    assert "changed its guard" in result["nodes"]["db_g1"]
     assert regions.west.states() == ["member"] * 3
 
 
-def test_a_fence_waits_for_the_copies_to_show_it_and_names_those_that_do_not(regions: Regions) -> None:
-    """A planned switch: a copy that shows the fence has every write of before, as that was written last."""
+def test_fence_waits_for_the_replicas_and_reports_those_that_lag(regions: Regions) -> None:
+    """A switchover relies on this: the fence is the last write, so a replica that has it has everything."""
     fence = ("fence", "--epoch", "2", "--reason", "planned", "--copies")
     regions.in_step()
     regions.cables["db_g2"].cut = True
-    code, told, words = regions.west.region(*fence, "5")
-    assert (code, told["fenced"], told["copies_behind"]) == (3, list(NAMES), ["db_g2"]), words
-    assert "db_g2 within 5 s" in words
+    code, result, stderr = regions.west.region(*fence, "5")
+    assert (code, result["fenced"], result["copies_behind"]) == (3, list(NAMES), ["db_g2"]), stderr
+    assert "db_g2 within 5 s" in stderr
     regions.cables["db_g2"].cut = False
-    code, told, words = regions.west.region(*fence, "30")
-    assert (code, told["copies_behind"]) == (0, []), words
+    code, result, stderr = regions.west.region(*fence, "30")
+    assert (code, result["copies_behind"]) == (0, []), stderr
     assert [regions.east.guard(n)["state"] for n in NAMES] == ["fenced"] * 3
 
 
-def test_there_is_nothing_to_wait_for_without_another_region(regions: Regions) -> None:
+def test_waiting_for_replicas_without_another_region_is_a_usage_error(regions: Regions) -> None:
     regions.west.peers = {}
-    code, _told, words = regions.west.region("fence", "--epoch", "2", "--reason", "planned", "--copies", "1")
-    assert (code, regions.west.states()) == (2, ["member"] * 3), words
-    assert "PEER_NODES is empty" in words
+    code, _result, stderr = regions.west.region("fence", "--epoch", "2", "--reason", "planned", "--copies", "1")
+    assert (code, regions.west.states()) == (2, ["member"] * 3), stderr
+    assert "PEER_NODES is empty" in stderr
 
 
 def test_a_node_that_the_fence_did_not_reach_is_named_by_unfence(regions: Regions) -> None:
@@ -64,44 +64,46 @@ def test_a_node_that_the_fence_did_not_reach_is_named_by_unfence(regions: Region
     west.nodes["db_g3"].kill()
     assert west.region("fence", "--epoch", "2", "--reason", "drill")[0] == 0
     west.nodes["db_g3"].start()
-    code, told, words = west.region("unfence", "--epoch", "2")
-    assert (code, told["nodes"]) == (3, {"db_g1": "member at 2", "db_g2": "member at 2", "db_g3": "member at 1"}), words
-    assert "db_g3: missed the fence" in words
-    assert "holdfast bootstrap and holdfast repair db_g3" in words
+    code, result, stderr = west.region("unfence", "--epoch", "2")
+    assert (code, result["nodes"]) == (3, {"db_g1": "member at 2", "db_g2": "member at 2", "db_g3": "member at 1"}), (
+        stderr
+    )
+    assert "db_g3: missed the fence" in stderr
+    assert "holdfast bootstrap and holdfast repair db_g3" in stderr
     west.nodes["db_g3"].client().flushall()
     assert west.bootstrap()[0] == 0
     done = subprocess.run(
         [loaded(), "-m", "holdfast", "repair", "db_g3"], env=west.env("cp"), capture_output=True, timeout=60
     )
     assert done.returncode == 0, done.stderr
-    code, told, words = west.region("unfence", "--epoch", "2")
-    assert (code, set(told["nodes"].values())) == (0, {"member at 2"}), "the cure that was named"
+    code, result, stderr = west.region("unfence", "--epoch", "2")
+    assert (code, set(result["nodes"].values())) == (0, {"member at 2"}), "the cure that was named"
 
 
-def test_a_node_that_was_behind_before_a_fence_gets_no_vote_when_that_is_taken_back(regions: Regions) -> None:
+def test_unfence_gives_no_vote_to_a_node_that_was_stale_before_the_fence(regions: Regions) -> None:
     west, (late, *others) = regions.west, reversed(NAMES)
-    for node in others:  # two changes that the third slept through
+    for node in others:  # the third node missed two epoch changes
         west.nodes[node].client().hset("holdfast:guard", "region_epoch", 3)
     west.nodes[late].client().set("cp:undone", "x")
     assert west.region("fence", "--epoch", "4", "--reason", "drill")[0] == 0
     assert west.states() == ["fenced"] * 3
     west.nodes[late].kill()
-    code, told, words = west.region("unfence", "--epoch", "4")
-    assert (code, [told["nodes"][n] for n in others]) == (0, ["member at 4"] * 2), words
+    code, result, stderr = west.region("unfence", "--epoch", "4")
+    assert (code, [result["nodes"][n] for n in others]) == (0, ["member at 4"] * 2), stderr
     west.nodes[late].start()
     for _again in range(2):
-        code, told, words = west.region("unfence", "--epoch", "4")
-        assert (code, told["nodes"][late]) == (3, "recovering at 1"), words
-        assert f"{late}: missed the fence, or already had older data" in words
+        code, result, stderr = west.region("unfence", "--epoch", "4")
+        assert (code, result["nodes"][late]) == (3, "recovering at 1"), stderr
+        assert f"{late}: missed the fence, or already had older data" in stderr
     repair = [loaded(), "-m", "holdfast", "repair", late]
     done = subprocess.run(repair, env=west.env("cp"), capture_output=True, text=True, timeout=60)
     assert "must_empty" in done.stdout, "it is not healed by merging"
     assert west.region("fence", "--epoch", "5", "--reason", "drill")[0] == 0
-    code, told, _words = west.region("unfence", "--epoch", "5")
-    assert (code, told["nodes"][late]) == (3, "recovering at 1"), "all at once as well"
+    code, result, _stderr = west.region("unfence", "--epoch", "5")
+    assert (code, result["nodes"][late]) == (3, "recovering at 1"), "all at once as well"
 
 
-def test_a_promotion_refuses_a_copy_that_would_bring_collected_deletes_back(regions: Regions) -> None:
+def test_promotion_refuses_a_replica_that_would_resurrect_deleted_keys(regions: Regions) -> None:
     beats = regions.west.run("replicate", "ap")
     east = regions.east
     wait_for("beats", lambda: all(east.nodes[n].client().get("holdfast:heartbeat") for n in NAMES))
@@ -110,36 +112,36 @@ def test_a_promotion_refuses_a_copy_that_would_bring_collected_deletes_back(regi
     def beat(name: str) -> int:
         return int(east.nodes[name].client().get("holdfast:heartbeat"))
 
-    last = beat("db_g1")  # later on it shows none: its link is down
+    last = beat("db_g1")  # read it now, because the replica refuses reads once its link is down
     wait_for("db_g1 is behind", lambda: min(beat("db_g2"), beat("db_g3")) > last + 1500)
     beats.stop()
     regions.west.kill_nodes()
     regions.cut_loose()
-    code, _told, words = east.region("promote", "--epoch", "2", TOMBSTONE_GRACE_SEC="1")
-    assert code == 6, words
-    assert "--without db_g1" in words
+    code, _result, stderr = east.region("promote", "--epoch", "2", TOMBSTONE_GRACE_SEC="1")
+    assert code == 6, stderr
+    assert "--without db_g1" in stderr
     assert east.guard("db_g1")["region"] == "west", "nothing was changed"
-    code, _told, words = east.region("promote", "--epoch", "2")
+    code, _result, stderr = east.region("promote", "--epoch", "2")
     assert code == 0, "within the grace of one day"
 
 
-def part(regions: Regions) -> None:
-    """Nothing passes between the regions any more; what was written before has."""
+def partition(regions: Regions) -> None:
+    """Let the replicas catch up, then partition the regions."""
     regions.in_step()
     regions.cut_regions()
     for cable in regions.cables.values():
         cable.cut = True
 
 
-def why_not(app: App) -> str:
+def health_reason(app: App) -> str:
     return str(app.request("GET", "/health", token=None).json.get("reason", "ready"))
 
 
-def test_a_region_whose_successor_is_fenced_when_it_sees_it_closes(regions: Regions) -> None:
+def test_a_superseded_region_fences_itself_even_if_its_successor_is_fenced(regions: Regions) -> None:
     cp, ap = regions.west.run("serve", "cp"), regions.west.run("serve", "ap")
     regions.west.run("replicate", "ap")
     assert cp.write("k", "v").status == 200
-    part(regions)
+    partition(regions)
     regions.fail_over(2)
     assert regions.east.region("fence", "--epoch", "4", "--reason", "planned")[0] == 0
     assert cp.write("k", "in the dark").status == 200
@@ -150,7 +152,7 @@ def test_a_region_whose_successor_is_fenced_when_it_sees_it_closes(regions: Regi
     assert {regions.west.guard(n)["region_epoch"] for n in NAMES} == {"2"}, "the epoch at which the other one served"
 
 
-def test_control_an_old_region_fenced_above_the_one_that_serves_does_not_close_it(regions: Regions) -> None:
+def test_control_an_old_region_fenced_at_a_higher_epoch_does_not_stop_the_active_one(regions: Regions) -> None:
     assert regions.west.region("fence", "--epoch", "2", "--reason", "drill")[0] == 0
     app = regions.east.run("serve", "cp")
     regions.east.run("replicate", "ap")
@@ -165,11 +167,11 @@ def test_control_an_old_region_fenced_above_the_one_that_serves_does_not_close_i
     assert regions.east.states() == ["member"] * 3
 
 
-def test_two_regions_at_one_epoch_both_close_and_a_person_decides(regions: Regions) -> None:
+def test_a_split_brain_at_one_epoch_fences_both_regions_until_an_operator_chooses(regions: Regions) -> None:
     west = [regions.west.run("serve", mode) for mode in ("cp", "ap")]
     east = [regions.east.run("serve", mode) for mode in ("cp", "ap")]
     watches = [regions.west.run("replicate", "ap"), regions.east.run("replicate", "ap")]
-    part(regions)
+    partition(regions)
     assert regions.west.region("fence", "--epoch", "2", "--reason", "planned")[0] == 0
     assert regions.west.region("unfence", "--epoch", "2", "--confirm", "west")[0] == 0
     regions.fail_over(2)
@@ -177,26 +179,26 @@ def test_two_regions_at_one_epoch_both_close_and_a_person_decides(regions: Regio
         wait_for("serves in the dark", lambda a=app: a.write("k", "v").status == 200)
     regions.cut_regions(False)
     for app in (*west, *east):
-        assert wait_for("closed", lambda a=app: why_not(a) == "two_regions", WITHIN_SECONDS)
+        assert wait_for("closed", lambda a=app: health_reason(a) == "two_regions", WITHIN_SECONDS)
         assert app.write("k", "late").code == "fenced"
     for app in watches:
-        said = wait_for("said", lambda a=app: [e for e in a.entries() if e["event"] == "TWO_REGIONS_AT_ONE_EPOCH"])
-        assert said[0]["level"] == "ERROR"
-        assert "open_region.yml" in str(said[0]["cure"])
+        output = wait_for("said", lambda a=app: [e for e in a.entries() if e["event"] == "TWO_REGIONS_AT_ONE_EPOCH"])
+        assert output[0]["level"] == "ERROR"
+        assert "open_region.yml" in str(output[0]["cure"])
     wait_for("their nodes too", lambda: regions.west.states() + regions.east.states() == ["fenced"] * 6)
-    code, _told, words = regions.east.region("unfence", "--epoch", "2", "--confirm", "east")
-    assert (code, "fence --epoch 3, then unfence --epoch 3" in words) == (6, True), "or it would close again at once"
+    code, _result, stderr = regions.east.region("unfence", "--epoch", "2", "--confirm", "east")
+    assert (code, "fence --epoch 3, then unfence --epoch 3" in stderr) == (6, True), "or it would close again at once"
     assert regions.east.region("fence", "--epoch", "3", "--reason", "its history stays")[0] == 0
-    code, _told, words = regions.east.region("unfence", "--epoch", "3")
-    assert code == 0, words
+    code, _result, stderr = regions.east.region("unfence", "--epoch", "3")
+    assert code == 0, stderr
     for app in east:
         wait_for("serves again", lambda a=app: a.write("k", "on").status == 200)
     for app in west:
-        wait_for("not this one", lambda a=app: why_not(a) == "fenced")
+        wait_for("not this one", lambda a=app: health_reason(a) == "fenced")
 
 
-def succeeded(regions: Regions) -> App:
-    """West was fenced at 2 and has no process that looks; east, whose CP face this is, serves at 2."""
+def fail_over_to_east(regions: Regions) -> App:
+    """Fail over to east at epoch 2, with no process running in west. Return east's CP instance."""
     east = regions.east.run("serve", "cp")
     regions.east.run("replicate", "ap")
     assert regions.west.region("fence", "--epoch", "2", "--reason", "drill")[0] == 0
@@ -214,52 +216,52 @@ def repair(region: Region, *arguments: str) -> tuple[int, str]:
 
 
 def test_a_repair_does_not_lift_a_fence_nor_take_over_from_the_region_that_serves(regions: Regions) -> None:
-    east = succeeded(regions)
+    east = fail_over_to_east(regions)
     west = regions.west
     before = {n: west.guard(n) for n in NAMES}
     for words in (("--all",), ("--all", "--confirm", "west")):
-        code, told = repair(west, *words)
-        assert (code, "region unfence --epoch 2" in told) == (8, True), told
-        assert "--confirm west" not in told, "nobody is led there"
+        code, result = repair(west, *words)
+        assert (code, "region unfence --epoch 2" in result) == (8, True), result
+        assert "--confirm west" not in result, "nobody is led there"
     assert {n: west.guard(n) for n in NAMES} == before
-    for name in NAMES:  # no fence any more: restored from a backup of before it, say
+    for name in NAMES:  # remove the fence, as restoring an older backup would
         west.nodes[name].client().hset("holdfast:guard", mapping={"state": "recovering", "region_epoch": 1})
-    code, told = repair(west, "--all", "--confirm", "west")
-    assert (code, "is active at region epoch 2" in told) == (8, True), told
+    code, result = repair(west, "--all", "--confirm", "west")
+    assert (code, "is active at region epoch 2" in result) == (8, True), result
     assert west.states() == ["recovering"] * 3
     assert east.read("k").status == 200
     assert regions.east.region("fence", "--epoch", "4", "--reason", "the other one shall serve")[0] == 0
-    code, told = repair(west, "--all", "--confirm", "west")
-    assert code == 0, told
+    code, result = repair(west, "--all", "--confirm", "west")
+    assert code == 0, result
     assert {west.guard(n)["region_epoch"] for n in NAMES} == {"5"}, "above all that was seen"
 
 
-def test_a_repair_does_not_take_over_while_the_other_region_does_not_show_its_guards(regions: Regions) -> None:
-    """As while it is loading. Its epoch is not seen either: both would serve at one."""
+def test_repair_without_a_quorum_is_refused_while_the_peer_guards_are_unreadable(regions: Regions) -> None:
+    """This happens while the other region loads its data. Its epoch is unknown, so both could serve at the same one."""
     west, east = regions.west, regions.east
     regions.fail_over(2)
     for name in NAMES:
         west.nodes[name].client().hset("holdfast:guard", "state", "recovering")
         east.nodes[name].client().execute_command("ACL", "SETUSER", "service", "-hmget")
-    code, told = repair(west, "--all", "--confirm", "west")
-    assert (code, "db_g1: noperm" in told) == (3, True), told
+    code, result = repair(west, "--all", "--confirm", "west")
+    assert (code, "db_g1: noperm" in result) == (3, True), result
     assert west.states() == ["recovering"] * 3
 
 
-def test_a_fence_raised_above_the_region_that_serves_is_not_taken_back_without_a_word(regions: Regions) -> None:
-    east = succeeded(regions)
+def test_unfencing_above_the_active_region_requires_confirmation(regions: Regions) -> None:
+    east = fail_over_to_east(regions)
     west = regions.west
     assert west.region("unfence", "--epoch", "2", "--confirm", "west")[0] == 6
     assert west.region("fence", "--epoch", "3", "--reason", "x")[0] == 0
-    code, _told, words = west.region("unfence", "--epoch", "3")
-    assert (code, west.states()) == (6, ["fenced"] * 3), words
-    assert "epoch 2, after this region (epoch 1)" in words
+    code, _result, stderr = west.region("unfence", "--epoch", "3")
+    assert (code, west.states()) == (6, ["fenced"] * 3), stderr
+    assert "epoch 2, after this region (epoch 1)" in stderr
     assert east.write("k", "on").status == 200
     assert west.region("unfence", "--epoch", "3", "--confirm", "west")[0] == 0, "it is a person's to decide"
 
 
 def test_status_knows_an_epoch_that_only_the_running_instance_has_seen(regions: Regions) -> None:
-    """Copies show a fence that was taken back since: what serves there is not in them."""
+    """The disconnected replicas still show a fence that has since been lifted at a higher epoch."""
     west, east = regions.west, regions.east
     for node in east.nodes.values():
         node.client().config_set("replica-serve-stale-data", "yes")  # as deployed
@@ -273,17 +275,17 @@ def test_status_knows_an_epoch_that_only_the_running_instance_has_seen(regions: 
     wait_for("seen", lambda: app.metric("region_peer_epoch") == 3)
     west.kill_nodes()
     listen = f"127.0.0.1:{app.port}"
-    told = east.region("status", LISTEN=listen)[1]
-    assert {(n["state"], n["region_epoch"]) for n in told["nodes"].values()} == {("fenced", 2)}
-    assert told["epoch"] == 3
+    result = east.region("status", LISTEN=listen)[1]
+    assert {(n["state"], n["region_epoch"]) for n in result["nodes"].values()} == {("fenced", 2)}
+    assert result["epoch"] == 3
     assert east.region("status")[1]["epoch"] == 2, "control: no instance is asked"
-    regions.fail_over(told["epoch"] + 1)
+    regions.fail_over(result["epoch"] + 1)
     assert wait_for("serves", lambda: app.write("k", "v").status == 200)
 
 
 def test_a_lag_shows_although_the_clock_of_the_standby_is_behind(regions: Regions) -> None:
     app, pulls = regions.east.run("serve", "cp"), regions.east.run("replicate", "ap")
-    wait_for("standby", lambda: why_not(app) == "standby")
+    wait_for("standby", lambda: health_reason(app) == "standby")
     ahead = int(time.time() * 1000) + 3_600_000
     for node in regions.west.nodes.values():
         node.client().set("holdfast:heartbeat", ahead)
@@ -299,7 +301,7 @@ def test_a_lag_shows_although_the_clock_of_the_standby_is_behind(regions: Region
     over = threading.Event()
 
     def beat() -> None:
-        """As long as nobody has seen it: what a command sees may be older than that, on a busy machine."""
+        """Keep writing heartbeats, because on a busy machine a single one could be old before the command sees it."""
         beats = 0
         while not over.wait(0.5):
             beats += 1
@@ -315,7 +317,7 @@ def test_a_lag_shows_although_the_clock_of_the_standby_is_behind(regions: Region
         beating.join()
 
 
-def test_blank_nodes_do_not_begin_a_region_beside_one_that_serves(regions: Regions) -> None:
+def test_bootstrap_is_refused_while_the_other_region_is_active(regions: Regions) -> None:
     regions.cut_loose()
     east = regions.east
     for node in east.nodes.values():
@@ -335,8 +337,8 @@ def test_blank_nodes_do_not_begin_a_region_beside_one_that_serves(regions: Regio
     assert east.states() == ["member"] * 3
 
 
-def test_blank_nodes_do_not_begin_a_region_while_the_other_one_does_not_show_its_guards(regions: Regions) -> None:
-    """It may be loading its data just now. (Here its nodes refuse to show them, which can be held for a test.)"""
+def test_bootstrap_is_refused_while_the_peer_guards_are_unreadable(regions: Regions) -> None:
+    """This happens while nodes load their data. The test uses an ACL instead, which lasts as long as needed."""
     regions.cut_loose()
     for node in regions.east.nodes.values():
         node.client().flushall()
@@ -348,7 +350,7 @@ def test_blank_nodes_do_not_begin_a_region_while_the_other_one_does_not_show_its
     assert regions.east.states() == [""] * 3
 
 
-def test_of_two_blank_regions_the_first_one_begins(regions: Regions) -> None:
+def test_only_the_first_of_two_blank_regions_can_be_bootstrapped(regions: Regions) -> None:
     regions.cut_loose()
     for region in (regions.west, regions.east):
         for node in region.nodes.values():

@@ -34,7 +34,7 @@ def events(app: App, name: str) -> list[dict[str, object]]:
 
 def test_a_standby_starts_waits_and_notices_its_promotion(regions: Regions) -> None:
     cp, ap = regions.east.run("serve", "cp"), regions.east.run("serve", "ap")
-    pulls = regions.east.run("replicate", "ap")
+    replicator = regions.east.run("replicate", "ap")
     beats = regions.west.run("replicate", "ap")
     for app in (cp, ap):
         wait_for("standby", lambda a=app: reason(a) == "standby")
@@ -43,32 +43,32 @@ def test_a_standby_starts_waits_and_notices_its_promotion(regions: Regions) -> N
         assert {app.read("k", token="slow").code for _ in range(10)} == {"fenced"}, "retries are not rate limited"
     assert regions.east.bootstrap()[0] == 0, "nothing to do on a standby"
     lag = 'region_replication_lag_seconds{node="db_g1"}'
-    wait_for("a heartbeat came through", lambda: pulls.metric(lag) < 5)
-    assert pulls.metric('region_replication_link_up{node="db_g1"}') == 1
+    wait_for("a heartbeat came through", lambda: replicator.metric(lag) < 5)
+    assert replicator.metric('region_replication_link_up{node="db_g1"}') == 1
     assert beats.metric(lag) != beats.metric(lag), "NaN: it is no replica"
-    code, told, _words = regions.east.region("status")
+    code, result, _stderr = regions.east.region("status")
     assert code == 0
-    assert (told["epoch"], told["serving_epoch"]) == (1, 0)
+    assert (result["epoch"], result["serving_epoch"]) == (1, 0)
     assert regions.west.region("status")[1]["serving_epoch"] == 1
-    node = told["nodes"]["db_g2"]
+    node = result["nodes"]["db_g2"]
     assert (node["role"], node["link"], node["state"], node["region"]) == ("replica", "up", "member", "west")
     assert node["lag_seconds"] < 5
     assert node["primary_offset"] >= node["offset"] > 0
-    assert told["peers"]["db_g2"]["role"] == "primary"
-    assert told["peers"]["db_g2"]["confirmed"] is True
+    assert result["peers"]["db_g2"]["role"] == "primary"
+    assert result["peers"]["db_g2"]["confirmed"] is True
     for cable in regions.cables.values():
         cable.cut = True
-    wait_for("the lag shows", lambda: pulls.metric(lag) > 2)
+    wait_for("the lag shows", lambda: replicator.metric(lag) > 2)
     for node in regions.east.nodes.values():  # the link is down: the node shows no data any more
         node.client().config_set("masterauth", "wrong")
         node.client().execute_command("CLIENT", "KILL", "TYPE", "master")
-    wait_for("no data", lambda: pulls.metric('region_replication_link_up{node="db_g1"}') == 0)
-    told = regions.east.region("status", LISTEN=f"127.0.0.1:{cp.port}")[1]["nodes"]["db_g1"]
-    assert (told["link"], told["state"]) == ("down", None)
-    assert 2 < told["lag_seconds"] < 60, "as the instance remembers it"
-    told = regions.east.region("status")[1]["nodes"]["db_g1"]
-    assert told["lag_seconds"] >= 60, "nobody remembers: the most it can be"
-    assert pulls.metric(lag) > 2
+    wait_for("no data", lambda: replicator.metric('region_replication_link_up{node="db_g1"}') == 0)
+    result = regions.east.region("status", LISTEN=f"127.0.0.1:{cp.port}")[1]["nodes"]["db_g1"]
+    assert (result["link"], result["state"]) == ("down", None)
+    assert 2 < result["lag_seconds"] < 60, "as the instance remembers it"
+    result = regions.east.region("status")[1]["nodes"]["db_g1"]
+    assert result["lag_seconds"] >= 60, "nobody remembers: the most it can be"
+    assert replicator.metric(lag) > 2
     for node in regions.east.nodes.values():
         node.client().config_set("masterauth", PASSWORD)
     for cable in regions.cables.values():
@@ -84,10 +84,10 @@ def test_a_standby_starts_waits_and_notices_its_promotion(regions: Regions) -> N
     regions.fail_over(2)
     wait_for("both serve", lambda: cp.ready() and ap.ready())
     assert cp.write("k", "v").status == 200
-    assert wait_for("audited", lambda: events(pulls, "REGION_PROMOTED"))[0]["reason"] == "promoted by hand"
+    assert wait_for("audited", lambda: events(replicator, "REGION_PROMOTED"))[0]["reason"] == "promoted by hand"
     wait_for("settled", lambda: regions.east.states() == ["member"] * 3)
-    wait_for("audited", lambda: events(pulls, "REGION_SETTLED"))
-    held = wait_for("replicates", lambda: events(pulls, "REPLICATION_LEASE"))
+    wait_for("audited", lambda: events(replicator, "REGION_SETTLED"))
+    held = wait_for("replicates", lambda: events(replicator, "REPLICATION_LEASE"))
     assert held[0]["ts"] >= before, "held none while it was a standby"
     assert not events(beats, "REGION_PROMOTED")
 
@@ -99,18 +99,18 @@ def test_instances_of_a_standby_notice_its_promotion_within_a_second_or_two(regi
         wait_for("standby", lambda a=app: reason(a) == "standby")
     regions.in_step()
     regions.fail_over(2)
-    began = time.monotonic()
+    started = time.monotonic()
     wait_for("both serve", lambda: all(app.ready() for app in apps))
-    assert time.monotonic() - began < 2.5
+    assert time.monotonic() - started < 2.5
 
 
-def test_fenced_nodes_refuse_and_an_abandoned_switch_is_taken_back(regions: Regions) -> None:
+def test_fenced_nodes_reject_requests_until_they_are_unfenced(regions: Regions) -> None:
     app, west = regions.west.run("serve", "cp"), regions.west
     assert app.write("k", "v").status == 200
     west.nodes["db_g3"].client().hset("holdfast:guard", "state", "recovering")
     assert west.region("fence", "--epoch", "1", "--reason", "x")[0] == 6, "not above the held one"
-    code, told, _words = west.region("fence", "--epoch", "3", "--reason", "planned switch")
-    assert (code, told["fenced"]) == (0, list(NAMES))
+    code, result, _stderr = west.region("fence", "--epoch", "3", "--reason", "planned switch")
+    assert (code, result["fenced"]) == (0, list(NAMES))
     assert app.write("k", "late").code == "fenced"
     assert app.read("k").code == "fenced"
     wait_for("not ready", lambda: reason(app) == "fenced")
@@ -119,11 +119,11 @@ def test_fenced_nodes_refuse_and_an_abandoned_switch_is_taken_back(regions: Regi
     assert west.guard("db_g1")["reason"] == "planned switch"
     assert west.region("unfence", "--epoch", "4")[0] == 6
     regions.cut_regions()
-    code, _told, words = west.region("unfence", "--epoch", "3")
-    assert (code, "--confirm west" in words) == (6, True), "the other region cannot be asked"
+    code, _result, stderr = west.region("unfence", "--epoch", "3")
+    assert (code, "--confirm west" in stderr) == (6, True), "the other region cannot be asked"
     regions.cut_regions(False)
-    code, _told, words = west.region("unfence", "--epoch", "3")
-    assert code == 0, words
+    code, _result, stderr = west.region("unfence", "--epoch", "3")
+    assert code == 0, stderr
     assert west.states() == ["member", "member", "recovering"], "a node that was being healed is no member for that"
     wait_for("serves", app.ready)
     assert app.write("k", "on").json["version"].startswith("00000003.")
@@ -139,26 +139,26 @@ def test_a_region_that_was_promoted_keeps_the_other_one_fenced(regions: Regions)
     assert regions.east.region("promote", "--epoch", "3")[0] == 6
 
 
-def test_what_a_promotion_refuses(regions: Regions) -> None:
+def test_promotion_refuses_unready_nodes_and_resumes_after_a_kill(regions: Regions) -> None:
     east = regions.east
-    code, _told, words = east.region("promote", "--epoch", "2")
-    assert (code, "REPLICAOF NO ONE" in words) == (6, True)
+    code, _result, stderr = east.region("promote", "--epoch", "2")
+    assert (code, "REPLICAOF NO ONE" in stderr) == (6, True)
     regions.cut_loose()
-    code, _told, words = east.region("promote", "--epoch", "1")
-    assert (code, "use 2" in words) == (6, True)
+    code, _result, stderr = east.region("promote", "--epoch", "1")
+    assert (code, "use 2" in stderr) == (6, True)
     east.nodes["db_g2"].client().config_set("maxmemory", "100kb")
-    code, _told, words = east.region("promote", "--epoch", "2")
-    assert (code, "memory" in words) == (6, True), words
+    code, _result, stderr = east.region("promote", "--epoch", "2")
+    assert (code, "memory" in stderr) == (6, True), stderr
     east.nodes["db_g2"].client().config_set("maxmemory", "0")
     assert east.states() == ["member"] * 3
     assert east.guard("db_g1")["region"] == "west"
-    # Killed between two marks: run again.
+    # Simulate a kill after the first node was marked.
     east.nodes["db_g1"].client().hset(
         "holdfast:guard",
         mapping={"state": "recovering", "region": "east", "region_epoch": "2", "incarnation": "cut-off"},
     )
-    code, _told, words = east.region("promote", "--epoch", "2")
-    assert code == 0, words
+    code, _result, stderr = east.region("promote", "--epoch", "2")
+    assert code == 0, stderr
     assert east.states() == ["promoted"] * 3
     assert len({east.guard(n)["incarnation"] for n in NAMES}) == 3
 
@@ -174,10 +174,10 @@ def test_a_partition_ends_and_the_old_region_fences_itself(regions: Regions) -> 
     regions.fail_over(2)
     assert cp.write("k", "in the dark").status == 200, "it cannot know"
     regions.cut_regions(False)
-    began = time.monotonic()
+    started = time.monotonic()
     wait_for("CP knows", lambda: cp.read("k").code == "fenced", WITHIN_SECONDS)
     wait_for("AP knows", lambda: ap.read("x").code == "fenced", WITHIN_SECONDS)
-    print(f"fenced {time.monotonic() - began:.1f} s after contact")
+    print(f"fenced {time.monotonic() - started:.1f} s after contact")
     wait_for("so do its nodes", lambda: regions.west.states() == ["fenced"] * 3)
     assert regions.west.guard("db_g1")["region_epoch"] == "2"
     assert "other region is or was active" in str(
@@ -185,7 +185,7 @@ def test_a_partition_ends_and_the_old_region_fences_itself(regions: Regions) -> 
     )
 
 
-def test_a_restarted_node_waits_for_the_others_only(regions: Regions) -> None:
+def test_a_restarted_node_is_confirmed_by_its_own_region_without_the_standby(regions: Regions) -> None:
     app = regions.west.run("serve", "cp")
     regions.west.run("replicate", "ap")
     regions.east.kill_nodes()
@@ -196,7 +196,7 @@ def test_a_restarted_node_waits_for_the_others_only(regions: Regions) -> None:
 def test_a_whole_region_that_was_off_serves_nothing_until_confirmed(regions: Regions) -> None:
     app = regions.west.run("serve", "cp")
     ap = regions.west.run("serve", "ap")
-    pulls = regions.west.run("replicate", "ap")
+    replicator = regions.west.run("replicate", "ap")
     assert app.write("k", "before").status == 200
     regions.in_step()
     codes: list[str | None] = []
@@ -223,14 +223,14 @@ def test_a_whole_region_that_was_off_serves_nothing_until_confirmed(regions: Reg
         thread.join()
     assert set(codes) <= {"no_quorum", "fenced"}, "not one write, not even in the first moment"
     assert regions.west.nodes["db_g1"].client().hget("cp:k", "v") == b"before"
-    assert wait_for("said", lambda: events(pulls, "REGION_UNCONFIRMED"))
+    assert wait_for("said", lambda: events(replicator, "REGION_UNCONFIRMED"))
     regions.cut_regions(False)
     wait_for("fenced by the other region's epoch", lambda: regions.west.states() == ["fenced"] * 3)
     assert regions.west.region("confirm", "--epoch", "1", "--confirm", "west")[0] == 6
     assert app.write("k", "after").code == "fenced"
 
 
-def test_a_region_that_comes_back_above_one_that_serves_waits_for_a_person(regions: Regions) -> None:
+def test_a_region_restarted_at_a_higher_epoch_than_the_active_one_waits_for_an_operator(regions: Regions) -> None:
     regions.in_step()
     assert regions.west.region("fence", "--epoch", "3", "--reason", "planned, and taken back")[0] == 0
     assert regions.west.region("unfence", "--epoch", "3")[0] == 0
@@ -238,21 +238,21 @@ def test_a_region_that_comes_back_above_one_that_serves_waits_for_a_person(regio
         cable.cut = True
     regions.west.kill_nodes()
     regions.cut_loose()
-    for node in regions.east.nodes.values():  # its copies ended at 1, so that 2 looked right
+    for node in regions.east.nodes.values():  # the replicas stopped at epoch 1, so 2 looks unused
         node.client().hset("holdfast:guard", mapping={"state": "member", "region_epoch": 1})
     assert regions.east.region("promote", "--epoch", "2")[0] == 0
     restart(regions, *NAMES)
-    app, pulls = regions.west.run("serve", "cp"), regions.west.run("replicate", "ap")
-    cure = "split brain: db_g3 in the other region is voting at region epoch 2"
-    wait_for("said", lambda: any(cure in str(e["cure"]) for e in events(pulls, "REGION_UNCONFIRMED")))
+    app, replicator = regions.west.run("serve", "cp"), regions.west.run("replicate", "ap")
+    fix = "split brain: db_g3 in the other region is voting at region epoch 2"
+    wait_for("said", lambda: any(fix in str(e["cure"]) for e in events(replicator, "REGION_UNCONFIRMED")))
     time.sleep(3)
     assert reason(app) == "unconfirmed"
-    assert not events(pulls, "REGION_CONFIRMED")
+    assert not events(replicator, "REGION_CONFIRMED")
     assert regions.east.region("fence", "--epoch", "3", "--reason", "west's history stays")[0] == 0
     wait_for("confirmed now", lambda: app.write("k", "v").status == 200)
 
 
-def test_a_whole_region_that_was_off_goes_on_if_the_other_was_not_promoted(regions: Regions) -> None:
+def test_a_restarted_region_resumes_if_the_standby_was_not_promoted(regions: Regions) -> None:
     app = regions.west.run("serve", "cp")
     regions.west.run("replicate", "ap")
     assert app.write("k", "before").status == 200
@@ -263,40 +263,40 @@ def test_a_whole_region_that_was_off_goes_on_if_the_other_was_not_promoted(regio
     wait_for("nobody is there", lambda: reason(app) == "unconfirmed")
     assert regions.west.region("confirm", "--epoch", "1")[0] == 6
     assert regions.west.region("confirm", "--epoch", "2", "--confirm", "west")[0] == 6
-    code, _told, words = regions.west.region("confirm", "--epoch", "1", "--confirm", "west")
-    assert code == 0, words
+    code, _result, stderr = regions.west.region("confirm", "--epoch", "1", "--confirm", "west")
+    assert code == 0, stderr
     wait_for("typed", lambda: app.read("k").status == 200)
 
 
-def test_a_confirmation_that_comes_late_confirms_nothing(regions: Regions) -> None:
-    """Who confirms may be paused between its look and the confirmation; the other region is promoted meanwhile."""
+def test_a_delayed_confirmation_is_rejected(regions: Regions) -> None:
+    """The replicator is paused between its poll and the confirmation, while the other region is promoted."""
     regions.in_step()
     app = regions.west.run("serve", "cp")
     restart(regions, *NAMES)
     wait_for("waits", lambda: reason(app) == "unconfirmed")
     regions.in_step()
-    pulls = regions.west.run("replicate", "ap", launch=PAUSED, PAUSE_SEC="6")
-    wait_for("it saw replicas there", lambda: events(pulls, "PAUSED"))
+    replicator = regions.west.run("replicate", "ap", launch=PAUSED, PAUSE_SEC="6")
+    wait_for("it saw replicas there", lambda: events(replicator, "PAUSED"))
     regions.cut_regions()
     for cable in regions.cables.values():
         cable.cut = True
     regions.fail_over(2)
-    wait_for("it goes on", lambda: events(pulls, "GOES_ON"))
+    wait_for("it goes on", lambda: events(replicator, "GOES_ON"))
     time.sleep(3)
-    assert not events(pulls, "REGION_CONFIRMED")
+    assert not events(replicator, "REGION_CONFIRMED")
     assert app.write("k", "v").code == "fenced"
     assert reason(app) == "unconfirmed"
 
 
-def test_a_command_that_was_suspended_lets_nobody_serve_by_what_it_saw_before(regions: Regions) -> None:
+def test_a_suspended_command_cannot_unfence_based_on_a_stale_poll(regions: Regions) -> None:
     assert regions.west.region("fence", "--epoch", "2", "--reason", "drill")[0] == 0
-    code, told, words = regions.west.region("unfence", "--epoch", "2", launch=PAUSED, PAUSE_SEC="11", EVENTS="no")
-    assert (code, "out of date" in str(told["nodes"])) == (3, True), words
+    code, result, stderr = regions.west.region("unfence", "--epoch", "2", launch=PAUSED, PAUSE_SEC="11", EVENTS="no")
+    assert (code, "out of date" in str(result["nodes"])) == (3, True), stderr
     assert regions.west.states() == ["fenced"] * 3
     assert regions.west.region("unfence", "--epoch", "2")[0] == 0, "run again"
 
 
-def test_an_instance_that_starts_beside_a_region_that_serves_answers_nothing_before_it_has_looked(
+def test_a_new_instance_polls_the_other_region_before_its_first_response(
     regions: Regions,
 ) -> None:
     regions.in_step()
@@ -304,10 +304,10 @@ def test_an_instance_that_starts_beside_a_region_that_serves_answers_nothing_bef
     for cable in regions.cables.values():
         cable.cut = True
     regions.fail_over(2)
-    began = time.monotonic()
+    started = time.monotonic()
     dark = regions.west.run("serve", "cp")
     assert wait_for("it cannot know", lambda: dark.write("k", "in the dark").status == 200, 5)
-    assert time.monotonic() - began < 15, "a region that is away keeps nobody from starting"
+    assert time.monotonic() - started < 15, "a region that is away keeps nobody from starting"
     regions.cut_regions(False)
     for cable in regions.to_east.values():
         cable.delay = 0.2
@@ -317,7 +317,7 @@ def test_an_instance_that_starts_beside_a_region_that_serves_answers_nothing_bef
         assert app.write("k", "v").code == "fenced", "its first answer"
 
 
-def test_guards_of_before_there_was_another_region_count_and_are_confirmed(regions: Regions) -> None:
+def test_guards_from_a_single_region_deployment_keep_voting_and_get_confirmed(regions: Regions) -> None:
     for node in regions.west.nodes.values():
         node.client().hdel("holdfast:guard", "confirmed")
     app = regions.west.run("serve", "cp")
@@ -329,7 +329,7 @@ def test_guards_of_before_there_was_another_region_count_and_are_confirmed(regio
     wait_for("waits from now on", lambda: reason(app) == "unconfirmed")
 
 
-def test_control_without_another_region_nodes_wait_for_nobody(cluster: Cluster) -> None:
+def test_control_restarted_nodes_need_no_confirmation_without_another_region(cluster: Cluster) -> None:
     app = cluster.run("serve", "cp")
     assert app.write("k", "v").status == 200
     for node in cluster.nodes.values():

@@ -1,5 +1,4 @@
-"""No region serves, though nodes answer: `holdfast region open` lets one of them. That of two that served at one epoch
-the other one's writes are listed is in test_region_compare_epochs.py."""
+"""`holdfast region open` on real nodes. test_region_compare_epochs.py covers opening after a split brain."""
 
 from __future__ import annotations
 
@@ -16,12 +15,12 @@ CUT_OFF = (str(Path(__file__).resolve().parent / "cut_off_opening.py"),)
 
 
 def opened(region: Region, *more: str) -> dict[str, object]:
-    code, told, words = region.region("open", "--confirm", region.name, *more)
-    assert code == 0, (told, words)
-    return told
+    code, result, stderr = region.region("open", "--confirm", region.name, *more)
+    assert code == 0, (result, stderr)
+    return result
 
 
-def both_faces(region: Region) -> tuple[App, App]:
+def start_both_modes(region: Region) -> tuple[App, App]:
     region.run("replicate", "ap")
     return region.run("serve", "cp"), region.run("serve", "ap")
 
@@ -38,12 +37,12 @@ def power_back(region: Region) -> None:
         node.wait()
 
 
-def test_after_a_power_cut_of_everything_a_region_serves_and_the_other_one_lists_what_only_it_had(
+def test_after_a_total_power_cut_one_region_is_opened_and_the_other_lists_its_unreplicated_writes(
     regions: Regions, tmp_path: Path
 ) -> None:
-    """Nobody is left who could say that the standby had taken over for a while."""
+    """No running node knows that the standby had taken over for a while."""
     west, east = regions.west, regions.east
-    old = both_faces(west)
+    old = start_both_modes(west)
     for app in old:
         wait_until_ready(app)
         write(app, "k", value="first")
@@ -54,7 +53,7 @@ def test_after_a_power_cut_of_everything_a_region_serves_and_the_other_one_lists
     regions.cut_regions()
     west.kill_nodes()
     regions.fail_over(2)
-    new = both_faces(east)
+    new = start_both_modes(east)
     wait_until_ready(*new)
     for app in new:
         write(app, "k", "east only", value="acknowledged by east")
@@ -64,10 +63,12 @@ def test_after_a_power_cut_of_everything_a_region_serves_and_the_other_one_lists
     power_back(west)
     wait_for("waits", lambda: old[0].request("GET", "/health", token=None).json.get("reason") == "unconfirmed")
     guards = [west.guard(n) for n in NAMES]
-    code, told, words = west.region("open")
-    assert (code, told["why"], told["unseen"], told["lost_seconds"]) == (0, "unconfirmed", list(NAMES), None), words
+    code, result, stderr = west.region("open")
+    assert (code, result["why"], result["unseen"], result["lost_seconds"]) == (0, "unconfirmed", list(NAMES), None), (
+        stderr
+    )
     assert [west.guard(n) for n in NAMES] == guards, "it only says how"
-    assert "unknown whether the other region was active" in told["lines"][-1]
+    assert "unknown whether the other region was active" in result["lines"][-1]
     opened(west)
     wait_until_ready(*old)
     for app in old:
@@ -79,26 +80,26 @@ def test_after_a_power_cut_of_everything_a_region_serves_and_the_other_one_lists
     for app in old:
         for key in ("k", "never arrived"):  # AP: the write may have been another node's
             wait_for(key, lambda a=app, k=key: a.read(k).json.get("value") == "acknowledged by west")
-    code, told, lines = compare(east, tmp_path / "lost.jsonl")
-    assert (code, told["complete"]) == (4, True), told
+    code, result, lines = compare(east, tmp_path / "lost.jsonl")
+    assert (code, result["complete"]) == (4, True), result
     found = {(line["face"], line["key"]): line["class"] for line in lines}
     assert found == {
-        (face, key): kind for face in ("cp", "ap") for key, kind in (("k", "conflict"), ("east only", "safe"))
+        (mode, key): kind for mode in ("cp", "ap") for key, kind in (("k", "conflict"), ("east only", "safe"))
     }
 
 
-def test_a_move_that_was_given_up_halfway_is_taken_back_also_when_that_is_cut_off(regions: Regions) -> None:
+def test_open_rolls_back_an_abandoned_switchover_and_resumes_after_a_kill(regions: Regions) -> None:
     west, east = regions.west, regions.east
     app = west.run("serve", "cp")
     west.run("replicate", "ap")
     write(app, "k", value="v")
     assert west.region("fence", "--epoch", "2", "--reason", "planned", "--copies", "10")[0] == 0
     regions.cut_loose()
-    code, told, words = east.region("open", "--confirm", "east")
-    assert (code, "dr_failover.yml -e to=east" in words) == (6, True), "it holds copies"
-    code, told, words = west.region("open")
-    assert (code, told["why"], told["lost_seconds"], told["epoch"]) == (0, "fenced", 0, 3), words
-    assert "(planned)" in str(told["lines"])
+    code, result, stderr = east.region("open", "--confirm", "east")
+    assert (code, "dr_failover.yml -e to=east" in stderr) == (6, True), "it holds copies"
+    code, result, stderr = west.region("open")
+    assert (code, result["why"], result["lost_seconds"], result["epoch"]) == (0, "fenced", 0, 3), stderr
+    assert "(planned)" in str(result["lines"])
     cut_off = west.region("open", "--confirm", "west", launch=CUT_OFF, MOVES="4")
     assert cut_off[0] < 0
     assert sorted(west.states()) == ["fenced", "fenced", "member"]
@@ -112,7 +113,7 @@ def test_a_move_that_was_given_up_halfway_is_taken_back_also_when_that_is_cut_of
     assert [west.guard(n) for n in NAMES] == guards
 
 
-def test_one_region_alone_is_opened_as_well(cluster: Cluster) -> None:
+def test_open_works_without_a_second_region(cluster: Cluster) -> None:
     app = cluster.run("serve", "cp")
     assert app.write("k", "v").status == 200
 

@@ -1,4 +1,4 @@
-"""A standby region that is promoted: copies that lag differently, reads that must hear all nodes, settling."""
+"""Promotion of a standby whose replicas lag unevenly: reads query all nodes until the region has settled."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ CUT_OFF = (str(HERE / "cut_off_promotion.py"),)
 
 
 def lag_behind(regions: Regions) -> None:
-    """ "k" is acknowledged as new in west, and only the copy of db_g3 has heard of it when west is lost."""
+    """Lose west when its acknowledged write of "k" has reached only the replica of db_g3."""
     app = regions.west.run("serve", "cp")
     assert app.write("k", "old").status == 200
     assert app.write("gone", "soon").status == 200
@@ -35,7 +35,7 @@ def _holds(regions: Regions, name: str, key: str, value: str) -> bool:
     return bool(regions.east.nodes[name].client().hget(f"cp:{key}", "v") == value.encode())
 
 
-def test_an_acknowledged_write_that_one_copy_has_is_read(regions: Regions) -> None:
+def test_a_write_that_reached_only_one_replica_is_readable_after_promotion(regions: Regions) -> None:
     lag_behind(regions)
     app = regions.east.run("serve", "cp")
     regions.fail_over()
@@ -60,7 +60,7 @@ def test_an_acknowledged_write_that_one_copy_has_is_read(regions: Regions) -> No
     regions.east.nodes["db_g3"].signal(signal.SIGCONT)
 
 
-def test_control_a_majority_after_a_promotion_loses_an_acknowledged_write(regions: Regions) -> None:
+def test_control_majority_reads_after_a_promotion_lose_an_acknowledged_write(regions: Regions) -> None:
     lag_behind(regions)
     app = regions.east.run("serve", "cp", launch=(str(HERE / "broken_region.py"),))
     regions.fail_over()
@@ -71,19 +71,19 @@ def test_control_a_majority_after_a_promotion_loses_an_acknowledged_write(region
     regions.east.nodes["db_g3"].signal(signal.SIGCONT)
 
 
-def test_a_node_that_is_gone_for_good_is_given_up(regions: Regions) -> None:
+def test_a_lost_node_can_be_excluded_from_the_promotion(regions: Regions) -> None:
     lag_behind(regions)
     app = regions.east.run("serve", "cp")
     regions.cut_loose()
     regions.east.nodes["db_g1"].kill()
-    code, told, words = regions.east.region("promote", "--epoch", "2")
-    assert code == 6, told
-    assert "--without db_g1" in words
+    code, result, stderr = regions.east.region("promote", "--epoch", "2")
+    assert code == 6, result
+    assert "--without db_g1" in stderr
     assert regions.east.guard("db_g2")["region"] == "west", "nothing was changed"
-    code, told, words = regions.east.region("promote", "--epoch", "2", "--without", "db_g1", "--without", "db_g2")
-    assert code == 6, told
-    code, told, words = regions.east.region("promote", "--epoch", "2", "--without", "db_g1")
-    assert code == 0, words
+    code, result, stderr = regions.east.region("promote", "--epoch", "2", "--without", "db_g1", "--without", "db_g2")
+    assert code == 6, result
+    code, result, stderr = regions.east.region("promote", "--epoch", "2", "--without", "db_g1")
+    assert code == 0, stderr
     assert [regions.east.guard(n)["state"] for n in ("db_g2", "db_g3")] == ["member"] * 2
     wait_for("serves", app.ready)
     assert app.read("k").json["value"] == "new"
@@ -92,40 +92,40 @@ def test_a_node_that_is_gone_for_good_is_given_up(regions: Regions) -> None:
     wait_for("it does not count", lambda: app.read("k").status == 200)
 
 
-def test_a_node_that_is_set_aside_when_settling_does_not_come_back_with_its_data(regions: Regions) -> None:
+def test_a_node_excluded_from_settling_must_be_wiped_to_rejoin(regions: Regions) -> None:
     lag_behind(regions)
     app = regions.east.run("serve", "cp")
     regions.fail_over()
     wait_for("serves", app.ready)
     regions.east.nodes["db_g3"].kill()
     wait_for("refused", lambda: app.read("k").code == "no_quorum")
-    code, told, words = regions.east.region("settle")
-    assert (code, told["code"]) == (3, "unreachable"), words
-    code, told, words = regions.east.region("settle", "--without", "db_g3")
-    assert (code, told["settled"]) == (0, ["db_g1", "db_g2"]), words
+    code, result, stderr = regions.east.region("settle")
+    assert (code, result["code"]) == (3, "unreachable"), stderr
+    code, result, stderr = regions.east.region("settle", "--without", "db_g3")
+    assert (code, result["settled"]) == (0, ["db_g1", "db_g2"]), stderr
     wait_for("reads again", lambda: app.read("k").status == 200)
     assert app.read("k").json["value"] == "old", "what only db_g3 had is lost, as the operator accepted"
     regions.east.nodes["db_g3"].start()
     regions.east.run("replicate", "ap")
-    code, told, words = regions.east.region("settle")
-    assert (code, told["code"]) == (3, "must_empty"), words
+    code, result, stderr = regions.east.region("settle")
+    assert (code, result["code"]) == (3, "must_empty"), stderr
     assert app.read("k").json["value"] == "old"
     assert regions.east.guard("db_g3")["state"] == "promoted"
 
 
-def test_a_copy_that_was_marked_only_and_given_up_does_not_come_back_with_its_data(regions: Regions) -> None:
+def test_a_node_excluded_after_being_marked_must_be_wiped_to_rejoin(regions: Regions) -> None:
     lag_behind(regions)
     east = regions.east
     regions.cut_loose()
     victim = east.nodes["db_g3"].process
     assert victim is not None
-    code, told, words = east.region("promote", "--epoch", "2", launch=CUT_OFF, VICTIM=str(victim.pid))
-    assert (code, told["nodes"]) == (3, dict.fromkeys(NAMES, "recovering")), words
-    assert "--without db_g3" in words
-    assert "nothing was changed" not in words
+    code, result, stderr = east.region("promote", "--epoch", "2", launch=CUT_OFF, VICTIM=str(victim.pid))
+    assert (code, result["nodes"]) == (3, dict.fromkeys(NAMES, "recovering")), stderr
+    assert "--without db_g3" in stderr
+    assert "nothing was changed" not in stderr
     victim.wait()
-    code, _told, words = east.region("promote", "--epoch", "2", "--without", "db_g3")
-    assert code == 0, words
+    code, _result, stderr = east.region("promote", "--epoch", "2", "--without", "db_g3")
+    assert code == 0, stderr
     app = east.run("serve", "cp")
     assert wait_for("serves", lambda: app.read("k").json.get("value")) == "old", "the operator accepted that"
     east.nodes["db_g3"].start()

@@ -1,4 +1,4 @@
-"""A whole region is put back to one moment: what is there, what is not, and what must not come back."""
+"""Point-in-time restore of a whole region: earlier writes survive, and undone writes never come back."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from two_regions import FAST, NAMES, Regions
 
 
 def start(east: Restorable) -> tuple[App, App]:
-    """Both faces in zone 1, and what moves AP writes in all zones; a first backup."""
+    """Start both modes in zone 1 and replicators in all zones, and take a first backup."""
     for name in NAMES:
         east.run("replicate", "ap", name)
     cp, ap = east.run("serve", "cp"), east.run("serve", "ap")
     wait_for("both serve", lambda: cp.ready() and ap.ready())
-    east.collect()  # from now on there are moments
+    east.collect()  # restore points exist from here on
     return cp, ap
 
 
@@ -27,7 +27,7 @@ def everywhere(east: Restorable, key: str, value: str) -> None:
 
 
 def first_and_second(east: Restorable, cp: App, ap: App) -> tuple[int, dict[str, str]]:
-    """Writes "first", two seconds later "second"; returns a moment between, and the versions of the second ones."""
+    """Write "first", and two seconds later "second". Return a time between them, and the second versions."""
     for app in (cp, ap):
         for key in ("k", "deleted"):
             assert app.write(key, "first").status == 200
@@ -35,8 +35,8 @@ def first_and_second(east: Restorable, cp: App, ap: App) -> tuple[int, dict[str,
         everywhere(east, key, "first")
     between = east.moment_between()
     versions = {}
-    for app, face in ((cp, "cp"), (ap, "ap")):
-        versions[face] = app.write("k", "second").json["version"]
+    for app, mode in ((cp, "cp"), (ap, "ap")):
+        versions[mode] = app.write("k", "second").json["version"]
         assert app.write("new", "second").status == 200
         assert app.delete("deleted").status == 200
     everywhere(east, "ap:k", "second")
@@ -46,7 +46,7 @@ def first_and_second(east: Restorable, cp: App, ap: App) -> tuple[int, dict[str,
 
 
 def serve_again(*apps: App) -> None:
-    """Each has learned of the new guards: what it believed of its health before does not count."""
+    """Wait for a successful read, because an instance's readiness may still reflect the old guards."""
     for app in apps:
         wait_for("serves", lambda app=app: app.ready() and app.read("k").status == 200)
 
@@ -67,7 +67,7 @@ def settled(east: Restorable, names: tuple[str, ...] = NAMES) -> None:
     wait_for("settled", lambda: all(east.guard(n)["state"] == "member" for n in names))
 
 
-def test_a_moment_between_two_writes_gives_the_first_and_not_the_second(east: Restorable) -> None:
+def test_a_region_restored_between_two_writes_has_only_the_first(east: Restorable) -> None:
     cp, ap = start(east)
     between, versions = first_and_second(east, cp, ap)
     token = ap.write("mine", "second").headers["X-Session-Token"]
@@ -84,8 +84,8 @@ def test_a_moment_between_two_writes_gives_the_first_and_not_the_second(east: Re
     is_first(ap)
     answer = ap.read("mine", headers={"X-Session-Token": token})
     assert (answer.code, answer.json["read_your_writes"]) == ("not_found", False)
-    for app, face in ((cp, "cp"), (ap, "ap")):
-        assert written(app, "third") > versions[face], "a version never goes back"
+    for app, mode in ((cp, "cp"), (ap, "ap")):
+        assert written(app, "third") > versions[mode], "a version never goes back"
         assert app.read("k").json["value"] == "third"
     settled(east)
     everywhere(east, "ap:k", "third")
@@ -95,7 +95,7 @@ def test_a_moment_between_two_writes_gives_the_first_and_not_the_second(east: Re
     assert east.adopt(3, "--to", shown(between))["nodes"] == dict.fromkeys(NAMES, "member"), "again: nothing to do"
 
 
-def test_a_node_that_was_away_comes_back_only_emptied(east: Restorable) -> None:
+def test_a_node_that_missed_the_restore_must_be_wiped_to_rejoin(east: Restorable) -> None:
     cp, ap = start(east)
     between, _versions = first_and_second(east, cp, ap)
     east.collect(("db_g1", "db_g2"))
@@ -103,14 +103,14 @@ def test_a_node_that_was_away_comes_back_only_emptied(east: Restorable) -> None:
     east.fence(2)
     for name in ("db_g1", "db_g2"):
         east.put_back(name, between)
-    code, _told, words = east.region("adopt", "--epoch", "3", "--to", shown(between))
-    assert (code, "--without db_g3" in words) == (6, True), words
+    code, _result, stderr = east.region("adopt", "--epoch", "3", "--to", shown(between))
+    assert (code, "--without db_g3" in stderr) == (6, True), stderr
     east.adopt(3, "--to", shown(between), "--without", "db_g3")
     east.nodes["db_g3"].start()
     serve_again(cp, ap)
     third = east.run("serve", "ap", "db_g3")
     wait_for("its own zone serves, with the others' nodes", third.ready)
-    for _ in range(3):  # rounds of every replicator
+    for _ in range(3):  # give every replicator a few rounds
         assert third.write("tick", "x").status == 200
         wait_for("replicated", lambda: ap.read("tick").status == 200)
         assert ap.delete("tick").status == 200
@@ -132,7 +132,7 @@ def test_a_node_that_was_away_comes_back_only_emptied(east: Restorable) -> None:
     is_first(cp)
 
 
-def test_the_data_of_before_can_be_put_back(east: Restorable) -> None:
+def test_a_region_restore_can_be_undone(east: Restorable) -> None:
     cp, ap = start(east)
     between, _versions = first_and_second(east, cp, ap)
     east.collect()
@@ -147,8 +147,8 @@ def test_the_data_of_before_can_be_put_back(east: Restorable) -> None:
     for name in NAMES:
         east.take_back(name)
     assert east.states() == ["fenced", "recovering", "fenced"]
-    code, _told, words = east.region("adopt", "--epoch", "5", "--fenced-at", "4")
-    assert (code, "epoch 2, not fenced at 4" in words) == (6, True), words
+    code, _result, stderr = east.region("adopt", "--epoch", "5", "--fenced-at", "4")
+    assert (code, "epoch 2, not fenced at 4" in stderr) == (6, True), stderr
     east.adopt(5, "--fenced-at", "2")
     serve_again(cp, ap)
     for app in (cp, ap):
@@ -158,8 +158,8 @@ def test_the_data_of_before_can_be_put_back(east: Restorable) -> None:
     assert written(cp, "fourth") > undone
 
 
-def test_a_node_that_slept_through_a_restore_is_not_taken_by_the_next(east: Restorable) -> None:
-    """It came back unemptied, and both the fence of the next restore and its backups treat it as the others."""
+def test_a_node_that_missed_one_restore_is_refused_by_the_next(east: Restorable) -> None:
+    """It came back without a wipe, and is then fenced and backed up like the others."""
     cp, ap = start(east)
     between, _versions = first_and_second(east, cp, ap)
     east.collect()
@@ -174,51 +174,51 @@ def test_a_node_that_slept_through_a_restore_is_not_taken_by_the_next(east: Rest
     assert {east.guard(n).get("history_before") for n in NAMES} == {None}
     east.fence(4)
     assert {n: east.guard(n)["fenced_epoch"] for n in NAMES} == {"db_g1": "3", "db_g2": "3", "db_g3": "1"}
-    code, _told, words = east.region("adopt", "--epoch", "5", "--fenced-at", "4")
-    assert (code, "db_g3: its data predates" in words) == (6, True), words
-    for node in east.nodes.values():  # as they are when all were put back to a moment of just now
+    code, _result, stderr = east.region("adopt", "--epoch", "5", "--fenced-at", "4")
+    assert (code, "db_g3: its data predates" in stderr) == (6, True), stderr
+    for node in east.nodes.values():  # as if all had been restored to a recent time
         node.client().hset("holdfast:guard", mapping={"state": "recovering", "restored_to": shown(between + 9)})
-    code, _told, words = east.region("adopt", "--epoch", "5", "--to", shown(between + 9))
-    assert (code, "db_g3: its data predates" in words) == (6, True), words
+    code, _result, stderr = east.region("adopt", "--epoch", "5", "--to", shown(between + 9))
+    assert (code, "db_g3: its data predates" in stderr) == (6, True), stderr
     east.adopt(5, "--to", shown(between + 9), "--without", "db_g3")
     serve_again(cp, ap)
     is_first(cp)
     is_first(ap)
-    code, _told, words = east.region("adopt", "--epoch", "5", "--to", shown(between + 9))
-    assert (code, "db_g3 (recovering at 4) is not among" in words) == (6, True), words
+    code, _result, stderr = east.region("adopt", "--epoch", "5", "--to", shown(between + 9))
+    assert (code, "db_g3 (recovering at 4) is not among" in stderr) == (6, True), stderr
 
 
-def test_what_was_not_put_back_is_refused_and_nothing_is_changed(east: Restorable) -> None:
+def test_adopting_unrestored_nodes_is_refused_and_changes_nothing(east: Restorable) -> None:
     cp, ap = start(east)
     between, _versions = first_and_second(east, cp, ap)
     east.collect()
     before = [east.guard(n) for n in NAMES]
     to = ("--to", shown(between))
-    code, _told, words = east.region("adopt", "--epoch", "3", *to)
-    assert (code, "db_g1 was not restored (member at epoch 1)" in words) == (6, True), words
-    code, _told, words = east.region("adopt", "--epoch", "1", *to)
-    assert (code, "use 2 or higher" in words) == (6, True), words
+    code, _result, stderr = east.region("adopt", "--epoch", "3", *to)
+    assert (code, "db_g1 was not restored (member at epoch 1)" in stderr) == (6, True), stderr
+    code, _result, stderr = east.region("adopt", "--epoch", "1", *to)
+    assert (code, "use 2 or higher" in stderr) == (6, True), stderr
     assert [east.guard(n) for n in NAMES] == before
     east.fence(2)
     for name in ("db_g1", "db_g2"):
         east.put_back(name, between)
-    code, _told, words = east.region("adopt", "--epoch", "3", *to)
-    assert (code, "db_g3 was not restored (fenced at epoch 2)" in words) == (6, True), words
-    code, _told, words = east.region("adopt", "--epoch", "3", "--to", shown(between - 1), "--without", "db_g3")
-    assert (code, f"was restored to {shown(between)}" in words) == (6, True), words
-    code, _told, words = east.region("adopt", "--epoch", "2", *to, "--without", "db_g3")
-    assert (code, "db_g3 is at region epoch 2; use 3 or higher" in words) == (6, True), words
-    east.peers = {n: port for port, n in enumerate(NAMES, 1)}  # nobody answers there
-    for more, why in (((), "-e accept_unseen=east"), (("--confirm", "west"), "this region is east")):
-        code, _told, words = east.region("adopt", "--epoch", "3", *to, "--without", "db_g3", *more)
-        assert (code, why in words) == (6, True), words
+    code, _result, stderr = east.region("adopt", "--epoch", "3", *to)
+    assert (code, "db_g3 was not restored (fenced at epoch 2)" in stderr) == (6, True), stderr
+    code, _result, stderr = east.region("adopt", "--epoch", "3", "--to", shown(between - 1), "--without", "db_g3")
+    assert (code, f"was restored to {shown(between)}" in stderr) == (6, True), stderr
+    code, _result, stderr = east.region("adopt", "--epoch", "2", *to, "--without", "db_g3")
+    assert (code, "db_g3 is at region epoch 2; use 3 or higher" in stderr) == (6, True), stderr
+    east.peers = {n: port for port, n in enumerate(NAMES, 1)}  # unreachable peers
+    for more, reason in (((), "-e accept_unseen=east"), (("--confirm", "west"), "this region is east")):
+        code, _result, stderr = east.region("adopt", "--epoch", "3", *to, "--without", "db_g3", *more)
+        assert (code, reason in stderr) == (6, True), stderr
     assert east.states() == ["recovering", "recovering", "fenced"]
     east.adopt(3, *to, "--without", "db_g3", "--confirm", "east")
 
 
 @pytest.mark.long
-def test_control_a_node_that_was_not_put_back_brings_all_back_when_it_is_taken(east: Restorable) -> None:
-    """What the refusals above keep away: the same, with the mark of a restore forged on the third node."""
+def test_control_adopting_an_unrestored_node_brings_back_undone_writes(east: Restorable) -> None:
+    """Forges the restore marker on the third node, to show what the refusals above prevent."""
     cp, ap = start(east)
     between, _versions = first_and_second(east, cp, ap)
     east.collect()
@@ -256,8 +256,8 @@ def test_the_newest_backups_of_replicas_are_merged_and_an_empty_standby_follows(
         standby.start(wait=False)
     adopt = ("adopt", "--epoch", "11", "--confirm", "east", "--to")
     assert east.region(*adopt, "2026-05-01T10:14:59Z")[0] == 6, "the control: a point in time must match every node's"
-    code, told, words = east.region(*adopt, "newest")
-    assert code == 0, (told, words)
+    code, result, stderr = east.region(*adopt, "newest")
+    assert code == 0, (result, stderr)
     east.run("replicate", "ap")
     cp = east.run("serve", "cp")
     for name in NAMES:

@@ -1,6 +1,6 @@
-"""AP sessions while the standby region takes over as planned: a read has the session's write, or says that it may not.
+"""AP sessions during a switchover: a read either has the session's write or reports read_your_writes as false.
 
-The probe judges the same answers and must agree with what they say.
+The probe must reach the same verdict from those responses.
 """
 
 from __future__ import annotations
@@ -24,11 +24,10 @@ TOKEN = "X-Session-Token"
 
 
 class Sessions:
-    """One client for each two zones of a region: it writes in the one and reads that at once in the other.
+    """One client for each pair of zones, which writes in one zone and immediately reads in the other.
 
-    ``grown``: it keeps one session, as a client does that was there before the promotion; otherwise each write begins
-    one. ``seen`` counts answers by (promised, found), ``lies`` are the promises that were not kept. ``apps`` may be
-    replaced.
+    A ``grown`` client keeps one session across the promotion; the others start a new one with each write. ``seen``
+    counts responses by (promised, found), and ``lies`` lists read-your-writes violations. ``apps`` may be replaced.
     """
 
     def __init__(self, apps: dict[str, App]) -> None:
@@ -81,9 +80,9 @@ def east_waits(regions: Regions, launch: tuple[str, ...] | None = None) -> dict[
 
 
 def close_west(regions: Regions) -> None:
-    """Nothing is written there from now on, and east gets all that was."""
-    code, told, words = regions.west.region("fence", "--epoch", "2", "--reason", "a planned move")
-    assert code == 0, (told, words)
+    """Fence west, and wait until east has all its writes."""
+    code, result, stderr = regions.west.region("fence", "--epoch", "2", "--reason", "a planned move")
+    assert code == 0, (result, stderr)
     regions.in_step()
 
 
@@ -101,26 +100,26 @@ def around_a_promotion(
     return sessions
 
 
-def test_a_promotion_makes_no_session_read_say_what_is_not_so(regions: Regions) -> None:
+def test_read_your_writes_is_never_falsely_claimed_across_a_promotion(regions: Regions) -> None:
     def enough(sessions: Sessions) -> bool:
-        """A session of after the promotion is honoured; one of before is not, whether its write is there yet or not."""
+        """Only sessions started after the promotion get the guarantee, so count every response of older ones."""
         return sessions.seen[False][True, True] > 100 and sessions.seen[True].total() > 100
 
     assert not around_a_promotion(regions, enough).lies
 
 
 @pytest.mark.long
-def test_control_promises_that_are_not_looked_into_are_found(regions: Regions) -> None:
+def test_control_unchecked_read_your_writes_claims_are_detected(regions: Regions) -> None:
     around_a_promotion(regions, lambda sessions: bool(sessions.lies), (str(HERE / "broken_sessions.py"),))
 
 
 def early(out: Path) -> list[dict[str, Any]]:
-    """What the probe noted of reads that found nothing of their session's write."""
+    """The probe's records of reads that missed their session's write."""
     return [r for r in lines(out) if r.get("op") == "session_read" and r.get("seen") == 0]
 
 
 @pytest.mark.long
-def test_the_probe_takes_an_honest_not_found_after_a_promotion_for_one(
+def test_the_probe_counts_a_declined_session_read_as_no_violation(
     regions: Regions, tmp_path: Path, request: pytest.FixtureRequest
 ) -> None:
     west, east, out = west_serves(regions), {}, tmp_path / "probe.jsonl"

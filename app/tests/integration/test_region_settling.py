@@ -1,4 +1,4 @@
-"""What follows a promotion: CP copies are settled under load, AP data merges, the next ends a killed settling."""
+"""Settling after a promotion: CP data syncs under load, AP data merges, and a killed run can be repeated."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ def registers(regions: Regions, name: str, pattern: str = "cp:*") -> dict[bytes,
 
 
 def uneven(regions: Regions, count: int) -> None:
-    """Registers of west of which each copy has another part, and all copies together have all."""
+    """Give each west node, and so each replica, a different third of the registers."""
     for number, name in enumerate(NAMES):
         pipe = regions.west.nodes[name].client().pipeline(transaction=False)
         for i in range(number, count, 3):
@@ -28,11 +28,11 @@ def uneven(regions: Regions, count: int) -> None:
     regions.in_step()
 
 
-def test_settling_under_load(regions: Regions) -> None:
+def test_settling_under_load_syncs_all_keys_and_fails_no_request(regions: Regions) -> None:
     count = 3000
     uneven(regions, count)
     regions.west.kill_nodes()
-    # A deadline that a busy machine does not break: reads hear all nodes until these are settled.
+    # A generous timeout for a busy machine, because reads need all nodes until they have settled.
     app = regions.east.run("serve", "cp", NETWORK_TIMEOUT_SEC="5")
     pulls = regions.east.run("replicate", "ap")
     regions.fail_over()
@@ -96,7 +96,7 @@ def test_format_2_data_is_promoted_and_settled(regions: Regions) -> None:
     assert renewed.status == 200
 
 
-def test_a_killed_settling_is_ended_by_the_next(regions: Regions) -> None:
+def test_a_killed_settle_is_completed_by_the_next_run(regions: Regions) -> None:
     uneven(regions, 6000)
     regions.west.kill_nodes()
     regions.fail_over()
@@ -108,17 +108,17 @@ def test_a_killed_settling_is_ended_by_the_next(regions: Regions) -> None:
     first.kill()
     first.wait()
     assert regions.east.states() == ["promoted"] * 3
-    code, told, words = regions.east.region("settle")
-    assert (code, told["settled"]) == (0, list(NAMES)), words
+    code, result, stderr = regions.east.region("settle")
+    assert (code, result["settled"]) == (0, list(NAMES)), stderr
     assert registers(regions, "db_g1") == registers(regions, "db_g2") == registers(regions, "db_g3")
-    # Killed between two nodes of its last step.
+    # Simulate a kill in the last step, before db_g3 became a member.
     regions.east.nodes["db_g3"].client().hset("holdfast:guard", "state", "promoted")
-    code, told, words = regions.east.region("settle")
-    assert (code, told["settled"]) == (0, ["db_g3"]), words
+    code, result, stderr = regions.east.region("settle")
+    assert (code, result["settled"]) == (0, ["db_g3"]), stderr
     assert regions.east.region("settle")[1]["settled"] == []
 
 
-def test_ap_copies_with_different_lag_converge(regions: Regions) -> None:
+def test_ap_replicas_with_different_lag_converge(regions: Regions) -> None:
     writers = {n: regions.west.run("serve", "ap", local=n) for n in NAMES}
     for name, app in writers.items():
         assert app.write(f"early-{name}", "1").status == 200
@@ -132,13 +132,13 @@ def test_ap_copies_with_different_lag_converge(regions: Regions) -> None:
     for name in ("db_g2", "db_g3"):
         assert writers[name].write(f"late-{name}", "1").status == 200
         wait_for("copied", lambda n=name: regions.east.nodes[n].client().exists(f"ap:late-{n}"))
-    # One copy knows of a collection of tombstones that the others have not heard of.
+    # Only one replica has seen a tombstone collection.
     for node in (regions.west.nodes["db_g3"],):
         floor = f"00000001.{1:012x}0001.db_g3"
         node.client().hset("holdfast:ap", mapping={"mark": "7", "done": "7", "floor": floor})
     wait_for("copied", lambda: regions.east.nodes["db_g3"].client().hget("holdfast:ap", "done") == b"7")
     regions.west.kill_nodes()
-    for name in NAMES:  # one process for each node, all in one place
+    for name in NAMES:  # one replicator per node, all in one zone
         regions.east.run("replicate", "ap", local=name, ZONE="standby")
     app = regions.east.run("serve", "ap")
     regions.fail_over()

@@ -1,4 +1,4 @@
-"""What a standby lacks is what its link could not carry, and the probe of a drill says so, from its records alone."""
+"""A slow replication link increases the data loss of a failover, and the drill's probe measures that."""
 
 from __future__ import annotations
 
@@ -22,11 +22,11 @@ SLOW = 2500.0
 
 
 def drill(regions: Regions, place: Path, rate: float) -> tuple[dict[str, Any], float]:
-    """West loses its power under writes, with links to east of this rate. What the probe saw, and east's own lag."""
+    """Kill west under load, with replication limited to ``rate``. Return the probe's results and east's lag."""
     place.mkdir()
     (place / "token").write_text(TOKENS["boss"])
     west, east = regions.west.run("serve", "cp"), regions.east.run("serve", "cp")
-    regions.west.run("replicate", "ap")  # makes the heartbeats by which a standby's lag is known
+    regions.west.run("replicate", "ap")  # writes the heartbeats that measure the standby's lag
     wait_for("serves", west.ready)
     public = regions.proxies.path(west.port)
     probe = place / "probe.jsonl"
@@ -38,11 +38,11 @@ def drill(regions: Regions, place: Path, rate: float) -> tuple[dict[str, Any], f
         for cable in regions.cables.values():
             cable.rate = rate
         time.sleep(6)
-        _code, told, _words = regions.east.region("status")
-        lag = max(float(told["nodes"][name]["lag_seconds"]) for name in NAMES)
+        _code, result, _stderr = regions.east.region("status")
+        lag = max(float(result["nodes"][name]["lag_seconds"]) for name in NAMES)
         fault = time.time()
         for cable in regions.cables.values():
-            cable.cut = True  # what is on its way is lost with its sender
+            cable.cut = True  # data in flight is lost with the sender
         regions.west.kill_nodes()
         west.stop()
         regions.fail_over()
@@ -57,25 +57,25 @@ def drill(regions: Regions, place: Path, rate: float) -> tuple[dict[str, Any], f
     judging = [*HOLDFAST, "probe", "report", str(probe), "--json", "--fault-at", stamp(fault)]
     done = subprocess.run(judging, env=ENV, capture_output=True, text=True, timeout=60)
     assert done.returncode == 0, done.stderr
-    said = json.loads(done.stdout)["modes"]["cp"]
-    assert said["recovery"]["recovered"], said
-    # The loss explains every answer that was older than it should have been.
-    assert said["violations"] == said["reads"]["stale_of_lost_writes"], said["examples"]
-    said = said["recovery"]
-    return said, lag
+    output = json.loads(done.stdout)["modes"]["cp"]
+    assert output["recovery"]["recovered"], output
+    # Every stale read is explained by a lost write.
+    assert output["violations"] == output["reads"]["stale_of_lost_writes"], output["examples"]
+    output = output["recovery"]
+    return output, lag
 
 
 @pytest.mark.long
-def test_a_link_that_carries_everything_loses_next_to_nothing(regions: Regions, tmp_path: Path) -> None:
-    said, lag = drill(regions, tmp_path / "drill", 0.0)
-    assert said["rpo_seconds"] < 0.5, said
-    assert said["lost_acked_writes"] < 25, said
+def test_an_unthrottled_link_loses_almost_no_writes(regions: Regions, tmp_path: Path) -> None:
+    output, lag = drill(regions, tmp_path / "drill", 0.0)
+    assert output["rpo_seconds"] < 0.5, output
+    assert output["lost_acked_writes"] < 25, output
     assert lag < 4.0
 
 
 @pytest.mark.alone
 def test_a_slow_link_raises_the_rpo(regions: Regions, tmp_path: Path) -> None:
-    said, lag = drill(regions, tmp_path / "drill", SLOW)
-    assert said["rpo_seconds"] > 1.0, said
-    assert said["lost_acked_writes"] > 25, said
+    output, lag = drill(regions, tmp_path / "drill", SLOW)
+    assert output["rpo_seconds"] > 1.0, output
+    assert output["lost_acked_writes"] > 25, output
     assert lag > 1.0, "on-call sees it before"

@@ -42,7 +42,7 @@ def registers(cluster: Cluster, name: str) -> dict[str, tuple[bytes, ...]]:
 
 @contextmanager
 def load(app: App, keys: int = 20) -> Iterator[dict[str, Any]]:
-    """Two writers on distinct keys; what was acknowledged last for each, and every answer's code."""
+    """Run two writers on distinct keys. Yields each key's last acknowledged value, and all response codes."""
     seen: dict[str, Any] = {"acknowledged": {}, "codes": []}
     over = threading.Event()
 
@@ -69,7 +69,7 @@ def load(app: App, keys: int = 20) -> Iterator[dict[str, Any]]:
 
 
 def fill(cluster: Cluster, count: int) -> None:
-    """Registers written straight to all three nodes, as a majority write would leave them on two of them."""
+    """Store each register directly on two of the three nodes, as a majority write might."""
     names = list(cluster.nodes)
     for absent in range(3):
         for name in names[:absent] + names[absent + 1 :]:
@@ -80,7 +80,7 @@ def fill(cluster: Cluster, count: int) -> None:
 
 
 def test_a_blank_node_is_healed_under_load_and_votes_again(cluster: Cluster) -> None:
-    # A deadline that a busy machine does not break: not one write may fail.
+    # A generous timeout for a busy machine, because no write may fail.
     app = cluster.run("serve", "cp", NETWORK_TIMEOUT_SEC="5")
     fill(cluster, 3000)
     app.write("gone", "x")
@@ -99,7 +99,7 @@ def test_a_blank_node_is_healed_under_load_and_votes_again(cluster: Cluster) -> 
     assert after["state"] == "member"
     assert int(after["membership_epoch"]) == int(before["membership_epoch"]) + 1
     assert after["membership_epoch"] == guard(cluster, "db_g2")["membership_epoch"]
-    # Only with the healed node and one other: nothing that was acknowledged is missing.
+    # The repaired node and either other node together must have every acknowledged write.
     held = registers(cluster, "db_g1")
     assert len([k for k in held if k.startswith("cp:old")]) == 3000
     for away in ("db_g2", "db_g3"):
@@ -116,7 +116,7 @@ def test_a_blank_node_is_healed_under_load_and_votes_again(cluster: Cluster) -> 
     assert guard(cluster, "db_g1") == after, "nothing to do: nothing was changed"
 
 
-def test_a_killed_repair_is_started_again(cluster: Cluster) -> None:
+def test_a_killed_repair_succeeds_when_rerun(cluster: Cluster) -> None:
     app = cluster.run("serve", "cp")
     fill(cluster, 6000)
     empty(cluster, "db_g2")
@@ -151,7 +151,7 @@ def test_large_values_are_copied_in_small_batches_and_old_ones_pass_the_floor(cl
         assert {key: target.hget(f"{mode}:{key}", "v").decode() for key in values} == values
 
 
-def test_an_interrupted_raise_is_ended(cluster: Cluster) -> None:
+def test_repair_completes_an_interrupted_epoch_raise(cluster: Cluster) -> None:
     app = cluster.run("serve", "cp")
     empty(cluster, "db_g3")
     cluster.nodes["db_g1"].client().hset("holdfast:guard", "membership_epoch", 2)
@@ -162,7 +162,7 @@ def test_an_interrupted_raise_is_ended(cluster: Cluster) -> None:
     wait_for("serves", lambda: app.write("k", "2").status == 200)
 
 
-def test_a_source_that_lags_and_a_source_that_is_restarted(cluster: Cluster) -> None:
+def test_repair_survives_a_slow_source_and_a_restarted_source(cluster: Cluster) -> None:
     fill(cluster, 3000)
     empty(cluster, "db_g1")
     over = threading.Event()
@@ -192,7 +192,7 @@ def test_a_source_that_lags_and_a_source_that_is_restarted(cluster: Cluster) -> 
     assert len(registers(cluster, "db_g1")) == 3000
 
 
-def test_ap_data_and_a_new_outbox(cluster: Cluster) -> None:
+def test_repair_restores_ap_data_and_peers_follow_the_new_outbox(cluster: Cluster) -> None:
     serving = {n: cluster.run("serve", "ap", n) for n in ("db_g1", "db_g2")}
     replicators = [cluster.run("replicate", "ap", n) for n in cluster.nodes]
     for i in range(50):
@@ -214,7 +214,7 @@ def test_ap_data_and_a_new_outbox(cluster: Cluster) -> None:
     wait_for("a peer follows the new outbox", lambda: cluster.nodes["db_g3"].client().exists("ap:new"))
 
 
-def test_without_a_majority_only_after_typed_confirmation(cluster: Cluster) -> None:
+def test_repair_without_a_quorum_requires_confirmation(cluster: Cluster) -> None:
     app = cluster.run("serve", "cp")
     app.write("k", "kept")
     wait_for("on all nodes", lambda: all(registers(cluster, n) for n in cluster.nodes))
@@ -236,7 +236,7 @@ def test_without_a_majority_only_after_typed_confirmation(cluster: Cluster) -> N
 
 def test_old_values_that_may_have_been_collected_are_named_and_kept(cluster: Cluster) -> None:
     def old_disks(floor: str) -> dict[str, Any]:
-        """Two nodes that vote no more; one has a value that the other has not. Returns the line that names it."""
+        """Repair with two non-voting nodes, of which only one has a value. Return the REPAIR_IN_DOUBT event."""
         for name in ("db_g2", "db_g3"):
             client = cluster.nodes[name].client()
             client.hset("holdfast:guard", "state", "recovering")
@@ -264,7 +264,7 @@ def test_old_values_that_may_have_been_collected_are_named_and_kept(cluster: Clu
     assert named["first"][0].startswith("p:")
 
 
-def test_a_node_that_was_away_is_not_merged(cluster: Cluster) -> None:
+def test_a_node_that_missed_a_repair_without_quorum_must_be_wiped(cluster: Cluster) -> None:
     app = cluster.run("serve", "cp")
     app.write("k", "old")
     wait_for("on all nodes", lambda: all(registers(cluster, n) for n in cluster.nodes))
@@ -282,7 +282,7 @@ def test_a_node_that_was_away_is_not_merged(cluster: Cluster) -> None:
     assert registers(cluster, "db_g3") == registers(cluster, "db_g1")
 
 
-def test_a_member_whose_data_may_be_cut_is_healed_when_told_so(cluster: Cluster) -> None:
+def test_a_voting_member_is_repaired_only_with_suspect(cluster: Cluster) -> None:
     app = cluster.run("serve", "cp")
     app.write("k", "kept")
     wait_for("on all nodes", lambda: all(registers(cluster, n) for n in cluster.nodes))
@@ -294,7 +294,7 @@ def test_a_member_whose_data_may_be_cut_is_healed_when_told_so(cluster: Cluster)
     assert registers(cluster, "db_g2") == registers(cluster, "db_g1")
 
 
-def test_usage(cluster: Cluster) -> None:
+def test_bad_arguments_and_unusable_nodes_have_distinct_exit_codes(cluster: Cluster) -> None:
     for arguments in ((), ("nowhere",), ("db_g1", "--all"), ("--all", "--suspect")):
         assert repair(cluster, *arguments)[0] == 2
     empty(cluster, "db_g1")
@@ -304,7 +304,7 @@ def test_usage(cluster: Cluster) -> None:
     assert repair(cluster, "db_g1")[0] == 3
 
 
-def test_a_truncated_aof_does_not_start_and_is_healed_once_it_is_cut(cluster: Cluster) -> None:
+def test_a_node_with_a_truncated_aof_does_not_start_until_fixed_and_can_then_be_repaired(cluster: Cluster) -> None:
     app = cluster.run("serve", "cp")
     for i in range(50):
         app.write(f"k{i}", "kept")

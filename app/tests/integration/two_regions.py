@@ -12,13 +12,13 @@ from lag_proxy import Path as Cable
 from lag_proxy import Proxies
 
 NAMES = ("db_g1", "db_g2", "db_g3")
-#: What the documents call "within seconds": each process looks at the other region once a second.
+#: The bound for what the docs call "within seconds". Each process polls the other region once a second.
 WITHIN_SECONDS = 10
 FAST = ["repl-diskless-sync-delay 0", "repl-ping-replica-period 1", "repl-timeout 5"]
 
 
 class Region(Cluster):
-    """``peers``: where its processes look for the other region's nodes, none: they know of no other region."""
+    """One region. ``peers``: the ports of the other region's nodes, or empty for a single-region deployment."""
 
     def __init__(self, root: Path, name: str, tls: Tls | None = None) -> None:
         root.mkdir()
@@ -92,7 +92,7 @@ class Regions:
         self.proxies.stop()
 
     def linked(self, name: str) -> bool:
-        """Connected, and it has all that its primary has."""
+        """Whether the replica is connected and fully caught up."""
         try:
             here = self.east.nodes[name].client().info("replication")
             there = self.west.nodes[name].client().info("replication")
@@ -105,7 +105,7 @@ class Regions:
             wait_for(f"{name} is in step", lambda n=name: self.linked(n))
 
     def cut_regions(self, cut: bool = True) -> None:
-        """Between processes and the other region's nodes, both ways."""
+        """Cut or restore the links from each region's processes to the other region's nodes."""
         for cable in (*self.to_west.values(), *self.to_east.values()):
             cable.cut = cut
 
@@ -117,5 +117,5 @@ class Regions:
 
     def fail_over(self, epoch: int = 2, *more: str) -> None:
         self.cut_loose()
-        code, told, words = self.east.region("promote", "--epoch", str(epoch), *more)
-        assert code == 0, (told, words)
+        code, result, stderr = self.east.region("promote", "--epoch", str(epoch), *more)
+        assert code == 0, (result, stderr)

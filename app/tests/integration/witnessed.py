@@ -65,15 +65,15 @@ class Witnessed(Regions):
         return self.west.region("auto", *arguments, **extra)
 
     def arm(self) -> None:
-        code, told, words = self.auto("on")
-        assert (code, told.get("state")) == (0, "armed"), words
+        code, result, stderr = self.auto("on")
+        assert (code, result.get("state")) == (0, "armed"), stderr
         self.in_step()
 
     def held(self, field: str) -> str:
         return (self.witness.client().hget("holdfast:witness", field) or b"").decode()
 
     def switches(self) -> list[str]:
-        """Of west's nodes, those that count: written to the node's present incarnation."""
+        """The failover switches of west's nodes, ignoring any that were written under an earlier incarnation."""
         guards = [self.west.guard(name) for name in NAMES]
         return [g["failover"].split()[0] for g in guards if g.get("failover", "").endswith(g["incarnation"])]
 
@@ -81,7 +81,7 @@ class Witnessed(Regions):
         wait_for(state, lambda: self.agents[0].metric(f'failover_state{{state="{state}"}}'), pause=0.2)
 
     def partition(self, standby: bool = True, witness: bool = True) -> None:
-        """What west is cut off from."""
+        """Set whether west is cut off from the standby and from the witness."""
         self.cut_regions(standby)
         for cable in self.cables.values():
             cable.cut = standby

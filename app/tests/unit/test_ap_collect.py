@@ -1,4 +1,4 @@
-"""One batch of AP collection, one decision at a time. Under faults: tests/simulation."""
+"""The individual decisions in one batch of AP tombstone collection. tests/simulation covers faults."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ ROWS = (("k", OLD),)
 
 
 class Region:
-    """Answers looks with ``looks``; what else is asked for is noted."""
+    """Fake nodes that answer each Look from ``looks``, and record all requests in ``asked``."""
 
     def __init__(self, looks: dict[str, NodeState | Failed], other: Callable[[str, Step], Told] | None = None) -> None:
         self.looks, self.other = looks, other or (lambda _n, s: Done(len(s.rows) if isinstance(s, Drop) else 0))
@@ -49,10 +49,10 @@ class Region:
     def run(self, members: dict[str, Guard] = GUARDS, rows: tuple[tuple[str, str], ...] = ROWS) -> Collected:
         steps = collect(rows, members, NODES, GRACE)
         try:
-            wanted = next(steps)
+            requests = next(steps)
             while True:
-                self.asked += wanted
-                wanted = steps.send([self.looks[n] if isinstance(s, Look) else self.other(n, s) for n, s in wanted])
+                self.asked += requests
+                requests = steps.send([self.looks[n] if isinstance(s, Look) else self.other(n, s) for n, s in requests])
         except StopIteration as end:
             result: Collected = end.value
             return result
@@ -65,7 +65,7 @@ def changed(node: str, **fields: object) -> dict[str, NodeState | Failed]:
     return {**FINE, node: replace(FINE[node], **fields)}  # type: ignore[arg-type]
 
 
-def test_what_all_nodes_hold_is_marked_everywhere_and_then_removed() -> None:
+def test_a_tombstone_on_all_nodes_is_marked_everywhere_and_then_dropped() -> None:
     region = Region(dict(FINE))
     assert region.run() == Collected(1)
     kinds = [type(s) for _, s in region.asked]
@@ -92,7 +92,7 @@ def test_what_all_nodes_hold_is_marked_everywhere_and_then_removed() -> None:
         (changed("b", positions={"c": Position("inc-c", 5, None)}), Reason.LAG),
     ],
 )
-def test_whatever_is_not_certain_stays(looks: dict[str, NodeState | Failed], reason: Reason) -> None:
+def test_a_tombstone_is_kept_if_any_precondition_fails(looks: dict[str, NodeState | Failed], reason: Reason) -> None:
     region = Region(looks)
     result = region.run()
     assert (result.count, result.reason) == (0, reason)
@@ -101,7 +101,7 @@ def test_whatever_is_not_certain_stays(looks: dict[str, NodeState | Failed], rea
     assert not region.of(Drop)
 
 
-def test_a_node_away_or_at_another_epoch_stops_it_before_anything_is_asked() -> None:
+def test_an_absent_node_or_an_epoch_mismatch_stops_collection_before_any_request() -> None:
     for members in (
         {n: g for n, g in GUARDS.items() if n != "c"},
         {**GUARDS, "c": replace(GUARDS["c"], membership_epoch=2)},
@@ -111,28 +111,28 @@ def test_a_node_away_or_at_another_epoch_stops_it_before_anything_is_asked() -> 
         assert not region.asked
 
 
-def test_positions_are_waited_for_and_a_lost_look_meanwhile_is_no_failure() -> None:
+def test_collection_waits_for_replication_and_tolerates_a_failed_poll() -> None:
     region = Region(changed("a", sequence=6))
     seen = 0
 
     def run() -> Collected:
         nonlocal seen
         steps = collect(ROWS, GUARDS, NODES, GRACE)
-        told: list[Told] = []
-        wanted = next(steps)
+        replies: list[Told] = []
+        requests = next(steps)
         try:
             while True:
-                if isinstance(wanted[0][1], Look):
+                if isinstance(requests[0][1], Look):
                     seen += 1
                     late = {n: replace(FINE[n], positions=KNOWN[n] | {"a": Position("inc-a", 6, None)}) for n in "bc"}
-                    told = [region.looks[n] for n, _ in wanted]
+                    replies = [region.looks[n] for n, _ in requests]
                     if seen == 2:
-                        told = [region.looks["a"], Failed("timeout"), late["c"]]
+                        replies = [region.looks["a"], Failed("timeout"), late["c"]]
                     if seen == 3:
-                        told = [region.looks["a"], late["b"], Failed("timeout")]
+                        replies = [region.looks["a"], late["b"], Failed("timeout")]
                 else:
-                    told = [region.other(n, s) for n, s in wanted]
-                wanted = steps.send(told)
+                    replies = [region.other(n, s) for n, s in requests]
+                requests = steps.send(replies)
         except StopIteration as end:
             result: Collected = end.value
             return result
@@ -141,7 +141,7 @@ def test_positions_are_waited_for_and_a_lost_look_meanwhile_is_no_failure() -> N
     assert seen == 3 < MAX_POLLS
 
 
-def test_a_node_that_lacks_a_tombstone_is_sent_it_but_not_over_something_newer() -> None:
+def test_a_missing_tombstone_is_resent_unless_the_node_has_a_newer_write() -> None:
     looks = changed("b", held=((OLDER, "v"),), mark=4) | {"c": replace(FINE["c"], held=((NEWER, "v"),))}
     region = Region(looks)
     assert region.run().reason is Reason.NOT_EVERYWHERE
@@ -160,7 +160,7 @@ def test_a_mark_is_above_all_others_even_when_clocks_are_behind() -> None:
     assert {s.mark for s in region.of(Mark) if isinstance(s, Mark)} == {NOW + 8}
 
 
-def test_data_from_before_a_collection_is_known_by_its_marks() -> None:
+def test_marks_identify_data_from_before_a_collection() -> None:
     collected, marked, old = Marks(9, 9, OLD), Marks(9, 5, NEWER), Marks(8, 5, OLDER)
     assert old.before(collected)
     assert not marked.before(collected)

@@ -1,4 +1,4 @@
-"""Where an AP write goes on when a node's answer is lost, and which node's answer a session is shown."""
+"""When an AP write is retried on another node, and which node's reply a session read returns."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ class Guards:
 
 
 class Nodes:
-    """``results`` by node; the others take the write. ``asked`` in order."""
+    """Fake nodes that return ``results``, or by default accept the write. ``asked`` records the call order."""
 
     names = NAMES
 
@@ -53,14 +53,14 @@ def write(nodes: Nodes, *known: str) -> None:
     service.write("k", b"v", Session())
 
 
-def test_a_lost_answer_sends_the_write_on_where_the_node_takes_none_late() -> None:
+def test_a_write_with_a_deadline_is_retried_on_another_node_after_a_lost_reply() -> None:
     nodes = Nodes(a=LOST)
     write(nodes, *NAMES)
     assert nodes.asked == ["a", "b"]
 
 
-def test_a_lost_answer_of_a_node_whose_clock_was_never_read_ends_the_write() -> None:
-    """It may come to it minutes later, above all that other nodes acknowledge meanwhile."""
+def test_a_write_without_a_deadline_is_not_retried_after_a_lost_reply() -> None:
+    """The node could execute it minutes later, and override writes that other nodes acknowledged meanwhile."""
     nodes = Nodes(a=LOST)
     with pytest.raises(OutcomeUnknown):
         write(nodes, "b", "c")
@@ -71,7 +71,7 @@ def test_a_lost_answer_of_a_node_whose_clock_was_never_read_ends_the_write() -> 
     assert nodes.asked == ["a", "b"]
 
 
-def test_what_was_never_sent_goes_on_whatever_is_known() -> None:
+def test_an_unsent_write_is_always_retried_on_another_node() -> None:
     nodes = Nodes(a=NOT_SENT)
     write(nodes)
     assert nodes.asked == ["a", "b"]
@@ -80,8 +80,8 @@ def test_what_was_never_sent_goes_on_whatever_is_known() -> None:
     assert nodes.asked == ["a", "b", "c"], "what was lost is taken by nobody late"
 
 
-def seen(node: str, own: int, **others: int) -> Answer:
-    """A read at the node, whose value is its name; it has its own writes up to ``own`` and those of others so far."""
+def read_reply(node: str, own: int, **others: int) -> Answer:
+    """A read reply whose value is the node's name. ``own`` and ``others`` are the sequence numbers it has applied."""
     peers = [p for o, n in others.items() for p in (o.encode(), f"inc-{o} {n} 5".encode())]
     return Answer([VERSION.encode(), b"v", node.encode(), b"5", str(own).encode(), peers, b"0", b"", []])
 
@@ -91,15 +91,15 @@ def read(session: Session, **results: Result) -> tuple[str | None, bool | None]:
     return got.value.decode(), got.read_your_writes
 
 
-def test_a_session_is_shown_no_node_that_lacks_what_its_own_zone_has() -> None:
+def test_a_session_read_never_switches_to_a_node_that_lacks_locally_visible_writes() -> None:
     written = Session({n: (f"inc-{n}", 1) for n in NAMES})
-    behind = {"a": seen("a", 1), "b": seen("b", 1, c=1), "c": seen("c", 1)}
+    behind = {"a": read_reply("a", 1), "b": read_reply("b", 1, c=1), "c": read_reply("c", 1)}
     assert read(written, **behind) == ("a", False), "b lacks fewer, but not what a has"
-    assert read(written, **(behind | {"c": seen("c", 1, a=1)})) == ("c", False)
-    assert read(written, **(behind | {"c": seen("c", 1, a=1, b=1)})) == ("c", True)
+    assert read(written, **(behind | {"c": read_reply("c", 1, a=1)})) == ("c", False)
+    assert read(written, **(behind | {"c": read_reply("c", 1, a=1, b=1)})) == ("c", True)
 
 
-def test_a_session_with_an_ended_history_is_shown_its_newer_writes() -> None:
+def test_a_session_with_a_dead_incarnation_still_reads_its_newer_writes() -> None:
     ended = Session({"a": ("before", 9), "b": ("inc-b", 1)}, frozenset({"b"}))
-    assert read(ended, a=seen("a", 1), b=seen("b", 1)) == ("b", False)
-    assert read(ended, a=seen("a", 1, b=1), b=seen("b", 1)) == ("a", False)
+    assert read(ended, a=read_reply("a", 1), b=read_reply("b", 1)) == ("b", False)
+    assert read(ended, a=read_reply("a", 1, b=1), b=read_reply("b", 1)) == ("a", False)

@@ -1,4 +1,4 @@
-"""A backup works alone in its store, and with the node it is told: no other one's files, answers or half a history."""
+"""A backup locks its store, and refuses the wrong node's data or an incomplete AOF."""
 
 from __future__ import annotations
 
@@ -22,8 +22,8 @@ def node(tmp_path: Path) -> FakeNode:
     return FakeNode(tmp_path)
 
 
-def test_a_census_and_a_prune_do_not_meet(node: FakeNode, monkeypatch: pytest.MonkeyPatch):
-    """A prune in the middle of a census waits for its set; before, it removed the file that the set would name."""
+def test_prune_waits_for_a_running_census(node: FakeNode, monkeypatch: pytest.MonkeyPatch):
+    """Otherwise it would delete the census file before the set that refers to it is written."""
     node.write("a")
     node.collect()
     node.clock += 5
@@ -48,7 +48,7 @@ def test_a_census_and_a_prune_do_not_meet(node: FakeNode, monkeypatch: pytest.Mo
     assert path.exists()
 
 
-def test_who_waits_too_long_is_refused(node: FakeNode, monkeypatch: pytest.MonkeyPatch):
+def test_a_backup_is_refused_when_the_store_lock_times_out(node: FakeNode, monkeypatch: pytest.MonkeyPatch):
     node.collect()
     monkeypatch.setattr(collect, "LOCK_TIMEOUT_SEC", 0.2)
     with (node.store / "lock").open("w") as lock:
@@ -57,26 +57,26 @@ def test_who_waits_too_long_is_refused(node: FakeNode, monkeypatch: pytest.Monke
             node.collect()
 
 
-def test_a_prune_of_a_store_that_is_not_there_makes_none(tmp_path: Path):
+def test_pruning_a_missing_store_fails_without_creating_it(tmp_path: Path):
     code, events = run("prune", "--store", tmp_path / "typo", "--keep-hours", 1)
     assert code == 4
     assert "there is no backup" in events[0]["why"]
     assert not (tmp_path / "typo").exists()
 
 
-def test_a_follower_with_a_new_history_is_refused_until_its_file_has_it(node: FakeNode):
+def test_a_resynced_replica_is_refused_until_its_aof_is_rewritten(node: FakeNode):
     following = node.directory / "temp-appendonly.aof.incr"
     following.touch()
-    node.collect()  # of a resync long ago
+    node.collect()  # a leftover from an old resync is ignored
     node.facts["rewriting"] = True
     with pytest.raises(Refused, match="resynced") as refusal:
         node.collect()
     assert "aof_rewrite_in_progress:0" in refusal.value.cure
     following.unlink()
-    node.collect()  # any other rewrite
+    node.collect()  # so is an ordinary rewrite
 
 
-def test_another_nodes_directory_or_answers_are_refused(tmp_path: Path):
+def test_the_directory_or_address_of_another_node_is_refused(tmp_path: Path):
     facts = NodeFacts(START, {"role": "master", "guard": {"node": "db_g1"}})
     facts.check_identity("db_g1", tmp_path)
     (tmp_path / ".node-id").write_text("db_g1\n")
@@ -101,6 +101,6 @@ def test_collect_keeps_few_marks_in_memory(node: FakeNode):
     path = backup_sets.paths(node.store)[0]
     assert len(backup_sets.read(path).pieces[0].marks) == 300
     assert backup_sets.read(path, brief=True).pieces[0].marks == backup_sets.read(path).pieces[0].marks[-1:]
-    told: list = []
-    brief = backup_sets.load(node.store, told.append, brief=True)
+    damaged: list = []
+    brief = backup_sets.load(node.store, damaged.append, brief=True)
     assert backup_plan.spans(brief) == backup_plan.spans(node.sets())

@@ -1,4 +1,4 @@
-"""Redis's append-only files, byte by byte."""
+"""Parsing of Redis's append-only files."""
 
 import io
 
@@ -18,18 +18,18 @@ def walk(data: bytes, start: int = 0):
     return scan(io.BytesIO(data), start, len(data))
 
 
-FORGED = b"x\r\n#TS:1\r\n*1\r\n$5\r\nMULTI\r\n"  # a value that looks like more of the file
+FORGED = b"x\r\n#TS:1\r\n*1\r\n$5\r\nMULTI\r\n"  # a value that looks like AOF syntax
 FILE = b"#TS:100\r\n" + command("SELECT", "0") + command("SET", "a", FORGED) + b"#TS:101\r\n" + command("SET", "b", "2")
 
 
-def test_marks_stand_before_their_second_and_values_are_not_read_as_commands():
+def test_scan_finds_timestamps_and_does_not_parse_values_as_commands():
     found = walk(FILE)
     assert (found.end, found.commands, found.unmarked) == (len(FILE), 3, False)
     assert found.marks == ((100, 0), (101, FILE.index(b"#TS:101")))
 
 
 @pytest.mark.parametrize("block", [128, 131, 200, 1 << 20])
-def test_every_cut_ends_after_a_whole_command(block, monkeypatch):
+def test_a_truncated_file_is_scanned_up_to_its_last_complete_command(block, monkeypatch):
     monkeypatch.setattr(aof_files, "BLOCK", block)
     ends = [0, 9, 9 + len(command("SELECT", "0"))]
     ends += [ends[-1] + len(command("SET", "a", FORGED))]
@@ -38,7 +38,7 @@ def test_every_cut_ends_after_a_whole_command(block, monkeypatch):
         assert walk(FILE[:size]).end == max(e for e in ends if e <= size)
 
 
-def test_a_transaction_is_never_cut_and_a_mark_in_it_counts_from_its_begin():
+def test_a_transaction_is_never_split_and_a_mark_inside_it_points_to_its_start():
     head, inside = command("SET", "a", "1"), command("MULTI") + command("SET", "b", "1")
     data = head + inside + b"#TS:7\r\n" + command("SET", "c", "1") + command("EXEC")
     for size in range(len(head), len(data)):
@@ -53,8 +53,8 @@ TAIL = b"#TS:8\r\n" + command("SET", "c", "1")
 
 
 @pytest.mark.parametrize("block", [16, 17, 23, 64, 128, 200, 1 << 20])
-def test_a_transaction_ends_wherever_the_file_is_read_in_two(block, monkeypatch):
-    """EXEC that lies across two reads ends its transaction: nothing behind it may count as a part of it."""
+def test_exec_is_recognized_across_a_block_boundary(block, monkeypatch):
+    """Otherwise the following commands would count as part of the transaction."""
     monkeypatch.setattr(aof_files, "BLOCK", block)
     whole = command("MULTI") + command("HSET", "cp:a", "t", "1") + command("HSET", "cp:a", "v", "2") + command("EXEC")
     for before in range(max(block, 130) if block < 1000 else 1):
@@ -67,7 +67,7 @@ def test_a_transaction_ends_wherever_the_file_is_read_in_two(block, monkeypatch)
             assert walk(data[:size]).end == len(head), (before, size)
 
 
-def test_it_goes_on_where_it_stopped():
+def test_a_scan_resumes_from_the_end_of_the_previous_one():
     first = walk(FILE[:-5])
     second = walk(FILE, first.end)
     assert second.end == len(FILE)
@@ -103,12 +103,12 @@ def test_a_value_larger_than_a_block_is_not_read(monkeypatch):
         b"*2\r\n*1\r\n$1\r\na\r\n",
     ],
 )
-def test_what_is_no_command_is_damage(data):
+def test_an_invalid_command_raises_damaged(data):
     with pytest.raises(Damaged):
         walk(data)
 
 
-def test_manifest():
+def test_a_manifest_is_parsed_and_round_trips():
     text = (
         "file a.2.base.rdb seq 2 type b\nfile a.1.incr.aof seq 1 type h\nfile a.2.incr.aof seq 2 type i startoffset 5\n"
     )
@@ -121,7 +121,7 @@ def test_manifest():
     "line",
     ["file ../x seq 1 type i", "file x seq 1", "file x seq 1 type z", "file x seq", "seq 1", "file .x seq 1 type i"],
 )
-def test_a_manifest_that_is_none_is_damage(line):
+def test_an_invalid_manifest_line_raises_damaged(line):
     with pytest.raises(Damaged):
         parse_manifest(line + "\n")
 
@@ -140,5 +140,5 @@ HEAD = b"REDIS0010\xfa\x09redis-ver\x067.0.15\xfa\x0aredis-bits\xc0\x40\xfa\x05c
         (b"", None),
     ],
 )
-def test_when_a_base_was_made(head, made):
+def test_the_creation_time_of_a_base_is_read_from_its_header(head, made):
     assert aof_files.base_created_at(head) == made

@@ -1,4 +1,4 @@
-"""When the moments between two backups cannot be told apart, and when there is no room for one."""
+"""Backups with ambiguous timestamps, and with too little disk space."""
 
 from __future__ import annotations
 
@@ -34,22 +34,22 @@ def doubt(
 SINCE, SECOND = NOW - 300, int(NOW)
 
 
-def test_marks_of_this_time_leave_no_doubt():
+def test_current_timestamps_are_not_ambiguous():
     assert doubt(SECOND - 300, SECOND) is None
     assert doubt(SECOND - 200, SECOND, sets=()) is None
     assert doubt(None, None, commands=0) is None  # nothing was written
 
 
-def test_a_clock_that_went_back_is_in_doubt_until_it_has_caught_up():
+def test_time_is_ambiguous_after_a_backward_clock_step_until_the_clock_catches_up():
     assert doubt(SECOND - 300, SECOND + 90) == (SINCE - MARGIN_SEC, SECOND + 90)
     assert doubt(SECOND - 300, SECOND + 1) is None
 
 
-def test_without_timestamps_all_since_the_last_mark_is_in_doubt():
+def test_without_timestamps_the_time_since_the_last_mark_is_ambiguous():
     assert doubt(SECOND - 301, SECOND - 301) == (SECOND - 301, NOW)
     assert doubt(None, None) == (SINCE, NOW)
     assert doubt(None, None, sets=()) == (NOW - 601, NOW)
-    # The last mark is of the second of the last backup, yet the file was written to long after.
+    # The last mark is from the second of the last backup, but the file was modified much later.
     assert doubt(SECOND - 300, SECOND - 300) == (SECOND - 300, NOW)
     assert doubt(SECOND - 300, SECOND - 300, written=NOW - 298) is None
 
@@ -60,8 +60,8 @@ def node(tmp_path: Path) -> FakeNode:
 
 
 @pytest.mark.parametrize("restarted", [False, True])
-def test_a_clock_that_goes_back_leaves_no_moment_that_is_restored_wrong(node: FakeNode, restarted: bool):
-    """An hour of writes and backups, the clock put right by 50 minutes, and on until long after it has caught up."""
+def test_after_a_backward_clock_step_every_restore_is_correct_or_refused(node: FakeNode, restarted: bool):
+    """After an hour of writes and backups the clock steps back 50 minutes. Both continue until it has caught up."""
     ran: list[tuple[int, float, str]] = []  # order, clock, key
 
     def pass_five_minutes() -> None:
@@ -81,7 +81,7 @@ def test_a_clock_that_goes_back_leaves_no_moment_that_is_restored_wrong(node: Fa
         node.restart()
     for _ in range(14):
         pass_five_minutes()
-    assert node.collect().doubt is None  # long over
+    assert node.collect().doubt is None  # the clock has caught up
     right = refused = 0
     for to in range(int(START) + 400, int(node.clock), 131):
         try:
@@ -98,7 +98,7 @@ def test_a_clock_that_goes_back_leaves_no_moment_that_is_restored_wrong(node: Fa
     assert refused > 20
 
 
-def test_a_clock_that_went_back_between_two_backups_is_in_doubt_though_nothing_was_written(node: FakeNode):
+def test_a_backward_clock_step_is_detected_without_any_new_write(node: FakeNode):
     node.write("a")
     node.clock += 3600
     node.collect()
@@ -111,8 +111,8 @@ def collect_at(node: FakeNode, uptime: float, boot: str = "b"):
         return node.collect()
 
 
-def test_a_clock_that_came_less_far_than_the_machine_went_back(node: FakeNode):
-    """Though it is ahead of the last backup, and of all marks: nobody wrote while it was ahead."""
+def test_a_backward_clock_step_is_detected_from_the_uptime(node: FakeNode):
+    """The clock is still past the last backup and all marks, because nothing was written while it was fast."""
     node.write("a")
     collect_at(node, 1000)
     node.clock += 300
@@ -120,8 +120,8 @@ def test_a_clock_that_came_less_far_than_the_machine_went_back(node: FakeNode):
     node.clock += 2000 - 60
     assert collect_at(node, 3300).doubt == (pytest.approx(START + 240 - 900), pytest.approx(START + 300 + 2000 + 10))
     node.clock += 298.5
-    assert collect_at(node, 3600).doubt is None  # within what clocks may differ
-    # An answer that took 15 seconds to come is no sign of it.
+    assert collect_at(node, 3600).doubt is None  # within the clock tolerance
+    # A reply that takes 15 seconds must not look like a clock step.
     node.clock += 300
     uptime = [3900]
     node.on_answer = lambda: uptime.append(3915)
@@ -134,7 +134,7 @@ def test_a_clock_that_came_less_far_than_the_machine_went_back(node: FakeNode):
     assert collect_at(node, 9000, "another start").doubt is None
 
 
-def test_the_doubt_reaches_back_to_the_last_backup_however_long_ago_it_was(node: FakeNode):
+def test_the_ambiguous_range_grows_with_the_time_since_the_last_backup(node: FakeNode):
     node.write("a")
     collect_at(node, 1000)
     node.clock -= 7200
@@ -143,8 +143,8 @@ def test_the_doubt_reaches_back_to_the_last_backup_however_long_ago_it_was(node:
     assert collect_at(node, 4000, "another start").doubt[0] == pytest.approx(node.clock - 4000 - 900)
 
 
-def test_a_mark_smaller_than_one_before_is_in_doubt(node: FakeNode):
-    """Redis was started again after the clock was put right, and the clock has caught up since."""
+def test_a_decreasing_mark_makes_the_range_ambiguous(node: FakeNode):
+    """Redis restarted after the clock stepped back, and the clock has since caught up."""
     node.write("a")
     node.collect()
     node.clock += 200
@@ -160,7 +160,7 @@ def test_a_mark_smaller_than_one_before_is_in_doubt(node: FakeNode):
         node.keys_at(int(START) + 150)
 
 
-def test_a_new_line_is_the_last_one_though_the_clock_went_back(node: FakeNode):
+def test_a_new_timeline_sorts_last_after_a_backward_clock_step(node: FakeNode):
     node.collect()
     node.clock -= 5000
     node.incr.unlink()
@@ -186,12 +186,12 @@ def test_a_backup_that_would_fill_the_disk_is_refused(tmp_path: Path, monkeypatc
     with pytest.raises(Refused, match="free"):
         collect.run()
     assert not list((tmp_path / "store").rglob("*.json"))
-    assert list((tmp_path / "store" / "held").rglob("x.1.incr.aof"))  # it stays held for the next one
+    assert list((tmp_path / "store" / "held").rglob("x.1.incr.aof"))  # still linked for the next backup
     monkeypatch.setattr(shutil, "disk_usage", lambda _path: Usage(1000, 600, 400))
     assert collect.run()[0].pieces[0].bytes == 156
 
 
-def test_with_little_room_the_watch_lets_go_what_only_it_keeps(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
+def test_low_disk_space_drops_the_links_to_retired_files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
     directory = tmp_path / "data" / "appendonlydir"
     directory.mkdir(parents=True)
     for number in (1, 2):

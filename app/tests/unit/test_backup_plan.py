@@ -1,7 +1,7 @@
-"""The choice of files for a moment, against a model of a node whose rewrites, backups and clock are drawn by a seed.
+"""The restore planner, tested against a seeded model of a node's writes, rewrites and backups.
 
-The model keeps for each file which writes it holds. A plan is right if what its files hold is every write of before the
-moment and none of after it; a refusal is right if the history really is not there.
+The model knows which writes each file holds. A plan is correct if its files hold every write before the target time and
+none after it. A refusal is correct if that history really is missing.
 """
 
 import random
@@ -20,7 +20,7 @@ WRITE, MARK = 10, 4
 
 
 class Node:
-    """Writes have numbers; ``ran``: when each ran. ``content``: per incremental file, (bytes up to its end, write)."""
+    """A model node with numbered writes. ``ran``: the time of each. ``content``: incr -> [(end offset, write)]."""
 
     def __init__(self, rng: random.Random, watched: float) -> None:
         self.rng, self.watched, self.now = rng, watched, START + 0.5
@@ -34,7 +34,7 @@ class Node:
         self.last_mark, self.count, self.rewriting = 0, 0, 0
         self.listed: list[str] = []
         self._open()
-        # The backup's side.
+        # The state of the backup.
         self.held: set[str] = set()
         self.line, self.lines = "", 0
         self.seen: list[tuple[str, str | None, tuple[str, ...]]] = []
@@ -81,7 +81,7 @@ class Node:
             self.look()
 
     def look(self) -> None:
-        """What aof_hold.Hold.take does."""
+        """Model aof_hold.Hold.take."""
         files = {*self.listed, *([self.base] if self.base else [])}
         if not files & self.held:
             self.lines += 1
@@ -111,10 +111,10 @@ class Node:
                 closed.append((line, name, end))
                 self.closed.add((line, name))
         listing = (self.line, self.base, tuple(self.listed))
-        made = Set(
+        backup = Set(
             self.now, "n", listing, self.size[self.listed[-1]], tuple(self.seen), *map(tuple, (bases, pieces, closed))
         )
-        self.sets.append(made)
+        self.sets.append(backup)
         self.held = {*self.listed, *([self.base] if self.base else [])}
         self.kept = {(self.line, f) for f in self.held}
         self.seen = self.seen[-1:]
@@ -126,7 +126,7 @@ class Node:
         return found
 
 
-def lived(seed: int, watched: float = 1.0, steps: int = 300) -> Node:
+def simulate(seed: int, watched: float = 1.0, steps: int = 300) -> Node:
     rng = random.Random(seed)
     node = Node(rng, watched)
     for _ in range(steps):
@@ -137,9 +137,11 @@ def lived(seed: int, watched: float = 1.0, steps: int = 300) -> Node:
     return node
 
 
-def wrong(node: Node, to: int, strict: bool = False) -> str:
-    """'' or what is wrong with the plan for ``to``. Raises Refused if there is none. A base that began to be written
-    in the second of ``to`` may hold some of that second: within the promise, unless ``strict``."""
+def plan_error(node: Node, to: int, strict: bool = False) -> str:
+    """Return what is wrong with the plan for ``to``, or ''. Raises Refused if there is no plan.
+
+    A base created in the second ``to`` may hold writes from that second. That is allowed unless ``strict``.
+    """
     plan = backup_plan.choose(node.sets, to)
     held = node.holds(plan)
     missing = [w for w, ran in enumerate(node.ran) if ran < to and w not in held]
@@ -148,58 +150,58 @@ def wrong(node: Node, to: int, strict: bool = False) -> str:
 
 
 @pytest.mark.parametrize("seed", range(25))
-def test_with_a_watch_every_moment_can_be_had(seed):
-    node = lived(seed)
+def test_with_a_watcher_every_second_is_restorable(seed):
+    node = simulate(seed)
     for to in range(START + 1, int(node.now) + 1):
-        assert wrong(node, to, strict=True) == "", f"seed {seed}, {to}"
+        assert plan_error(node, to, strict=True) == "", f"seed {seed}, {to}"
     assert len(backup_plan.spans(node.sets)) == 1
 
 
-def test_without_a_watch_a_moment_is_right_or_refused():
-    told = refused = 0
+def test_without_a_watcher_a_restore_is_correct_or_refused():
+    correct = refused = 0
     for seed in range(24):
-        node = lived(seed, watched=0.3)
+        node = simulate(seed, watched=0.3)
         for to in range(START + 1, int(node.now) + 1):
             try:
-                assert wrong(node, to) == "", f"seed {seed}, {to}"
-                told += 1
-            except Refused as why:
-                assert "Z to " in why.cure  # noqa: PT017 - both outcomes are fine, and both must occur
+                assert plan_error(node, to) == "", f"seed {seed}, {to}"
+                correct += 1
+            except Refused as error:
+                assert "Z to " in error.cure  # noqa: PT017 - both outcomes are fine, and both must occur
                 refused += 1
-    assert min(told, refused) > 200
+    assert min(correct, refused) > 200
 
 
 @pytest.mark.parametrize("field", ["pieces", "bases", "closed", "seen"])
-def test_what_is_lost_of_a_set_is_missed_and_never_jumped(field):
+def test_a_set_with_missing_entries_never_gives_a_wrong_restore(field):
 
     differ = 0
     for seed in range(6):
-        node = lived(seed, steps=80)
-        for number, made in enumerate(node.sets):
-            rest = getattr(made, field)[1:]
-            if rest == getattr(made, field):
+        node = simulate(seed, steps=80)
+        for number, backup in enumerate(node.sets):
+            rest = getattr(backup, field)[1:]
+            if rest == getattr(backup, field):
                 continue
-            node.sets[number] = replace(made, **{field: rest})
+            node.sets[number] = replace(backup, **{field: rest})
             for to in range(START + 1, int(node.now) + 1):
                 try:
-                    assert wrong(node, to) == ""
+                    assert plan_error(node, to) == ""
                 except Refused:
                     differ += 1
-            node.sets[number] = made
-    assert differ or field in ("bases", "seen")  # an older base, or the next manifest, tells the same
+            node.sets[number] = backup
+    assert differ or field in ("bases", "seen")  # an older base or the next manifest can substitute
 
 
 def test_the_model_notices_a_wrong_cut(monkeypatch):
     """Control: with marks one second off, plans are wrong and the model says so."""
-    node = lived(3)
-    for number, made in enumerate(node.sets):
-        later = tuple(replace(p, marks=tuple((s + 1, o) for s, o in p.marks)) for p in made.pieces)
-        node.sets[number] = replace(made, pieces=later)
-    assert any(wrong(node, to) for to in range(START + 1, int(node.now) - 1))
+    node = simulate(3)
+    for number, backup in enumerate(node.sets):
+        later = tuple(replace(p, marks=tuple((s + 1, o) for s, o in p.marks)) for p in backup.pieces)
+        node.sets[number] = replace(backup, pieces=later)
+    assert any(plan_error(node, to) for to in range(START + 1, int(node.now) - 1))
 
 
 def test_a_damaged_base_is_replaced_by_an_older_one():
-    node = lived(5)
+    node = simulate(5)
     to = int(node.now) - 2
     plan = backup_plan.choose(node.sets, to)
     assert plan.base is not None
@@ -208,11 +210,11 @@ def test_a_damaged_base_is_replaced_by_an_older_one():
     assert node.holds(other) == node.holds(plan)
 
 
-def test_the_highest_mark_of_each_piece_is_enough_but_for_the_one_that_is_cut():
+def test_planning_loads_all_marks_only_for_the_piece_that_is_cut():
     looked: list[Piece] = []
     lost = 0
     for seed in range(6):
-        node = lived(seed)
+        node = simulate(seed)
         whole = {p.path: p.marks for s in node.sets for p in s.pieces}
         brief = [
             replace(s, pieces=tuple(replace(p, marks=(max(p.marks),) if p.marks else ()) for p in s.pieces))
@@ -229,27 +231,27 @@ def test_the_highest_mark_of_each_piece_is_enough_but_for_the_one_that_is_cut():
             assert len(looked) <= asked
             lost += plan.told() != backup_plan.choose(brief, to).told()
         looked.clear()
-    assert lost  # control: without the one that is cut
+    assert lost  # negative control: the highest marks alone give wrong plans
 
 
-def test_newest_is_all_there_is():
-    node = lived(6)
+def test_restoring_newest_includes_every_write():
+    node = simulate(6)
     plan = backup_plan.choose(node.sets, None)
     assert plan.newest
     assert node.holds(plan) == set(range(len(node.ran)))
 
 
-def test_refusals_name_the_spans():
-    node = lived(7)
+def test_a_refusal_lists_the_restorable_ranges():
+    node = simulate(7)
     for to, where in ((START - 5, "before the first"), (int(node.now) + 5, "after the last")):
         with pytest.raises(Refused, match=where) as refusal:
             backup_plan.choose(node.sets, to)
         assert backup_plan.windows(node.sets) in refusal.value.cure
 
 
-def test_a_moment_in_doubt_is_refused():
+def test_an_ambiguous_target_time_is_refused():
 
-    node = lived(8)
+    node = simulate(8)
     to = int(node.now) - 2
     node.sets[-1] = replace(node.sets[-1], doubt=(to - 1, to + 1))
     with pytest.raises(Refused, match="ambiguous"):
@@ -258,8 +260,8 @@ def test_a_moment_in_doubt_is_refused():
 
 
 @pytest.mark.parametrize("seed", range(20))
-def test_pruning_keeps_what_the_last_hours_need(seed):
-    node = lived(seed)
+def test_pruning_keeps_every_restore_point_in_the_retention_period(seed):
+    node = simulate(seed)
     limit = START + (node.now - START) * 0.6
     before = {to: node.holds(backup_plan.choose(node.sets, to)) for to in range(int(limit) + 1, int(node.now) + 1)}
     count = sum(len(s.pieces) for s in node.sets)
@@ -271,9 +273,9 @@ def test_pruning_keeps_what_the_last_hours_need(seed):
 
 @pytest.mark.parametrize("watched", [1.0, 0.3])
 @pytest.mark.parametrize("after", [-5, -0.001, 0.001, 1, 86_400])
-def test_the_newest_backup_restores_whatever_the_limit(watched, after):
+def test_the_newest_backup_survives_any_retention_cutoff(watched, after):
     for seed in range(20):
-        node = lived(seed, watched)
+        node = simulate(seed, watched)
         staying = prune.retained(node.sets, node.now + after)
         assert node.holds(backup_plan.choose(staying, None)) == set(range(len(node.ran))), seed
         assert len(staying) < len(node.sets), seed
@@ -286,8 +288,8 @@ def test_pruning_keeps_the_last_complete_backup_if_the_newest_is_incomplete():
     assert backup_plan.choose(staying, START + 20).base == complete.bases[0]
 
 
-def test_pruning_keeps_the_word_that_a_file_ended():
-    """A set with nothing but that: a rewrite began, and failed long after the limit."""
+def test_pruning_keeps_the_set_that_records_the_end_of_a_needed_file():
+    """That set holds nothing else: a rewrite started, and had not finished long after the cutoff."""
     node = Node(random.Random(1), 1.0)
     node.write()
     node.collect()
@@ -304,14 +306,14 @@ def test_pruning_keeps_the_word_that_a_file_ended():
     assert node.holds(backup_plan.choose(node.sets, None)) == {0, 1}
 
 
-def _line(begins: float, made: int, marks: tuple[tuple[int, int], ...], moment: float) -> Set:
+def _line(begins: float, backup: int, marks: tuple[tuple[int, int], ...], moment: float) -> Set:
     line = f"{moments.stamp(begins)}-abcdef"
     piece = Piece(line, "i", 0, 1000, "", marks)
-    return Set(moment, "n", (line, "b", ("i",)), 1000, (), (Base(line, "b", 1, "", made),), (piece,), ())
+    return Set(moment, "n", (line, "b", ("i",)), 1000, (), (Base(line, "b", 1, "", backup),), (piece,), ())
 
 
-def test_a_node_restored_in_place_has_two_histories_and_each_moment_one():
-    """The younger line replays marks of before it began: they tell what was restored, not what was then."""
+def test_after_an_in_place_restore_each_time_maps_to_one_timeline():
+    """The newer timeline contains old marks from the restored data, which must not be used for those times."""
     older = _line(START, START, ((START + 1, 0), (START + 10, 500)), START + 20)
     younger = _line(START + 30, START, ((START + 1, 0), (START + 5, 400), (START + 35, 600)), START + 40)
     sets = [older, younger]
@@ -322,15 +324,15 @@ def test_a_node_restored_in_place_has_two_histories_and_each_moment_one():
         backup_plan.choose(sets, START + 25)
 
 
-def test_a_mark_of_the_future_tells_nothing_once_another_line_began():
+def test_a_future_dated_mark_does_not_extend_a_timeline_that_has_ended():
     older = _line(START, START, ((START + 1, 0), (START + 500, 500)), START + 20)
     younger = _line(START + 30, START, ((START + 35, 600),), START + 40)
     with pytest.raises(Refused):
         backup_plan.choose([older, younger], START + 100)
 
 
-def test_pruning_keeps_a_doubt_that_reaches_beyond_the_limit():
-    node = lived(9)
+def test_pruning_keeps_a_set_whose_ambiguous_range_passes_the_cutoff():
+    node = simulate(9)
     first = node.sets[0]
     limit = node.now - 3
     assert first not in prune.retained(node.sets, limit)
@@ -338,6 +340,6 @@ def test_pruning_keeps_a_doubt_that_reaches_beyond_the_limit():
     assert node.sets[0] in prune.retained(node.sets, limit)
 
 
-def test_pruning_takes_something():
-    nodes = [lived(seed) for seed in range(20)]
+def test_pruning_deletes_old_sets():
+    nodes = [simulate(seed) for seed in range(20)]
     assert sum(len(n.sets) - len(prune.retained(n.sets, n.now - 5)) for n in nodes) > 100

@@ -1,4 +1,4 @@
-"""What goes wrong on a host: clocks, damaged files, full disks, other nodes: a fault costs what it must."""
+"""Backups under host faults, such as damaged files and full disks. A fault must lose no more history than necessary."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def node(tmp_path: Path) -> FakeNode:
 # Damaged files
 
 
-def test_damage_in_a_file_is_named_and_backups_go_on(node: FakeNode):
+def test_a_corrupt_aof_is_reported_and_backups_continue(node: FakeNode):
     node.write("a")
     node.collect()
     node.clock += 10
@@ -34,28 +34,28 @@ def test_damage_in_a_file_is_named_and_backups_go_on(node: FakeNode):
     node.append(b"\0" * 300)
     node.clock += 10
     node.write("c")
-    made = node.collect()
-    path, why, cure = made.facts["damaged"][0]
+    backup = node.collect()
+    path, reason, fix = backup.facts["damaged"][0]
     assert path == str(node.incr)
-    assert f"at byte {at}" in why
-    assert "BGREWRITEAOF" in cure
+    assert f"at byte {at}" in reason
+    assert "BGREWRITEAOF" in fix
     assert node.keys_at(int(node.clock) - 10) == {"a"}
     with pytest.raises(Refused):
-        node.keys_at(int(node.clock) - 5)  # nothing says that "b" was all until then
+        node.keys_at(int(node.clock) - 5)  # the damage may hide writes after "b"
     with pytest.raises(Refused, match="incomplete"):
         node.keys_at(None)
-    # The node writes all anew: from the end of the rewrite on there are moments again.
+    # After an AOF rewrite, new times are restorable again.
     node.begin_rewrite()
     node.clock += 1
     node.end_rewrite()
     node.clock += 10
     node.write("d")
     node.clock += 10
-    made = node.collect()
-    assert [p.incr for p in made.pieces] == [node.incr.name]
-    assert node.keys_at(int(node.clock)) == {"d"}  # and the base
-    assert "x.1.incr.aof" not in [name for _, name, _ in made.closed]
-    # The last trace of the damaged file is kept until somebody removes it, and each backup says so.
+    backup = node.collect()
+    assert [p.incr for p in backup.pieces] == [node.incr.name]
+    assert node.keys_at(int(node.clock)) == {"d"}  # not counting the keys in the base
+    assert "x.1.incr.aof" not in [name for _, name, _ in backup.closed]
+    # The link to the damaged file is kept, and reported by every backup, until an operator removes it.
     link = next(node.store.glob("held/2*/x.1.incr.aof"))
     assert [d[0] for d in node.collect().facts["damaged"]] == [str(link)]
     link.unlink()
@@ -68,9 +68,9 @@ def test_a_retired_file_that_was_not_read_to_its_end_is_kept(node: FakeNode):
     node.begin_rewrite()
     node.collect()
     node.end_rewrite()
-    made = node.collect()
+    backup = node.collect()
     assert list(node.store.glob("held/2*/x.1.incr.aof"))
-    assert "middle of a command" in made.facts["damaged"][0][1]
+    assert "middle of a command" in backup.facts["damaged"][0][1]
     with next(node.store.glob("held/2*/x.1.incr.aof")).open("ab") as file:
         file.write(command("SET", "b", "1")[-4:])
     node.clock += 1
@@ -78,7 +78,7 @@ def test_a_retired_file_that_was_not_read_to_its_end_is_kept(node: FakeNode):
     assert not list(node.store.glob("held/2*/x.1.incr.aof"))
 
 
-def test_it_is_kept_also_when_another_line_began(node: FakeNode):
+def test_a_partly_read_file_is_kept_after_a_new_timeline_starts(node: FakeNode):
     node.write("a")
     node.append(command("SET", "b", "1")[:-4])
     line = node.collect().listing[0]
@@ -94,7 +94,7 @@ def test_it_is_kept_also_when_another_line_began(node: FakeNode):
     assert not (node.store / "held" / line).exists()
 
 
-def test_one_damaged_set_costs_its_own_time_only(node: FakeNode):
+def test_a_damaged_set_affects_only_its_own_time_range(node: FakeNode):
     seconds = []
     for number in range(5):
         node.write(f"k{number}")
@@ -115,12 +115,12 @@ def test_one_damaged_set_costs_its_own_time_only(node: FakeNode):
         node.keys_at(seconds[2])
     node.clock += 10
     node.collect()
-    assert [why.path for why in node.told] == [str(paths[4])]
+    assert [reason.path for reason in node.told] == [str(paths[4])]
     for name, code in (("list", 0), ("check", 5)):
         done, events = run(name, "--store", node.store)
         assert done == code
         assert [e["path"] for e in events if e["event"] == "BACKUP_DAMAGED"] == [str(paths[4])]
-    # What it named is still there when it is brought back.
+    # Prune keeps the damaged set's files, so recovering the set is enough.
     prune = ("prune", "--store", node.store, "--keep-hours")
     assert run(*prune, (time.time() - seconds[2] + 5) / 3600)[1][-1]["sets"] == 0
     paths[4].write_bytes(whole)
@@ -152,7 +152,7 @@ def test_an_old_store_is_not_pruned_while_its_newest_set_is_damaged(tmp_path: Pa
     assert node.keys_at(None) == keys
 
 
-def test_a_damaged_set_may_have_said_that_moments_are_in_doubt(node: FakeNode):
+def test_the_time_range_around_a_damaged_set_is_ambiguous(node: FakeNode):
     node.write("a")
     node.collect()
     node.clock += 20
@@ -173,22 +173,22 @@ def test_a_damaged_set_may_have_said_that_moments_are_in_doubt(node: FakeNode):
 
 
 @pytest.mark.parametrize("torn", [b'[null, ["x.1.in', b"\0" * 40, b"7\n", b'[null, ["x.1.incr.aof"]]'])
-def test_a_torn_note_ends_the_line_and_nothing_else(node: FakeNode, torn: bytes):
+def test_a_torn_manifest_log_starts_a_new_timeline_without_losing_data(node: FakeNode, torn: bytes):
     node.write("a")
     first = node.collect()
-    with (node.store / "held" / first.listing[0] / "seen.jsonl").open("ab") as notes:
-        notes.write(torn)
+    with (node.store / "held" / first.listing[0] / "seen.jsonl").open("ab") as log:
+        log.write(torn)
     node.clock += 10
     node.write("b")
     node.clock += 10
-    made = node.collect()
-    assert made.listing[0] != first.listing[0]
-    assert node.collect().listing[0] == made.listing[0]
+    backup = node.collect()
+    assert backup.listing[0] != first.listing[0]
+    assert node.collect().listing[0] == backup.listing[0]
     assert node.keys_at(None) == {"a", "b"}
 
 
-def test_files_that_cannot_be_linked_leave_no_heap_of_lines(node: FakeNode):
-    """fs.protected_hardlinks: who neither owns the files nor may write them may not link them."""
+def test_repeated_link_failures_do_not_accumulate_timelines(node: FakeNode):
+    """With fs.protected_hardlinks, a user may link only files that they own or can write."""
     hold = Hold(node.data, node.store)
     denied = PermissionError(errno.EPERM, "Operation not permitted")
     for _ in range(3):
@@ -199,18 +199,18 @@ def test_files_that_cannot_be_linked_leave_no_heap_of_lines(node: FakeNode):
     assert hold.take().is_new
 
 
-def test_a_full_disk_leaves_no_half_note(node: FakeNode):
+def test_a_full_disk_leaves_no_partial_manifest_log_entry(node: FakeNode):
     hold = Hold(node.data, node.store)
     line = hold.take().line
-    notes = node.store / "held" / line / "seen.jsonl"
-    before = notes.read_bytes()
+    log = node.store / "held" / line / "seen.jsonl"
+    before = log.read_bytes()
     (node.directory / "y").touch()
     node._list([f"file {node.incr.name} seq 1 type i", "file y seq 2 type i"])
     real = Path.open
 
     class Full:
         def __init__(self, file) -> None:
-            self.file, self.name = file, str(notes)
+            self.file, self.name = file, str(log)
 
         def __enter__(self):
             return self
@@ -230,11 +230,11 @@ def test_a_full_disk_leaves_no_half_note(node: FakeNode):
 
     with mock.patch.object(Path, "open", full), pytest.raises(OSError, match="No space"):
         hold.take()
-    assert notes.read_bytes() == before
+    assert log.read_bytes() == before
     assert not hold.take().is_new
 
 
-def test_an_error_of_the_system_is_a_refusal_with_path_and_cure(node: FakeNode):
+def test_an_os_error_is_reported_with_the_path_and_a_fix(node: FakeNode):
     node.collect()
     problem = OSError(errno.ENOSPC, "No space left on device", "/srv/x")
     with mock.patch("holdfast.backup.prune.prune", side_effect=problem):
@@ -244,17 +244,17 @@ def test_an_error_of_the_system_is_a_refusal_with_path_and_cure(node: FakeNode):
     assert "disk space" in events[0]["cure"]
 
 
-def test_the_watch_outlives_an_error_of_the_system(node: FakeNode):
-    looks = [OSError(errno.EIO, "Input/output error", "/srv/x"), OSError(errno.EIO, "Input/output error", "/srv/x")]
+def test_the_watcher_survives_an_os_error(node: FakeNode):
+    errors = [OSError(errno.EIO, "Input/output error", "/srv/x"), OSError(errno.EIO, "Input/output error", "/srv/x")]
     real, seen = Hold.take, []
 
-    def take(hold: Hold, anew: bool = False):
+    def take(hold: Hold, force_new: bool = False):
         seen.append(1)
-        if looks:
-            raise looks.pop()
+        if errors:
+            raise errors.pop()
         if len(seen) > 3:
             os.kill(os.getpid(), 15)
-        return real(hold, anew)
+        return real(hold, force_new)
 
     with mock.patch.object(Hold, "take", take), mock.patch("holdfast.backup.command.WATCH_SEC", 0.05):
         code, events = run("watch", "--data", node.data, "--store", node.store)
@@ -263,7 +263,7 @@ def test_the_watch_outlives_an_error_of_the_system(node: FakeNode):
     assert list(node.store.glob("held/2*/x.1.incr.aof"))
 
 
-def test_the_watch_hears_a_directory_that_came_back_under_the_same_inode(node: FakeNode):
+def test_the_watcher_detects_a_directory_recreated_with_the_same_inode(node: FakeNode):
     hold = Hold(node.data, node.store)
     watch = Watch(hold)
     assert not watch.wait(0)

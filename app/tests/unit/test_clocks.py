@@ -1,4 +1,4 @@
-"""Whose clock is bad."""
+"""Detection of bad node clocks, and the write deadlines derived from clock readings."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ def at(**ahead: float) -> dict[str, Reading]:
 
 
 @pytest.mark.parametrize("asker", [-5000, 0, 12345])
-def test_the_askers_own_clock_cancels_out(asker: int) -> None:
+def test_the_callers_own_clock_cancels_out(asker: int) -> None:
     assert offset("n1", at(n1=1000 - asker, n2=-asker, n3=-asker), DRIFT) == 1000
     assert offset("n2", at(n1=1000 - asker, n2=-asker, n3=10 - asker), DRIFT) is None, "the others disagree"
 
@@ -30,19 +30,19 @@ def test_a_reading_is_taken_in_the_middle_of_the_round_trip() -> None:
 
 
 @pytest.mark.parametrize(("request_ms", "reply_ms"), [(0, 0), (300, 0), (0, 300), (150, 150)])
-def test_a_deadline_is_never_late_and_early_only_by_the_reply(request_ms: int, reply_ms: int) -> None:
+def test_a_deadline_is_never_late_and_early_only_by_the_reply_latency(request_ms: int, reply_ms: int) -> None:
     taken = reading(100, 100 + request_ms + reply_ms, 5100 + request_ms)
     assert clocks.deadline(taken, taken, 1000) == 6000 - reply_ms - 1
 
 
-def test_one_delayed_reply_costs_writes_no_time_unless_the_clock_was_set_back() -> None:
+def test_one_slow_reply_does_not_shorten_deadlines_unless_the_clock_was_set_back() -> None:
     quick = reading(0, 2, 5001)
     assert clocks.deadline(reading(1000, 1900, 6001), quick, 2000) == clocks.deadline(quick, quick, 2000)
     set_back = reading(1000, 1002, 4001)
     assert clocks.deadline(set_back, quick, 2000) < 5000
 
 
-def test_who_cannot_be_judged() -> None:
+def test_the_offset_is_unknown_without_two_precise_and_agreeing_references() -> None:
     assert offset("n1", at(n1=9000, n2=0), DRIFT) is None, "one other clock proves nothing"
     assert offset("n1", at(n2=0, n3=0), DRIFT) is None, "it did not answer"
     slow = at(n1=9000, n2=0) | {"n3": Reading(0, 400)}
@@ -56,7 +56,7 @@ def test_one_bad_clock_among_the_others_does_not_count() -> None:
     assert offset("n5", at(n1=3, n2=0, n3=0, n4=0, n5=9000), DRIFT) == 9000
 
 
-def test_judgement_has_hysteresis_and_trusts_what_it_cannot_judge() -> None:
+def test_the_clock_state_has_hysteresis_and_unknown_counts_as_good() -> None:
     assert good(True, 400, DRIFT)
     assert not good(True, 401, DRIFT)
     assert not good(True, -401, DRIFT)
@@ -75,7 +75,7 @@ class Nodes:
 
 
 def test_a_node_that_hangs_does_not_delay_the_readings_of_the_others() -> None:
-    """A write to a node whose clock was never read is not limited."""
+    """This matters because a write to a node whose clock was never read has no deadline."""
     watch = ClockWatch(Nodes(), 1.0, DRIFT, lambda _name, _fields: None)  # type: ignore[arg-type]
     watch.look()
     assert [watch.latest(n, time.monotonic()) is None for n in Nodes.names] == [True, False, False]

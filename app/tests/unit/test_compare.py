@@ -1,4 +1,4 @@
-"""`holdfast compare`, the pure part: why a key differs, which nodes are read, and what is said of it."""
+"""The pure parts of `holdfast compare`: classification, the choice of nodes, and the report."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def ap(ago: int, origin: str = "a", content: str = "1", kind: str = "v", replace
     return Entry(f"00000001.{NOW - ago:012x}0000.{origin}", content, kind, replaced)
 
 
-def seen(lag: int | None = 0, floor: str = "", marks: Marks | None = None) -> dict[str, NodeState]:
+def node_states(lag: int | None = 0, floor: str = "", marks: Marks | None = None) -> dict[str, NodeState]:
     """Node c is behind by ``lag``; None: it never caught up."""
     found = {}
     for node in NAMES:
@@ -48,8 +48,8 @@ def seen(lag: int | None = 0, floor: str = "", marks: Marks | None = None) -> di
     return found
 
 
-def why(face: str, *copies: Entry, **known: object) -> str:
-    found = classify(face, dict(zip(NAMES, copies, strict=False)), seen(**known), NAMES, 500)  # type: ignore[arg-type]
+def cause_of(mode: str, *copies: Entry, **known: object) -> str:
+    found = classify(mode, dict(zip(NAMES, copies, strict=False)), node_states(**known), NAMES, 500)  # type: ignore[arg-type]
     return found.cause if found else "alike"
 
 
@@ -75,8 +75,8 @@ OLD, GONE = cp(9 * MINUTE), Entry()
         ((OLD, replace(OLD, version="00000001.rot"), OLD), "", "damaged"),
     ],
 )
-def test_why_a_register_differs(copies: tuple[Entry, ...], floor: str, said: str) -> None:
-    assert why("cp", *copies, floor=floor) == said
+def test_cp_differences_are_classified_by_cause(copies: tuple[Entry, ...], floor: str, said: str) -> None:
+    assert cause_of("cp", *copies, floor=floor) == said
 
 
 @pytest.mark.parametrize(
@@ -87,7 +87,7 @@ def test_why_a_register_differs(copies: tuple[Entry, ...], floor: str, said: str
         ((ap(MINUTE), ap(MINUTE), GONE), {"lag": None}, "lag"),
         ((ap(5000), ap(5000), GONE), {}, "alike"),
         ((ap(5000), ap(5000), GONE), {"lag": None}, "alike"),
-        # A key that is written all the time is always young.
+        # A frequently written key always has a recent version, which must not hide the lag.
         ((ap(5000), ap(5000), ap(9 * MINUTE)), {"lag": 3 * MINUTE}, "lag"),
         ((ap(MINUTE, "c"), ap(MINUTE, "c"), GONE), {"lag": None}, "missed"),
         ((ap(MINUTE, "gone"), GONE, GONE), {}, "missed"),
@@ -98,19 +98,19 @@ def test_why_a_register_differs(copies: tuple[Entry, ...], floor: str, said: str
         ((ap(MINUTE), ap(MINUTE), GONE), {"marks": Marks(7, 7)}, "missed"),
     ],
 )
-def test_why_an_entry_differs(copies: tuple[Entry, ...], known: dict[str, object], said: str) -> None:
-    assert why("ap", *copies, **known) == said
+def test_ap_differences_are_classified_by_cause(copies: tuple[Entry, ...], known: dict[str, object], said: str) -> None:
+    assert cause_of("ap", *copies, **known) == said
 
 
 def test_a_version_that_was_replaced_is_not_the_newest() -> None:
     future = ap(-MINUTE)
     now = ap(MINUTE, replaced=future.version)
-    found = classify("ap", {"a": now, "b": now, "c": future}, seen(), NAMES, 500)
+    found = classify("ap", {"a": now, "b": now, "c": future}, node_states(), NAMES, 500)
     assert found == Difference("missed", ("a", "b"), ("c",), ("c",))
 
 
-def test_who_is_merged_from_does_not_have_data_from_before_a_collection() -> None:
-    known = seen(marks=Marks(7, 7))
+def test_the_merge_source_is_not_a_node_that_missed_a_collection() -> None:
+    known = node_states(marks=Marks(7, 7))
     known["c"] = replace(known["c"], marks=Marks(7, 7))
     found = classify("ap", {"a": GONE, "b": ap(MINUTE), "c": ap(MINUTE)}, known, NAMES, 500)
     assert found is not None
@@ -122,10 +122,10 @@ def status(node: str, **more: object) -> Status:
     return replace(Status(True, guard=guard, run_id=node), **more)  # type: ignore[arg-type]
 
 
-def test_only_nodes_that_vote_are_read_and_the_others_have_a_cure() -> None:
+def test_only_voting_nodes_are_read_and_each_other_node_gets_a_fix() -> None:
     guard = status("c").guard
     assert guard is not None
-    for third, cure in (
+    for third, fix in (
         (Status(False, "timeout"), "(timeout). Next: holdfast health"),
         (status("c", guard=None), "Next: holdfast repair c"),
         (status("c", guard=replace(guard, state="recovering")), "Next: holdfast repair c"),
@@ -138,10 +138,10 @@ def test_only_nodes_that_vote_are_read_and_the_others_have_a_cure() -> None:
     ):
         nodes, unread = readable({"a": status("a"), "b": status("b"), "c": third}, "east")
         assert (nodes, list(unread)) == (("a", "b"), ["c"])
-        assert cure in unread["c"]
+        assert fix in unread["c"]
 
 
-def test_a_node_that_lost_much_is_repaired_and_not_healed_key_by_key() -> None:
+def test_a_node_that_lacks_many_keys_needs_a_full_repair() -> None:
     report = Report("east", dict.fromkeys(NAMES, "192.0.2.1"), keys=FULL_REPAIR_KEYS)
     lost = KeyResult(b"cp:k", {"a": OLD, "b": OLD, "c": GONE}, Difference("missed", ("a", "b"), ("c",), ("c",)))
     for _ in range(FULL_REPAIR_KEYS - 1):
@@ -154,7 +154,7 @@ def test_a_node_that_lost_much_is_repaired_and_not_healed_key_by_key() -> None:
     assert report.text(str).count("cp k") == 20
 
 
-def test_a_version_beyond_every_calendar_is_shown() -> None:
+def test_a_timestamp_beyond_the_year_9999_is_clamped() -> None:
     far = Entry(f"00000001.{(1 << 62):016x}.{0:028x}", "1", "v")
     report = Report("east", dict.fromkeys(NAMES, "192.0.2.1"), keys=1)
     report.add(KeyResult(b"cp:k", {"a": far, "b": GONE}, Difference("minority", ("a",), ("b",), ("a",))))

@@ -37,7 +37,7 @@ def digest(entries: dict[bytes, Version], cutoff: int = 1 << 40, order: int = 0)
     return total.digest("inc")
 
 
-def test_the_order_of_a_scan_does_not_matter_and_any_change_does() -> None:
+def test_a_digest_ignores_scan_order_and_detects_any_change() -> None:
     entries = {b"k%d" % i: version(i) for i in range(5000)}
     whole = digest(entries)
     assert whole == digest(entries, order=7)
@@ -54,7 +54,7 @@ def test_a_tombstone_differs_from_a_value_of_the_same_version() -> None:
     assert entry_hash(b"k", b"1", b"v", b"") != entry_hash(b"k", b"1", b"d", b"")
 
 
-def test_another_value_under_the_same_version_differs_and_one_of_two_contents_wins() -> None:
+def test_different_values_under_one_version_have_different_hashes_and_ranks() -> None:
     assert entry_hash(b"k", b"1", b"v", b"a") != entry_hash(b"k", b"1", b"v", b"b")
     assert rank(b"d", b"") > max(rank(b"v", b"%d" % i) for i in range(100)), "no delete comes undone"
     assert rank(b"v", b"a") != rank(b"v", b"b")
@@ -75,7 +75,7 @@ def test_a_change_touches_only_the_buckets_of_the_entries_concerned() -> None:
     assert differing(digest(entries), digest(entries | {b"k9": newer})) == buckets
 
 
-def test_digests_survive_the_trip_through_a_node() -> None:
+def test_a_digest_round_trips_and_other_formats_are_rejected() -> None:
     made = digest({b"k": version(1)})
     assert Digest.unpack(made.pack()) == made
     assert Digest.unpack(b"inc " + b"x" * 17) is None
@@ -83,7 +83,7 @@ def test_digests_survive_the_trip_through_a_node() -> None:
     assert Digest.unpack(made.pack().replace(b" 2 ", b" ", 1)) is None, "one made before values were hashed"
 
 
-def test_cycles_are_the_same_everywhere_and_long_scans_make_every_second_one() -> None:
+def test_cycles_follow_the_clock_and_slow_scans_skip_some() -> None:
     assert next_cycle(60_000 * 7 + 5, 60_000, 6, 10_000) == 7
     assert next_cycle(60_000 * 7 + 5, 60_000, 7, 10_000) is None
     assert next_cycle(60_000 * 7 + 5, 60_000, 4, 61_000) == 6
@@ -92,7 +92,7 @@ def test_cycles_are_the_same_everywhere_and_long_scans_make_every_second_one() -
     assert next_cycle(60_000 * 9, 60_000, 69, 10_000) == 9, "the clock was an hour ahead and has been corrected"
 
 
-def test_missing_is_what_is_newer_there() -> None:
+def test_an_entry_is_missing_only_if_the_remote_one_wins() -> None:
     older, newer = str(version(1)).encode(), str(version(2)).encode()
     entry, low, high = b"%016x" % 7, rank(b"v", b"a"), rank(b"d", b"")
     rows = [
@@ -108,7 +108,7 @@ def test_missing_is_what_is_newer_there() -> None:
     assert {m.bucket for m in found} == {7}
 
 
-def test_what_replication_may_still_bring_is_not_due() -> None:
+def test_an_entry_is_not_due_while_replication_may_still_deliver_it() -> None:
     cutoff, lag, up = 1_000_000, 10_000, dict.fromkeys(("n1", "n2", "n3"), True)
     entry = version(900_000, "n2")
 

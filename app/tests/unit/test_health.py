@@ -1,4 +1,4 @@
-"""`holdfast health`: what is found from what nodes, hosts and monitors show, in which order, and the cure it names."""
+"""`holdfast health`: the findings for each state of nodes, hosts and monitors, their order, and the suggested fixes."""
 
 from __future__ import annotations
 
@@ -30,17 +30,17 @@ WEST = {node: primary(node) for node in NAMES}
 EAST = {node: copy(node) for node in NAMES}
 
 
-def look(
-    west: dict[str, Status], east: dict[str, Status], said: str = "", **broken: str
+def diagnose(
+    west: dict[str, Status], east: dict[str, Status], log_tail: str = "", **probes: str
 ) -> tuple[str, dict[str, Finding]]:
-    """From the host of a in west; each code once, or the node's name beside it. ``said``: a's last words."""
-    sides = Side("west", west, HOSTS, broken, {"a": said}), Side(other_name("west", east), east, HOSTS)
-    words, findings = judge(*sides)
-    return words, {" ".join(filter(None, (f.code, f.labels.get("node")))): f for f in findings}
+    """Diagnose from the host of west's node a, whose log ends with ``log_tail``. Keys are "CODE" or "CODE node"."""
+    sides = Side("west", west, HOSTS, probes, {"a": log_tail}), Side(other_name("west", east), east, HOSTS)
+    summary, findings = judge(*sides)
+    return summary, {" ".join(filter(None, (f.code, f.labels.get("node")))): f for f in findings}
 
 
-def test_nothing_is_found_where_nothing_is_wrong() -> None:
-    assert look(WEST, EAST) == ("west is active with 3 of 3 nodes; 3 of 3 standby replicas are connected", {})
+def test_a_healthy_deployment_has_no_findings() -> None:
+    assert diagnose(WEST, EAST) == ("west is active with 3 of 3 nodes; 3 of 3 standby replicas are connected", {})
     alone = {node: primary(node, confirmed=False) for node in NAMES}
     assert judge(Side("west", alone, HOSTS, alone=True), Side("", {}, {})) == ("west is active with 3 of 3 nodes", [])
 
@@ -55,13 +55,13 @@ def test_nothing_is_found_where_nothing_is_wrong() -> None:
         (AWAY, "its certificate is refused (it has expired)", "has expired", "rotate_certificates.yml"),
     ],
 )
-def test_a_node_that_is_down_has_the_cure_of_its_cause(status: Status, broken: str, what: str, next: str) -> None:
-    words, found_ = look(WEST | {"a": status}, EAST, a=broken)
-    assert "2 of 3 nodes" in words
-    assert list(found_) == ["QuorumAtRisk", "NodeDown a"]
-    assert what in found_["NodeDown a"].what
-    assert next in found_["NodeDown a"].next
-    assert found_["QuorumAtRisk"].next == found_["NodeDown a"].next
+def test_the_fix_for_a_down_node_depends_on_the_cause(status: Status, broken: str, what: str, next: str) -> None:
+    summary, by_code = diagnose(WEST | {"a": status}, EAST, a=broken)
+    assert "2 of 3 nodes" in summary
+    assert list(by_code) == ["QuorumAtRisk", "NodeDown a"]
+    assert what in by_code["NodeDown a"].what
+    assert next in by_code["NodeDown a"].next
+    assert by_code["QuorumAtRisk"].next == by_code["NodeDown a"].next
 
 
 @pytest.mark.parametrize(
@@ -77,22 +77,22 @@ def test_a_node_that_is_down_has_the_cure_of_its_cause(status: Status, broken: s
         ("redis-node: refused to start: the data of a is gone", "missing", "restore_node.yml"),
     ],
 )
-def test_a_node_that_does_not_start_says_why_on_its_host(said: str, what: str, next: str) -> None:
-    _words, found_ = look(WEST | {"a": AWAY}, EAST, said, a=REFUSED)
-    assert list(found_) == ["QuorumAtRisk", "NodeDiskWriteFailed a"]
-    assert what in found_["NodeDiskWriteFailed a"].what
-    assert next in found_["NodeDiskWriteFailed a"].next
-    assert list(look(WEST | {"a": AWAY}, EAST, "# User requested shutdown...", a=REFUSED)[1])[1] == "NodeDown a"
+def test_a_startup_failure_is_diagnosed_from_the_node_log(said: str, what: str, next: str) -> None:
+    _summary, by_code = diagnose(WEST | {"a": AWAY}, EAST, said, a=REFUSED)
+    assert list(by_code) == ["QuorumAtRisk", "NodeDiskWriteFailed a"]
+    assert what in by_code["NodeDiskWriteFailed a"].what
+    assert next in by_code["NodeDiskWriteFailed a"].next
+    assert list(diagnose(WEST | {"a": AWAY}, EAST, "# User requested shutdown...", a=REFUSED)[1])[1] == "NodeDown a"
 
 
-def test_the_cause_that_its_own_host_sees_wins() -> None:
-    other, here = (look(WEST | {"a": AWAY}, EAST, said, a=REFUSED)[1] for said in ("", "Bad file format"))
-    told = {f"h{n}": Report("", tuple(f.values())) for n, f in enumerate((other, here))}
-    found_ = {f.code: f for f in merge_reports(told, Report("", ())).findings}
-    assert list(found_) == ["NodeDiskWriteFailed", "QuorumAtRisk"]
-    assert found_["NodeDiskWriteFailed"].seen_by == ("h0", "h1")
-    assert found_["QuorumAtRisk"].next == found_["NodeDiskWriteFailed"].next
-    assert "-e host=h1 " in found_["QuorumAtRisk"].next
+def test_the_diagnosis_from_the_host_of_a_node_takes_precedence() -> None:
+    other, here = (diagnose(WEST | {"a": AWAY}, EAST, text, a=REFUSED)[1] for text in ("", "Bad file format"))
+    reports = {f"h{n}": Report("", tuple(f.values())) for n, f in enumerate((other, here))}
+    by_code = {f.code: f for f in merge_reports(reports, Report("", ())).findings}
+    assert list(by_code) == ["NodeDiskWriteFailed", "QuorumAtRisk"]
+    assert by_code["NodeDiskWriteFailed"].seen_by == ("h0", "h1")
+    assert by_code["QuorumAtRisk"].next == by_code["NodeDiskWriteFailed"].next
+    assert "-e host=h1 " in by_code["QuorumAtRisk"].next
 
 
 @pytest.mark.parametrize(
@@ -108,85 +108,87 @@ def test_the_cause_that_its_own_host_sees_wins() -> None:
         (replace(primary("a"), trouble="its append-only file cannot be written"), "NodeDiskWriteFailed a", "leftovers"),
     ],
 )
-def test_a_node_that_answers_and_does_not_count(status: Status, code: str, next: str) -> None:
-    _words, found_ = look(WEST | {"a": status}, EAST)
-    assert list(found_) == ["QuorumAtRisk", code]
-    assert next in found_[code].next
+def test_a_reachable_but_unusable_node_is_reported_with_a_fix(status: Status, code: str, next: str) -> None:
+    _summary, by_code = diagnose(WEST | {"a": status}, EAST)
+    assert list(by_code) == ["QuorumAtRisk", code]
+    assert next in by_code[code].next
 
 
-def test_a_node_that_missed_a_membership_epoch_does_not_count() -> None:
+def test_a_node_behind_on_the_membership_epoch_is_reported_as_not_voting() -> None:
     behind = primary("a")
     assert behind.guard
     ahead = {n: replace(s, guard=replace(s.guard, membership_epoch=2)) for n, s in WEST.items() if s.guard}
-    _words, found_ = look(ahead | {"a": behind}, EAST)
-    assert "membership epoch 1" in found_["NodeNotVoting a"].what
+    _summary, by_code = diagnose(ahead | {"a": behind}, EAST)
+    assert "membership epoch 1" in by_code["NodeNotVoting a"].what
 
 
-def test_without_a_majority_the_first_lost_node_is_the_cure() -> None:
-    _words, found_ = look(WEST | {"b": AWAY, "c": primary("c", state=RECOVERING)}, EAST, b=REFUSED)
-    assert found_["QuorumLost"].severity == "critical"
-    assert "docker start b" in found_["QuorumLost"].next
+def test_a_lost_quorum_suggests_the_fix_for_the_first_lost_node() -> None:
+    _summary, by_code = diagnose(WEST | {"b": AWAY, "c": primary("c", state=RECOVERING)}, EAST, b=REFUSED)
+    assert by_code["QuorumLost"].severity == "critical"
+    assert "docker start b" in by_code["QuorumLost"].next
 
 
-def test_two_regions() -> None:
+def test_a_split_brain_and_a_missing_standby_are_reported() -> None:
     promoted = {node: primary(node, "east", 2, PROMOTED) for node in NAMES}
-    words, found_ = look(WEST, promoted)
-    assert "both" in words
-    assert found_["TwoRegionsServe"].next.startswith("on a host of west: holdfast region fence --epoch 3")
+    summary, by_code = diagnose(WEST, promoted)
+    assert "both" in summary
+    assert by_code["TwoRegionsServe"].next.startswith("on a host of west: holdfast region fence --epoch 3")
     twins = {node: primary(node, "east", 1, MEMBER) for node in NAMES}
-    assert list(look(WEST, twins)[1]) == ["TwoRegionsAtOneEpoch"]
+    assert list(diagnose(WEST, twins)[1]) == ["TwoRegionsAtOneEpoch"]
     closed = {"state": FENCED, "fenced_from": MEMBER, "fenced_epoch": 1}
     both = [{node: primary(node, region, 2, **closed) for node in NAMES} for region in ("west", "east")]  # type: ignore[arg-type]
-    [closed] = look(*both)[1].values()
+    [closed] = diagnose(*both)[1].values()
     assert closed.code == "TwoRegionsAtOneEpoch", "and after both have closed for that"
     assert DRY_RUN.format("open_region", "<that region>") in closed.next
     old = {node: primary(node, "east", 2, FENCED, fenced_from=MEMBER, fenced_epoch=1) for node in NAMES}
     after = {node: primary(node, "west", 2, PROMOTED) for node in NAMES}
-    found_ = look(after, old)[1]
-    assert list(found_) == ["NoStandby"]
-    assert found_["NoStandby"].next == DRY_RUN.format("dr_follow", "east")
+    by_code = diagnose(after, old)[1]
+    assert list(by_code) == ["NoStandby"]
+    assert by_code["NoStandby"].next == DRY_RUN.format("dr_follow", "east")
 
 
-def test_no_region_serves() -> None:
+def test_without_an_active_region_the_matching_runbook_is_suggested() -> None:
     gone = dict.fromkeys(NAMES, AWAY)
-    words, found_ = look({node: copy(node, "east") for node in NAMES}, gone)
-    assert "no region" in words
-    assert list(found_) == ["RegionUnseen"]
-    assert found_["RegionUnseen"].next == DRY_RUN.format("dr_failover", "west")
+    summary, by_code = diagnose({node: copy(node, "east") for node in NAMES}, gone)
+    assert "no region" in summary
+    assert list(by_code) == ["RegionUnseen"]
+    assert by_code["RegionUnseen"].next == DRY_RUN.format("dr_failover", "west")
     started = {node: primary(node, confirmed=False) for node in NAMES}
     for there in (EAST, gone):
-        [finding] = [f for f in look(started, there)[1].values() if f.code != "NodeDown"]
+        [finding] = [f for f in diagnose(started, there)[1].values() if f.code != "NodeDown"]
         assert finding.code == "NoRegionServes"
         assert ", ".join(NAMES) in finding.what
         assert finding.next == DRY_RUN.format("open_region", "west")
     closed = {n: primary(n, epoch=2, state=FENCED, fenced_from=MEMBER, fenced_epoch=1) for n in NAMES}
-    for there in (EAST, WEST):  # copies, and copies that were cut loose
-        words, found_ = look(closed, there)
-        assert [(f.code, f.next) for f in found_.values()] == [
+    for there in (EAST, WEST):  # attached and detached replicas
+        summary, by_code = diagnose(closed, there)
+        assert [(f.code, f.next) for f in by_code.values()] == [
             ("NoRegionServes", DRY_RUN.format("open_region", "west"))
         ]
     [alone] = judge(Side("west", closed, HOSTS, alone=True), Side("", {}, {}))[1]
     assert alone.next == DRY_RUN.format("open_region", "west")
-    _words, found_ = look(closed, gone)
-    assert list(found_) == ["RegionUnseen"], "it may serve"
-    assert found_["RegionUnseen"].next == DRY_RUN.format("open_region", "west"), (
+    _summary, by_code = diagnose(closed, gone)
+    assert list(by_code) == ["RegionUnseen"], "it may serve"
+    assert by_code["RegionUnseen"].next == DRY_RUN.format("open_region", "west"), (
         "it holds no copy that could be promoted"
     )
     begun = {**EAST, "a": primary("a", "east", 2, RECOVERING, promoted_epoch=2)}
-    assert look(closed, begun)[1]["NoRegionServes"].next == DRY_RUN.format("dr_failover", "east")
-    assert list(look(WEST, gone)[1]) == ["RegionUnseen"], "a standby that is lost is one finding, not one for each node"
+    assert diagnose(closed, begun)[1]["NoRegionServes"].next == DRY_RUN.format("dr_failover", "east")
+    assert list(diagnose(WEST, gone)[1]) == ["RegionUnseen"], (
+        "a standby that is lost is one finding, not one for each node"
+    )
 
 
-def test_a_copy_that_does_not_follow() -> None:
+def test_a_disconnected_replica_is_reported_unless_its_primary_is_down() -> None:
     late = replace(copy("a"), link="down", heartbeat_ms=1_000, clock_ms=43_000)
-    assert not look(WEST | {"a": AWAY}, EAST | {"a": late})[1].keys() & {"StandbyBehind a"}, "its primary is down"
-    words, found_ = look(WEST, EAST | {"a": late, "b": AWAY})
-    assert "1 of 3" in words
-    assert list(found_) == ["StandbyBehind a", "NodeDown b"]
-    assert "42 s behind" in found_["StandbyBehind a"].what
+    assert not diagnose(WEST | {"a": AWAY}, EAST | {"a": late})[1].keys() & {"StandbyBehind a"}, "its primary is down"
+    summary, by_code = diagnose(WEST, EAST | {"a": late, "b": AWAY})
+    assert "1 of 3" in summary
+    assert list(by_code) == ["StandbyBehind a", "NodeDown b"]
+    assert "42 s behind" in by_code["StandbyBehind a"].what
 
 
-def test_an_alert_and_a_look_at_one_thing_are_one_finding() -> None:
+def test_an_alert_and_a_direct_check_of_one_problem_are_deduplicated() -> None:
     direct = detected("NodeDown", "a is not running.", "docker start a", region="west", node="a")
     alert = replace(direct, what="a does not answer.", since=60.0, labels=direct.labels | {"instance": "host-a"})
     other = replace(alert, labels={"region": "east", "node": "a"})
@@ -233,30 +235,30 @@ def test_each_finding_is_a_block_with_wrapped_prose_and_a_whole_command(qualifie
     assert Report.from_json(report.as_json()) == report
 
 
-def test_the_page_says_the_same() -> None:
+def test_the_html_page_contains_the_whole_report() -> None:
     wrong = detected("QuorumLost", "<2 of 3", "on 192.0.2.1: docker start a", 60.0)
     page = health_page(Report("west serves", (wrong,), ("disks",)), 180)
-    for said in ("QuorumLost", "west serves.", "disks", "&lt;2 of 3", "2 min", "192.0.2.1", ">docker start a</pre>"):
-        assert said in page
+    for text in ("QuorumLost", "west serves.", "disks", "&lt;2 of 3", "2 min", "192.0.2.1", ">docker start a</pre>"):
+        assert text in page
     assert "verdict passed" in health_page(Report("west serves", ()), 0)
 
 
-def test_the_page_alone_goes_where_the_host_can_keep_it(
+def test_page_dash_prints_only_html_to_stdout(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    told = {"hosts": {"h1": Report("west serves", ()).as_json()}}
-    monkeypatch.setattr("sys.stdin", io.StringIO(json.dumps(told)))
+    reports = {"hosts": {"h1": Report("west serves", ()).as_json()}}
+    monkeypatch.setattr("sys.stdin", io.StringIO(json.dumps(reports)))
     assert main(["health", "--of-hosts", "--page", "-"]) == 0
     printed = capsys.readouterr().out
     assert printed.startswith("<!DOCTYPE html>")
     assert printed.rstrip().endswith("</html>")
 
 
-def test_what_hosts_say_becomes_one_report() -> None:
+def test_host_reports_are_merged_into_one() -> None:
     down = detected("NodeDown", "a is gone.", "x", region="west", node="a")
     disk = Finding("DiskFills", "warning", "full", "", "y", 1.0, {"instance": "h1", "mountpoint": "/"})
-    told = {"h1": Report("west serves", (down, disk)), "h2": Report("west serves", (disk,)), "h3": None}
-    report = merge_reports(told, Report("", (disk,)))
+    reports = {"h1": Report("west serves", (down, disk)), "h2": Report("west serves", (disk,)), "h3": None}
+    report = merge_reports(reports, Report("", (disk,)))
     assert report.serves == "west serves"
     assert [f.code for f in report.findings] == ["HostDown", "NodeDown", "DiskFills"]
     assert "h1" in report.findings[1].what
@@ -275,7 +277,7 @@ def test_what_hosts_say_becomes_one_report() -> None:
     assert split.serves == "h1: west serves; h2: no region serves"
 
 
-def test_what_a_host_says_of_itself() -> None:
+def test_the_runbook_lock_and_container_problems_are_reported() -> None:
     lock = (
         '{"holder": "ann@ops", "runbook": "dr_failover", "run": "r1", "since": "1970-01-01T00:00:10Z", "heartbeat": 20}'
     )
@@ -290,7 +292,7 @@ def test_what_a_host_says_of_itself() -> None:
         f"app_cp_1 running {same} 0.1.0-aaaa-bb\napp_ap_1 running {same} 0.1.0-\nedge running x -"
     ) == {
         "0.1.0-aaaa-bb": ["app_cp_1"],
-        "aaaaaaaaaaaa": ["app_ap_1"],  # of a release that says no version
+        "aaaaaaaaaaaa": ["app_ap_1"],  # an older release, which reports no version
     }
     edge, two = host.containers(f"app_cp_1 running {same}\napp_cp_2 running {new}\nedge exited {new}\n")
     assert edge.next == "docker logs --tail 20 edge; docker start edge"
@@ -301,12 +303,12 @@ def test_an_open_breaker_says_why_calls_fail() -> None:
     about = {"state": "OPEN", "forced": None, "since": None, "last_failure": "auth"}
     shares = {"reasons": {"auth": 1, "timeout": 3}}
     given = SimpleNamespace(region="west", nodes=["a"], changing=frozenset())
-    for breaker, said in ((about, "(auth)"), ({**about, **shares}, "(timeout 75 %, auth 25 %)")):
+    for breaker, text in ((about, "(auth)"), ({**about, **shares}, "(timeout 75 %, auth 25 %)")):
         [finding] = host.instance({"nodes": {"a": breaker}}, {"a": primary("a")}, given)  # type: ignore[arg-type]
-        assert said in finding.what
+        assert text in finding.what
 
 
-def test_a_change_of_zones_is_told_until_it_has_ended() -> None:
+def test_an_unfinished_zone_change_is_reported() -> None:
     given = SimpleNamespace(region="west", nodes=["a"], changing=frozenset({"d"}))
     [finding] = host.instance({"nodes": {"d": {"state": "OPEN"}}}, {"a": primary("a")}, given)
     assert "runbooks/change_zones.yml" in finding.what
@@ -335,9 +337,9 @@ EAST_IS_OFF = (
     "west", [{n: primary(n, "west", 2, PROMOTED) for n in NAMES}, WEST], ids=["failover", "standby"]
 )
 def test_a_lost_region_is_one_finding_while_the_other_serves(west: dict[str, Status]) -> None:
-    words, direct = judge(Side("west", west, HOSTS), Side("east", GONE, HOSTS))
+    summary, direct = judge(Side("west", west, HOSTS), Side("east", GONE, HOSTS))
     monitor = alert("MonitoringBroken", host="192.0.2.9")
-    own = Report(words, (*direct, *EAST_IS_OFF, monitor))
+    own = Report(summary, (*direct, *EAST_IS_OFF, monitor))
     report = merge_reports({"e1": None, "e2": None, "w1": own}, Report("", ()), REGIONS)
     [finding] = report.findings
     assert (finding.code, finding.labels["region"], report.exit_code) == ("RegionUnseen", "east", 3)
@@ -378,7 +380,7 @@ def test_it_is_critical_when_no_host_reports_unless_a_monitor_sees_them() -> Non
     assert {f.code for f in merge_reports(nobody, Report("", ()), REGIONS).findings} == {"HostDown"}
 
 
-def test_foreign_text_cannot_control_the_terminal() -> None:
+def test_untrusted_text_cannot_control_the_terminal() -> None:
     evil = "ann\x1b[2J\x9b\u202e\u2028\nWARNING\ud800"
     lock = json.dumps({"holder": evil, "runbook": evil, "since": "1970-01-01T00:00:10Z", "heartbeat": 20})
     report = Report(evil, (*host.lock(lock, 65), Finding(evil, "warning", "Zürich", evil, evil)), (evil,), (evil,))
@@ -391,11 +393,11 @@ def test_foreign_text_cannot_control_the_terminal() -> None:
     assert [f.code for f in host.lock(lock.replace("20}", "Infinity}"), 0)] == ["RunbookAtWork"]
 
 
-def test_commands_are_completed_with_what_the_deployment_knows() -> None:
+def test_placeholders_in_commands_are_filled_in_from_the_deployment() -> None:
     known = {"command": "deploy <playbook> -i 'a\\1 b'", "host": "w1", "names": {"192.0.2.1": "w2"}}
     complete = Deployment.load({VARIABLE: json.dumps(known)}).complete
-    here = look(WEST | {"a": AWAY}, EAST, "Bad file format")[1]["NodeDiskWriteFailed a"].next
-    there = look(WEST | {"a": copy("a")}, EAST)[1]["NodeNotVoting a"].next
+    here = diagnose(WEST | {"a": AWAY}, EAST, "Bad file format")[1]["NodeDiskWriteFailed a"].next
+    there = diagnose(WEST | {"a": copy("a")}, EAST)[1]["NodeNotVoting a"].next
     for command, name in ((here, "w1"), (there, "w2")):
         assert complete(command).startswith(f"deploy runbooks/restore_node.yml -i 'a\\1 b' -e host={name} ")
     assert {Deployment.load({VARIABLE: damaged}).complete(here) for damaged in ("", "{", "[]", "{}")} == {here}

@@ -36,13 +36,13 @@ def taken(primary=None, replica=None):
         ({"clock_ms": NOW - 61_000}, {}, Blocker.STANDBY),
     ],
 )
-def test_what_blocks_a_checkpoint(primary, replica, blocker):
+def test_an_unhealthy_node_replicator_or_standby_blocks_a_checkpoint(primary, replica, blocker):
     with pytest.raises(Blocked) as blocked:
         taken(primary, replica)
     assert blocked.value.blocker is blocker
 
 
-def test_a_checkpoint_claims_only_what_the_slowest_copy_has():
+def test_a_checkpoint_is_bounded_by_the_slowest_replica():
     assert taken({"ap_lag_ms": 7}, {"heartbeat_ms": NOW - 20}) == (1, NOW, NOW - 20, f"{NOW - 27:012x}0000")
     assert taken({"ap_lag_ms": None}) == (1, NOW, NOW, "")
     assert taken({"hlc": f"{5:016x}"}).ap_hlc == f"{5:016x}"

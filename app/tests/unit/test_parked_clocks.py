@@ -1,4 +1,4 @@
-"""`holdfast parked restamp` judges the clocks of nodes that answer late: by the quickest of a few readings."""
+"""`holdfast parked restamp` checks the clocks of slow nodes with the fastest of several readings."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ SETTINGS = NodeSettings(
 
 
 class SlowNodes:
-    """Clocks of which db_g1's is ahead. Answers take so many ms, the way back nothing, and from then on ``last``."""
+    """Fake nodes with db_g1's clock ahead. Request latencies are ``took_ms``, then ``last``; replies are instant."""
 
     names = NAMES
 
@@ -45,29 +45,29 @@ def command(nodes: SlowNodes) -> ParkedCommand:
     return made
 
 
-def judged(made: ParkedCommand) -> str:
+def clock_error(made: ParkedCommand) -> str:
     try:
         made._check_clock("db_g1", made._poll())
-    except Stopped as why:
-        return str(why)
+    except Stopped as error:
+        return str(error)
     return ""
 
 
-def test_answers_that_come_late_are_asked_for_again(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_slow_clock_readings_are_retried(monkeypatch: pytest.MonkeyPatch) -> None:
     late = iter([1, 1, 1, 900, 1, 900, 900, 900, 1, 1, 900, 900])
     nodes = SlowNodes(monkeypatch, 0, late, 1)
-    assert judged(command(nodes)) == ""
+    assert clock_error(command(nodes)) == ""
     assert nodes.asked == 12, "one round that counts no readings, and three until each node had answered quickly once"
 
 
 @pytest.mark.parametrize(("ahead", "said"), [(600, "is still 600 ms"), (-600, "is still -600 ms"), (400, "")])
-def test_the_quickest_reading_is_the_one_that_counts(monkeypatch: pytest.MonkeyPatch, ahead: int, said: str) -> None:
+def test_the_fastest_reading_determines_the_offset(monkeypatch: pytest.MonkeyPatch, ahead: int, said: str) -> None:
     nodes = SlowNodes(monkeypatch, ahead, iter([0, 0, 0, 0, 800, 0, 1000, 0, 700]), 0)
-    told = judged(command(nodes))
-    assert (said in told, bool(told)) == (True, bool(said)), told
+    result = clock_error(command(nodes))
+    assert (said in result, bool(result)) == (True, bool(said)), result
 
 
-def test_a_node_that_is_always_late_is_not_judged(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_clock_check_fails_if_every_reading_is_slow(monkeypatch: pytest.MonkeyPatch) -> None:
     nodes = SlowNodes(monkeypatch, 0, iter(()), 126)
-    assert "cannot be checked" in judged(command(nodes))
+    assert "cannot be checked" in clock_error(command(nodes))
     assert nodes.asked == 3 * MAX_POLLS

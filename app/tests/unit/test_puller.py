@@ -1,4 +1,7 @@
-"""What a replicator asks of its zone's own node, and how old the position there gets: scripted nodes with a clock."""
+"""How often the puller reads the local node, and how stale its stored position gets.
+
+Uses fake nodes and a fake clock.
+"""
 
 from __future__ import annotations
 
@@ -19,7 +22,7 @@ POLL_MS = 50
 
 
 class Nodes:
-    """Two nodes with one clock, in ms. ``head``: what the origin has minted; ``position``: what the other one keeps."""
+    """Two nodes with one clock in ms. ``head``: the origin's last sequence number. ``position``: the local cursor."""
 
     def __init__(self) -> None:
         self.clock, self.head, self.position = 1_000_000, 5, "life 5 1000000"
@@ -60,9 +63,7 @@ def pulling(nodes: Nodes) -> puller.Puller:
 
 
 @pytest.mark.parametrize("every_ms", [0, 50, 450, 950])
-def test_a_zone_is_never_said_to_be_further_behind_than_a_beat_and_the_node_is_left_alone(
-    nodes: Nodes, every_ms: int
-) -> None:
+def test_staleness_stays_within_one_beat_without_rereading_the_local_node(nodes: Nodes, every_ms: int) -> None:
     one, behind = pulling(nodes), 0
     for round_ms in range(0, 10_000, POLL_MS):
         nodes.clock += POLL_MS
@@ -88,7 +89,7 @@ def test_a_cursor_that_moved_between_two_beats_is_read_again_without_an_error(no
     assert nodes.position == f"life 5 {nodes.clock}"
 
 
-def test_a_backlog_needs_one_look(nodes: Nodes) -> None:
+def test_draining_a_backlog_reads_the_local_status_only_once(nodes: Nodes) -> None:
     one = pulling(nodes)
     nodes.head += 1000
     while one.step(threading.Event()):

@@ -1,4 +1,4 @@
-"""Which region may serve, from what nodes show (region/serving.py): each rule, and what it must not allow."""
+"""The rules for fencing, unfencing, confirming and promoting a region (region/serving.py)."""
 
 from __future__ import annotations
 
@@ -24,27 +24,27 @@ from holdfast.region.serving import (
 GRACE = 60.0
 WEST = {n: primary(n) for n in NAMES}
 EAST = {n: copy(n) for n in NAMES}
-LOOSE = {n: primary(n) for n in NAMES}  # east, after REPLICAOF NO ONE: still the guards of west
+DETACHED = {n: primary(n) for n in NAMES}  # east, after REPLICAOF NO ONE: still the guards of west
 
 
 def east(epoch: int = 2, state: str = PROMOTED) -> dict[str, Status]:
     return {n: primary(n, "east", epoch, state) for n in NAMES}
 
 
-def test_only_another_region_that_votes_supersedes() -> None:
+def test_a_region_is_superseded_only_by_voters_of_the_other_region() -> None:
     assert superseded_by(east(), "west")[0] == 2
     assert superseded_by(east(3, MEMBER), "west")[0] == 3
-    for harmless in (EAST, LOOSE, east(2, RECOVERING), east(2, FENCED), dict.fromkeys(NAMES, AWAY)):
+    for harmless in (EAST, DETACHED, east(2, RECOVERING), east(2, FENCED), dict.fromkeys(NAMES, AWAY)):
         assert superseded_by(harmless, "west") == (0, "")
 
 
-def test_what_served_and_was_fenced_supersedes_a_region_that_serves() -> None:
+def test_a_fenced_peer_still_reports_the_epoch_at_which_it_served() -> None:
     over = {n: primary(n, "east", 3, FENCED, fenced_from=PROMOTED, fenced_epoch=2) for n in NAMES}
     assert served_by(over, "west") == (2, "c")
     assert served_by(over | {"a": primary("a", "east", 4)}, "west") == (4, "a")
     assert superseded_by(over, "west") == (0, ""), "it does not serve"
     for harmless in (
-        fenced(),  # west's own, on its copies
+        fenced(),  # west's own guards, on its detached replicas
         {n: primary(n, "east", 3, FENCED, fenced_from=RECOVERING, fenced_epoch=2) for n in NAMES},
         {n: replace(s, role="replica") for n, s in over.items()},
         {n: primary("d", "east", 3, FENCED, fenced_from=PROMOTED, fenced_epoch=2) for n in NAMES},
@@ -54,8 +54,8 @@ def test_what_served_and_was_fenced_supersedes_a_region_that_serves() -> None:
         assert served_by(harmless, "west") == (0, "")
 
 
-def test_under_which_epoch_a_region_serves() -> None:
-    """Not under that of a fence, of another region, of a copy, or of a node that does not vote."""
+def test_the_serving_epoch_comes_only_from_the_voters_of_the_region() -> None:
+    """Fenced nodes, the other region's nodes, replicas and recovering nodes do not count."""
     assert serving_epoch(WEST, "west") == 1
     assert serving_epoch(at(5) | {"b": primary("b", epoch=5, state=PROMOTED), "c": AWAY}, "west") == 5
     assert serving_epoch(at(5) | {"b": primary("b", epoch=6)}, "west") == 6, "until all nodes have followed"
@@ -69,15 +69,15 @@ def test_under_which_epoch_a_region_serves() -> None:
         assert serving_epoch(at(5) | {"b": above}, "west") == 5
     for nobody in (fenced(), EAST, dict.fromkeys(NAMES, AWAY), {n: Status(True) for n in NAMES}, {}):
         assert serving_epoch(nobody, "west") == 0
-    assert serving_epoch(LOOSE, "east") == 0
+    assert serving_epoch(DETACHED, "east") == 0
 
 
 def closed_at(epoch: int) -> dict[str, Status]:
-    """East, which served at the very epoch at which it is fenced: it closed by itself, as west served at that too."""
+    """East after it fenced itself in a split brain, at the same epoch at which it served."""
     return {n: primary(n, "east", epoch, FENCED, fenced_from=MEMBER, fenced_epoch=epoch) for n in NAMES}
 
 
-def waits(*names: str) -> dict[str, Status]:
+def unconfirmed(*names: str) -> dict[str, Status]:
     return {n: primary(n, confirmed=n not in names) for n in NAMES}
 
 
@@ -88,39 +88,41 @@ def at(epoch: int, *names: str) -> dict[str, Status]:
 @pytest.mark.parametrize(
     ("own", "peers", "confirmed"),
     [
-        (waits("a"), {}, True),
-        (waits("a"), dict.fromkeys(NAMES, AWAY), True),
-        (waits("a", "b"), dict.fromkeys(NAMES, AWAY), False),
-        (waits("a", "b"), {}, False),
-        (waits(*NAMES), EAST, True),
-        (waits(*NAMES), {**EAST, "c": AWAY}, True),
-        (waits(*NAMES), {"a": EAST["a"], "b": AWAY, "c": AWAY}, False),
-        (waits(*NAMES), LOOSE, False),  # cut loose from us: a promotion may be under way
-        (waits(*NAMES), east(), False),
-        (waits("a"), east(), False),  # whatever the fellows say
-        (waits(*NAMES), {**EAST, "a": primary("a", "east", 2)}, False),
-        (at(3, *NAMES), east(2), False),  # two claim to serve: its history may be the later one
+        (unconfirmed("a"), {}, True),
+        (unconfirmed("a"), dict.fromkeys(NAMES, AWAY), True),
+        (unconfirmed("a", "b"), dict.fromkeys(NAMES, AWAY), False),
+        (unconfirmed("a", "b"), {}, False),
+        (unconfirmed(*NAMES), EAST, True),
+        (unconfirmed(*NAMES), {**EAST, "c": AWAY}, True),
+        (unconfirmed(*NAMES), {"a": EAST["a"], "b": AWAY, "c": AWAY}, False),
+        (unconfirmed(*NAMES), DETACHED, False),  # detached replicas: a promotion may be in progress
+        (unconfirmed(*NAMES), east(), False),
+        (unconfirmed("a"), east(), False),  # even though the other west nodes stayed up
+        (unconfirmed(*NAMES), {**EAST, "a": primary("a", "east", 2)}, False),
+        (at(3, *NAMES), east(2), False),  # both claim to be active, and east's data may be newer
         (at(3, *NAMES), {**EAST, "a": primary("a", "east", 2)}, False),
         (at(3, *NAMES), east(2, FENCED), True),
-        (at(2, *NAMES), closed_at(2), False),  # it served at 2 as well, and closed by itself
+        (at(2, *NAMES), closed_at(2), False),  # east also served at 2, and fenced itself
         (at(2, "a"), closed_at(2), False),
         (at(3, *NAMES), closed_at(2), True),
-        (at(3, "a"), east(2), True),  # fellows that serve at 3 have closed it already
-        (waits(*NAMES), {**EAST, "a": primary("a", "east", 2, RECOVERING)}, True),
-        (waits(*NAMES), east(2, RECOVERING), False),
-        (waits(*NAMES), east(2, FENCED), False),  # it has served since we did
-        (waits(*NAMES), east(1, FENCED), True),
-        ({**waits("a"), "b": primary("b", epoch=2)}, {}, False),
-        ({**waits("a"), "b": AWAY}, {}, False),
-        ({**waits("a"), "a": primary("a", state=RECOVERING, confirmed=False)}, {}, False),
-        ({**waits("a"), "a": copy("a")}, {}, False),
+        (at(3, "a"), east(2), True),  # the west nodes that serve at 3 have already superseded east
+        (unconfirmed(*NAMES), {**EAST, "a": primary("a", "east", 2, RECOVERING)}, True),
+        (unconfirmed(*NAMES), east(2, RECOVERING), False),
+        (unconfirmed(*NAMES), east(2, FENCED), False),  # east has served more recently
+        (unconfirmed(*NAMES), east(1, FENCED), True),
+        ({**unconfirmed("a"), "b": primary("b", epoch=2)}, {}, False),
+        ({**unconfirmed("a"), "b": AWAY}, {}, False),
+        ({**unconfirmed("a"), "a": primary("a", state=RECOVERING, confirmed=False)}, {}, False),
+        ({**unconfirmed("a"), "a": copy("a")}, {}, False),
     ],
 )
-def test_who_is_confirmed(own: dict[str, Status], peers: dict[str, Status], confirmed: bool) -> None:
+def test_a_restarted_node_is_confirmed_only_if_a_majority_rules_out_a_promotion(
+    own: dict[str, Status], peers: dict[str, Status], confirmed: bool
+) -> None:
     assert bool(may_confirm("a", own, peers, "west")) == confirmed
 
 
-def test_fence() -> None:
+def test_fence_covers_the_primaries_and_requires_a_higher_epoch() -> None:
     assert set(to_fence(WEST, "west", 2)) == set(NAMES)
     assert to_fence({n: primary(n, epoch=2, state=FENCED) for n in NAMES}, "west", 2) == {}
     assert set(to_fence({**WEST, "a": AWAY, "b": copy("b")}, "west", 2)) == {"c"}
@@ -131,7 +133,7 @@ def test_fence() -> None:
         to_fence({n: primary(n, epoch=3, state=FENCED) for n in NAMES}, "west", 2)
 
 
-def test_a_region_closes_by_itself_behind_the_other_or_beside_it_for_too_long() -> None:
+def test_a_region_fences_itself_when_superseded_or_after_a_lasting_split_brain() -> None:
     own = {n: primary(n, epoch=2) for n in NAMES}
     assert to_self_fence(own, "west", 2, 0) == {}, "beside it: not yet"
     closed = to_self_fence(own | {"c": primary("c", epoch=2, state=FENCED)}, "west", 2, 2)
@@ -143,8 +145,8 @@ def test_a_region_closes_by_itself_behind_the_other_or_beside_it_for_too_long() 
     assert to_self_fence({n: copy(n) for n in NAMES} | {"a": AWAY}, "west", 3, 3) == {}
 
 
-def test_a_region_that_was_decided_for_stays_open_while_a_caller_still_believes_in_two() -> None:
-    """The caller's guards are of before `unfence`, these statuses of after it."""
+def test_a_reopened_region_is_not_fenced_by_a_stale_split_brain_observation() -> None:
+    """The caller's view is from before `unfence`, and these statuses are from after it."""
     unfenced = {n: primary(n, epoch=3, fenced_from=MEMBER, fenced_epoch=2) for n in NAMES}
     assert to_self_fence(unfenced, "west", 2, 2) == {}
     assert set(to_self_fence(unfenced | {"a": primary("a", epoch=2)}, "west", 2, 2)) == {"a"}
@@ -154,7 +156,7 @@ def fenced(epoch: int = 2, was: str = MEMBER) -> dict[str, Status]:
     return {n: primary(n, epoch=epoch, state=FENCED, fenced_from=was) for n in NAMES}
 
 
-def test_unfence() -> None:
+def test_unfence_restores_the_previous_state_and_is_refused_when_unsafe() -> None:
     moves = to_unfence(fenced(), EAST, "west", 2, False)
     assert {after.state for _, after in moves.values()} == {MEMBER}
     assert {after.state for _, after in to_unfence(fenced(was=PROMOTED), EAST, "west", 2, False).values()} == {PROMOTED}
@@ -167,7 +169,7 @@ def test_unfence() -> None:
     for own, peers, confirmed in (
         (fenced(), east(), True),
         (fenced(), dict.fromkeys(NAMES, AWAY), False),
-        (fenced(), LOOSE | {"a": primary("a", "east", 2, RECOVERING), "b": AWAY}, False),
+        (fenced(), DETACHED | {"a": primary("a", "east", 2, RECOVERING), "b": AWAY}, False),
         (fenced(3), EAST, False),
         ({**fenced(), "a": AWAY, "b": AWAY}, EAST, False),
         (WEST, EAST, False),
@@ -177,19 +179,19 @@ def test_unfence() -> None:
 
 
 def test_unfence_gives_no_vote_to_a_node_that_was_behind_before_the_fence() -> None:
-    """The fence raised it to the others' epoch, and a promotion and an adoption restart the membership epoch."""
+    """No other field shows it: the fence raises the region epoch, and a promotion resets the membership epoch."""
     up = {n: replace(s, fenced_epoch=5) for n, s in fenced(6).items()}
     assert {after.state for _, after in to_unfence(up, EAST, "west", 6, False).values()} == {MEMBER}
     behind = up | {"c": replace(up["c"], fenced_epoch=3)}
     after = {n: (g.state, g.region_epoch) for n, (_, g) in to_unfence(behind, EAST, "west", 6, False).items()}
     assert after == {"a": (MEMBER, 6), "b": (MEMBER, 6), "c": (RECOVERING, 3)}
-    others = {n: primary(n, epoch=6, fenced_epoch=5) for n in "ab"}  # unfenced while it was away
+    others = {n: primary(n, epoch=6, fenced_epoch=5) for n in "ab"}  # unfenced while c was down
     moved = to_unfence(others | {"c": behind["c"]}, EAST, "west", 6, False)
     assert {n: (g.state, g.region_epoch) for n, (_, g) in moved.items()} == {"c": (RECOVERING, 3)}
     moved = to_unfence(others | {"c": up["c"]}, EAST, "west", 6, False)
     assert moved["c"][1].state == MEMBER, "it was in step"
     marked = replace(up["a"], fenced_from=RECOVERING, fenced_epoch=5, history_before=0)
-    rest = {n: replace(up[n], fenced_epoch=1) for n in "bc"}  # an adoption of theirs was cut off after one mark
+    rest = {n: replace(up[n], fenced_epoch=1) for n in "bc"}  # an adoption was interrupted after marking only a
     moved = to_unfence(rest | {"a": marked}, EAST, "west", 6, False)
     assert {n: g.state for n, (_, g) in moved.items()} == {"a": RECOVERING, "b": MEMBER, "c": MEMBER}
 
@@ -200,12 +202,15 @@ def test_unfence_gives_no_vote_to_a_node_that_was_behind_before_the_fence() -> N
         ({n: primary(n, "east", 2) for n in NAMES}, True),
         ({**EAST, "c": primary("c", "east", 2)}, True),
         ({n: primary(n, "east", 3, FENCED, fenced_from=MEMBER, fenced_epoch=2) for n in NAMES}, True),
-        ({n: primary(n, "east", 1) for n in NAMES}, False),  # its watch has not seen us yet
-        ({n: primary(n, "east", 3, FENCED, fenced_from=MEMBER, fenced_epoch=1) for n in NAMES}, False),  # both closed
+        ({n: primary(n, "east", 1) for n in NAMES}, False),  # east has not noticed west's epoch yet
+        # Both are fenced.
+        ({n: primary(n, "east", 3, FENCED, fenced_from=MEMBER, fenced_epoch=1) for n in NAMES}, False),
         (EAST, False),
     ],
 )
-def test_unfence_wants_a_word_where_the_other_region_served_since(peers: dict[str, Status], word: bool) -> None:
+def test_unfence_needs_confirmation_if_the_other_region_served_more_recently(
+    peers: dict[str, Status], word: bool
+) -> None:
     own = {n: replace(s, fenced_epoch=1) for n, s in fenced(3).items()}
     assert len(to_unfence(own, peers, "west", 3, True)) == 3
     if word:
@@ -215,8 +220,8 @@ def test_unfence_wants_a_word_where_the_other_region_served_since(peers: dict[st
         assert len(to_unfence(own, peers, "west", 3, False)) == 3
 
 
-def test_unfence_at_an_epoch_that_the_other_region_served_at_would_last_a_second() -> None:
-    """Both served at 2, and closed by themselves there. Whatever is typed: at 2 this one would close again at once."""
+def test_unfence_is_refused_at_an_epoch_at_which_the_other_region_served() -> None:
+    """After a split brain at epoch 2, a region unfenced at 2 would fence itself again, even with --confirm."""
     own = {n: replace(s, fenced_epoch=2) for n, s in fenced(2).items()}
     for confirmed in (False, True):
         with pytest.raises(RegionRefused, match=r"epoch 2.*fence --epoch 3, then unfence --epoch 3"):
@@ -235,14 +240,14 @@ AGED = {
 }
 
 
-def test_a_copy_that_ends_before_the_grace_is_taken_only_when_nothing_can_have_been_collected() -> None:
+def test_promotion_accepts_replicas_that_lag_within_the_tombstone_grace() -> None:
     assert set(promote_plan(AGED, {}, frozenset({"b"}), "east", 2, GRACE).mark) == {"a", "c"}
     assert set(promote_plan(AGED, {}, frozenset(), "east", 2, GRACE + 1).mark) == set(NAMES)
     unknown = AGED | {"b": primary("b")}
     assert set(promote_plan(unknown, {}, frozenset(), "east", 2, GRACE).mark) == set(NAMES), "not known"
 
 
-def test_unfence_after_a_fence_that_reached_few_names_the_cure() -> None:
+def test_unfence_after_a_minority_fence_suggests_the_fix() -> None:
     few = {**WEST, "a": fenced()["a"]}
     with pytest.raises(RegionRefused, match=r"reach b \(at 1\), c \(at 1\): run region fence --epoch 2 again"):
         to_unfence(few, EAST, "west", 2, False)
@@ -251,7 +256,7 @@ def test_unfence_after_a_fence_that_reached_few_names_the_cure() -> None:
     assert left_below({**fenced(), "a": WEST["a"], "b": AWAY}, "west", 2) == {"a": 1}
 
 
-#: West, which closed by itself at the epoch at which it had served; or copies of it.
+#: West (or its detached replicas) after it fenced itself at the epoch at which it served.
 CLOSED = {n: replace(s, fenced_epoch=2) for n, s in fenced(2).items()}
 
 
@@ -259,10 +264,10 @@ def plan(own: dict[str, Status], peers: dict[str, Status], *without: str, epoch:
     return promote_plan(own, peers, frozenset(without), "east", epoch, GRACE)
 
 
-def test_a_promotion_goes_on_where_it_was_cut_off() -> None:
-    first = promote_plan(LOOSE, fenced(), frozenset(), "east", 2, GRACE)
+def test_an_interrupted_promotion_resumes() -> None:
+    first = promote_plan(DETACHED, fenced(), frozenset(), "east", 2, GRACE)
     assert (set(first.mark), first.marked, first.done) == (set(NAMES), {}, False)
-    half = {**LOOSE, "a": primary("a", "east", 2, RECOVERING)}
+    half = {**DETACHED, "a": primary("a", "east", 2, RECOVERING)}
     again = promote_plan(half, fenced(), frozenset(), "east", 2, GRACE)
     assert (set(again.mark), set(again.marked)) == ({"b", "c"}, {"a"})
     late = {**east(2, RECOVERING), "a": primary("a", "east", 2, PROMOTED)}
@@ -271,46 +276,46 @@ def test_a_promotion_goes_on_where_it_was_cut_off() -> None:
     healing = {**east(2, MEMBER), "a": primary("a", "east", 2, RECOVERING)}
     done = promote_plan(healing, fenced(), frozenset(), "east", 2, GRACE)
     assert (done.done, done.mark, done.marked) == (True, {}, {}), "a node that is being healed is left alone"
-    assert set(promote_plan({**LOOSE, "a": AWAY}, fenced(), frozenset({"a"}), "east", 2, GRACE).mark) == {"b", "c"}
+    assert set(promote_plan({**DETACHED, "a": AWAY}, fenced(), frozenset({"a"}), "east", 2, GRACE).mark) == {"b", "c"}
 
 
 @pytest.mark.parametrize(
     ("own", "peers", "without", "epoch", "cure"),
     [
         (EAST, fenced(), (), 2, "REPLICAOF NO ONE"),
-        ({**LOOSE, "a": AWAY}, fenced(), (), 2, "--without a"),
-        ({**LOOSE, "a": AWAY}, fenced(), ("a", "b"), 2, "quorum needs 2"),
-        (LOOSE, fenced(), (), 1, "use 2"),
-        (LOOSE, WEST, (), 1, "use 2"),
-        (LOOSE, {n: primary(n, epoch=2) for n in NAMES}, (), 2, "use 3"),
-        (LOOSE, fenced(4), (), 3, "use 4"),
-        (LOOSE, CLOSED, (), 2, "was active at epoch 2; use 3"),
+        ({**DETACHED, "a": AWAY}, fenced(), (), 2, "--without a"),
+        ({**DETACHED, "a": AWAY}, fenced(), ("a", "b"), 2, "quorum needs 2"),
+        (DETACHED, fenced(), (), 1, "use 2"),
+        (DETACHED, WEST, (), 1, "use 2"),
+        (DETACHED, {n: primary(n, epoch=2) for n in NAMES}, (), 2, "use 3"),
+        (DETACHED, fenced(4), (), 3, "use 4"),
+        (DETACHED, CLOSED, (), 2, "was active at epoch 2; use 3"),
         (CLOSED, {}, (), 2, "epoch 2 data; use 3"),
         ({n: primary(n, epoch=3, state=FENCED) for n in NAMES}, {}, (), 2, "use 4"),
-        ({**LOOSE, "a": primary("a", trouble="loading")}, {}, (), 2, "loading"),
-        ({**LOOSE, "a": primary("a", guard=None)}, {}, (), 2, "no guard"),
-        ({**LOOSE, "a": primary("b")}, {}, (), 2, "replica of b"),
-        ({**LOOSE, "a": primary("a", "north")}, {}, (), 2, "north, west"),
-        ({**LOOSE, "a": primary("a", "east", 1)}, {}, (), 2, "region unfence"),
+        ({**DETACHED, "a": primary("a", trouble="loading")}, {}, (), 2, "loading"),
+        ({**DETACHED, "a": primary("a", guard=None)}, {}, (), 2, "no guard"),
+        ({**DETACHED, "a": primary("b")}, {}, (), 2, "replica of b"),
+        ({**DETACHED, "a": primary("a", "north")}, {}, (), 2, "north, west"),
+        ({**DETACHED, "a": primary("a", "east", 1)}, {}, (), 2, "region unfence"),
         (east(2, FENCED), {}, (), 2, "already used"),
         (AGED, {}, (), 2, "deleted keys.*--without b"),
-        (AGED | {"b": replace(AGED["b"], copied_ms=99_000)}, {}, (), 2, "--without b"),  # of an older promotion
+        (AGED | {"b": replace(AGED["b"], copied_ms=99_000)}, {}, (), 2, "--without b"),  # from an earlier promotion
         (AGED | {"a": primary("a", "east", 2, RECOVERING, copied_ms=99_000)}, {}, (), 2, "--without b"),
     ],
 )
-def test_a_promotion_refuses_and_names_the_cure(
+def test_an_unsafe_promotion_is_refused_with_a_fix(
     own: dict[str, Status], peers: dict[str, Status], without: tuple[str, ...], epoch: int, cure: str
 ) -> None:
     with pytest.raises(RegionRefused, match=cure):
         plan(own, peers, *without, epoch=epoch)
 
 
-def test_the_old_region_fenced_at_the_very_epoch_is_no_obstacle() -> None:
+def test_promotion_may_use_the_epoch_of_the_fence_on_the_old_region() -> None:
     copies = {n: primary(n, epoch=2, state=FENCED) for n in NAMES}
     assert set(promote_plan(copies, fenced(), frozenset(), "east", 2, GRACE).mark) == set(NAMES)
 
 
-def test_lag_is_that_of_a_replica_only() -> None:
+def test_only_replicas_report_a_lag() -> None:
     assert replace(copy("a"), heartbeat_ms=1_000, clock_ms=3_500).lag_seconds == 2.5
     assert replace(copy("a"), heartbeat_ms=3_000, clock_ms=2_000).lag_seconds == 0
     assert replace(copy("a"), heartbeat_ms=3_000, clock_ms=2_000, unchanged_sec=7).lag_seconds == 7, "a clock behind"
@@ -320,7 +325,7 @@ def test_lag_is_that_of_a_replica_only() -> None:
     assert replace(primary("a"), heartbeat_ms=1_000, clock_ms=3_500).lag_seconds is None
 
 
-def test_the_lag_goes_on_when_the_link_is_down() -> None:
+def test_the_lag_keeps_growing_while_the_link_is_down() -> None:
     down = replace(copy("a"), link="down", guard=None, clock_ms=100_000, link_down_seconds=5)
     assert with_last_heartbeat(down, 90_000).lag_seconds == 10
     assert with_last_heartbeat(down, None).lag_seconds == 65
@@ -345,7 +350,7 @@ def test_the_lag_goes_on_when_the_link_is_down() -> None:
     ],
     ids=["as before", "not fenced", "another fence", "the other region's", "no copy any more", "away"],
 )
-def test_a_copy_has_arrived_when_it_shows_the_very_fence(late: Status) -> None:
+def test_a_replica_has_caught_up_only_when_it_shows_the_same_fence(late: Status) -> None:
     there = {n: replace(copy(n), guard=Guard(FENCED, "west", n, 2, 1, f"inc-{n}")) for n in NAMES}
     assert replicas_behind(there, "west", 2) == []
     assert replicas_behind({**there, "b": late}, "west", 2) == ["b"]

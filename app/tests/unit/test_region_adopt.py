@@ -1,4 +1,4 @@
-"""A whole region put back to one moment (region/adoption.py): which nodes may be taken, and what must stay away."""
+"""Which nodes may be adopted after a point-in-time restore of a region (region/adoption.py)."""
 
 from __future__ import annotations
 
@@ -34,16 +34,16 @@ def adopted(name: str, state: str, epoch: int = 3) -> Status:
 
 
 ALL = {n: restored(n) for n in NAMES}
-COPIES = {n: replace(node(n, FENCED, 2), role="replica") for n in NAMES}
+REPLICAS = {n: replace(node(n, FENCED, 2), role="replica") for n in NAMES}
 
 
 def plan(own: dict[str, Status], *without: str, epoch: int = 3, peers: dict[str, Status] | None = None) -> Promotion:
     return adopt_plan(
-        own, COPIES if peers is None else peers, frozenset(without), "east", epoch, RestoreTarget(T), GRACE
+        own, REPLICAS if peers is None else peers, frozenset(without), "east", epoch, RestoreTarget(T), GRACE
     )
 
 
-def test_all_restored_nodes_are_taken_and_it_goes_on_where_it_was_cut_off() -> None:
+def test_adoption_includes_all_restored_nodes_and_resumes_after_an_interruption() -> None:
     assert (set(plan(ALL).mark), plan(ALL).done) == (set(NAMES), False)
     half = plan(ALL | {"a": adopted("a", RECOVERING)})
     assert (set(half.mark), set(half.marked)) == ({"b", "c"}, {"a"})
@@ -53,13 +53,13 @@ def test_all_restored_nodes_are_taken_and_it_goes_on_where_it_was_cut_off() -> N
     assert plan({n: adopted(n, MEMBER) for n in NAMES}).done
 
 
-def test_what_was_restored_and_fenced_since_is_taken_too() -> None:
+def test_a_node_fenced_after_its_restore_is_adopted() -> None:
     """The fence was repeated after an interruption."""
     assert set(plan(ALL | {"a": node("a", FENCED, 2, restored_to=T)}).mark) == set(NAMES)
 
 
-def test_a_restored_follower_is_taken_too() -> None:
-    """At that moment the other region served, and these nodes followed it."""
+def test_a_restored_replica_is_adopted() -> None:
+    """At the restore point, these nodes were replicas of the other region."""
     assert set(plan({n: restored(n, region="west") for n in NAMES}).mark) == set(NAMES)
 
 
@@ -78,7 +78,7 @@ def test_a_restored_follower_is_taken_too() -> None:
         (restored("c", trouble="loading"), "c: loading"),
     ],
 )
-def test_a_node_that_was_not_put_back_is_refused_with_a_cure(status: Status, why: str) -> None:
+def test_an_unrestored_or_unhealthy_node_is_refused_with_a_fix(status: Status, why: str) -> None:
     with pytest.raises(RegionRefused, match=why) as refused:
         plan(ALL | {"c": status})
     assert "--without c" in str(refused.value) or "first" in str(refused.value)
@@ -87,7 +87,7 @@ def test_a_node_that_was_not_put_back_is_refused_with_a_cure(status: Status, why
         plan(ALL, "a", "b")
 
 
-def test_the_epoch_is_above_every_guard_that_is_seen() -> None:
+def test_adoption_requires_an_epoch_above_every_guard() -> None:
     for own, peers, wanted in (
         (ALL | {"c": node("c", MEMBER, 3)}, {}, 4),
         (ALL | {"c": node("c", FENCED, 3)}, {}, 4),
@@ -97,55 +97,57 @@ def test_the_epoch_is_above_every_guard_that_is_seen() -> None:
         with pytest.raises(RegionRefused, match=f"use {wanted} or higher"):
             plan(own, "c", epoch=3, peers=peers)
         assert set(plan(own, "c", epoch=wanted, peers=peers).mark) == {"a", "b"}
-    copies = {n: replace(adopted(n, PROMOTED), role="replica") for n in NAMES}
-    assert plan({n: adopted(n, PROMOTED) for n in NAMES}, peers=copies).done, "copies of what was adopted just now"
+    replicas = {n: replace(adopted(n, PROMOTED), role="replica") for n in NAMES}
+    assert plan({n: adopted(n, PROMOTED) for n in NAMES}, peers=replicas).done, "copies of what was adopted just now"
 
 
-def test_members_at_the_epoch_that_were_never_put_back_are_no_success() -> None:
+def test_unrestored_members_at_the_target_epoch_do_not_count_as_adopted() -> None:
     with pytest.raises(RegionRefused, match="use 4 or higher"):
         plan({n: node(n, MEMBER, 3) for n in NAMES})
 
 
-def test_only_the_region_that_serves_is_put_back() -> None:
+def test_adoption_is_refused_while_the_other_region_is_active() -> None:
     with pytest.raises(RegionRefused, match="active at region epoch 2"):
         plan(ALL, peers={n: node(n, MEMBER, 2, "west") for n in NAMES})
 
 
 AWAY = Status(False, "connect")
-OLD = {n: node(n, FENCED, 2, "west", fenced_from=MEMBER, fenced_epoch=1) for n in NAMES}  # closed by a failover
+OLD = {n: node(n, FENCED, 2, "west", fenced_from=MEMBER, fenced_epoch=1) for n in NAMES}  # fenced by a failover
 
 
 @pytest.mark.parametrize(
     ("peers", "seen"),
     [
         ({}, True),  # there is no other region
-        (COPIES, True),
+        (REPLICAS, True),
         (
-            {n: replace(s, guard=None, reason="masterdown") for n, s in COPIES.items()},
+            {n: replace(s, guard=None, reason="masterdown") for n, s in REPLICAS.items()},
             True,
-        ),  # as our nodes were stopped
-        (COPIES | {"a": AWAY}, True),
-        (COPIES | {"a": AWAY, "b": AWAY}, False),
+        ),  # because our nodes were stopped
+        (REPLICAS | {"a": AWAY}, True),
+        (REPLICAS | {"a": AWAY, "b": AWAY}, False),
         (dict.fromkeys(NAMES, AWAY), False),
         (OLD, True),
         ({n: Status(True) for n in NAMES}, True),  # blank
         ({n: Status(True, "noauth") for n in NAMES}, False),
-        ({n: replace(s, role="primary") for n, s in COPIES.items()}, False),  # cut loose: about to be promoted
+        ({n: replace(s, role="primary") for n, s in REPLICAS.items()}, False),  # detached, so about to be promoted
         ({n: node(n, RECOVERING, 2, "west") for n in NAMES}, False),  # a promotion is under way
-        ({n: replace(s, fenced_epoch=2) for n, s in OLD.items()}, False),  # it has served since we did
+        ({n: replace(s, fenced_epoch=2) for n, s in OLD.items()}, False),  # it has served more recently
         ({n: replace(s, fenced_epoch=2, fenced_from=RECOVERING) for n, s in OLD.items()}, True),
     ],
 )
-def test_that_the_other_region_was_not_promoted_is_seen_or_typed(peers: dict[str, Status], seen: bool) -> None:
-    back = RestoreTarget(T)
+def test_adoption_needs_proof_or_confirmation_that_the_standby_was_not_promoted(
+    peers: dict[str, Status], seen: bool
+) -> None:
+    target = RestoreTarget(T)
     if not seen:
         with pytest.raises(RegionRefused, match=r"not promoted while this one was fenced.*-e accept_unseen=east"):
             plan(ALL, peers=peers)
-    sure = adopt_plan(ALL, peers, frozenset(), "east", 3, back, GRACE, confirmed=not seen)
+    sure = adopt_plan(ALL, peers, frozenset(), "east", 3, target, GRACE, confirmed=not seen)
     assert set(sure.mark) == set(NAMES)
 
 
-def test_it_is_seen_anew_when_an_adoption_goes_on() -> None:
+def test_a_resumed_adoption_checks_the_standby_again() -> None:
     marked = {n: adopted(n, RECOVERING) for n in NAMES}
     promoted_and_fenced = {n: replace(s, fenced_epoch=2) for n, s in OLD.items()}
     assert set(plan(marked, peers=OLD).marked) == set(NAMES)
@@ -165,17 +167,17 @@ def test_a_node_whose_data_ends_long_before_the_others_is_refused() -> None:
         plan(aged)
 
 
-def test_the_inverse_takes_what_was_fenced_before_the_restore_and_nothing_else() -> None:
+def test_undo_adopts_only_nodes_fenced_at_the_given_epoch() -> None:
     kept = {"a": node("a", FENCED, 2), "b": node("b", RECOVERING, 2, fenced_from=MEMBER), "c": node("c", FENCED, 2)}
-    back = RestoreTarget(fenced_at=2)
-    assert set(adopt_plan(kept, {}, frozenset(), "east", 5, back, GRACE).mark) == set(NAMES)
+    target = RestoreTarget(fenced_at=2)
+    assert set(adopt_plan(kept, {}, frozenset(), "east", 5, target, GRACE).mark) == set(NAMES)
     for wrong in (node("c", FENCED, 4), restored("c", fenced_from=MEMBER), node("c", RECOVERING, 2), node("c", MEMBER)):
         with pytest.raises(RegionRefused, match="not fenced at 2"):
-            adopt_plan(kept | {"c": wrong}, {}, frozenset(), "east", 5, back, GRACE)
+            adopt_plan(kept | {"c": wrong}, {}, frozenset(), "east", 5, target, GRACE)
 
 
-def test_a_node_of_before_an_earlier_restore_is_not_taken() -> None:
-    """It was away then, came back unemptied, and its backups went on."""
+def test_a_node_that_missed_an_earlier_restore_is_refused() -> None:
+    """It was down then, came back without being wiped, and kept being backed up."""
     twice = {n: restored(n, epoch=5, history=3) for n in NAMES}
     assert set(plan(twice, epoch=7).mark) == set(NAMES)
     for stale in (restored("c"), node("c", FENCED, 6, restored_to=T, fenced_epoch=1, fenced_from=RECOVERING)):
@@ -186,71 +188,71 @@ def test_a_node_of_before_an_earlier_restore_is_not_taken() -> None:
     assert set(plan(twice | {"c": healed}, epoch=7).mark) == set(NAMES), "emptied and healed since"
 
 
-def test_an_adoption_that_was_cut_off_is_repeated_under_a_higher_epoch() -> None:
-    """What was marked in vain says nothing of its data, and does not hide what that is."""
+def test_an_interrupted_adoption_can_be_repeated_at_a_higher_epoch() -> None:
+    """The abandoned mark must neither count as a restore nor hide an earlier one."""
     marked = node("a", FENCED, 4, restored_to=T, history=3, history_before=0, fenced_epoch=3, fenced_from=RECOVERING)
     assert set(plan(ALL | {"a": marked}, epoch=5).mark) == set(NAMES)
     with pytest.raises(RegionRefused, match=r"b, c: .* restore \(region epoch 2\)"):
         plan(ALL | {"a": replace(marked, history_before=2)}, epoch=5)
 
 
-def test_nobody_joins_those_that_serve_already() -> None:
-    """Their reads have not heard it; done is what all of them have done."""
+def test_a_late_node_cannot_join_an_adopted_region() -> None:
+    """Reads have already been served without its data."""
     for state in (MEMBER, PROMOTED):
         serving = {n: adopted(n, state) for n in NAMES}
-        for late, why in (
+        for late, reason in (
             (restored("c"), r"c \(recovering at 1\) .* region epoch 3.*--without c"),
             (node("c", FENCED, 2), r"c \(fenced at 2\) .* cannot join.*--without c"),
             (Status(False, "connect"), "c: unreachable.*--without c"),
             (Status(True), "c: no guard"),
         ):
-            with pytest.raises(RegionRefused, match=why):
+            with pytest.raises(RegionRefused, match=reason):
                 plan(serving | {"c": late})
             assert plan(serving | {"c": late}, "c").done
 
 
-def test_the_inverse_does_not_take_a_node_that_was_away_before_the_fence() -> None:
+def test_undo_refuses_a_node_that_was_stale_before_the_fence() -> None:
     kept = {n: node(n, FENCED, 8, fenced_from=MEMBER, fenced_epoch=7) for n in NAMES}
-    back = RestoreTarget(fenced_at=8)
-    assert set(adopt_plan(kept, {}, frozenset(), "east", 11, back, GRACE).mark) == set(NAMES)
-    for state in (FENCED, RECOVERING):  # `holdfast backup mark` makes the latter of it
+    target = RestoreTarget(fenced_at=8)
+    assert set(adopt_plan(kept, {}, frozenset(), "east", 11, target, GRACE).mark) == set(NAMES)
+    for state in (FENCED, RECOVERING):  # `holdfast backup mark` turns fenced into recovering
         stale = node("c", state, 8, fenced_from=MEMBER, fenced_epoch=5)
         with pytest.raises(RegionRefused, match=r"c: .* epoch 5, .* 7;.*--without c"):
-            adopt_plan(kept | {"c": stale}, {}, frozenset(), "east", 11, back, GRACE)
-        assert set(adopt_plan(kept | {"c": stale}, {}, frozenset("c"), "east", 11, back, GRACE).mark) == {"a", "b"}
+            adopt_plan(kept | {"c": stale}, {}, frozenset(), "east", 11, target, GRACE)
+        assert set(adopt_plan(kept | {"c": stale}, {}, frozenset("c"), "east", 11, target, GRACE).mark) == {"a", "b"}
 
 
-def test_a_copy_of_before_the_restore_is_not_mixed_with_others_by_a_promotion() -> None:
-    copies = {n: node(n, MEMBER, 3, history=3) for n in NAMES}
-    healed = copies | {"b": node("b", MEMBER, 3)}  # emptied and healed since: it does not know of the restore
+def test_promotion_refuses_a_replica_from_before_a_restore() -> None:
+    replicas = {n: node(n, MEMBER, 3, history=3) for n in NAMES}
+    healed = replicas | {"b": node("b", MEMBER, 3)}  # wiped and repaired, so it has no record of the restore
     assert set(promote_plan(healed, {}, frozenset(), "west", 4, GRACE).mark) == set(NAMES)
     for stale in (node("c", MEMBER, 1), node("c", FENCED, 2), node("c", FENCED, 4, fenced_epoch=1)):
         with pytest.raises(RegionRefused, match=r"c: .* restore \(region epoch 3\)"):
-            promote_plan(copies | {"c": stale}, {}, frozenset(), "west", 5, GRACE)
-        assert set(promote_plan(copies | {"c": stale}, {}, frozenset("c"), "west", 5, GRACE).mark) == {"a", "b"}
+            promote_plan(replicas | {"c": stale}, {}, frozenset(), "west", 5, GRACE)
+        assert set(promote_plan(replicas | {"c": stale}, {}, frozenset("c"), "west", 5, GRACE).mark) == {"a", "b"}
     before = {n: node(n, FENCED, 4, fenced_epoch=3, history=3) for n in "ab"} | {"c": node("c", MEMBER, 3, history=3)}
     assert set(promote_plan(before, {}, frozenset(), "west", 5, GRACE).mark) == set(NAMES), "one lags behind the fence"
 
 
-def test_a_promotion_in_the_middle_of_a_restore_takes_one_state_and_not_a_mixture() -> None:
+def test_promotion_refuses_a_mix_of_restored_and_unrestored_replicas() -> None:
     now = {n: node(n, FENCED, 2, fenced_epoch=1, fenced_from=MEMBER) for n in NAMES}
 
-    def promoted(copies: dict[str, Status], *without: str) -> set[str]:
-        return set(promote_plan(copies, {}, frozenset(without), "west", 3, GRACE).mark)
+    def promoted(replicas: dict[str, Status], *without: str) -> set[str]:
+        return set(promote_plan(replicas, {}, frozenset(without), "west", 3, GRACE).mark)
 
     assert promoted(now) == promoted(ALL) == set(NAMES)
     for mixed, few in ((now | {"a": ALL["a"]}, "a"), (ALL | {"c": now["c"]}, "c")):
         with pytest.raises(RegionRefused, match=rf"middle of a restore.*to {T}.*--without {few}"):
             promoted(mixed)
         assert promoted(mixed, few) == {*NAMES} - {few}
-    half = now | {"a": node("a", RECOVERING, 3, "west", restored_to=T)}  # begun before
+    half = now | {"a": node("a", RECOVERING, 3, "west", restored_to=T)}  # an interrupted promotion
     with pytest.raises(RegionRefused, match="--without a"):
         promoted(half)
     late = {n: node(n, RECOVERING, 3, "west", restored_to=T) for n in "bc"} | {"a": node("a", PROMOTED, 3, "west")}
     assert set(promote_plan(late, {}, frozenset(), "west", 3, GRACE).marked) == {"b", "c"}
 
 
-def test_what_only_an_old_region_holds_is_undone_if_the_serving_one_was_restored_since() -> None:
+def test_unreplicated_writes_are_classified_as_undone_after_a_restore() -> None:
     old = {n: node(n, FENCED, 2, fenced_from=MEMBER, fenced_epoch=1) for n in NAMES}
     serving = {n: node(n, MEMBER, 4, "west", history=4) for n in NAMES}
     assert compare_plan(old, serving, "east", frozenset(), frozenset()).serving.restored
@@ -267,8 +269,8 @@ def test_what_only_an_old_region_holds_is_undone_if_the_serving_one_was_restored
     assert same.verdict == "same"
 
 
-def test_the_ages_of_what_is_adopted_are_those_of_its_own_data() -> None:
-    """What came with the promotion that was long before says nothing of them."""
+def test_adoption_compares_ages_by_its_own_heartbeat_field() -> None:
+    """``copied_ms`` is from an earlier promotion, and must be ignored."""
     begun = {n: adopted(n, RECOVERING) for n in NAMES}
     old = begun | {"a": replace(begun["a"], copied_ms=1), "b": replace(begun["b"], copied_ms=100_000)}
     assert set(plan(old).marked) == set(NAMES)

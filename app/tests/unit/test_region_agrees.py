@@ -1,7 +1,7 @@
-"""What a command or a confirmation lets serve, the watch leaves open while the other region stays as it was seen.
+"""The region watch must not fence a region that was just activated, as long as the other region is unchanged.
 
-Both judge by the same nodes, each by rules of its own (region/serving.py, region/promotion.py, region/adoption.py):
-here all that three nodes can show, two alike and one of another kind, is held against both.
+The watch and the commands have separate rules (region/serving.py, region/promotion.py, region/adoption.py). These tests
+check that they agree on every state of three nodes of which at least two are identical.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ Kind = tuple[str, str, int, str, int]
 OPEN: list[Kind] = [("primary", s, e, "", 0) for s in (MEMBER, RECOVERING) for e in EPOCHS]
 SERVED: list[Kind] = [("primary", FENCED, e, MEMBER, before) for e in EPOCHS for before in EPOCHS if before <= e]
 CLOSED = SERVED + [("primary", FENCED, e, RECOVERING, before) for _, _, e, _, before in SERVED]
-COPIES: list[Kind] = [("replica", MEMBER, 1, "", 0)]
+REPLICAS: list[Kind] = [("replica", MEMBER, 1, "", 0)]
 NOTHING: list[Kind] = [("away", "", 0, "", 0), ("primary", "", 0, "", 0)]
 
 
@@ -34,7 +34,7 @@ def status(node: str, region: str, kind: Kind, **more: object) -> Status:
     role, state, epoch, was, before = kind
     if role == "away":
         return Status(False, "connect")
-    # A standby's node is a copy of the other region's.
+    # A replica's guard names the other region.
     owner = region if role == "primary" else "east" if region == "west" else "west"
     guard = Guard(state, owner, node, epoch, 1, f"inc-{node}") if state else None
     made = Status(True, role=role, guard=guard, run_id="run", fenced_from=was, fenced_epoch=before or None)
@@ -46,12 +46,12 @@ def regions(region: str, kinds: list[Kind]) -> Iterator[dict[str, Status]]:
         yield {n: status(n, region, k) for n, k in zip(NAMES, (two, two, one), strict=True)}
 
 
-EAST = list(regions("east", OPEN + CLOSED + COPIES + NOTHING))
-WEST = list(regions("west", OPEN + CLOSED + COPIES + NOTHING))
+EAST = list(regions("east", OPEN + CLOSED + REPLICAS + NOTHING))
+WEST = list(regions("west", OPEN + CLOSED + REPLICAS + NOTHING))
 
 
-def closes(own: dict[str, Status], peers: dict[str, Status], region: str) -> bool:
-    """What RegionWatch does with ``own``, at once or after a while."""
+def fences_itself(own: dict[str, Status], peers: dict[str, Status], region: str) -> bool:
+    """Whether RegionWatch would eventually fence ``own``."""
     epoch, _who = served_by(peers, region)
     votes = max((s.guard.region_epoch for s in own.values() if s.guard and s.guard.state in VOTING), default=0)
     at_the_same = epoch if epoch == votes else 0
@@ -63,7 +63,7 @@ def voting(own: dict[str, Status], region: str, epoch: int) -> dict[str, Status]
 
 
 @pytest.mark.parametrize("confirmed", [False, True])
-def test_unfence(confirmed: bool) -> None:
+def test_an_unfenced_region_does_not_fence_itself(confirmed: bool) -> None:
     done = 0
     for own, peers in product(regions("west", SERVED), EAST):
         epoch = max(s.guard.region_epoch for s in own.values() if s.guard)
@@ -73,11 +73,11 @@ def test_unfence(confirmed: bool) -> None:
             continue
         after = own | {n: replace(own[n], guard=g) for n, (_, g) in moves.items()}
         done += 1
-        assert not closes(after, peers, "west"), (own, peers)
+        assert not fences_itself(after, peers, "west"), (own, peers)
     assert done > 100
 
 
-def test_promotion() -> None:
+def test_a_promoted_region_does_not_fence_itself() -> None:
     done = 0
     for kind, peers, epoch in product(OPEN + CLOSED, WEST, (*EPOCHS, 4)):
         copies = {n: status(n, "west", kind) for n in NAMES}
@@ -86,13 +86,13 @@ def test_promotion() -> None:
         except RegionRefused:
             continue
         done += 1
-        assert not closes(voting(copies, "east", epoch), peers, "east"), (copies, peers, epoch)
+        assert not fences_itself(voting(copies, "east", epoch), peers, "east"), (copies, peers, epoch)
         assert all(s.served_at < epoch for s in copies.values()), "what they hold is of before"
     assert done > 100
 
 
 @pytest.mark.parametrize("confirmed", [False, True])
-def test_adoption(confirmed: bool) -> None:
+def test_an_adopted_region_does_not_fence_itself(confirmed: bool) -> None:
     done = 0
     for peers, epoch in product(EAST, (*EPOCHS, 4)):
         own = {n: status(n, "west", ("primary", RECOVERING, 1, "", 0), restored_to=MOMENT) for n in NAMES}
@@ -101,12 +101,12 @@ def test_adoption(confirmed: bool) -> None:
         except RegionRefused:
             continue
         done += 1
-        assert not closes(voting(own, "west", epoch), peers, "west"), (peers, epoch)
+        assert not fences_itself(voting(own, "west", epoch), peers, "west"), (peers, epoch)
     assert done > 10
 
 
 @pytest.mark.parametrize("waiting", [NAMES, ("a",)])
-def test_confirmation(waiting: tuple[str, ...]) -> None:
+def test_a_confirmed_region_does_not_fence_itself(waiting: tuple[str, ...]) -> None:
     done = 0
     for epoch, peers in product(EPOCHS, EAST):
         own = {
@@ -115,5 +115,5 @@ def test_confirmation(waiting: tuple[str, ...]) -> None:
         }
         if may_confirm("a", own, peers, "west"):
             done += 1
-            assert not closes(own, peers, "west"), (own, peers)
+            assert not fences_itself(own, peers, "west"), (own, peers)
     assert done > 10

@@ -1,4 +1,4 @@
-"""What of a region that came back did not survive (region/compare.py); what may be replayed (region/replay.py)."""
+"""Classifying an old region's unreplicated writes (region/compare.py), and replaying them (region/replay.py)."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from holdfast.region.replay import judge as judge_replay
 from holdfast.region.serving import RegionRefused
 
 NAMES = ("a", "b", "c")
-MADE = 1_000_000
+WRITTEN_MS = 1_000_000
 SERVING = Serving("east", 2, NAMES, {}, 2, {"cp": "", "ap": ""})
 
 
@@ -38,21 +38,28 @@ def on(names: str, held: Held) -> dict[str, Held]:
 
 
 def copied(**after_made: int) -> Serving:
-    return replace(SERVING, copied_ms={n: MADE + ms for n, ms in after_made.items()})
+    return replace(SERVING, copied_ms={n: WRITTEN_MS + ms for n, ms in after_made.items()})
 
 
-OLD, OLDER, NEWER, NEW = cp(1, MADE), cp(1, MADE - 1), cp(1, MADE + 1), cp(2, MADE)
-DEL_OLD, DEL_OLDER, DEL_NEW = cp(1, MADE, "d"), cp(1, MADE - 1, "d"), cp(2, MADE, "d")
-KEPT, SWAPPED, EXPIRING = f"v l={OLD.version}", f"v l={NEW.version},{OLD.version}", cp(1, MADE, "v e=7")
+OLD, OLDER, NEWER, NEW = cp(1, WRITTEN_MS), cp(1, WRITTEN_MS - 1), cp(1, WRITTEN_MS + 1), cp(2, WRITTEN_MS)
+DEL_OLD, DEL_OLDER, DEL_NEW = cp(1, WRITTEN_MS, "d"), cp(1, WRITTEN_MS - 1, "d"), cp(2, WRITTEN_MS, "d")
+KEPT, SWAPPED, EXPIRING = f"v l={OLD.version}", f"v l={NEW.version},{OLD.version}", cp(1, WRITTEN_MS, "v e=7")
 LONG = SLACK_MS
 MOVED = replace(SERVING, epoch=3)
-HERE = replace(MOVED, seen_ms={"a": MADE + LONG, "b": MADE + LONG})
+HERE = replace(MOVED, seen_ms={"a": WRITTEN_MS + LONG, "b": WRITTEN_MS + LONG})
 CP_TABLE: list[tuple[str, dict[str, Held], dict[str, Held], Serving, str, bool]] = [
     ("came through", on("abc", OLD), on("abc", OLD), SERVING, "same", False),
-    ("stored again by a ballot", on("abc", cp(1, MADE + 1, KEPT)), on("abc", OLD), SERVING, "same", False),
-    ("stored again there", on("abc", OLD), on("abc", cp(2, MADE, KEPT)), SERVING, "same", False),
-    ("an older one was stored again", on("abc", NEWER), on("abc", cp(2, MADE, KEPT)), SERVING, "safe", True),
-    ("replaced by compare-and-set", on("abc", OLD), on("abc", cp(2, MADE, SWAPPED)), SERVING, "superseded", False),
+    ("stored again by a ballot", on("abc", cp(1, WRITTEN_MS + 1, KEPT)), on("abc", OLD), SERVING, "same", False),
+    ("stored again there", on("abc", OLD), on("abc", cp(2, WRITTEN_MS, KEPT)), SERVING, "same", False),
+    ("an older one was stored again", on("abc", NEWER), on("abc", cp(2, WRITTEN_MS, KEPT)), SERVING, "safe", True),
+    (
+        "replaced by compare-and-set",
+        on("abc", OLD),
+        on("abc", cp(2, WRITTEN_MS, SWAPPED)),
+        SERVING,
+        "superseded",
+        False,
+    ),
     ("expired, and nothing is there", on("abc", EXPIRING), {}, replace(SERVING, now_ms=7), "moot", True),
     ("not expired yet", on("abc", EXPIRING), {}, replace(SERVING, now_ms=6), "safe", True),
     ("expired over an older one", on("abc", EXPIRING), on("abc", OLDER), replace(SERVING, now_ms=7), "safe", True),
@@ -84,33 +91,47 @@ CP_TABLE: list[tuple[str, dict[str, Held], dict[str, Held], Serving, str, bool]]
         True,
     ),
     ("a floor of before", on("abc", OLD), {}, replace(SERVING, floors={"cp": NEWER.version}), "safe", True),
-    # The serving region is at a higher epoch by now than it was promoted at.
+    # The active region's epoch has risen since its promotion.
     ("written since, at an epoch gone by", on("abc", OLD), on("abc", NEW), MOVED, "conflict", True),
-    ("also if the old one is larger", on("abc", cp(2, MADE + 1)), on("abc", NEW), MOVED, "conflict", True),
-    ("also if an old node had none of it", {"a": NEWER, "b": cp(2, MADE + 1)}, on("abc", NEW), MOVED, "conflict", True),
+    ("also if the old one is larger", on("abc", cp(2, WRITTEN_MS + 1)), on("abc", NEW), MOVED, "conflict", True),
+    (
+        "also if an old node had none of it",
+        {"a": NEWER, "b": cp(2, WRITTEN_MS + 1)},
+        on("abc", NEW),
+        MOVED,
+        "conflict",
+        True,
+    ),
     ("collected at an epoch gone by", on("abc", OLD), {}, replace(MOVED, floors={"cp": NEW.version}), "conflict", True),
     ("an older one came, long ago", on("abc", OLD), on("abc", OLDER), MOVED, "safe", True),
     # The old region was promoted at 2, and the serving one never stopped.
     ("it had that when it wrote over it", on("abc", NEW), on("abc", OLD), HERE, "safe", True),
-    ("it had not surely", on("abc", NEW), on("abc", cp(1, MADE + 1)), HERE, "conflict", True),
-    ("nor what came after its own", on("abc", NEW), on("abc", cp(3, MADE)), HERE, "conflict", True),
-    ("its copy was written over there", on("abc", OLD), on("abc", cp(1, MADE + 1)), HERE, "superseded", True),
+    ("it had not surely", on("abc", NEW), on("abc", cp(1, WRITTEN_MS + 1)), HERE, "conflict", True),
+    ("nor what came after its own", on("abc", NEW), on("abc", cp(3, WRITTEN_MS)), HERE, "conflict", True),
+    ("its copy was written over there", on("abc", OLD), on("abc", cp(1, WRITTEN_MS + 1)), HERE, "superseded", True),
     (
         "its copy, and what is there is less",
-        on("abc", cp(1, MADE + 2)),
-        on("abc", cp(1, MADE + 1)),
+        on("abc", cp(1, WRITTEN_MS + 2)),
+        on("abc", cp(1, WRITTEN_MS + 1)),
         HERE,
         "conflict",
         True,
     ),
     ("written here only", on("abc", NEW), {}, HERE, "safe", True),
     ("gone there, collected long ago", on("abc", NEW), {}, replace(HERE, floors={"cp": OLD.version}), "safe", True),
-    ("collected since", on("abc", NEW), {}, replace(HERE, floors={"cp": cp(1, MADE + 1).version}), "conflict", True),
+    (
+        "collected since",
+        on("abc", NEW),
+        {},
+        replace(HERE, floors={"cp": cp(1, WRITTEN_MS + 1).version}),
+        "conflict",
+        True,
+    ),
 ]
 
 
 @pytest.mark.parametrize(("case", "old", "there", "serving", "verdict", "acknowledged"), CP_TABLE)
-def test_cp(
+def test_cp_writes_of_the_old_region_are_classified(
     case: str, old: dict[str, Held], there: dict[str, Held], serving: Serving, verdict: str, acknowledged: bool
 ) -> None:
     judged = judge("cp", old, there, serving)
@@ -120,39 +141,47 @@ def test_cp(
         assert judged.old.version == max(h.version for h in old.values())
 
 
-AP_OLD, AP_NEW = ap(1, MADE), ap(2, MADE + 5)
+AP_OLD, AP_NEW = ap(1, WRITTEN_MS), ap(2, WRITTEN_MS + 5)
 AP_TABLE: list[tuple[str, dict[str, Held], dict[str, Held], Serving, str]] = [
     ("came through", on("abc", AP_OLD), on("b", AP_OLD), SERVING, "same"),
     ("never came", on("a", AP_OLD), {}, SERVING, "safe"),
-    ("an older one came", on("a", AP_OLD), on("abc", ap(1, MADE - 1, origin="b")), SERVING, "safe"),
-    ("of two origins the larger name wins", on("a", ap(1, MADE, origin="B")), on("a", AP_OLD), SERVING, "superseded"),
-    ("a larger one of before", on("a", AP_OLD), on("abc", ap(1, MADE + 1, origin="b")), SERVING, "superseded"),
+    ("an older one came", on("a", AP_OLD), on("abc", ap(1, WRITTEN_MS - 1, origin="b")), SERVING, "safe"),
+    (
+        "of two origins the larger name wins",
+        on("a", ap(1, WRITTEN_MS, origin="B")),
+        on("a", AP_OLD),
+        SERVING,
+        "superseded",
+    ),
+    ("a larger one of before", on("a", AP_OLD), on("abc", ap(1, WRITTEN_MS + 1, origin="b")), SERVING, "superseded"),
     ("written since", on("a", AP_OLD), on("abc", AP_NEW), SERVING, "conflict"),
     ("long there, written since", on("a", AP_OLD), on("abc", AP_NEW), copied(a=LONG), "superseded"),
     ("the origin's copy must know", on("abc", AP_OLD), on("abc", AP_NEW), copied(b=LONG, c=LONG), "conflict"),
-    ("deleted on both sides", on("a", ap(1, MADE, "d")), {}, SERVING, "moot"),
+    ("deleted on both sides", on("a", ap(1, WRITTEN_MS, "d")), {}, SERVING, "moot"),
     ("gone, collected since", on("a", AP_OLD), {}, replace(SERVING, floors={"ap": AP_NEW.version}), "conflict"),
     ("written since, at an epoch gone by", on("a", AP_OLD), on("abc", AP_NEW), MOVED, "conflict"),
-    ("also if the old one is larger", on("a", ap(2, MADE + 6)), on("abc", AP_NEW), MOVED, "conflict"),
+    ("also if the old one is larger", on("a", ap(2, WRITTEN_MS + 6)), on("abc", AP_NEW), MOVED, "conflict"),
     ("it had that when it wrote over it", on("a", AP_NEW), on("abc", AP_OLD), HERE, "safe"),
-    ("it had not surely", on("a", AP_NEW), on("abc", ap(1, MADE + 1)), HERE, "conflict"),
-    ("not that origin's", on("a", AP_NEW), on("abc", ap(1, MADE, origin="c")), HERE, "conflict"),
-    ("replaced there", on("a", AP_OLD), on("a", ap(1, MADE - 9, replaced=AP_OLD.version)), SERVING, "superseded"),
+    ("it had not surely", on("a", AP_NEW), on("abc", ap(1, WRITTEN_MS + 1)), HERE, "conflict"),
+    ("not that origin's", on("a", AP_NEW), on("abc", ap(1, WRITTEN_MS, origin="c")), HERE, "conflict"),
+    ("replaced there", on("a", AP_OLD), on("a", ap(1, WRITTEN_MS - 9, replaced=AP_OLD.version)), SERVING, "superseded"),
 ]
 
 
 @pytest.mark.parametrize(("case", "old", "there", "serving", "verdict"), AP_TABLE)
-def test_ap(case: str, old: dict[str, Held], there: dict[str, Held], serving: Serving, verdict: str) -> None:
+def test_ap_writes_of_the_old_region_are_classified(
+    case: str, old: dict[str, Held], there: dict[str, Held], serving: Serving, verdict: str
+) -> None:
     assert judge("ap", old, there, serving).verdict == verdict, case
 
 
-def test_a_version_that_was_written_anew_is_not_the_one_listed() -> None:
-    future, anew = ap(1, MADE + 10**6), ap(1, MADE)
+def test_the_restamped_version_is_listed_instead_of_the_future_dated_one() -> None:
+    future, anew = ap(1, WRITTEN_MS + 10**6), ap(1, WRITTEN_MS)
     judged = judge("ap", {"a": replace(anew, replaced=future.version), "b": future}, {}, SERVING)
     assert (judged.verdict, judged.old.version, judged.nodes) == ("safe", anew.version, ("a",))
 
 
-def test_nodes_that_cannot_be_asked_may_have_acknowledged() -> None:
+def test_unread_nodes_count_towards_a_possible_acknowledgement() -> None:
     assert not judge("cp", on("a", OLD), {}, SERVING).acknowledged
     assert judge("cp", on("a", OLD), {}, SERVING, silent=1).acknowledged
 
@@ -170,7 +199,7 @@ def planned(own: Any, peers: Any, without: str = "", without_peers: str = "") ->
     return plan(own, peers, "west", frozenset(without), frozenset(without_peers))
 
 
-def test_plan() -> None:
+def test_the_plan_separates_readable_and_unreadable_nodes() -> None:
     found = planned(WEST, EAST)
     assert (set(found.read), found.unread, set(found.voters)) == (set(NAMES), {}, set(NAMES))
     assert (found.serving.region, found.serving.epoch, found.serving.copied_ms) == ("east", 2, dict.fromkeys(NAMES, 5))
@@ -181,37 +210,39 @@ def test_plan() -> None:
     assert planned({**WEST, "b": AWAY}, EAST, without="b").unread == {}
 
 
-def were(statuses: dict[str, Status], **more: Any) -> dict[str, Status]:
+def with_fields(statuses: dict[str, Status], **more: Any) -> dict[str, Status]:
     return {n: replace(s, **more) for n, s in statuses.items()}
 
 
 OLD_WEST = {n: status(n, "west", 4, FENCED, fenced_from=MEMBER, fenced_epoch=1) for n in NAMES}
 AT_4 = {n: status(n, "east", 4, MEMBER, 2, copied_ms=5) for n in NAMES}
-TOLD = were(AT_4, promoted_epoch=2)
+PROMOTED_AT_2 = with_fields(AT_4, promoted_epoch=2)
 BARE = status("a", "east", 4, MEMBER, 2)
 
 
 @pytest.mark.parametrize(
     ("own", "peers", "parted", "copied", "seen"),
     [
-        (OLD_WEST, TOLD, 2, "abc", None),
-        (OLD_WEST, TOLD | {"a": BARE}, 2, "bc", None),  # emptied and repaired since
-        (OLD_WEST, TOLD | {"a": replace(BARE, promoted_epoch=1)}, 1, "bc", None),
-        (were(OLD_WEST, promoted_epoch=1, copied_ms=9), TOLD, 2, "abc", None),
-        (OLD_WEST, were(TOLD, history=4), 2, "abc", None),  # put back to a moment since
-        # Repaired from nothing since: it wrote what is above the old region's epoch, and served where it was fenced.
+        (OLD_WEST, PROMOTED_AT_2, 2, "abc", None),
+        (OLD_WEST, PROMOTED_AT_2 | {"a": BARE}, 2, "bc", None),  # emptied and repaired since
+        (OLD_WEST, PROMOTED_AT_2 | {"a": replace(BARE, promoted_epoch=1)}, 1, "bc", None),
+        (with_fields(OLD_WEST, promoted_epoch=1, copied_ms=9), PROMOTED_AT_2, 2, "abc", None),
+        (OLD_WEST, with_fields(PROMOTED_AT_2, history=4), 2, "abc", None),  # restored since
+        # No node knows the promotion's epoch, so it is inferred from the old region's epoch and from later fences.
         (OLD_WEST, AT_4, 2, "abc", None),
-        (were(OLD_WEST, fenced_epoch=3), AT_4, 4, "abc", None),
-        (were(OLD_WEST, fenced_epoch=None), AT_4, 4, "abc", None),
-        (were(OLD_WEST, fenced_epoch=2), were(AT_4, fenced_epoch=2), 2, "abc", None),
-        (OLD_WEST, were(AT_4, history=4), 2, "", None),  # its heartbeats may be those of an adoption
+        (with_fields(OLD_WEST, fenced_epoch=3), AT_4, 4, "abc", None),
+        (with_fields(OLD_WEST, fenced_epoch=None), AT_4, 4, "abc", None),
+        (with_fields(OLD_WEST, fenced_epoch=2), with_fields(AT_4, fenced_epoch=2), 2, "abc", None),
+        (OLD_WEST, with_fields(AT_4, history=4), 2, "", None),  # its heartbeats may be those of an adoption
         # The old region is the one that was promoted last.
-        (were(OLD_WEST, promoted_epoch=3, copied_ms=9), TOLD, 3, "abc", "abc"),
-        (were(OLD_WEST, promoted_epoch=3), AT_4, 3, "abc", ""),
-        ({**OLD_WEST, "b": replace(OLD_WEST["b"], promoted_epoch=3, copied_ms=9)}, TOLD, 3, "abc", "b"),
+        (with_fields(OLD_WEST, promoted_epoch=3, copied_ms=9), PROMOTED_AT_2, 3, "abc", "abc"),
+        (with_fields(OLD_WEST, promoted_epoch=3), AT_4, 3, "abc", ""),
+        ({**OLD_WEST, "b": replace(OLD_WEST["b"], promoted_epoch=3, copied_ms=9)}, PROMOTED_AT_2, 3, "abc", "b"),
     ],
 )
-def test_since_when_the_regions_have_parted(own: Any, peers: Any, parted: int, copied: str, seen: str | None) -> None:
+def test_the_plan_finds_the_epoch_at_which_the_regions_diverged(
+    own: Any, peers: Any, parted: int, copied: str, seen: str | None
+) -> None:
     serving = planned(own, peers).serving
     assert (serving.epoch, serving.parted) == (4, parted)
     assert serving.copied_ms == dict.fromkeys(copied, 5)
@@ -231,7 +262,7 @@ def test_since_when_the_regions_have_parted(own: Any, peers: Any, parted: int, c
         ({n: replace(s, role="replica") for n, s in WEST.items()}, EAST, "overwritten"),
     ],
 )
-def test_what_is_refused(own: Any, peers: Any, words: str) -> None:
+def test_compare_is_refused_unless_the_other_region_is_active_and_readable(own: Any, peers: Any, words: str) -> None:
     with pytest.raises(RegionRefused, match=words):
         planned(own, peers)
 
@@ -248,7 +279,7 @@ def line(there: Held | None = None, kind: str = "value", **more: Any) -> dict[st
 
 
 def now(version: str, value: str | None, expires_ms: int | None = None) -> Reply:
-    return Reply("ok", version, Content(value and value.encode(), expires_ms), now_ms=MADE)
+    return Reply("ok", version, Content(value and value.encode(), expires_ms), now_ms=WRITTEN_MS)
 
 
 @pytest.mark.parametrize(
@@ -266,25 +297,27 @@ def now(version: str, value: str | None, expires_ms: int | None = None) -> Reply
         (line(OLDER, "tombstone"), now(OLDER.version, "old"), None),
         (line(OLDER, "tombstone"), now("", None), "already"),
         (line(OLDER, "tombstone"), now(NEW.version, "y"), "changed"),
-        (line(expires=MADE + 1), now("", None), None),
-        (line(expires=MADE), now("", None), "already"),
-        (line(OLDER, expires=MADE), now(OLDER.version, "old"), None),
-        (line(expires=2 * MADE), now(NEW.version, "x", 2 * MADE + 30), "already"),
-        (line(expires=2 * MADE), now(NEW.version, "x"), "changed"),
-        (line() | {"there": {"version": OLDER.version, "kind": "value", "expires": MADE}}, now("", None), None),
+        (line(expires=WRITTEN_MS + 1), now("", None), None),
+        (line(expires=WRITTEN_MS), now("", None), "already"),
+        (line(OLDER, expires=WRITTEN_MS), now(OLDER.version, "old"), None),
+        (line(expires=2 * WRITTEN_MS), now(NEW.version, "x", 2 * WRITTEN_MS + 30), "already"),
+        (line(expires=2 * WRITTEN_MS), now(NEW.version, "x"), "changed"),
+        (line() | {"there": {"version": OLDER.version, "kind": "value", "expires": WRITTEN_MS}}, now("", None), None),
         (
-            line() | {"there": {"version": OLDER.version, "kind": "value", "expires": MADE + 1}},
+            line() | {"there": {"version": OLDER.version, "kind": "value", "expires": WRITTEN_MS + 1}},
             now("", None),
             "changed",
         ),
     ],
 )
-def test_what_a_replay_does(record: dict[str, Any], present: Reply, end: str | None) -> None:
+def test_replay_writes_only_keys_that_are_unchanged_since_the_comparison(
+    record: dict[str, Any], present: Reply, end: str | None
+) -> None:
     assert judge_replay(record, present, 2) == end
 
 
 class Reading(Replay):
-    """Of a service whose key holds what the old region wrote, at epoch 2."""
+    """A replay whose reads return the old region's value with a version from epoch 2."""
 
     async def _pace(self) -> None:
         pass
@@ -294,7 +327,7 @@ class Reading(Replay):
 
 
 @pytest.mark.parametrize(("parted", "end"), [(2, "already"), (3, "changed")])
-def test_a_replay_knows_since_when_the_regions_have_parted(
+def test_replay_uses_the_divergence_epoch_to_recognize_replayed_writes(
     parted: int, end: str, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     monkeypatch.setattr("holdfast.region.replay.make_access", lambda *_given: None)
@@ -304,7 +337,7 @@ def test_a_replay_knows_since_when_the_regions_have_parted(
     assert asyncio.run(replay._one(line())) == end
 
 
-def test_the_file_is_private_whole_or_refused(tmp_path: Path) -> None:
+def test_the_output_file_is_private_and_atomic_and_rejected_if_damaged(tmp_path: Path) -> None:
     path = tmp_path / "lost.jsonl"
     out = LostFile(str(path))
     out.line({"face": "cp", "key": "a\nb\u2028ü", "version": OLD.version, "class": "safe", **line()})
@@ -328,7 +361,7 @@ def test_the_file_is_private_whole_or_refused(tmp_path: Path) -> None:
         LostFile(str(tmp_path / "nowhere" / "x"))
 
 
-def test_a_file_that_was_given_up_leaves_nothing(tmp_path: Path) -> None:
+def test_an_abandoned_output_file_is_removed(tmp_path: Path) -> None:
     out = LostFile(str(tmp_path / "x"))
     out.line({})
     out.abandon()

@@ -1,4 +1,4 @@
-"""No region serves (region/opening.py): why, which one may, at which epoch, and what is refused with which cure."""
+"""Planning to reopen a region when neither is active (region/opening.py): causes, epochs and refusals."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from holdfast.nodes.status import Status
 from holdfast.region.opening import Opening, history, opening
 
 GONE = dict.fromkeys(NAMES, AWAY)
-COPIES = {n: copy(n) for n in NAMES}
+REPLICAS = {n: copy(n) for n in NAMES}
 
 
 def started(region: str = "west", epoch: int = 1, until: int = 500, **more: object) -> dict[str, Status]:
@@ -33,11 +33,11 @@ def west(own: dict[str, Status], peers: dict[str, Status], seen: int = 2, **more
     return opening("west", own, "east", peers, seen, **more)  # type: ignore[arg-type]
 
 
-def test_each_way_that_leads_there() -> None:
+def test_the_plan_gives_the_cause_epoch_and_data_loss_for_each_kind_of_outage() -> None:
     off = west(started(), GONE, 1)
     assert (off.why, off.epoch, off.refusal, off.unseen, off.lost_seconds) == ("unconfirmed", 11, "", NAMES, None)
     assert "confirm that west" in off.lines[0]
-    given_up = west(closed(), COPIES)
+    given_up = west(closed(), REPLICAS)
     assert (given_up.why, given_up.epoch, given_up.refusal, given_up.lost_seconds) == ("fenced", 3, "", 0.0)
     loose = {n: primary(n) for n in NAMES}  # still guards of west
     assert west(closed(), loose).refusal == ""
@@ -52,18 +52,20 @@ def test_each_way_that_leads_there() -> None:
     assert west(closed(), doubtful).lost_seconds is None, "it may hold something of its own"
 
 
-def test_what_the_lines_say_of_each_node() -> None:
-    said = west(closed(note="east takes over", keys=7), COPIES | {"c": AWAY}).lines
-    assert "a in west: fenced at region epoch 2 (east takes over); 7 keys; last heartbeat 1970-01-01T00:08:20Z" in said
-    assert "a in east: replica of a in west at region epoch 1; None keys; last heartbeat an unknown time" in said
-    assert "c in east: unreachable (connect)" in said
+def test_the_plan_describes_every_node() -> None:
+    output = west(closed(note="east takes over", keys=7), REPLICAS | {"c": AWAY}).lines
+    assert (
+        "a in west: fenced at region epoch 2 (east takes over); 7 keys; last heartbeat 1970-01-01T00:08:20Z" in output
+    )
+    assert "a in east: replica of a in west at region epoch 1; None keys; last heartbeat an unknown time" in output
+    assert "c in east: unreachable (connect)" in output
     assert "a in west: member at region epoch 1, unconfirmed" in str(west(started(), GONE).lines)
 
 
 @pytest.mark.parametrize(
     ("own", "peers", "cure"),
     [
-        ({n: primary(n) for n in NAMES}, COPIES, "west is already active at region epoch 1"),
+        ({n: primary(n) for n in NAMES}, REPLICAS, "west is already active at region epoch 1"),
         (
             closed(),
             {n: primary(n, "east", 2, MEMBER) for n in NAMES},
@@ -72,7 +74,7 @@ def test_what_the_lines_say_of_each_node() -> None:
         (closed(), {**started("east", 2), "c": primary("c", "east", 2)}, "east has voting nodes .c"),
         (
             closed(),
-            {**COPIES, "a": primary("a", "east", 2, RECOVERING, promoted_epoch=2)},
+            {**REPLICAS, "a": primary("a", "east", 2, RECOVERING, promoted_epoch=2)},
             "promotion of east to region epoch 2 .*dr_failover.yml -e to=east",
         ),
         ({n: copy(n, "east") for n in NAMES}, GONE, r"replicas of east.*dr_failover.yml -e to=west"),
@@ -80,7 +82,7 @@ def test_what_the_lines_say_of_each_node() -> None:
         (started() | {"c": primary("c", trouble="loading")}, GONE, "c in west: loading"),
         (
             {n: primary(n, state=RECOVERING, restored_to="a moment") for n in NAMES},
-            COPIES,
+            REPLICAS,
             "no node.*rerun runbooks/restore_region.yml",
         ),
         (
@@ -93,37 +95,37 @@ def test_what_the_lines_say_of_each_node() -> None:
         (closed(served=2), closed("east", served=2, until=561, **LATER), "up to 162 s"),
     ],
 )
-def test_what_is_refused_has_a_cure(own: dict[str, Status], peers: dict[str, Status], cure: str) -> None:
+def test_every_refusal_suggests_a_fix(own: dict[str, Status], peers: dict[str, Status], cure: str) -> None:
     found = west(own, peers, 3).refusal
     assert re.search(cure, found), found
 
 
-def test_how_much_may_be_left_behind_is_said_in_seconds() -> None:
+def test_the_accepted_data_loss_must_cover_the_estimate() -> None:
     later = closed("east", 3, 2, 900, **LATER)
     assert west(closed(), later, 3, accept_seconds=500).refusal
     assert not west(closed(), later, 3, accept_seconds=501).refusal
 
 
-def test_what_an_instance_has_seen_of_a_region_that_is_out_of_sight_counts() -> None:
+def test_the_last_observed_epoch_of_an_unreachable_region_counts() -> None:
     assert "more recently, at region epoch 2" in west(closed(), GONE, foreign_epoch=2).refusal
     assert not west(closed(at=4, served=3), GONE, foreign_epoch=2).refusal, "that was before"
-    assert not west(closed(), COPIES, foreign_epoch=2).refusal, "it is seen, and holds copies"
+    assert not west(closed(), REPLICAS, foreign_epoch=2).refusal, "it is seen, and holds copies"
 
 
-def test_a_node_that_is_gone_for_good_is_given_up() -> None:
+def test_a_lost_node_can_be_excluded_if_a_quorum_remains() -> None:
     assert not west(started() | {"c": AWAY}, GONE, without=["c"]).refusal
     assert "quorum needs 2" in west(started() | {"b": AWAY, "c": AWAY}, GONE, without=["b", "c"]).refusal
 
 
-def test_an_opening_that_was_cut_off_goes_on_at_its_epoch() -> None:
+def test_an_interrupted_opening_resumes_at_the_same_epoch() -> None:
     half = closed(at=3) | {"a": primary("a", epoch=3, fenced_epoch=1, heartbeat_ms=500_000)}
-    found = west(half, COPIES, 3)
+    found = west(half, REPLICAS, 3)
     assert (found.begun, found.epoch, found.refusal) == (True, 3, "")
     assert list(history("west", half).nodes) == list(NAMES), "that node has no more than the others"
     closing = closed(at=2, served=2) | {"a": primary("a", epoch=2, confirmed=False)}
     assert not west(closing, closed("east", served=2, **LATER)).begun, "it closed by itself, while a node was away"
 
 
-def test_promoted_copies_are_a_history_of_their_own() -> None:
+def test_a_promoted_but_unsettled_region_can_be_opened() -> None:
     off = {n: replace(s, guard=replace(s.guard, state=PROMOTED)) for n, s in started(epoch=2).items() if s.guard}
     assert west(off, GONE).refusal == ""

@@ -1,4 +1,4 @@
-"""Reading two regions (region/compare_reader.py) from nodes that are dictionaries: pages, keys seen twice, failures."""
+"""region/compare_reader.py on in-memory nodes: paging, duplicate keys and failures."""
 
 from __future__ import annotations
 
@@ -102,7 +102,7 @@ def there() -> Nodes:
     return Nodes(region(**kept, c=("ab", NEW, "new"), d=("ab", NEW, "4"), e=("abc", OLD, "5")), ServingUnread)
 
 
-def test_each_key_is_judged_once_whoever_has_it() -> None:
+def test_each_key_is_classified_once_whichever_nodes_have_it() -> None:
     own, peers = many(), there()
     compared = comparison(own, peers)
     assert lost(compared) == {
@@ -115,12 +115,12 @@ def test_each_key_is_judged_once_whoever_has_it() -> None:
     assert compared.unread == {}
     # The serving region is asked for each key once, and once more for the one that SCAN shows twice.
     assert (compared.keys, peers.looked_at) == (46, 46 * 3)
-    # And in full only where a page of two keys has one that differs somewhere; not the 40 that are kept.
+    # Full rows are fetched only for pages with a difference, not for the 40 identical keys.
     assert peers.in_full <= 5 * 2 * 3
 
 
-def test_nodes_that_agree_with_a_page_count_in_full_where_another_differs() -> None:
-    """b and c of the old region say "as expected" of the page that a and the serving region differ in."""
+def test_nodes_with_a_matching_digest_are_still_listed_as_holders() -> None:
+    """The old region's b and c reply only with a digest match, on a page that differs in the active region."""
     own = Nodes(region(x=("abc", OLD, "1"), y=("abc", OLD, "2")))
     peers = Nodes(region(x=("abc", OLD, "1"), y=("ab", NEW, "new")), ServingUnread)
     assert lost(comparison(own, peers)) == {"y": ("conflict", b"2", ("a", "b", "c"))}
@@ -139,14 +139,14 @@ def test_an_old_node_that_fails_is_named_and_the_others_are_read(calls: int) -> 
 
 
 @pytest.mark.parametrize("calls", [0, 7])
-def test_a_serving_node_that_fails_ends_it(calls: int) -> None:
+def test_a_failing_node_in_the_active_region_aborts_the_comparison(calls: int) -> None:
     peers = there()
     peers.fails["b"] = calls
     with pytest.raises(ServingUnread):
         list(comparison(many(), peers).lost())
 
 
-def test_an_old_region_that_is_still_written_to_is_not_believed() -> None:
+def test_a_write_to_the_old_region_makes_the_comparison_incomplete() -> None:
     own = many()
     read = own.plain
 
@@ -160,30 +160,30 @@ def test_an_old_region_that_is_still_written_to_is_not_believed() -> None:
     assert "fence this region" in compared.unread["a"]
 
 
-class Looked:
+class FakePoller:
     def __init__(self, statuses: Any) -> None:
         self._statuses = statuses
 
-    def ask(self) -> Looked:
+    def ask(self) -> FakePoller:
         return self
 
     def wait(self) -> Any:
         return self._statuses
 
 
-def looked_again(own: Any, peers: Any) -> dict[str, str]:
+def changed_nodes(own: Any, peers: Any) -> dict[str, str]:
     unread: dict[str, str] = {}
     command = CompareCommand.__new__(CompareCommand)
-    looks: Any = [Looked(own), Looked(peers)]
+    looks: Any = [FakePoller(own), FakePoller(peers)]
     command._check_unchanged(looks, WEST, EAST, planned(WEST, EAST), unread)
     return unread
 
 
-def test_what_became_of_the_nodes_meanwhile() -> None:
-    assert looked_again(WEST, EAST) == {}
-    assert looked_again({n: replace(s, confirmed="x") for n, s in WEST.items()}, EAST) == {}
+def test_a_node_that_changes_during_the_comparison_counts_as_unread() -> None:
+    assert changed_nodes(WEST, EAST) == {}
+    assert changed_nodes({n: replace(s, confirmed="x") for n, s in WEST.items()}, EAST) == {}
     restarted = replace(WEST["b"], run_id="another")
     healed = replace(status("b", "west", 2, "fenced"), guard=replace(WEST["b"].guard, incarnation="new"))  # type: ignore[type-var]
     for now in (Status(False, "connect"), restarted, replace(WEST["b"], role="replica"), healed):
-        assert set(looked_again({**WEST, "b": now}, EAST)) == {"b"}
-        assert set(looked_again(WEST, {**EAST, "b": now})) == {"b in the other region"}
+        assert set(changed_nodes({**WEST, "b": now}, EAST)) == {"b"}
+        assert set(changed_nodes(WEST, {**EAST, "b": now})) == {"b in the other region"}

@@ -1,4 +1,4 @@
-"""What `holdfast repair` decides, on nodes that answer at once. Under faults: tests/simulation."""
+"""The decisions of `holdfast repair`, on in-memory nodes. tests/simulation covers faults."""
 
 from __future__ import annotations
 
@@ -62,12 +62,12 @@ class Nodes:
         self.data[node][key] = Register(f"{counter:016x}", "v", value)
 
     def drive(self, steps: Steps) -> object:
-        told: list[Told] | None = None
+        replies: list[Told] | None = None
         try:
             while True:
-                wanted: Round = next(steps) if told is None else steps.send(told)
-                self.rounds, self.largest_round = self.rounds + 1, max(self.largest_round, len(wanted))
-                told = [self.answer(node, step) for node, step in wanted]
+                requests: Round = next(steps) if replies is None else steps.send(replies)
+                self.rounds, self.largest_round = self.rounds + 1, max(self.largest_round, len(requests))
+                replies = [self.answer(node, step) for node, step in requests]
         except StopIteration as end:
             return end.value
 
@@ -112,7 +112,7 @@ def quiet(_phase: str, _source: str, _looked: int, _copied: int) -> None:
     pass
 
 
-def test_who_is_valid() -> None:
+def test_only_current_and_unsuspected_members_are_valid() -> None:
     assert set(valid(seen(guard("a"), guard("b"), None), NAMES, "lab", frozenset())) == {"a", "b"}
     assert set(valid(seen(guard("a"), guard("b"), guard("c", state=RECOVERING)), NAMES, "lab", frozenset("a"))) == {"b"}
     stale = seen(guard("a", 3), guard("b", 3), guard("c", 2))
@@ -125,7 +125,7 @@ def test_who_is_valid() -> None:
     assert set(valid(older, NAMES, "lab", frozenset())) == {"a", "c"}
 
 
-def test_the_largest_tag_of_both_others_wins() -> None:
+def test_repair_copies_the_highest_tag_from_both_sources() -> None:
     nodes = Nodes(guard("a"), guard("b"), None)
     for i in range(100):
         nodes.put("a", f"k{i}", 1, "old")
@@ -183,7 +183,7 @@ def test_a_copy_follows_a_raised_epoch_but_no_other_change_of_its_source(changed
     assert copied(filled(Changing(*map(guard, NAMES)))) is ends
 
 
-def test_from_all_names_old_values_that_may_have_been_collected_and_no_others() -> None:
+def test_repair_without_a_quorum_reports_exactly_the_possibly_deleted_values() -> None:
     def named(kept: frozenset[str], b_lacks: bool = True) -> list[str]:
         nodes = Nodes(guard("a"), guard("b", state=RECOVERING), guard("c", state=RECOVERING))
         nodes.floors.update(a=f"{9:016x}")
@@ -198,10 +198,10 @@ def test_from_all_names_old_values_that_may_have_been_collected_and_no_others() 
         if not b_lacks:
             for name in ("a", "b"):
                 nodes.put(name, "old", 5, "collected, or the last copy")
-        told: list[str] = []
-        nodes.drive(heal_all(NAMES, "lab", lambda: "fresh", quiet, kept, told.extend))
+        in_doubt: list[str] = []
+        nodes.drive(heal_all(NAMES, "lab", lambda: "fresh", quiet, kept, in_doubt.extend))
         assert nodes.data["a"]["old"].value == "collected, or the last copy", "it stays"
-        return told
+        return in_doubt
 
     assert named(frozenset("a")) == ["old"]
     assert named(frozenset()) == ["member's", "old"], "nobody kept its data: all may have been collected"
@@ -234,7 +234,7 @@ def test_a_healed_node_takes_the_largest_floor_and_keeps_nothing_that_may_have_b
         (None, Code.DATA_WITHOUT_GUARD),
     ],
 )
-def test_refused_targets(target: Guard | None, code: Code) -> None:
+def test_a_fenced_foreign_or_unguarded_target_is_refused(target: Guard | None, code: Code) -> None:
     nodes = Nodes(guard("a"), guard("b"), target)
     nodes.put("c", "k", 1, "v")
     with pytest.raises(Stopped) as stopped:
@@ -243,8 +243,8 @@ def test_refused_targets(target: Guard | None, code: Code) -> None:
     assert nodes.guards["c"] == target, "nothing was changed"
 
 
-def test_who_is_healed_knows_that_the_region_was_put_back_to_a_moment() -> None:
-    """Or nobody does when all have been emptied and healed, and a copy of before counts as one of the same history."""
+def test_a_repaired_node_inherits_the_restore_epoch() -> None:
+    """Otherwise repairing every node in turn would erase it, and a pre-restore replica would be accepted."""
     nodes = Nodes(guard("a"), guard("b"), None)
     nodes.histories["b"] = 5
     nodes.drive(heal("c", NAMES, "lab", "fresh", quiet))
@@ -268,8 +268,8 @@ def test_an_older_region_epoch_must_be_emptied_first() -> None:
     nodes.drive(heal("c", NAMES, "lab", "fresh", quiet))
 
 
-def test_a_copy_that_was_marked_and_set_aside_must_be_emptied_first() -> None:
-    """Its promotion was cut off, and the others settled without it: what only it held was given up."""
+def test_a_node_marked_by_a_promotion_and_then_excluded_must_be_wiped() -> None:
+    """The promotion was interrupted and the others settled without it, which discarded the writes that only it had."""
     others = seen(guard("a", 2, region_epoch=2), guard("b", 2, region_epoch=2))
     copy = Seen(guard("c", state=RECOVERING, region_epoch=2), False, "run-c", marked=True)
     with pytest.raises(Stopped) as stopped:
@@ -279,7 +279,7 @@ def test_a_copy_that_was_marked_and_set_aside_must_be_emptied_first() -> None:
         assert check_target("c", others | {"c": able}, "lab") == able
 
 
-def test_one_other_node_is_not_enough() -> None:
+def test_repair_is_refused_with_only_one_source() -> None:
     nodes = Nodes(guard("a"), guard("b"), None)
     nodes.away = {"b"}
     with pytest.raises(Stopped) as stopped:
@@ -288,14 +288,14 @@ def test_one_other_node_is_not_enough() -> None:
     assert nodes.guards["c"] is None
 
 
-def test_a_suspect_is_no_source_for_another() -> None:
+def test_a_suspect_node_is_not_used_as_a_source() -> None:
     nodes = Nodes(guard("a"), guard("b"), None)
     with pytest.raises(Stopped) as stopped:
         nodes.drive(heal("c", NAMES, "lab", "fresh", quiet, suspects=frozenset({"b"})))
     assert stopped.value.code is Code.NO_MAJORITY
 
 
-def test_emptied_again_during_the_heal_is_not_readmitted() -> None:
+def test_a_node_wiped_during_its_repair_is_not_readmitted() -> None:
     nodes = Nodes(guard("a"), guard("b"), None)
     healed = nodes.drive(heal("c", NAMES, "lab", "fresh", quiet))
     nodes.guards["c"] = None
@@ -318,7 +318,7 @@ def test_the_last_resort_takes_the_largest_tag_of_all_and_raises_the_region_epoc
     assert {(g.state, g.region_epoch, g.membership_epoch) for g in nodes.guards.values() if g} == {(MEMBER, 2, 5)}
 
 
-def test_the_last_resort_leaves_out_what_a_majority_has_left_behind() -> None:
+def test_the_last_resort_excludes_a_node_behind_the_region_epoch_of_the_majority() -> None:
     two = seen(guard("a", state=RECOVERING, region_epoch=2), guard("b", state=RECOVERING, region_epoch=2), guard("c"))
     assert usable(two, NAMES, "lab") == ["a", "b"]
     one = seen(guard("a", state=RECOVERING, region_epoch=2), guard("b", state=RECOVERING), guard("c"))

@@ -53,13 +53,13 @@ def test_what_was_written_under_a_dead_incarnation_stays_missing() -> None:
     assert unmet(LOST, "a", "new", 9, {"b": Position("i", 1, 1)}) == {"?"}
 
 
-def test_merged() -> None:
+def test_merging_sessions_keeps_the_latest_write_per_origin() -> None:
     one, two = Session({"a": ("i", 1)}, hlc="1"), Session({"a": ("i", 3), "b": ("j", 2)}, frozenset("c"), "2")
     assert one.merged(two) == Session({"a": ("i", 3), "b": ("j", 2)}, frozenset("c"), "2")
     assert one.merged(Session({"a": ("x", 1)})).dead == {"a"}
 
 
-def test_a_record_holds_what_a_session_holds_and_forgets_the_dead_in_time() -> None:
+def test_a_record_round_trips_and_its_dead_origins_expire() -> None:
     session = Session({"a": ("i", 1), "b": ("j", 2)}, frozenset({"b", "?"}), "00ff")
     flat = [text.encode() for text in [*to_record(session), "dead_until", "1000"]]
     assert from_record(flat, 999) == session
@@ -67,7 +67,7 @@ def test_a_record_holds_what_a_session_holds_and_forgets_the_dead_in_time() -> N
     assert from_record([], 0) is None
 
 
-def test_cookies() -> None:
+def test_cookies_are_parsed_and_forged_ones_are_rejected() -> None:
     value = cookie_value("db_g1~abc", KEY)
     assert home_of("db_g1~abc") == "db_g1"
     assert cookie_identity(value, OTHER, KEY) == "db_g1~abc"
@@ -88,7 +88,7 @@ class FakeAp:
         return ApWritten("v", ("a",), session, ("a~x", 60) if shown == ClientCookie() else None)
 
 
-def test_a_flood_without_cookies_begins_few_sessions(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_new_cookie_sessions_are_rate_limited(monkeypatch: pytest.MonkeyPatch) -> None:
     clock = [100.0]
     monkeypatch.setattr(http_sessions.time, "monotonic", lambda: clock[0])
     ap = FakeAp()
