@@ -41,7 +41,7 @@ def beside(east: Restorable, app: App, files: list[Path], out: Path) -> list[dic
     token.write_text(TOKENS["boss"])
     store = east.stores["db_g1"]
     about = ("--epoch", 1, "--region", "east", "--url", f"http://127.0.0.1:{app.port}", "--token-file", token)
-    done = store.run("beside", *files, "--out", out, *about)
+    done = store.run("compare-keys", *files, "--out", out, *about)
     assert done.code == 0, done.events
     return done.events
 
@@ -169,7 +169,8 @@ def test_key_restore_uses_the_newest_version_of_any_node_and_replays_no_delete(
         "--token-file",
         east.root / "token",
     )
-    assert store.run("beside", one, *about).refused("not a complete extract")
+    for name in ("compare-keys", "beside"):
+        assert store.run(name, one, *about).refused("not a complete extract")
     unresolved = ("--url=http://kv.test:1", "--resolver=127.0.0.1:1", "--timeout=0.2")
     assert store.run("beside", *files, *about, *unresolved).refused("DNS name does not resolve")
     other = extracts(east, aside(east, between - 1, ("db_g1",)), "--face", "cp", "--prefix", "")

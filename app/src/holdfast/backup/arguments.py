@@ -49,7 +49,9 @@ def add_arguments(backup: argparse.ArgumentParser) -> None:
         place = command.add_mutually_exclusive_group(required=True)
         place.add_argument("--directory", type=Path, metavar="DIR", help="restored directory; starts a temporary Redis")
         place.add_argument("--socket", type=Path, metavar="PATH", help="socket of a Redis already running on it")
-    _beside(commands.add_parser("beside", help="compare extracted keys with their current values"))
+    keys = commands.add_parser("compare-keys", aliases=["beside"], help="compare extracted keys with current values")
+    keys.set_defaults(action="beside")  # for either name
+    _beside(keys)
     restore.add_argument("--into", type=Path, required=True, metavar="DIR", help="new or empty directory")
     mark = commands.add_parser("mark", help="mark an old data directory so that its node needs a repair to vote")
     mark.add_argument("--directory", type=Path, required=True, metavar="DIR", help="must not be in use by a node")

@@ -93,7 +93,7 @@ def _add_compare(compare: ArgumentParser) -> None:
 
 
 def _add_replay(replay: ArgumentParser) -> None:
-    replay.add_argument("file", metavar="FILE", help="output of `region compare` or `backup beside`")
+    replay.add_argument("file", metavar="FILE", help="output of `region compare` or `backup compare-keys`")
     replay.add_argument("--of", metavar="REGION", help="require that FILE comes from this (old) region")
     replay.add_argument("--url-cp", metavar="URL", help="CP endpoint of the active region; omit to skip CP writes")
     replay.add_argument("--url-ap", metavar="URL", help="AP endpoint of the active region; omit to skip AP writes")

@@ -1,4 +1,4 @@
-"""Reads and writes keys through the edge, for `holdfast region replay` and `holdfast backup beside`.
+"""Reads and writes keys through the edge, for `holdfast region replay` and `holdfast backup compare-keys`.
 
 It uses /v1/kv, with a condition on CP writes. After a rollback the service may lack that route, and on data format 1
 it refuses conditions; the first such answer switches to /read and /write, or to unconditional writes.
