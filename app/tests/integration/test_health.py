@@ -111,9 +111,9 @@ def test_an_unreachable_host_is_distinguished_from_a_hung_node(
             client = waiting.enter_context(socket.socket())
             client.setblocking(False)
             client.connect_ex((address.host, address.port))
-        for answers, output in ((True, HUNG), (False, SILENT)):
+        for answers, expected in ((True, HUNG), (False, SILENT)):
             monkeypatch.setattr(bare, "pings", lambda _host, answers=answers: answers)
-            assert bare.reach(address, access) == output
+            assert bare.reach(address, access) == expected
     assert bare.reach(address, access) == REFUSED
 
 

@@ -57,25 +57,25 @@ def drill(regions: Regions, place: Path, rate: float) -> tuple[dict[str, Any], f
     judging = [*HOLDFAST, "probe", "report", str(probe), "--json", "--fault-at", stamp(fault)]
     done = subprocess.run(judging, env=ENV, capture_output=True, text=True, timeout=60)
     assert done.returncode == 0, done.stderr
-    output = json.loads(done.stdout)["modes"]["cp"]
-    assert output["recovery"]["recovered"], output
+    measured = json.loads(done.stdout)["modes"]["cp"]
+    assert measured["recovery"]["recovered"], measured
     # Every stale read is explained by a lost write.
-    assert output["violations"] == output["reads"]["stale_of_lost_writes"], output["examples"]
-    output = output["recovery"]
-    return output, lag
+    assert measured["violations"] == measured["reads"]["stale_of_lost_writes"], measured["examples"]
+    measured = measured["recovery"]
+    return measured, lag
 
 
 @pytest.mark.long
 def test_an_unthrottled_link_loses_almost_no_writes(regions: Regions, tmp_path: Path) -> None:
-    output, lag = drill(regions, tmp_path / "drill", 0.0)
-    assert output["rpo_seconds"] < 0.5, output
-    assert output["lost_acked_writes"] < 25, output
+    measured, lag = drill(regions, tmp_path / "drill", 0.0)
+    assert measured["rpo_seconds"] < 0.5, measured
+    assert measured["lost_acked_writes"] < 25, measured
     assert lag < 4.0
 
 
 @pytest.mark.alone
 def test_a_slow_link_raises_the_rpo(regions: Regions, tmp_path: Path) -> None:
-    output, lag = drill(regions, tmp_path / "drill", SLOW)
-    assert output["rpo_seconds"] > 1.0, output
-    assert output["lost_acked_writes"] > 25, output
+    measured, lag = drill(regions, tmp_path / "drill", SLOW)
+    assert measured["rpo_seconds"] > 1.0, measured
+    assert measured["lost_acked_writes"] > 25, measured
     assert lag > 1.0, "on-call sees it before"

@@ -306,10 +306,10 @@ def test_pruning_keeps_the_set_that_records_the_end_of_a_needed_file():
     assert node.holds(backup_plan.choose(node.sets, None)) == {0, 1}
 
 
-def _line(begins: float, backup: int, marks: tuple[tuple[int, int], ...], moment: float) -> Set:
+def _line(begins: float, base_created: int, marks: tuple[tuple[int, int], ...], moment: float) -> Set:
     line = f"{moments.stamp(begins)}-abcdef"
     piece = Piece(line, "i", 0, 1000, "", marks)
-    return Set(moment, "n", (line, "b", ("i",)), 1000, (), (Base(line, "b", 1, "", backup),), (piece,), ())
+    return Set(moment, "n", (line, "b", ("i",)), 1000, (), (Base(line, "b", 1, "", base_created),), (piece,), ())
 
 
 def test_after_an_in_place_restore_each_time_maps_to_one_timeline():

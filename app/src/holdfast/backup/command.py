@@ -181,8 +181,8 @@ def _check(arguments: argparse.Namespace) -> int:
         expected = [(b.path, b.bytes, b.sha256) for b in backup.bases] + [
             (p.path, p.bytes, p.sha256) for p in backup.pieces
         ]
-        key_list = census.Census.of(backup)
-        expected += [(key_list.path, key_list.bytes, key_list.sha256)] if key_list else []
+        census_file = census.Census.of(backup)
+        expected += [(census_file.path, census_file.bytes, census_file.sha256)] if census_file else []
         for name, size, sha256 in expected:
             files += 1
             try:
