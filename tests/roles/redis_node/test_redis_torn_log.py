@@ -137,3 +137,12 @@ def test_a_log_that_is_whole_is_not_touched(node):
         assert node.start(), node.said
         node.kill()
     assert node.log.read_bytes() == before and "redis-node:" not in node.said
+
+
+def test_a_dump_is_reported_as_ignored(node):
+    assert node.start() and "dump.rdb" not in node.said
+    node.client.save()
+    node.client.set("key1", "newer")
+    node.kill()
+    assert node.start() and node.client.get("key1") == "newer"
+    assert all(name in node.said for name in ("dump.rdb", "restore_node", "restore_region", "restore_key"))
