@@ -64,6 +64,8 @@ def arguments_parser() -> argparse.ArgumentParser:
     find_key = commands.add_parser("find-key", help="find the keys behind pseudonyms in logs and reports")
     find_key.add_argument("pseudonyms", nargs="+", metavar="PSEUDONYM", help="p: and 24 hex digits")
     find_key.add_argument("--stdin", action="store_true", help="search the lines of stdin instead of the nodes")
+    pseudonym = commands.add_parser("pseudonym", help="print a key's pseudonym, to search the audit log for it")
+    pseudonym.add_argument("keys", nargs="*", metavar="KEY", help="default: lines of stdin, which sudo does not log")
     region_arguments(commands.add_parser("region", help="show region status, fence, promote and more"))
     health.add_arguments(commands.add_parser("health", help="diagnose the deployment and suggest fixes"))
     slow.add_arguments(commands.add_parser("slow", help="find the component that causes high latency"))
@@ -234,6 +236,13 @@ def _find_key(arguments: argparse.Namespace) -> int:
     return execute(arguments.pseudonyms, arguments.stdin)
 
 
+def _pseudonym(arguments: argparse.Namespace) -> int:
+    from .find_key import print_pseudonyms
+
+    print_pseudonyms(arguments.keys)
+    return 0
+
+
 def _hash_token(_arguments: argparse.Namespace) -> int:
     token = sys.stdin.read().removeprefix("\ufeff").strip()
     if len(token) < MIN_TOKEN:
@@ -301,6 +310,7 @@ _COMMANDS = {
     "parked": _parked,
     "compare": _compare,
     "find-key": _find_key,
+    "pseudonym": _pseudonym,
     "region": _region,
     "hash-token": _hash_token,
     "backup": _backup,

@@ -1,4 +1,4 @@
-"""`holdfast find-key`: the keys behind pseudonyms, found by hashing the name of every stored key. Changes nothing."""
+"""`holdfast pseudonym` and its inverse, `holdfast find-key`, which hashes every stored key. Both are read-only."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def execute(pseudonyms: list[str], from_stdin: bool) -> int:
             raise SettingsError(f"find-key: {text!r} is not a pseudonym: give p: and 24 hex digits, as in the log")
     loaded = settings.load(os.environ)
     logs.configure("ERROR", {"mode": "find-key"}, sys.stderr)
-    audits = [Audit(secret, pseudonymise=True) for secret in (loaded.secret_key, loaded.secret_key_previous) if secret]
+    audits = _audits(loaded)
     missing = set(pseudonyms)
 
     def search(keys: Iterator[bytes]) -> None:
@@ -56,6 +56,22 @@ def execute(pseudonyms: list[str], from_stdin: bool) -> int:
             "or the key deleted: --stdin tests a list of candidates\n"
         )
     return code if missing else 0
+
+
+def print_pseudonyms(keys: list[str]) -> None:
+    """One per line, as patterns for `grep -Ff -`. A key has two during a secret rotation. Raises SettingsError."""
+    loaded = settings.load(os.environ)
+    keys = keys or re.findall(r"[^\r\n]+", sys.stdin.buffer.read().decode("utf-8-sig", "surrogateescape"))
+    if not keys or not all(keys):
+        raise SettingsError("pseudonym: the key is empty: give keys as arguments, or one per line on stdin")
+    if not loaded.audit_pseudonymise:
+        sys.stderr.write("holdfast pseudonym: AUDIT_PSEUDONYMISE is off, so search newer lines for the key itself\n")
+    audits = _audits(loaded)
+    sys.stdout.writelines(f"{audit.hide(key)}\n" for key in keys for audit in audits)
+
+
+def _audits(loaded: settings.Settings) -> list[Audit]:
+    return [Audit(secret, pseudonymise=True) for secret in (loaded.secret_key, loaded.secret_key_previous) if secret]
 
 
 def _stored_keys(reads: Reads, node: str) -> Iterator[bytes]:

@@ -1,4 +1,4 @@
-"""`holdfast find-key` leads from a pseudonym in the audit log to the key."""
+"""`holdfast find-key` leads from a pseudonym in the audit log to the key, and `holdfast pseudonym` back."""
 
 from __future__ import annotations
 
@@ -39,6 +39,24 @@ def test_keys_are_found_on_any_node_and_during_a_rotation(cluster: Cluster) -> N
     (cluster.secrets / "secret_key").write_text(SECRET_KEY + "new")
     cluster.nodes["db_g1"].kill()
     assert find_key(cluster, hide("cart:1"), hide("gone")) == (3, ["cart:1"])
+
+
+def test_a_key_leads_to_its_writer_during_a_rotation(cluster: Cluster) -> None:
+    def pseudonym(*keys: str, stdin: str = "") -> tuple[int, list[str]]:
+        command = [loaded(), *USUAL, "pseudonym", *keys]
+        done = subprocess.run(command, env=cluster.env("cp"), input=stdin, capture_output=True, text=True, timeout=60)
+        return done.returncode, done.stdout.splitlines()
+
+    app = cluster.run("serve", "ap", "db_g1", AUDIT_PSEUDONYMISE="on", NETWORK_TIMEOUT_SEC="5")
+    assert app.write(" é/17", "value").status == 200
+    wait_for("the audit line", lambda: any(entry["event"] == "AP_COMMIT" for entry in app.entries()))
+    [line] = [entry for entry in app.entries() if entry["event"] == "AP_COMMIT"]
+    assert pseudonym(" é/17") == (0, [line["key"]])
+    assert line["actor"]
+    assert pseudonym(stdin="\n") == pseudonym("") == (2, [])
+    (cluster.secrets / "secret_key").rename(cluster.secrets / "secret_key_previous")
+    (cluster.secrets / "secret_key").write_text(SECRET_KEY + "new")
+    assert pseudonym(stdin="\ufeff é/17\r\n")[1][1:] == [line["key"]]
 
 
 @pytest.mark.long
