@@ -13,8 +13,8 @@ from typing import NamedTuple
 
 from .. import paths
 
-#: Findings that upkeep itself resolves, or that only remind of other routine work.
-ROUTINE = ["AcmeOrderFails", "Certificate*", "DrillOverdue", "ImageUpdatesPending", "RebootPending", "UpkeepOverdue"]
+#: Findings that upkeep itself resolves, that only remind of other routine work, or whose cause is outside Holdfast.
+ROUTINE = ["AcmeOrderFails", "Certificate*", "DrillOverdue", "ImageUpdatesPending", "LogForwardingFails", "RebootPending", "UpkeepOverdue"]
 
 
 class Step(NamedTuple):

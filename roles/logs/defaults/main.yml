@@ -21,3 +21,6 @@ logs_hides_addresses: false
 logs_port: 6514
 logs_collected_days: 90
 logs_collected_max_bytes: 10737418240
+logs_forward_host: ""
+logs_forward_port: 6514
+logs_forward_ca_file: ""

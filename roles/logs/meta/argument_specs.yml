@@ -47,11 +47,23 @@ argument_specs:
       logs_hides_addresses:
         type: bool
         default: false
-        description: Whether to pseudonymize addresses in SSH lines before shipping them.
+        description: Whether to pseudonymize addresses in SSH and firewall lines before shipping or forwarding them.
       logs_port: &port
         type: int
         default: 6514
         description: TCP port (TLS) of the collectors.
+      logs_forward_host:
+        type: str
+        default: ""
+        description: Name or IPv4 address of a TLS syslog receiver for the audit and operational logs, as in its certificate; empty for none.
+      logs_forward_port:
+        type: int
+        default: 6514
+        description: TCP port of that receiver.
+      logs_forward_ca_file:
+        type: str
+        default: ""
+        description: PEM file on the control machine with that receiver's CA; empty for the host's system CAs.
   preflight: *main
   archive:
     short_description: Upload the audit log hourly to a repository next to the host's backups (uses role backup's variables)

@@ -19,3 +19,16 @@
       collector: "{{ logs_collector | combine({'port': logs_port | int}) }}"
       hides_addresses: "{{ logs_hides_addresses | bool }}"
   when: logs_collector | length > 0
+
+- name: Check whether log forwarding is installed
+  ansible.builtin.stat:
+    path: /etc/systemd/system/holdfast-logs-forward.service
+  register: __logs_forwarder
+
+- name: Set up log forwarding
+  ansible.builtin.include_tasks: forward.yml
+  when: logs_forward_host is truthy
+
+- name: Remove log forwarding
+  ansible.builtin.include_tasks: forward_remove.yml
+  when: logs_forward_host is falsy and __logs_forwarder.stat.exists

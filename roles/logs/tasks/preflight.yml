@@ -15,3 +15,14 @@
     fail_msg: >-
       logs_service_events is '{{ logs_service_events | join(', ') }}'. Use event names from docs/metrics.md, such as AUTHENTICATION_FAILURE, or all.
     quiet: true
+
+- name: Validate the syslog receiver
+  ansible.builtin.assert:
+    that:
+      - logs_forward_host is match('([A-Za-z0-9_-]{1,63}[.])*[A-Za-z0-9_-]{1,63}$') and 0 < logs_forward_port | int < 65536
+      - not logs_forward_ca_file or lookup('given_pem', logs_forward_ca_file) | length > 0
+    fail_msg: >-
+      logs_forward_host is '{{ logs_forward_host }}' and logs_forward_port is '{{ logs_forward_port }}'. Use a name or an IPv4 address without a
+      scheme or port, such as logs.example.net, and a port from 1 to 65535.
+    quiet: true
+  when: logs_forward_host is truthy

@@ -20,7 +20,7 @@ from plays import run_play
 from redis_tasks import ROOT
 
 ROLE = ROOT / "roles/logs"
-DEBIAN = ROOT / ".venv/debian/rsyslog"
+DEBIAN = ROOT / ".venv/debian/rsyslog-openssl"
 WITHIN_SEC = 30
 #: Put into the programs: records how much of each file has reached the disk.
 RECORD_SYNCS = """import os
@@ -75,7 +75,7 @@ class Chain:
         for name in ("send", "collect"):
             text = (ROLE / f"files/holdfast-logs-{name}").read_text()
             for theirs, here in {
-                f"/etc/holdfast/logs/{name}": place / name,
+                "/etc/holdfast/logs": place,
                 "/var/log/holdfast": place / "log",
                 "/var/lib/holdfast/logs": place / "state",
                 "/var/lib/prometheus/node-exporter": place,
@@ -290,16 +290,24 @@ def test_addresses_of_ssh_lines_stay_in_their_region(chain, address):
     assert address in other["message"], "lines of the service have pseudonyms already, where the inventory says so"
 
 
+def rsyslogd(config: Path) -> list[str | Path]:
+    """With the C library that it was built with: this machine's may be older."""
+    [loader] = (DEBIAN / "usr").glob("lib*/ld-linux-*.so.*")
+    [found] = (DEBIAN / "usr/lib").glob("*/libc.so.6")
+    program = [loader, "--library-path", found.parent, DEBIAN / "usr/sbin/rsyslogd", "-M", found.parent / "rsyslog"]
+    return [*program, "-n", "-iNONE", "-f", config]
+
+
 class Recorder:
     """rsyslogd with the role's settings, and a socket in place of the journal."""
 
-    def __init__(self, place: Path, processes: Processes) -> None:
+    def __init__(self, place: Path, processes: Processes, *arguments: str) -> None:
         self.place, self.processes = place, processes
         self.docker, self.record = place / "containers/c1/c1-json.log", place / "log/audit.jsonl"
         for path in (self.docker.parent, self.record.parent, place / "spool"):
-            path.mkdir(parents=True)
+            path.mkdir(parents=True, exist_ok=True)
         task = {"ansible.builtin.template": {"src": str(ROLE / "templates/rsyslog.conf.j2"), "dest": str(place / "rsyslog.conf")}}
-        done = run_play(place, {"vars_files": [str(ROLE / "defaults/main.yml")], "tasks": [task]})
+        done = run_play(place, {"vars_files": [str(ROLE / "defaults/main.yml")], "tasks": [task]}, *arguments)
         assert done.returncode == 0, done.stdout + done.stderr
         text = (place / "rsyslog.conf").read_text()
         for theirs, here in {
@@ -314,19 +322,17 @@ class Recorder:
         (place / "rsyslog.conf").write_text(text)
 
     def start(self) -> None:
-        """With the C library that it was built with: this machine's may be older."""
-        [loader] = (DEBIAN / "usr").glob("lib*/ld-linux-*.so.*")
-        [found] = (DEBIAN / "usr/lib").glob("*/libc.so.6")
-        program = [loader, "--library-path", found.parent, DEBIAN / "usr/sbin/rsyslogd", "-M", found.parent / "rsyslog"]
-        self.processes.start("rsyslogd", *program, "-n", "-iNONE", "-f", self.place / "rsyslog.conf")
+        self.processes.start("rsyslogd", *rsyslogd(self.place / "rsyslog.conf"))
 
-    def journal(self, program: str, message: str) -> None:
+    def journal(self, program: str, message: str, priority: int = 86) -> None:
         wait_for((self.place / "socket").exists, "rsyslogd does not start")
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as link:
-            link.sendto(f"<86>{program}[1]: {message}".encode(), str(self.place / "socket"))
+            link.sendto(f"<{priority}>{program}[1]: {message}".encode(), str(self.place / "socket"))
 
     def log(self, event: str, **fields: Any) -> None:
-        line = json.dumps({"ts": "2026-05-01T10:14:59.000+00:00", "stream": "audit", "event": event} | fields)
+        self.output(json.dumps({"ts": "2026-05-01T10:14:59.000+00:00", "stream": "audit", "event": event} | fields))
+
+    def output(self, line: str) -> None:
         with self.docker.open("a") as file:
             file.write(json.dumps({"log": line + "\n", "stream": "stdout", "time": "2026-05-01T10:14:59Z"}, separators=(",", ":")) + "\n")
 

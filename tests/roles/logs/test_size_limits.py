@@ -60,3 +60,13 @@ def test_a_flood_from_one_host_displaces_only_its_own_collected_logs(tmp_path, m
         "b1/2026-01-01",
     ]
     assert not (tmp_path / f"a1/{today}.jsonl").exists(), "a large file is closed before its day ends"
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="logrotate creates root's files")
+def test_the_forwarding_queue_is_bounded(tmp_path):
+    text = jinja2.Template((ROLE / "templates/logrotate.j2").read_text()).render(DEFAULTS, logs_forward_host="localhost")
+    (tmp_path / "conf").write_text(text.replace("/var/log/holdfast", str(tmp_path)).replace("/usr/lib/rsyslog/rsyslog-rotate", "true"))
+    for suffix in ["", *(f"-2026010{day}-{1767225600 + day * 86400}.gz" for day in range(1, 10))]:
+        sparse(tmp_path / f"operational.jsonl{suffix}", 21 << 20)
+    succeeded(subprocess.run(["logrotate", "--state", tmp_path / "state", tmp_path / "conf"], capture_output=True, text=True))
+    assert len(list(tmp_path.glob("operational.jsonl-*"))) == 7

@@ -1,0 +1,106 @@
+"""Log forwarding, with Debian's rsyslogd as the TLS receiver."""
+
+import json
+import signal
+
+import pytest
+from local_servers import listens
+from plays import run_play
+from test_log_collection import Recorder, chain, processes, rsyslogd, wait_for  # noqa: F401 - fixtures
+
+RECEIVER = r"""
+global(defaultNetstreamDriverCAFile="{tls}/ca.pem" defaultNetstreamDriverCertFile="{tls}/tls.crt"
+       defaultNetstreamDriverKeyFile="{tls}/tls.key")
+module(load="imtcp" streamDriver.name="ossl" streamDriver.mode="1" streamDriver.authMode="{authentication}")
+input(type="imtcp" address="127.0.0.1" port="{port}")
+template(name="line" type="string" string="%msg%\n")
+if $hostname == "a1" and $app-name == "holdfast" then action(type="omfile" file="{place}/received" template="line")
+"""
+
+
+class Forwarding:
+    def __init__(self, host) -> None:
+        self.host, self.place, self.processes = host, host.place, host.processes
+        (self.place / "received").touch()
+
+    def start(self, **settings) -> None:
+        usual = {"name": "a1", "host": "127.0.0.1", "port": self.host.port, "ca": (self.place / "ca.pem").read_text()}
+        (self.place / "forward.json").write_text(json.dumps(usual | {"hides_addresses": True} | settings))
+        self.processes.start("forward", "python3", "-I", self.place / "holdfast-logs-send", "forward")
+
+    def start_receiver(self, authentication="anon") -> None:
+        config = RECEIVER.format(place=self.place, tls=self.place / "registry.ops1", port=self.host.port, authentication=authentication)
+        (self.place / "receiver.conf").write_text(config)
+        self.processes.start("receiver", *rsyslogd(self.place / "receiver.conf"))
+        wait_for(lambda: listens(self.host.port), self.place / "receiver.log")
+
+    def received(self) -> list[dict]:
+        return [json.loads(line) for line in (self.place / "received").read_text().split("\n")[:-1]]
+
+    def wait_for_all(self) -> None:
+        wait_for(lambda: len({line["number"] for line in self.received()}) == self.host.written, self.place / "forward.log")
+
+    def wait_for_failure(self) -> None:
+        wait_for(lambda: "FORWARDING_FAILED" in self.processes.said("forward"), self.place / "forward.log")
+
+    def metric(self) -> int:
+        return int((self.place / "holdfast_logs_forward.prom").read_text().split()[-1])
+
+
+@pytest.fixture
+def forwarding(chain) -> Forwarding:  # noqa: F811
+    return Forwarding(chain)
+
+
+def test_both_streams_are_logged_without_a_receiver_and_arrive_later(forwarding):
+    recorder = Recorder(forwarding.place, forwarding.processes, "-e", "logs_forward_host=127.0.0.1")
+    recorder.start()
+    forwarding.start()
+    forwarding.wait_for_failure()
+    messages = ['{"stream":"edge","status":503}', 'Redis: "é"', json.dumps({"event": "CP_COMMIT", "why": '"stream": "audit"'})]
+    for line in ['{"stream":"edge","status":200}', *messages]:
+        recorder.output(line)
+    recorder.log("CP_READ")
+    recorder.log("CP_COMMIT")
+    recorder.journal("kernel", "holdfast-drop: SRC=2001:db8::7 LEN=60", priority=4)
+    recorder.journal("sshd", "Accepted publickey for ada from 192.0.2.7 port 1")
+    wait_for(lambda: sorted(recorder.events()) == ["CP_COMMIT", "SSH_ACCEPTED"], forwarding.place / "rsyslogd.log")
+    forwarding.start_receiver()
+    wait_for(lambda: {line["source"] for line in forwarding.received()} >= {"service", "sshd", "kernel", "container"})
+    lines = forwarding.received()
+    assert [line["message"] for line in lines if line.get("container") == "c1"] == messages
+    assert "192.0.2.7" not in str(lines) and "2001:db8" not in str(lines)
+
+
+def test_an_outage_with_rotations_and_a_restart_loses_nothing(forwarding):
+    forwarding.start_receiver()
+    forwarding.host.write(10)
+    forwarding.start()
+    forwarding.wait_for_all()
+    wait_for(forwarding.metric)
+    forwarding.processes.end("receiver", signal.SIGKILL)
+    for number in (1, 2):
+        forwarding.host.write(1000, message="x" * 300)
+        forwarding.host.rotate(number)
+    forwarding.wait_for_failure()
+    forwarding.processes.end("forward", signal.SIGKILL)
+    forwarding.start()
+    forwarding.start_receiver()
+    forwarding.wait_for_all()
+
+
+@pytest.mark.parametrize(("authentication", "settings"), [("anon", {"ca": ""}), ("x509/certvalid", {})], ids=["untrusted", "rejecting"])
+def test_a_tls_failure_is_not_a_delivery(forwarding, authentication, settings):
+    forwarding.host.write(1)
+    forwarding.start_receiver(authentication)
+    forwarding.start(**settings)
+    forwarding.wait_for_failure()
+    assert forwarding.metric() == 0 and forwarding.received() == []
+
+
+def test_preflight_refuses_bad_settings(tmp_path):
+    bad = {"host": "tls://localhost:6514", "port": "syslog", "ca_file": str(tmp_path / "missing.pem")}
+    hosts = {name: {f"logs_forward_{name}": value} for name, value in bad.items()} | {"good": {}}
+    tasks = [{"import_role": {"name": "logs", "tasks_from": "preflight"}}, {"debug": {"msg": "accepted:{{ inventory_hostname }}"}}]
+    done = run_play(tmp_path, {"tasks": tasks}, hosts=hosts, variables={"logs_forward_host": "localhost"})
+    assert [name for name in hosts if f"accepted:{name}" in done.stdout] == ["good"]
