@@ -3,6 +3,9 @@ verify_owns_kernel: true
 verify_edge_ports: []
 verify_registry_port: 0
 verify_images: {}
+verify_scanner: osv-scanner
+verify_advisory_directory: ""
+verify_ignored_advisories: []
 verify_metrics_directory: /var/lib/prometheus/node-exporter
 verify_backup_nodes: []
 verify_proves_restores: false

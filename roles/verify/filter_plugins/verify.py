@@ -49,6 +49,7 @@ def verdicts(
     `accepted`: item ID or title -> why this inventory waives it. A waived item is still checked; an unknown name fails.
 
     An item is pending when it is not set up or not due yet: it says so itself, or `pending` names it. Unless `strict`, it only warns.
+    An item marked `warning` never fails.
     """
     ids = {title: item for item, title in TITLES.items()}
     accepted = {ids.get(name, name): reason for name, reason in accepted.items()}
@@ -60,6 +61,7 @@ def verdicts(
     for (section, item), entries in merged.items():
         failed = [(host, entry) for host, entry in entries if not entry["passed"]]
         warns = not strict and (item in pending or all(entry.get("pending") for _, entry in failed))
+        warns = warns or all(entry.get("warning") for _, entry in failed)
         rows.append(
             {
                 "section": section,
@@ -99,7 +101,7 @@ def verdict_table(rows: list[dict[str, Any]], width: int = 100) -> list[str]:
             lines.append(f"        and {len(said) - len(shown)} more")
     count = {verdict: sum(row["verdict"] == verdict for row in rows) for verdict in ("PASS", "ACCEPTED", "WARN", "FAIL")}
     accepted = f"{count['ACCEPTED']} accepted, " if count["ACCEPTED"] else ""
-    warned = f"{count['WARN']} not set up or not due yet, " if count["WARN"] else ""
+    warned = f"{count['WARN']} with warnings, " if count["WARN"] else ""
     return [*lines, "", f"{count['PASS']} passed, {accepted}{warned}{count['FAIL']} failed"]
 
 

@@ -62,6 +62,19 @@ argument_specs:
         type: dict
         default: {}
         description: Images on this host to check for Debian security updates, by name; empty for none.
+      verify_scanner:
+        type: str
+        default: osv-scanner
+        description: Name or absolute path of osv-scanner 2 on the control machine.
+      verify_advisory_directory:
+        type: str
+        default: ""
+        description: Absolute path of the scanner's offline database on the control machine; empty to query OSV online.
+      verify_ignored_advisories:
+        type: list
+        elements: str
+        default: []
+        description: IDs of advisories that do not affect you, such as CVE-2026-1234.
       verify_metrics_directory:
         type: path
         default: /var/lib/prometheus/node-exporter

@@ -62,10 +62,15 @@
   failed_when: false  # an image that cannot be asked fails its item, with the reason as evidence
   check_mode: false
 
+- name: Check the service's Python packages
+  ansible.builtin.import_tasks: packages.yml
+  when: verify_edge_ports | length > 0
+
 - name: Record the host's items
   ansible.builtin.set_fact:
     __verify_items: >-
       {{ __verify_inside['items'] + __verify_outside['items'] + __verify_backups['items'] + (__verify_image_items if verify_images else [])
+         + __verify_packages.checks | default([])
          + ([__verify_client_item] if __verify_client_ports else []) + verify_recovery | recovery_items(__verify_inventories) + verify_more_items }}
   vars:
     __verify_image_items: "{{ __verify_images.results | map('image_item') | list }}"

@@ -1,0 +1,79 @@
+#!/usr/bin/python
+"""Checks the Python packages of a host's running containers for known vulnerabilities, with osv-scanner on the control machine."""
+
+import json
+import os
+import re
+import shutil
+import subprocess
+import tempfile
+from pathlib import Path
+from typing import Any
+
+from ansible.module_utils.basic import AnsibleModule
+
+#: Has known vulnerabilities. With an empty database the scanner reports success, so every scan must find this one.
+CANARY = ("pyyaml", "5.1")
+Package = tuple[str, str]
+
+
+def scan(packages: set[Package], scanner: str, database: str) -> dict[Package, list[dict[str, Any]]]:
+    """The OSV advisories of each vulnerable package. Raises ValueError if the scan is incomplete."""
+    entries = [{"package": {"name": name, "version": version, "ecosystem": "PyPI"}} for name, version in sorted({*packages, CANARY})]
+    with tempfile.TemporaryDirectory() as directory:
+        lockfile = Path(directory, "packages.json")
+        lockfile.write_text(json.dumps({"results": [{"packages": entries}]}))
+        command = [scanner, "scan", "source", "--format=json", f"--lockfile=osv-scanner:{lockfile}", *(["--offline"] if database else [])]
+        environment = os.environ | {"OSV_SCANNER_LOCAL_DB_CACHE_DIRECTORY": database}
+        done = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=300)
+    if done.returncode not in (0, 1):  # 1: it found vulnerabilities
+        raise ValueError(f"osv-scanner exited with {done.returncode}: {''.join(done.stderr.splitlines()[-1:])}")
+    reported = [entry for result in json.loads(done.stdout)["results"] or [] for entry in result["packages"]]
+    found = {(entry["package"]["name"], entry["package"]["version"]): entry.get("vulnerabilities", []) for entry in reported}
+    if not found.pop(CANARY, None):
+        raise ValueError("the advisory database is incomplete: download it again")
+    return found
+
+
+def has_fix(advisory: dict[str, Any]) -> bool:
+    ranges = [span for affected in advisory["affected"] for span in affected.get("ranges", []) if span["type"] != "GIT"]
+    return any("fixed" in event for span in ranges for event in span["events"])
+
+
+def item(evidence: str, passed: bool = False, warning: bool = False) -> dict[str, Any]:
+    title = "Python packages have no known vulnerability"
+    return {"section": "Security", "item": title, "passed": passed, "warning": warning, "evidence": evidence}
+
+
+def check(listing: dict[str, Any], scanner: str, database: str, ignored: list[str]) -> dict[str, Any]:
+    """`listing`: the result of the task that lists the containers' .dist-info directories."""
+    if not shutil.which(scanner):
+        return item(f"NOT SCANNED: install {scanner} on the control machine; see docs/security.md", warning=True)
+    # The service itself does not come from the package index, where its name may belong to another project.
+    packages = set(re.findall(r"/(?!holdfast-)([^/-]+)-([^/]+)\.dist-info", listing["stdout"]))
+    if listing["rc"] != 0 or not packages:
+        return item(f"NOT SCANNED: {listing['stderr'][-200:] or 'no app container is running'}; run holdfast health")
+    try:
+        found = scan(packages, scanner, database)
+    except (OSError, ValueError, KeyError, subprocess.TimeoutExpired) as error:
+        return item(f"NOT SCANNED: {error}; see docs/security.md")
+    findings = {
+        f"{name} {version}: {advisory['id']}": has_fix(advisory)
+        for (name, version), advisories in found.items()
+        for advisory in advisories
+        if {advisory["id"], *advisory.get("aliases", [])}.isdisjoint(ignored)
+    }
+    if not findings:
+        return item(f"{len(packages)} packages scanned" + (f", ignoring {', '.join(ignored)}" if ignored else ""), passed=True)
+    listed = ", ".join(finding if fixed else f"{finding} (no fix yet)" for finding, fixed in findings.items())
+    return item(f"{listed}; upgrade Holdfast, or see docs/security.md", warning=not any(findings.values()))
+
+
+def main() -> None:
+    types = {"listing": "dict", "scanner": "path", "database": "path", "ignored": "list"}
+    module = AnsibleModule({name: {"type": kind, "required": True} for name, kind in types.items()}, supports_check_mode=True)
+    module.exit_json(changed=False, checks=[check(**module.params)])
+
+
+if __name__ == "__main__":
+    main()

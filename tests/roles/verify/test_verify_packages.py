@@ -1,0 +1,55 @@
+"""The scan of the deployed Python packages. Verdicts are those of a strict checklist."""
+
+import os
+
+import pytest
+from advisories import install_scanner, write_database
+from plays import run_play
+from programs import succeeded, write_program
+from role_modules import load
+
+LISTING = "".join(f"/lib/site-packages/{name}.dist-info\n" for name in ("Flask-3.1.0", "prometheus_client-0.21.0", "holdfast-0.2.0"))
+CANARY = {"pyyaml": "5.2"}
+
+
+def verdict(scanner, database="/nonexistent", ignored=(), **listing):
+    item = load("verify", "verify_packages").check({"rc": 0, "stdout": LISTING, "stderr": ""} | listing, scanner, database, ignored)
+    return load("verify", "verify", "filter_plugins").verdicts([{"host": "a1", "items": [item]}], {})[0]["verdict"]
+
+
+@pytest.fixture(scope="module")
+def scanner(tmp_path_factory):
+    return install_scanner(tmp_path_factory.mktemp("scanner"))
+
+
+def test_a_missing_scanner_warns_and_a_broken_one_fails():
+    assert [verdict(program) for program in ("/nonexistent", "true", "false")] == ["WARN", "FAIL", "FAIL"]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("advisories", "options", "expected"),
+    [
+        (CANARY | {"flask": "3.1.0", "holdfast": "9"}, {}, "PASS"),
+        (CANARY | {"flask": "3.1.1"}, {}, "FAIL"),
+        (CANARY | {"flask": "3.1.1"}, {"ignored": ["CVE-flask"]}, "PASS"),
+        (CANARY | {"flask": None}, {}, "WARN"),
+        (CANARY | {"flask": None, "prometheus-client": "1"}, {}, "FAIL"),
+        (CANARY, {"stdout": ""}, "FAIL"),
+        (CANARY, {"rc": 1}, "FAIL"),
+        (CANARY, {"database": "/nonexistent"}, "FAIL"),
+        ({}, {}, "FAIL"),
+    ],
+)
+def test_verdicts_with_the_real_scanner(scanner, tmp_path, advisories, options, expected):
+    assert verdict(scanner, **{"database": write_database(tmp_path, advisories)} | options) == expected
+
+
+@pytest.mark.long
+def test_an_old_image_is_found_in_a_partial_rollout(scanner, tmp_path):
+    docker = r"""[ $1 = ps ] && printf 'new app_3\nnew app_4\nold app_1\n' || echo "/lib/flask-${2#app_}.dist-info" """
+    write_program(tmp_path / "docker", f"#!/bin/sh\n{docker}\n")
+    tasks = [{"import_role": {"name": "verify", "tasks_from": "packages"}}, {"debug": {"var": "__verify_packages.checks"}}]
+    play = {"tasks": tasks, "environment": {"PATH": f"{tmp_path}:{os.environ['PATH']}"}}
+    variables = {"verify_scanner": scanner, "verify_advisory_directory": write_database(tmp_path, CANARY | {"flask": "2"})}
+    assert "flask 1: TEST-flask" in succeeded(run_play(tmp_path, play, hosts={"a1": {}}, variables=variables)).stdout
