@@ -77,6 +77,7 @@
       - load_balancer_names
       - load_balancer_networks
       - logs_service_events
+      - verify_ignored_advisories
   tasks:
     - name: Check boolean variables
       ansible.builtin.assert:

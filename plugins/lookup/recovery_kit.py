@@ -34,7 +34,14 @@ from holdfast_cli.vault.file import Vault
 from holdfast_cli.version import commit
 
 #: Variables that name a file on the control machine, which may lie outside the inventory.
-REFERENCED = ("backup_ca_file", "extra_ca_certificates", "edge_certificate_file", "edge_key_file", "edge_trust_file")
+REFERENCED = (
+    "backup_ca_file",
+    "extra_ca_certificates",
+    "edge_certificate_file",
+    "edge_key_file",
+    "edge_trust_file",
+    "logs_forward_ca_file",
+)
 ADDRESSES = ("ansible_host", "address", "public_address")
 SERVER = re.compile(r"\w+:(?:https:)?(?://)?(?:[^@/]+@)?([^:/]+)")
 OFF_SITE = "backup_repository to an S3 bucket or SFTP server at another site"

@@ -43,7 +43,7 @@ def prepare(report: Report) -> str:
     machine.unpacked(report, "docker.io", "trixie")  # the hosts' engine checks settings; an older one cannot
     # With the C library that it was built with: this machine's may be older.
     libraries = ("libc6", "libcap2", "libestr0", "libfastjson4", "libsystemd0", "libuuid1", "zlib1g")
-    machine.unpacked(report, "rsyslog", "trixie", libraries)
+    machine.unpacked(report, "rsyslog-openssl", "trixie", ("rsyslog", "libssl3t64", "libzstd1", *libraries))
     # The hosts' restic: an older one knows neither --retry-lock nor says by its exit code that there is no repository.
     for name in ("restic", "restic-rest-server", "docker-registry"):
         program = paths.VENV / "bin" / name

@@ -82,6 +82,7 @@ GROUPS = {
     "monitoring": on_new_lab("scraping, notifications, health during an outage", proof("monitoring", "messages", "health_in_trouble")),
     "node_faults": on_new_lab("each node fault raises its alert, and the suggested fix works", [*proof("faults"), "-k", NODE_FAULTS]),
     "other_faults": on_new_lab("the same for edges, hosts, the network and clocks", [*proof("faults"), "-k", f"not ({NODE_FAULTS})"]),
+    "checklist": on_new_lab("the production checklist's commands, log forwarding and the exercises", [*proof("checklist"), "-s"]),
     "repair": on_new_lab("heal_data, find_slow, open_region", proof("cures")),
     "backup": on_new_lab("backups on the operations host, SFTP and S3", proof("backup", "backup_elsewhere")),
     "restore_node": on_new_lab("restoring a node under load", proof("restore")),

@@ -812,3 +812,12 @@ groups:
           notice: "None for clients. The host's logs are missing from the central log; it buffers them and sends them later."
           first: "ssh {{ $labels.host }} sudo journalctl -u rsyslog -u holdfast-logs-send -n 20"
           runbook_url: docs/alerts/LogsNotArriving.md
+      - alert: LogForwardingFails
+        expr: time() - max by (region, zone, instance) (holdfast_logs_forwarded_timestamp_seconds{part_of="holdfast"}) > 300
+        for: 5m
+        labels: {severity: warning, part_of: holdfast}
+        annotations:
+          summary: "Log forwarding from {{ $labels.instance }} to the syslog receiver has stopped or cannot keep up."
+          notice: "None for clients. Your log system lacks the host's recent lines; they are sent later, unless log rotation deletes them first."
+          first: "ssh {{ $labels.instance }} sudo journalctl -u holdfast-logs-forward -n 20"
+          runbook_url: docs/alerts/LogForwardingFails.md

@@ -13,6 +13,16 @@ tests:
         eval_time: 2m
         exp_samples: [{labels: 'ALERTS{alertname="CircuitBreakerOpen", alertstate="firing", region="east", node="db_g2", severity="warning"}', value: 1}]
 
+  - name: one host forwards its logs, and another never has
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_logs_forwarded_timestamp_seconds{instance="a1"}', values: "0+60x12"}
+      - {series: 'holdfast_logs_forwarded_timestamp_seconds{instance="b1"}', values: "0x12"}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="LogForwardingFails", alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{instance="b1"}', value: 1}]
+
   - name: a host is offered a wrong certificate, another stops checking, the supply is low, and an ACME order fails
     interval: 1m
     input_series:
