@@ -1,7 +1,7 @@
 # Test the backups: restore them from the repository, start an isolated Redis on each three times, and compare every key.
 #
 # When to use: before an upgrade or a change to the backups, when a backup is in doubt, or to inspect a point in time.
-#   holdfast-restore-drill.timer on the operations host runs the same test weekly, without an evidence record.
+#   holdfast-restore-drill.timer on the operations host runs the same test weekly, and records it too (docs/evidence.md).
 # When not to use: to recover data (docs/backup.md). This changes no node and deletes what it restored.
 # Impact: none.
 # Duration: about ten times Redis's load time for each node, one node at a time.

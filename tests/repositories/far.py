@@ -82,7 +82,7 @@ class Host:
         (self.place / "settings.json").write_text(json.dumps(settings))
         (self.place / "password").write_text(PASSWORD)
         places = {"SETTINGS": "settings.json", "STATE": "state", "PASSWORD": "password", "LOCK": "lock", "SCRATCH": "scratch"}
-        for constant, file in (places | {"PUBLIC": "public.pem"}).items():
+        for constant, file in (places | {"PUBLIC": "public.pem", "RECORDS": "records"}).items():
             monkeypatch.setattr(module, constant, self.place / file, raising=False)
         monkeypatch.setattr(module, "ACCESS", str(self.access), raising=False)
         monkeypatch.setattr(module, "RESTIC", str(self.programs / "holdfast-restic"), raising=False)

@@ -156,6 +156,14 @@ def test_a_drill_takes_its_backup_from_the_server(host, keeper, program, server,
     server.start()
 
 
+@pytest.mark.long
+def test_a_scheduled_drill_records_each_host(program):
+    assert program.main(["scheduled-drill"]) == 1
+    [record] = [json.loads(path.read_text()) for path in program.RECORDS.glob("*/record.json")]
+    assert [one["event"] for one in record["facts"]["restores"]] == ["RESTORE_VERIFIED", "RESTORE_FAILED"]
+    assert (record["verdict"], record["failed_hosts"]) == ("failed", ["b1"])
+
+
 def test_the_programs_start_restic_by_the_one_program_beside_them():
     for name, constant in (("holdfast-backup", "RESTIC"), ("holdfast-backup-keep", "ELSEWHERE")):
         held = getattr(load(name), constant)

@@ -3,6 +3,7 @@
 restic and docker are played by a script that writes down how it was called and does what the test says.
 """
 
+import contextlib
 import itertools
 import json
 import os
@@ -13,6 +14,7 @@ from types import ModuleType, SimpleNamespace
 from typing import Any
 
 import pytest
+from holdfast.evidence import history
 from programs import write_program
 from role_modules import load_file
 
@@ -274,6 +276,25 @@ def test_a_drill_restores_without_a_network_and_leaves_nothing(keep, machine, mo
     assert drill(keep, machine, 6) == 1, "one key differs"
     again = values(machine.place / "holdfast_backup_server.prom")
     assert again[success] == 0 and again[verified] == told[verified]
+
+
+@pytest.mark.parametrize("outcome", ["passed", "failed", "crashed"])
+def test_the_timer_leaves_a_record_however_the_drill_ends(keep, machine, monkeypatch, outcome):
+    def restore(*_):
+        assert history.runs(keep.RECORDS)[0].drill.verdict == "interrupted", "what a kill would leave"
+        if outcome != "passed":
+            raise keep.Failed("a key differs") if outcome == "failed" else MemoryError()
+        return {}
+
+    monkeypatch.setattr(keep, "RECORDS", machine.place / "records")
+    monkeypatch.setattr(keep, "drill", restore)
+    (keep.RECORDS / "20250101T000000Z-restore_drill").mkdir(parents=True)
+    machine.answer(("snapshots", 0, json.dumps([snapshot(1, time.time()) | {"tags": ["db_g1"]}])))
+    arguments = (FILES / "holdfast-restore-drill.service").read_text().partition("-keep ")[2].splitlines()[0].split()
+    with pytest.raises(MemoryError) if outcome == "crashed" else contextlib.nullcontext():
+        assert keep.usable(arguments) and keep.main(arguments) == int(outcome == "failed")
+    run, previous = history.runs(keep.RECORDS)
+    assert (run.drill.verdict, run.drill.text("previous_run")) == (outcome.replace("crashed", "failed"), previous.name) and run.drill.ended
 
 
 DAY = 86400.0
