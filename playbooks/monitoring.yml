@@ -32,9 +32,9 @@
         preflight_passed: true  # noqa: var-naming[no-role-prefix] - shared by all roles
       when: inventory_hostname in monitors_there
 
-    - name: Download the records of automatic failovers
+    - name: Download the records of automatic failovers and scheduled restore tests
       ansible.builtin.include_role: {name: evidence, tasks_from: collect}
-      when: witness_wanted | bool and inventory_hostname in groups.zones
+      when: witness_wanted | bool or inventory_hostname in groups.operations
 
     - name: Exchange run records with the monitors
       ansible.builtin.include_role: {name: evidence, tasks_from: share}

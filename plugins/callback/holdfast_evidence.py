@@ -46,7 +46,7 @@ from ansible_patches import require_tested, runbook_gate
 from ansible_patches.runbook_data import custom_stats, load_extra_vars
 from holdfast_cli import paths, summary
 from holdfast_cli.version import commit
-from runbook_support import drill_evidence, runbook_arguments, runbook_cleanup, runbook_record, runbook_stop
+from runbook_support import drill_evidence, operator_key, runbook_arguments, runbook_cleanup, runbook_record, runbook_stop
 from runbook_support.runbook_child import Launcher
 from runbook_support.runbook_console import Console
 from runbook_support.runbook_record import HIDDEN, Phase, Task, now, without_secrets
@@ -272,6 +272,8 @@ class CallbackModule(CallbackBase):
                 self.shared = opened.get("records", {})
                 self.place = Path(opened["directory"]) / self.run["name"] / "record.json"
                 self.place.parent.mkdir(parents=True)
+                self.record["previous_run"] = runbook_record.previous(self.place.parent)
+                self.record |= operator_key.identify(opened.get("auth_info", ""), opened.get("operators", ""))
             if opened.get("taken_over"):
                 self.record["facts"].setdefault("locks_taken_over", {})[host] = opened["taken_over"]
         if self.place and "close" in said:

@@ -6,6 +6,7 @@ import dataclasses
 import datetime
 import re
 import time
+from pathlib import Path
 from typing import Any
 
 #: `prefix`, like `key`, is part of a user's key.
@@ -16,6 +17,11 @@ SLOWEST = 5
 
 def now() -> str:
     return datetime.datetime.now(datetime.UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")
+
+
+def previous(run: Path) -> str | None:
+    """The name of the run before this one. It lets a report notice a run that was deleted or never shared."""
+    return max((path.name for path in run.parent.glob("[0-9]*T*Z-*/") if path.name < run.name), default=None)
 
 
 def without_secrets(held: Any, name: str = "") -> Any:

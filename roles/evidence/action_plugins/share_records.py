@@ -31,7 +31,10 @@ def is_final(run: Path) -> bool:
     """A monitor keeps the first copy that it gets, so a run's files are sent only once they no longer change."""
     record = run / "record.json"
     try:
-        return bool(json.loads(record.read_bytes())["ended"]) or record.stat().st_mtime < time.time() - ABANDONED_SECONDS
+        content = json.loads(record.read_bytes())
+        if content["ended"] or str(content.get("operator")).startswith("automatic@"):  # a host's record is final once downloaded
+            return True
+        return record.stat().st_mtime < time.time() - ABANDONED_SECONDS
     except (OSError, ValueError, KeyError, TypeError):
         return False
 
@@ -41,9 +44,18 @@ def shared_files(root: Path) -> list[str]:
     return sorted(name for name in names if SHARED.fullmatch(name) and is_final((root / name).parent))
 
 
+def is_running(name: str, text: str) -> bool:
+    """Whether a host will still rewrite this record, as during a scheduled restore test."""
+    try:
+        return not json.loads(text)["ended"] and name > time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(time.time() - ABANDONED_SECONDS))
+    except (ValueError, KeyError, TypeError):
+        return False
+
+
 def store(root: Path, files: dict[str, str]) -> bool:
     """Returns whether any was new. Atomic, because the workers for two monitors may download the same file."""
-    new_files = {root / name: text for name, text in files.items() if SHARED.fullmatch(name) and not (root / name).exists()}
+    final = {name: text for name, text in files.items() if SHARED.fullmatch(name) and not is_running(name, text)}
+    new_files = {root / name: text for name, text in final.items() if not (root / name).exists()}
     for path, text in new_files.items():
         path.parent.mkdir(parents=True, exist_ok=True)
         with tempfile.NamedTemporaryFile("w", encoding="utf-8", dir=path.parent, prefix=".", delete=False) as new:
@@ -68,6 +80,8 @@ class ActionModule(ActionBase):
         try:
             found = exchange(shared_files(root), {})
             downloaded, missing = store(root, found["files"]), [] if self._task.check_mode else found["missing"]
+            for name in filter(SHARED.fullmatch, found["lost"]):  # reports list an empty directory as a missing record
+                (root / name).parent.mkdir(parents=True, exist_ok=True)
             if downloaded or missing:
                 root.mkdir(parents=True, exist_ok=True)
                 code, _, error = holdfast("index", str(root))

@@ -10,6 +10,7 @@ evidence_metrics_hosts: []
 evidence_metrics_directory: /var/lib/prometheus/node-exporter
 evidence_records_hosts: []
 evidence_records_directory: /var/lib/holdfast-records
+evidence_operators_directory: "{{ baseline_operators_directory | default('') }}"
 evidence_reinstated_tokens: "{{ reinstated_tokens | default([]) }}"
 evidence_accept_stale_checkout: "{{ accept_stale_checkout | default(false) }}"
 evidence_facts: {}

@@ -23,6 +23,7 @@ author: Holdfast
 EXAMPLES = "- run_records: {directory: /var/lib/holdfast-records, known: []}"
 RETURN = """
 missing: {type: list, returned: success, description: The known paths that the monitor lacks; also index.html if it has none.}
+lost: {type: list, returned: success, description: The path of record.json for each run directory that has none.}
 files: {type: dict, returned: success, description: Text by relative path of the files that are not known.}
 """
 #: A run's directory name starts with its time.
@@ -58,7 +59,8 @@ def main() -> None:
     files = {name: (root / name).read_text("utf-8", errors="replace") for name in stored - known}
     missing = sorted(name for name in known - stored if name.partition("/")[0] not in expired)
     missing += [] if (root / "index.html").exists() else ["index.html"]
-    module.exit_json(changed=bool(module.params["files"]), missing=missing, files=files)
+    lost = sorted({f"{run}/record.json" for run in runs - expired} - stored)
+    module.exit_json(changed=bool(module.params["files"]), missing=missing, lost=lost, files=files)
 
 
 if __name__ == "__main__":

@@ -60,6 +60,10 @@ argument_specs:
         type: path
         default: /var/lib/holdfast-records
         description: Where those hosts keep them.
+      evidence_operators_directory:
+        type: path
+        default: "{{ baseline_operators_directory | default('') }}"
+        description: Directory on the control machine whose files NAME.pub give a name to the SSH key in a record.
       evidence_reinstated_tokens: &reinstated_tokens
         type: list
         elements: str
@@ -129,5 +133,5 @@ argument_specs:
           Entry points that undo the next step, each with `role`, `tasks_from` and `vars`. They run in reverse order. With `always: true`
           a step also runs after Switch has begun; with `serial: 1` it runs on one host at a time.
   collect:
-    short_description: Download the records of automatic failovers from a zone host
+    short_description: Download the records of automatic failovers and scheduled restore tests from a host
     options: {}

@@ -16,6 +16,16 @@
 - name: Take the lock
   ansible.builtin.import_tasks: lock.yml
 
+- name: Read which SSH key logged in
+  ansible.builtin.raw: cat "$SSH_USER_AUTH"
+  become: false
+  vars: {ansible_become: false}  # sudo would drop the variable, and the inventory overrides the keyword
+  register: __evidence_login
+  changed_when: false
+  failed_when: false  # the record then has no key
+  ignore_unreachable: true
+  run_once: true
+
 - name: Start the record
   ansible.builtin.set_stats:
     data:
@@ -28,6 +38,8 @@
           targets: "{{ evidence_targets }}"
           metrics: {hosts: "{{ evidence_metrics_hosts }}", directory: "{{ evidence_metrics_directory }}"}
           records: {hosts: "{{ evidence_records_hosts }}", directory: "{{ evidence_records_directory }}"}
+          auth_info: "{{ __evidence_login.stdout | default('') }}"
+          operators: "{{ evidence_operators_directory }}"
           taken_over: "{{ __evidence_lock.taken_over }}"
   when: not ansible_check_mode
 

@@ -9,3 +9,7 @@ __evidence_deploys: >-
      in ['', 'change_zones', 'deploy', 'replace_host', 'roll_back', 'rotate_certificates', 'rotate_secrets', 'switch_format', 'update_hosts'] }}
 __evidence_deploys_tokens: >-
   {{ __evidence_run.runbook | default('') == 'recover' or (__evidence_deploys and __evidence_run.runbook | default('') != 'rotate_certificates') }}
+
+# Written by the failover agent, and by holdfast-backup-keep.
+__evidence_failovers_directory: /var/lib/holdfast-failover
+__evidence_restore_tests_directory: /var/lib/holdfast-restore-tests
