@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from browser import Browser
-from drill_files import at, ended, probe, record, verified, write
+from drill_files import at, ended, probe, record, verified, write, year
 
 from holdfast.cli import main
 
@@ -97,6 +97,15 @@ def test_reports_that_did_not_pass_and_the_index(browser: Browser, root: Path, w
     assert browser.ask("location.pathname").endswith("20260302T100000Z-dr_failover/report.html"), (
         "links work from a file"
     )
+
+
+def test_the_report_of_a_period(browser: Browser, tmp_path: Path) -> None:
+    year(tmp_path)
+    assert main(["evidence", "period", str(tmp_path), "--from", "2025-01-01", "--out", str(tmp_path)]) == 3
+    for width in (PHONE, 688, DESKTOP):  # 688: A4 within its margins
+        browser.open(next(tmp_path.glob("*.html")), width)
+        fits(browser, width)
+    assert len(browser.names("image")) == 2
 
 
 def test_the_looks_find_what_is_wrong(browser: Browser, tmp_path: Path) -> None:

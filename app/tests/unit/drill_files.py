@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from datetime import date, timedelta
 from pathlib import Path
 from typing import Any
 
@@ -97,3 +98,25 @@ def write(directory: Path, of: dict[str, Any] | str, lines: Lines | None = None)
         text = "".join("half a li\n" if r is None else json.dumps(r) + "\n" for r in lines.records)
         (directory / "probe.jsonl").write_text(text)
     return directory
+
+
+def dated(root: Path, day: str, **more: Any) -> Path:
+    """The directory of an evaluated drill that passed on that day."""
+    times = {"started": f"{day}T10:00:00Z", "ended": f"{day}T10:02:00Z"}
+    content = record(**times, measured=True, rto_seconds=19.5, rpo_seconds=0.4, lost_acked_writes=3) | more
+    directory = root / f"{day.replace('-', '')}T100000Z-{content['runbook']}"
+    write(directory, content)
+    return directory
+
+
+def year(root: Path) -> None:
+    """2025, with a failed drill, a quarter without one, an incident, and a damaged record of a weekly restore test."""
+    for day, rto in (("2024-10-15", 20), ("2025-01-15", 22), ("2025-04-16", 45), ("2025-10-15", 14)):
+        dated(root, day, rto_seconds=rto, operator_name="anna", operator_key="SHA256:" + "k" * 43)
+    dated(root, "2025-04-15", verdict="failed", rto_seconds=40, targets={"rto_seconds": 30}, reasons=["RTO too long"])
+    plain = {"drill": False} | dict.fromkeys(("rto_seconds", "rpo_seconds", "lost_acked_writes"))
+    arguments = {"to": "west", "accept_unfenced": "east", "accept_stale_checkout": False}
+    dated(root, "2025-08-05", **plain, reason="east lost <b>power</b>", arguments=arguments)
+    for week in range(53):
+        dated(root, str(date(2024, 12, 29) + timedelta(weeks=week)), **plain, runbook="restore_drill")
+    (root / "20250302T100000Z-restore_drill/record.json").write_text("{")

@@ -15,7 +15,7 @@ from .. import paths
 from ..playbook import COLLECTIONS, ansible, with_progress
 from ..progress import Problem, answered
 from ..version import version
-from . import extra_vars, init, kit, move_state, site, upkeep
+from . import extra_vars, init, kit, move_state, report, site, upkeep
 
 NAME = "holdfast-deploy" if paths.INSTALLED else "bin/holdfast-deploy"
 COMMANDS = {
@@ -24,6 +24,7 @@ COMMANDS = {
     "run": "run a runbook: run RUNBOOK -i INVENTORY ...; without options, describe it",
     "token": "add, list or revoke client tokens: token add NAME -i INVENTORY --role write --prefix billing/",
     "upkeep": "for a scheduler: if healthy, update the images, deploy and verify: upkeep -i INVENTORY",
+    "report": "write a period's recovery evidence for an auditor: report -i INVENTORY --from DAY --to DAY",
     "move-state": "move an older deployment's CA and token into its inventory, to share them: move-state -i INVENTORY",
     "kit": "print the recovery kit, which contains secrets: kit -i INVENTORY",
     "fetch-inventory": "download a lost inventory from the backup repository: fetch-inventory KIT FOLDER",
@@ -103,6 +104,8 @@ def _run(words: list[str]) -> int:
         return _playbook("site", rest)
     elif given.command == "upkeep":
         return upkeep.main(rest, NAME)
+    elif given.command == "report":
+        return report.main(rest, NAME, os.environ | _environment(rest))
     elif given.command == "token":
         _become(ansible("python"), ["-P", "-c", WITH_LIBRARIES, f"{paths.ROOT}/cli", f"{paths.ROOT}/app/src", NAME, *rest])
     elif given.command == "kit":

@@ -11,6 +11,7 @@ import pytest
 import rotations
 from applications import running
 from clients import ROOT, play, wait_until_ready
+from period_report import reported_runs
 from regions import EVIDENCE, assert_passed, region_status, runbook, start_hosts, until
 
 HOST = {"east": "lab-a1", "west": "lab-dr1"}
@@ -53,7 +54,7 @@ def test_timed_drill(lab, number, fault):
     assert auto(lab, standby)["state"] == "off"
 
 
-def test_timed_one_way_partition(lab):
+def test_timed_one_way_partition(lab, tmp_path):
     """The active region accepts connections, but can open none to the standby or the witness."""
     active, standby = arm(lab)
     inside = {name: host["address"] for name, host in lab.hosts.items() if host["region"] == active}
@@ -72,7 +73,9 @@ def test_timed_one_way_partition(lab):
                 host.run("nft delete table inet cut")
         print(f"one-way partition: down for {max(one.downtime(since) for one in applications):.1f} s")
         assert not [write for one in applications for write in one.missing(lab, lab.hosts[HOST[standby]]["address"], since)]
+    run = reported_runs(tmp_path)[-1]  # before dr_follow, which collects the record too
     follow(lab, active)
+    assert run["kind"] == "incident" and run["operator"].startswith(f"automatic@{standby}"), run
 
 
 @contextmanager

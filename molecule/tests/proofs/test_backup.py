@@ -12,6 +12,7 @@ import uuid
 import pytest
 from backed_up import ACCESS, nodes, with_nodes, write_and_back_up
 from clients import ROOT, play
+from period_report import reported_runs
 from regions import runbook
 
 KEEP = "/usr/local/lib/holdfast/holdfast-backup-keep"
@@ -142,6 +143,7 @@ def test_a_flipped_bit_in_the_repository_is_noticed(ops, backed_up):
 def test_every_node_comes_back_from_the_repository(lab, ops, backed_up):
     done, record = runbook("restore_drill")
     assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-4000:]
+    assert record["operator_name"] and record["operator_key"] in ops.check_output("journalctl --unit ssh --grep Accepted")
     restored = {(one["host"], one["node"]): one for one in record["facts"]["restores"]}
     assert len(restored) == 6 and all(one["event"] == "RESTORE_VERIFIED" for one in restored.values())
     for node in (("lab-a1", "db_g1"), ("lab-b1", "db_g2"), ("lab-c1", "db_g3")):
@@ -149,6 +151,13 @@ def test_every_node_comes_back_from_the_repository(lab, ops, backed_up):
     told = ops.check_output(f"cat {METRICS}/holdfast_backup_server.prom")
     assert 'holdfast_backup_verified_restore_last_run_success{host="lab-a1",node="db_g1"} 1' in told
     assert ops.run("test -e /srv/holdfast/restore_drill").rc != 0, "nothing is left of it"
+
+
+def test_a_scheduled_restore_test_reaches_the_report(ops, backed_up, tmp_path):
+    ops.check_output("systemctl start holdfast-restore-drill")
+    run = reported_runs(tmp_path)[-1]
+    assert run["kind"] == "restore_test" and run["covers"] and run["operator"].startswith("automatic@"), run
+    assert len(json.loads((tmp_path / "evidence" / run["run"] / "record.json").read_text())["facts"]["restores"]) == 6
 
 
 def test_the_audit_log_of_every_host_comes_back_from_the_archive(lab, ops, backed_up):

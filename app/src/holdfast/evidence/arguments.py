@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+from datetime import date
 from pathlib import Path
 
 EXAMPLES = """\
@@ -10,8 +11,9 @@ examples:
   holdfast evidence report evidence/20260301T100000Z-dr_failover
   holdfast evidence report --running evidence/20260301T100000Z-dr_failover
   holdfast evidence index evidence
+  holdfast evidence period evidence --from 2026-01-01 --to 2026-12-31
   holdfast evidence metrics evidence --out /var/lib/prometheus/node-exporter/holdfast_drills.prom
-exit codes: 0 success, 2 usage error or unreadable record; report: 0 passed, 3 failed, 4 not measured
+exit codes: 0 success, 2 usage error or unreadable record; report: 0 passed, 3 failed, 4 not measured; period: 3 gaps
 """
 
 
@@ -30,3 +32,12 @@ def add_arguments(evidence: argparse.ArgumentParser) -> None:
     metrics = commands.add_parser("metrics", help="export the latest drills for node_exporter's textfile collector")
     metrics.add_argument("root", type=Path, metavar="ROOT", help="directory containing the run directories")
     metrics.add_argument("--out", type=Path, metavar="FILE", help="file to replace atomically (default: stdout)")
+    period = commands.add_parser("period", help="write the evidence of a period as a printable page and as JSON")
+    period.add_argument("root", type=Path, metavar="ROOT", help="directory containing the run directories")
+    period.add_argument("--from", dest="first", type=date.fromisoformat, required=True, help="first day, YYYY-MM-DD")
+    period.add_argument(
+        "--to", dest="last", type=date.fromisoformat, default=date.max, help="last day (default: today)"
+    )
+    period.add_argument("--out", type=Path, default=Path(), metavar="DIR", help="default: the current directory")
+    period.add_argument("--inventory", metavar="NAME", help="the inventory whose records were just collected")
+    period.add_argument("--unreachable", action="append", default=[], metavar="HOST", help="a host that was left out")

@@ -1,4 +1,4 @@
-"""`holdfast evidence`: files and exit codes of its three commands."""
+"""`holdfast evidence`: files and exit codes of its commands."""
 
 from __future__ import annotations
 
@@ -13,16 +13,19 @@ from ..errors import SettingsError
 from .drill import PAGE, PROBE, RECORD, BrokenRecord, load
 from .drill_page import drill_page
 from .files import replace
-from .history import Run, runs
+from .history import Run, cross_checked, runs
 from .index_page import index_page
 from .judge import judge, updated
 from .measure import measure
+from .period import has_findings, summarize, utc_day
+from .period_page import findings, period_page
 from .textfile import textfile
 
 
 def execute(arguments: argparse.Namespace) -> int:
     """Raises SettingsError."""
-    return {"report": _report, "index": _index, "metrics": _metrics}[arguments.evidence_command](arguments)
+    commands = {"report": _report, "index": _index, "metrics": _metrics, "period": _period}
+    return commands[arguments.evidence_command](arguments)
 
 
 def _report(arguments: argparse.Namespace) -> int:
@@ -61,6 +64,23 @@ def _metrics(arguments: argparse.Namespace) -> int:
     else:
         _write(arguments.out, lines)
     return 0
+
+
+def _period(arguments: argparse.Namespace) -> int:
+    now, root = time.time(), arguments.root
+    first, last = arguments.first, min(arguments.last, utc_day(now))
+    if first > last:
+        raise SettingsError(f"--from {first} is after {last}: choose a day no later than --to and today")
+    # A new deployment has no evidence directory yet.
+    history = [] if arguments.inventory and not root.exists() else cross_checked(_runs(root))
+    source = f"Holdfast inventory {arguments.inventory}" if arguments.inventory else f"Only the records in {root}"
+    report = {"source": source} | summarize(history, first, last, arguments.unreachable, now)
+    page, data = (arguments.out / f"recovery-{first}-{last}.{suffix}" for suffix in ("html", "json"))
+    _write(page, period_page(report, history))
+    _write(data, json.dumps(report, indent=1) + "\n")
+    for line in (*findings(report), f"Runs:   {len(report['runs'])}", f"Report: {page}", f"JSON:   {data}"):
+        sys.stdout.write(f"{line if line.isprintable() else ascii(line)}\n")
+    return 3 if has_findings(report) else 0
 
 
 def _runs(root: Path) -> list[Run]:

@@ -4,7 +4,6 @@ what verdict, times or numbers rest on must be right, or the record is broken.""
 from __future__ import annotations
 
 import json
-import math
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -85,6 +84,16 @@ class Drill:
     def number(self, key: str) -> float | None:
         return number(self.raw.get(key))
 
+    def mapping(self, key: str) -> dict[str, Any]:
+        value = self.raw.get(key)
+        return value if isinstance(value, dict) else {}
+
+    @property
+    def operator(self) -> str:
+        """The owner of the SSH key, if a key was recorded, and the local account."""
+        name = self.text("operator_name") or (self.text("operator_key") and "unlisted key")
+        return f"{name} ({self.text('operator')})" if name else self.text("operator")
+
     @property
     def lost_total(self) -> float | None:
         """Older records have only the counts before and after the fault."""
@@ -102,8 +111,7 @@ class Drill:
     @property
     def unreplicated(self) -> dict[str, float | None]:
         """The counts of a failback's export and replay; empty for other runs."""
-        facts = self.raw.get("facts")
-        counts = facts.get("unreplicated_writes") if isinstance(facts, dict) else None
+        counts = self.mapping("facts").get("unreplicated_writes")
         return {name: number(value) for name, value in counts.items()} if isinstance(counts, dict) else {}
 
     @property
@@ -127,7 +135,7 @@ def load(directory: Path) -> Drill:
             raise BrokenRecord(f"{RECORD} is larger than {MAX_BYTES >> 20} MiB")
         raw = json.loads(path.read_text(encoding="utf-8", errors="replace"))
     except FileNotFoundError:
-        raise BrokenRecord(f"{RECORD} is missing: the run is still in progress or stopped before writing it") from None
+        raise BrokenRecord(f"{RECORD} is missing: it was deleted, or the run has not written it") from None
     except OSError as problem:
         raise BrokenRecord(f"{RECORD} cannot be read ({problem.strerror})") from None
     except (ValueError, RecursionError):
@@ -172,7 +180,7 @@ def parse(raw: Any, name: str) -> Drill:
 
 def number(value: Any) -> float | None:
     """A finite number that is not negative, else None."""
-    if isinstance(value, bool) or not isinstance(value, (int, float)) or not math.isfinite(value) or value < 0:
+    if isinstance(value, bool) or not isinstance(value, (int, float)) or not 0 <= value < 1e100:
         return None
     return float(value)
 
@@ -198,7 +206,7 @@ def _time(raw: dict[str, Any], key: str) -> float | None:
     if value is None:
         return None
     try:
-        return parse_time(value) if isinstance(value, str) else _bad_time(key)
+        return at if isinstance(value, str) and 0 <= (at := parse_time(value)) < 1e11 else _bad_time(key)
     except (ValueError, OverflowError):
         return _bad_time(key)
 

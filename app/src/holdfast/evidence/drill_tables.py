@@ -167,7 +167,7 @@ def about(drill: Drill) -> Html:
     raw = drill.raw
     rows: list[list[Child]] = [
         ["Reason", drill.text("reason") or "–"],
-        ["Operator", drill.text("operator") or "–"],
+        ["Operator", f"{drill.operator} {drill.text('operator_key')}".strip() or "–"],
         ["Commit", drill.text("git_commit") or "–"],
         ["Inventory", drill.text("inventory") or "–"],
         ["Started", moment(drill.started)],

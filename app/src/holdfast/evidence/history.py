@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import hashlib
+import os
 import re
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
 
-from .drill import PAGE, BrokenRecord, Drill, load
+from .drill import PAGE, RECORD, BrokenRecord, Drill, load
 
 _STAMP = re.compile(r"(\d{4})-?(\d\d)-?(\d\d)T(\d\d):?(\d\d):?(\d\d)")
 
@@ -21,6 +23,7 @@ class Run:
     page: bool
     drill: Drill | None
     problem: str = ""
+    sha256: str = ""
 
 
 def runs(root: Path) -> list[Run]:
@@ -29,13 +32,26 @@ def runs(root: Path) -> list[Run]:
     return sorted(found, key=lambda run: (run.at, run.name), reverse=True)
 
 
+def cross_checked(found: list[Run]) -> list[Run]:
+    """Also reports as broken a run that only its successor names, and one whose date contradicts its name."""
+    checked = {run.name: run for run in found}
+    for run in found:
+        if run.drill and (name := run.drill.text("previous_run")) and name not in checked:
+            problem = f"the run is missing, although {run.name} names it as the previous one"
+            checked[name] = Run(name, _named_time(name), False, None, problem)
+        if (named := _named_time(run.name)) and abs(named - run.at) > 86400:
+            problem = f"the start time in {RECORD} does not match the run's name"
+            checked[run.name] = Run(run.name, named, run.page, None, problem)
+    return sorted(checked.values(), key=lambda run: (run.at, run.name), reverse=True)
+
+
 def _run(path: Path) -> Run:
-    page = (path / PAGE).is_file()
+    page = os.access(path / PAGE, os.R_OK)
     try:
         drill = load(path)
     except BrokenRecord as problem:
         return Run(path.name, _named_time(path.name), page, None, str(problem))
-    return Run(path.name, drill.started, page, drill)
+    return Run(path.name, drill.started, page, drill, sha256=hashlib.sha256((path / RECORD).read_bytes()).hexdigest())
 
 
 def _named_time(name: str) -> float:

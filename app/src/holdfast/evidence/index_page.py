@@ -22,7 +22,7 @@ def index_page(runs: list[Run], now: float) -> str:
     body: list[Child] = [
         tag("h1", TITLE),
         tag("p", _summary(runs, drills), class_="soft"),
-        _trends(drills),
+        trends(drills),
         tag("h2", "All runs (newest first)"),
         tag("div", table(HEAD, [_row(run) for run in runs], "runs"), class_="panel pad")
         if runs
@@ -43,23 +43,23 @@ def _summary(runs: list[Run], drills: list[Drill]) -> str:
 
 def _row(run: Run) -> list[Child]:
     if run.drill is None:
-        return [run.name, day(run.at) if run.at else "–", _badge("broken", "! unreadable"), "–", "–", "–", run.problem]
+        return [run.name, day(run.at) if run.at else "–", badge("broken", "! unreadable"), "–", "–", "–", run.problem]
     drill = run.drill
     name: Child = drill.runbook
     if run.page:
         name = tag("a", drill.runbook, href=f"{quote(run.name)}/{PAGE}")
     verdict = drill.shown_verdict
-    badge = _badge(verdict, SIGNS[verdict])
+    status = badge(verdict, SIGNS[verdict])
     if drill.drill and not drill.measured:
-        badge = _badge("unmeasured", "? not measured" if drill.judged else "? not evaluated")
+        status = badge("unmeasured", "? not measured" if drill.judged else "? not evaluated")
     return [
         name,
         day(drill.started),
-        badge,
+        status,
         duration(drill.number("rto_seconds")),
         _rpo(drill),
         count(drill.lost_total),
-        "drill" if drill.drill else "not a drill",
+        "drill" if drill.drill else "restore test" if drill.runbook == "restore_drill" else "not a drill",
     ]
 
 
@@ -69,19 +69,19 @@ def _rpo(drill: Drill) -> str:
     return duration(drill.loss_window)
 
 
-def _badge(class_: str, words: str) -> Html:
+def badge(class_: str, words: str) -> Html:
     return tag("span", words, class_=f"badge {class_}")
 
 
-def _trends(drills: list[Drill]) -> Html | None:
-    """Of each runbook with a measured drill."""
+def trends(drills: list[Drill], to_scale: bool = False) -> Html | None:
+    """Of each runbook with a measured drill: the latest ones evenly spaced or, ``to_scale``, all on a time axis."""
     by_name: dict[str, list[Drill]] = {}
     for drill in reversed(drills):
         if drill.measured and drill.number("rto_seconds") is not None:
             by_name.setdefault(drill.runbook, []).append(drill)
     drawn = []
     for name, of in sorted(by_name.items()):
-        pictures = [_trend(of, "rto_seconds", "RTO"), _trend(of, "rpo_seconds", "RPO")]
+        pictures = [_trend(of, "rto_seconds", "RTO", to_scale), _trend(of, "rpo_seconds", "RPO", to_scale)]
         drawn.append(join(tag("h3", name), tag("div", pictures, class_="trends")))
     if not drawn:
         return None
@@ -89,9 +89,11 @@ def _trends(drills: list[Drill]) -> Html | None:
     return join(tag("h2", "RTO and RPO trends"), *drawn, tag("p", note, class_="soft"))
 
 
-def _trend(drills: list[Drill], key: str, name: str) -> Html:
+def _trend(drills: list[Drill], key: str, name: str, to_scale: bool) -> Html:
     points = [
         Point(d.started, d.number(LIMITS[key]) or d.number(key) or 0.0, d.shown_verdict == "passed", moment(d.started))
-        for d in drills[-MAX_POINTS:]
+        for d in (drills if to_scale else drills[-MAX_POINTS:])
     ]
-    return tag("div", trend(name, points, drills[-1].targets.get(key), drills[-1].aims.get(key)), class_="panel")
+    return tag(
+        "div", trend(name, points, drills[-1].targets.get(key), drills[-1].aims.get(key), to_scale), class_="panel"
+    )

@@ -93,3 +93,11 @@ width:100%}
 .panel{padding:.6rem .4rem}.panel.pad{padding:.4rem .9rem}}
 @media print{body{background:#fff}.card,.panel,.verdict{break-inside:avoid}}
 """
+PERIOD_STYLE = """
+.verdict strong{font-size:1.3rem}code{display:inline-block;max-width:32.5ch;font-size:.75rem;line-height:1.2}
+@media (min-width:40.01rem){.events{table-layout:fixed}.events th:nth-child(-n+2){width:16%}
+.events th:nth-child(3){width:8.8rem}.events th:nth-child(4){width:22%}}
+@page{margin:14mm;@bottom-right{content:counter(page) " / " counter(pages);font:8pt sans-serif}}
+@media print{html,body{font-size:11px}main{padding:0}h2{margin-top:1.4rem}h2,h3{break-after:avoid}
+tr,.trends{break-inside:avoid}.verdict{break-inside:auto}.rows td{padding-block:.2rem}}
+"""

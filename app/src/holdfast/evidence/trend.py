@@ -23,8 +23,8 @@ class Point:
     label: str
 
 
-def trend(name: str, points: list[Point], target: float | None, aim: float | None) -> Html:
-    """Points in order of time, spaced evenly: drills are rare and their dates stand in the table."""
+def trend(name: str, points: list[Point], target: float | None, aim: float | None, to_scale: bool) -> Html:
+    """Points in order of time, spaced evenly or, ``to_scale``, by date, which shows the gaps between them."""
     limits = [limit for limit in (target, aim) if limit]
     low = math.log10(FLOOR)
     high = math.log10(max([1.0, *limits, *(p.value for p in points)]) * 1.6)
@@ -35,6 +35,8 @@ def trend(name: str, points: list[Point], target: float | None, aim: float | Non
 
     def x(number: int) -> float:
         room = WIDTH - LEFT - RIGHT - 16
+        if to_scale and (span := points[-1].at - points[0].at):
+            return LEFT + 8 + room * (points[number].at - points[0].at) / span
         return LEFT + 8 + (room / 2 if len(points) == 1 else room * number / (len(points) - 1))
 
     last = points[-1]
@@ -50,7 +52,7 @@ def trend(name: str, points: list[Point], target: float | None, aim: float | Non
         _limit("target", "target", target, y),
         _limit("aim", "goal", aim, y),
         tag("path", d="M" + "L".join(f"{px:.1f} {py:.1f}" for px, py, _ in places), class_="trend-line"),
-        [_dot(px, py, p) for px, py, p in places],
+        [_dot(*place) for place in sorted(places, key=lambda place: not place[2].passed)],  # failures on top
         _dates(points, x),
         viewBox=f"0 0 {WIDTH:g} {HEIGHT:g}",
         role="img",

@@ -1,0 +1,54 @@
+"""`holdfast-deploy report`: collects the run records with playbooks/records.yml, then runs `holdfast evidence period` on them."""
+
+import argparse
+import json
+import shlex
+import subprocess
+import tempfile
+from datetime import date
+from pathlib import Path
+
+from .. import paths
+from ..playbook import ansible
+from ..progress import Problem, last_lines
+
+ABOUT = "Write a period's drills, restore tests, incidents and gaps to recovery-FROM-TO.html and .json. Days are UTC, and inclusive."
+NOTES = "Other options, such as --ask-vault-pass, go to ansible-playbook. Exit code 3: the report was written, and the evidence has gaps."
+
+
+def main(arguments: list[str], name: str, env: dict[str, str]) -> int:
+    """`name` is the command as it is typed here."""
+    parser = argparse.ArgumentParser(f"{name} report", description=ABOUT, epilog=NOTES, allow_abbrev=False)
+    source = parser.add_mutually_exclusive_group(required=True)
+    source.add_argument("-i", "--inventory", action="append", help="first collect the records from this inventory's hosts")
+    source.add_argument("--records", metavar="DIR", help="read only this evidence directory, and contact no host")
+    parser.add_argument("--from", dest="first", type=day, required=True, metavar="YYYY-MM-DD")
+    parser.add_argument("--to", dest="last", type=day, default=date.max, metavar="YYYY-MM-DD", help="default: today")
+    parser.add_argument("--out", default=".", metavar="DIR", help="default: the current directory")
+    given, rest = parser.parse_known_args(arguments)
+    if rest and not given.inventory:
+        parser.error(f"unrecognized arguments: {shlex.join(rest)}")
+    records = _collect([*(f"--inventory={path}" for path in given.inventory), *rest], name, env) if given.inventory else [given.records]
+    period = ["evidence", "period", f"--from={given.first}", f"--to={given.last}", f"--out={given.out}", *records]
+    return subprocess.call([ansible("python"), "-P", "-m", "holdfast", *period], env=env | {"PYTHONPATH": f"{paths.ROOT}/app/src"})
+
+
+def day(text: str) -> date:
+    """argparse names this function in its error message."""
+    return date.fromisoformat(text)
+
+
+def _collect(options: list[str], name: str, env: dict[str, str]) -> list[str]:
+    """Returns arguments for `holdfast evidence period`. A host that fails is a finding of the report, not an error."""
+    print("Collecting records from the hosts ...", flush=True)
+    retry = f"{name} records {shlex.join(options)}"
+    with tempfile.TemporaryDirectory() as directory:
+        file = Path(directory, "result.json")
+        playbook = [f"{paths.ROOT}/playbooks/records.yml", *options, "-e", json.dumps({"records_result_file": str(file)})]
+        done = subprocess.run([ansible("ansible-playbook"), *playbook], env=env, stdout=subprocess.PIPE, text=True, errors="replace")
+        if not file.exists():
+            raise Problem("could not collect the records", "fix the error above, or use --records DIR", last_lines(done.stdout))
+        result = json.loads(file.read_text())
+    if result["failed"]:
+        print(f"Some hosts failed. To see why, run: {retry}", flush=True)
+    return [f"--inventory={result['inventory']}", *(f"--unreachable={host}" for host in result["failed"]), result["directory"]]

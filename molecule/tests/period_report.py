@@ -1,0 +1,17 @@
+"""`holdfast-deploy report` on the lab."""
+
+import json
+import subprocess
+
+from clients import ROOT, USERS_ENVIRONMENT
+
+
+def reported_runs(directory) -> list[dict]:
+    """The runs, oldest first, as an operator without any local records gets them."""
+    command = [ROOT / "bin/holdfast-deploy", "report", "-i", "inventories/lab", "--from", "2025-01-01", "--out", directory]
+    command += ["-e", f"evidence_directory={directory}/evidence"]
+    done = subprocess.run(command, cwd=ROOT, env=USERS_ENVIRONMENT, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    assert done.returncode == 3, done.stdout + done.stderr  # the lab is younger than the period
+    report = json.loads(next(directory.glob("recovery-*.json")).read_text())
+    assert report["unreachable_hosts"] == []
+    return report["runs"]
