@@ -23,8 +23,6 @@
   register: __evidence_login
   changed_when: false
   failed_when: false  # the record then has no key
-  ignore_unreachable: true
-  run_once: true
 
 - name: Start the record
   ansible.builtin.set_stats:
