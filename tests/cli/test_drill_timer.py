@@ -1,0 +1,12 @@
+"""The example of a scheduled drill, including the alternatives in its comments."""
+
+import re
+
+from runs import ROOT
+from typed_commands import problem
+
+
+def test_its_commands_exist_and_the_first_checks_health():
+    commands = re.findall(r"^#?ExecStart\w*=/\S+/(holdfast-deploy .*)", (ROOT / "docs/examples/holdfast-drill.service").read_text(), re.M)
+    assert commands[0].split()[1] == "health"
+    assert [problem(command) for command in commands] == [""] * 4
