@@ -39,6 +39,7 @@ LABEL org.opencontainers.image.title="holdfast" \
       org.opencontainers.image.version="${VERSION}" \
       org.opencontainers.image.revision="${REVISION}" \
       io.holdfast.leases="1" \
+      io.holdfast.tfstate="1" \
       io.holdfast.data-format="2"
 COPY --from=build /opt/holdfast /opt/holdfast
 ENV PATH=/opt/holdfast/bin:/usr/local/bin:/usr/bin:/bin \

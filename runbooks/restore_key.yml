@@ -15,7 +15,8 @@
 #   confirm=<key or prefix>  skip the prompt for write=yes
 #
 # A key that a client changes during the run is reported and left alone, as is a key that was deleted at the target time. The values are
-# saved in the run's evidence directory, readable only by the operator; delete them when you are done.
+# saved in the run's evidence directory, readable only by the operator; delete them when you are done. An OpenTofu or Terraform state is
+# restored without its old lock, and write=yes is refused while it is locked.
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true
@@ -99,6 +100,18 @@
     - name: Compare them with the current values
       ansible.builtin.include_role: {name: drill, tasks_from: beside}
       when: not ansible_check_mode
+
+    - name: Check that no state is locked
+      ansible.builtin.assert:
+        that: locked_states | int == 0
+        fail_msg: >-
+          {{ locked_states }} of these keys hold a locked OpenTofu or Terraform state, so no key was changed. Wait for the run that holds the lock. If it has
+          ended, run `tofu force-unlock ID`; `tofu plan` shows the ID.
+        quiet: true
+      vars:
+        locked_states: "{{ (__drill_beside.stdout_lines | last | from_json).locked | default([]) | length }}"
+      run_once: true
+      when: write_wanted | bool and not ansible_check_mode
 
 - name: "3 Confirm: review the plan"
   hosts: side_restored

@@ -12,7 +12,7 @@
 #   rollout_hosts_at_once=1  roll back one zone at a time
 #
 # Redis nodes and secrets are unchanged. If settings were rolled back, update the inventory to match: until then, playbooks refuse to run
-# with the rolled-back settings. On data format 2, versions that predate it are refused.
+# with the rolled-back settings. On data format 2, versions that predate it are refused. With app_tfstate, so are those without the state backend.
 - name: "1 Open: check arguments"
   hosts: all
   any_errors_fatal: true

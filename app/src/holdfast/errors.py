@@ -35,8 +35,8 @@ class ServiceError(Exception):
 
 #: The values of an error's ``reason``.
 STORE_FULL, OVERLOADED, INDEXING = "store_full", "overloaded", "indexing"
-NO_KEY, PREFIX, DATA_FORMAT, MODE = "no_key", "prefix", "data_format", "mode"
-REASONS = (STORE_FULL, OVERLOADED, INDEXING, NO_KEY, PREFIX, DATA_FORMAT, MODE)
+NO_KEY, PREFIX, DATA_FORMAT, MODE, DISABLED = "no_key", "prefix", "data_format", "mode", "disabled"
+REASONS = (STORE_FULL, OVERLOADED, INDEXING, NO_KEY, PREFIX, DATA_FORMAT, MODE, DISABLED)
 STORE_FULL_MESSAGE = "the store is full: delete keys or give the nodes more memory"
 
 
@@ -110,6 +110,18 @@ class PreconditionFailed(ServiceError):
     code, status = "precondition_failed", 412
 
 
+class Conflict(ServiceError):
+    """The request does not come from the holder of the state's lock. Nothing was stored."""
+
+    code, status = "conflict", 409
+
+
+class Locked(ServiceError):
+    """Another run holds the state's lock."""
+
+    code, status = "locked", 423
+
+
 class TooLarge(ServiceError):
     code, status = "too_large", 413
 
@@ -146,6 +158,8 @@ ALL_ERRORS: tuple[type[ServiceError], ...] = (
     NotSupported,
     NotText,
     PreconditionFailed,
+    Conflict,
+    Locked,
     TooLarge,
     Unauthorized,
     Forbidden,

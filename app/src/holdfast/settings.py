@@ -128,6 +128,7 @@ class Settings(NodeSettings):
     release: str = ""
     #: 0: the container's own.
     memory_limit_bytes: int = 0
+    tfstate: bool = False
 
     @property
     def secret_keys(self) -> tuple[str, ...]:
@@ -384,6 +385,7 @@ def load(environ: Mapping[str, str]) -> Settings:
         secret_key_previous=read_previous_key(secrets_dir),
         session_ttl_sec=env.whole("SESSION_TTL_SEC", 3600, 60, 86_400),
         memory_limit_bytes=env.whole("MEMORY_LIMIT_BYTES", 0, 0, 1 << 50),
+        tfstate=env.switch("TFSTATE", "off"),
         release=env.name("RELEASE") if environ.get("RELEASE", "").strip() else "",
     )
 

@@ -19,7 +19,7 @@ PACKAGE = Path(cli.__file__).parent
 PURE = (
     *("errors", "keys", "versions", "nodes/breaker", "nodes/guard"),
     *("cp/contract", "cp/registers", "ap/positions", "ap/sessions", "ap/collect", "ap/divergence", "nodes/status"),
-    *("kinds", "listing", "cp/ballot", "cp/listing", "nodes/horizon"),
+    *("kinds", "listing", "cp/ballot", "cp/listing", "nodes/horizon", "tfstate/record", "tfstate/compression"),
     *("escaping", "locks", "moments", "compare/judge", "compare/report"),
 )
 
@@ -32,7 +32,7 @@ def test_every_error_is_listed_once() -> None:
 
 @pytest.mark.parametrize("mode", ["cp", "ap"])
 def test_openapi_names_only_known_codes(mode: str) -> None:
-    doc = document(mode, 2)
+    doc = document(mode, 2, tfstate=True)
     codes = {e.code: str(e.status) for e in ALL_ERRORS}
     for path in doc["paths"].values():
         for operation in path.values():

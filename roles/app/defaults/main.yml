@@ -17,6 +17,7 @@ app_drain_seconds: 5
 app_circuit_breaker_threshold: 5
 app_circuit_breaker_window_seconds: 10
 app_audit_pseudonymise: true
+app_tfstate: false
 app_monitors: {}
 app_playbook_command: ansible-playbook <playbook> -i inventories/<env>
 app_cpus: "1.0"

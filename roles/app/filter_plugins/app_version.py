@@ -8,7 +8,7 @@ from typing import Any
 import yaml
 
 #: Settings that say where a host is, and not what is run: no version goes back to them.
-PLACE = re.compile(r"REGION|ZONE|NODES|CHANGING_NODES|PEER_.*|WITNESS|LOCAL_NODE|DATA_FORMAT|RELEASE|REDIS_.*")
+PLACE = re.compile(r"REGION|ZONE|NODES|CHANGING_NODES|PEER_.*|WITNESS|LOCAL_NODE|DATA_FORMAT|TFSTATE|RELEASE|REDIS_.*")
 
 
 def _variable(setting: str) -> str:
@@ -16,7 +16,7 @@ def _variable(setting: str) -> str:
 
 
 def app_version(compose_file: str) -> dict[str, Any]:
-    """{version, image, settings: {variable: value}}, or {} for no file. ``version``: "" where the file does not name it yet."""
+    """{version, image, tfstate, settings: {variable: value}}, or {} for no file. ``version``: "" where the file does not name it yet."""
     held = yaml.safe_load(compose_file) if compose_file.strip() else None
     if not held:
         return {}
@@ -27,6 +27,7 @@ def app_version(compose_file: str) -> dict[str, Any]:
     return {
         "version": service["labels"].get("io.holdfast.version", ""),
         "image": service["image"],
+        "tfstate": "TFSTATE" in held["x-settings"],
         "settings": settings | {"app_replicas": replicas, "app_cpus": limits["cpus"], "app_memory_limit": limits["memory"]},
     }
 

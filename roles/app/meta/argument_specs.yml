@@ -133,6 +133,10 @@ argument_specs:
         type: bool
         default: true
         description: Whether the audit log holds keyed hashes in place of keys and client addresses.
+      app_tfstate:
+        type: bool
+        default: false
+        description: Whether CP mode serves the state backend for OpenTofu and Terraform. While it does, images without the backend are refused.
       app_monitors:
         type: dict
         default: {}

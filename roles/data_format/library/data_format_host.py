@@ -21,6 +21,7 @@ options:
   at_least: {type: int, default: 1, description: Raise the host's format to this.}
   image: {type: str, default: "", description: Fail if the host has this service image and it is too old.}
   limited_clients: {type: list, elements: str, default: [], description: Names of tokens with prefixes, which older images cannot load.}
+  tfstate: {type: bool, default: false, description: The state backend is on, so the image needs the label io.holdfast.tfstate.}
   nodes: {type: list, elements: str, default: [], description: The host's Redis nodes.}
   survey: {type: bool, default: false, description: Also inspect the containers, ACLs and edge.}
 author: Holdfast
@@ -65,7 +66,7 @@ def index_mark(node: str) -> str:
     return redis(node, "hget", "holdfast:cp", "index") or ""
 
 
-def refusal(image: str, current: int, limited_clients: list[str]) -> str:
+def refusal(image: str, current: int, limited_clients: list[str], tfstate: bool = False) -> str:
     labels = docker("image", "inspect", "--format", "{{json .Config.Labels}}", image)
     if labels is None:  # not pulled yet; callers check again after pulling
         return ""
@@ -79,6 +80,11 @@ def refusal(image: str, current: int, limited_clients: list[str]) -> str:
         return (
             f"The image {image} cannot limit tokens to prefixes, and would not start with the tokens {', '.join(limited_clients)}. "
             "Choose a newer version, or first run `holdfast-deploy token revoke NAME -i INVENTORY` for each."
+        )
+    if tfstate and '"io.holdfast.tfstate"' not in labels:
+        return (
+            f"The image {image} has no state backend, but app_tfstate is true: OpenTofu and Terraform would lose access to their states. "
+            "Choose a newer version, or move the states elsewhere and set app_tfstate to false."
         )
     return ""
 
@@ -119,14 +125,15 @@ def write(number: int) -> None:
 
 def main() -> None:
     names: dict[str, Any] = {"type": "list", "elements": "str", "default": []}
-    arguments = {"at_least": {"type": "int", "default": 1}, "image": {"default": ""}, "survey": {"type": "bool", "default": False}}
+    flag = {"type": "bool", "default": False}
+    arguments = {"at_least": {"type": "int", "default": 1}, "image": {"default": ""}, "survey": flag, "tfstate": flag}
     module = AnsibleModule(argument_spec=arguments | {"limited_clients": names, "nodes": names}, supports_check_mode=True)
     given = module.params
     text = FORMAT_FILE.read_text(errors="replace").strip() if FORMAT_FILE.exists() else "1"
     if not re.fullmatch("[1-9]", text):
         module.fail_json(msg=f"{FORMAT_FILE} does not contain a format's number. Copy the file from another zone's host.")
     current = max(int(text), given["at_least"])
-    if given["image"] and (why := refusal(given["image"], current, given["limited_clients"])):
+    if given["image"] and (why := refusal(given["image"], current, given["limited_clients"], given["tfstate"])):
         module.fail_json(msg=why)
     if current > int(text) and not module.check_mode:
         write(current)

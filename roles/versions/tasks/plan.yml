@@ -3,6 +3,15 @@
 - name: Resolve the host's target version
   ansible.builtin.include_role: {name: app, tasks_from: version}
 
+# A rollout skips unchanged edges and instances, and its automatic rollback would be refused if the running image lacks the backend.
+- name: Check that this run does not turn on the state backend
+  ansible.builtin.assert:
+    that: __app_version.given.tfstate | default(true) or not __app_version.wanted.tfstate
+    fail_msg: >-
+      app_tfstate is true, but the state backend is off on {{ inventory_hostname }}, and a runbook cannot turn it on. Run `holdfast-deploy site -i INVENTORY`
+      first, or set app_tfstate to false until this run has finished.
+    quiet: true
+
 - name: Check its image, if the host has it
   ansible.builtin.include_role: {name: app, tasks_from: compatible}
 

@@ -54,11 +54,12 @@ def test_the_survey_asks_a_real_node_about_its_acl_and_index(tmp_path, monkeypat
     assert [text.split()[0] for text in after["obstacles"] + after["pending"]] == ["app_cp_1"]
 
 
-IMAGES = {name: f"192.0.2.9:5000/holdfast/app@sha256:{digit * 64}" for name, digit in (("old", "a"), ("new", "b"))}
+IMAGES = {name: f"192.0.2.9:5000/holdfast/app@sha256:{digit * 64}" for name, digit in (("old", "a"), ("new", "b"), ("tfstate", "c"))}
 DOCKER = f"""#!/bin/bash
 compose=$HOST_ROOT/opt/holdfast/app.yaml
 case "$*" in
   "image inspect"*{"b" * 64}) echo '{{"io.holdfast.data-format":"2"}}' ;;
+  "image inspect"*{"c" * 64}) echo '{{"io.holdfast.data-format":"2","io.holdfast.tfstate":"1"}}' ;;
   "image inspect"*) echo null ;;
   ps*data-format*) cat "$HOST_ROOT/containers" ;;
   ps*) echo "app_cp_1 $(sed -n 's/^  image: //p' "$compose") $(sed -n 's/^  RELEASE: "\\(.*\\)"/\\1/p' "$compose")" ;;
@@ -158,6 +159,32 @@ def test_which_images_are_refused(tmp_path, monkeypatch, image, data_format, lim
     monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
     refusal = load("data_format", "data_format_host").refusal(IMAGES[image], data_format, limited)
     assert hint in refusal and bool(refusal) == bool(hint)
+
+
+def test_the_state_backend_needs_an_image_with_its_label(monkeypatch):
+    module = load("data_format", "data_format_host")
+    labels = dict(re.findall(r'(io\.holdfast\.\S+)="(.*)"', (ROOT / "app/Dockerfile").read_text()))
+    monkeypatch.setattr(module, "docker", lambda *_: json.dumps(labels))
+    assert not module.refusal("image", 2, [], tfstate=True)
+    del labels["io.holdfast.tfstate"]
+    assert "app_tfstate" in module.refusal("image", 2, [], tfstate=True)
+
+
+@pytest.mark.long
+def test_runbooks_neither_add_nor_remove_the_state_backend(tmp_path):
+    def preflight(**given):
+        plays = yaml.safe_load((ROOT / "runbooks/roll_back.yml").read_text())[:3]
+        return hosts.run("roll_back", plays, reason="a test of the rollback", to="bbbbbbbb", **given)
+
+    hosts = Deployment(tmp_path)
+    passes(hosts.site())
+    older = {"version": "bbbbbbbb-000000", "images": {"app": IMAGES["new"], "edge": "edge"}, "settings": {"all": {}}, "since": "1"}
+    (tmp_path / "prod/tfstate.yml").write_text(json.dumps({"all": {"vars": {"app_tfstate": True}}}))
+    code, output = preflight(versions_known=[older])
+    assert code != 0 and "holdfast-deploy site" in output and "app_tfstate" in output, output[-3000:]
+    passes(hosts.site(image="tfstate"))
+    code, output = preflight(versions_known=[older], image="tfstate")
+    assert code != 0 and re.search(f"{IMAGES['new']} .*app_tfstate", output), output[-3000:]
 
 
 @pytest.mark.long

@@ -39,7 +39,11 @@ class Service(BaseHTTPRequestHandler):
             self.server.release.wait()
         self.send_response(int(key) if key.isdigit() else 200)
         self.send_header("Content-Length", "0")
+        if "/empty/" in self.path:
+            self.send_header("Holdfast-State", "none")
         self.end_headers()
+
+    do_LOCK = do_UNLOCK = do_GET  # noqa: N815
 
     def log_message(self, *_):
         pass
@@ -202,3 +206,13 @@ def test_only_the_name_servers_health_checks_keep_their_connection_to_a_standby(
         for _ in range(2):
             session.get(f"{edge.url}/health", headers={"User-Agent": agent}, timeout=30)
     assert edge.connections() == before + connections
+
+
+def test_the_state_backend_gets_no_stray_404_and_no_idle_connection(edge):
+    with requests.Session() as session:
+        session.trust_env, session.verify = False, edge.ca_file
+        empty, older = (session.get(f"{edge.url}/v1/tfstate/{key}/404", timeout=30) for key in ("empty", "older"))
+        assert (empty.status_code, empty.headers["Connection"]) == (404, "close")
+        assert (older.status_code, older.json()["error"]["code"]) == (400, "not_supported")
+        for method in ("LOCK", "UNLOCK"):
+            assert session.request(method, f"{edge.url}/v1/tfstate/broken", timeout=30).json()["error"]["code"] == "outcome_unknown"

@@ -63,6 +63,11 @@ def test_optional_settings_are_part_of_the_version_and_a_rollback_restores_them(
     assert VERSIONS.versions_again(known, two["settings"], "one")["runs"] == {"app_workers": 1, "app_expiry_grace_seconds": 1800}
 
 
+def test_the_state_backend_is_not_part_of_the_version(tmp_path):
+    enabled = rendered(tmp_path, app_image=image("a"), app_tfstate=True)
+    assert enabled["tfstate"] and enabled["version"] == "aaaaaaaa-8978a0" and "app_tfstate" not in enabled["settings"]
+
+
 def test_a_change_of_zones_is_no_version(tmp_path):
     """Else the way back would lead to nodes that are joining or leaving."""
     during = rendered(tmp_path / "during", app_image=image("a"), app_changing_nodes=["db_g1"])

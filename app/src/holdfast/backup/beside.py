@@ -4,6 +4,8 @@ Of the extracts of all nodes the largest version of each key counts. What differ
 replay` writes back through the edge, like any client, and only where the key is still what was shown here. A key that
 was deleted at that moment is shown and never written back by itself (class *undone*): to delete it, delete it.
 The same goes for a value whose deadline has passed since.
+
+An OpenTofu or Terraform state goes into FILE without its old lock, and not at all while it is locked.
 """
 
 from __future__ import annotations
@@ -18,13 +20,14 @@ from pathlib import Path
 from typing import Any
 
 from .. import moments
-from ..errors import SettingsError
+from ..errors import BadValue, SettingsError
 from ..probe.client import Client, NoAnswer, Url
 from ..probe.client import Refused as NotSent
 from ..probe.options import checked, make_access
 from ..region.compare import SAFE, UNDONE
 from ..region.edge_store import EdgeStore, Reply
 from ..region.lost_writes import Content, LostFile, there_field
+from ..tfstate.record import Record
 from ..versions import Version
 from .compare import milliseconds
 from .refusals import Code, Refused
@@ -56,14 +59,21 @@ def _beside(arguments: Namespace, say: Say) -> int:
     client = Client(Url.parse(arguments.url), access.token, access.tls, access.lookup())
     today = asyncio.run(_read_all(EdgeStore(client, face, arguments.timeout), [r["key"] for r in rows]))
     began, out, differ = moments.shown(time.time()), LostFile(arguments.out), 0
+    locked = []
     try:
         for row, now in zip(rows, today, strict=True):
             then = Content.of(row)
+            if state := _state(then, face):
+                then = Content(state.unlocked().encode(), then.expires_ms)
+                row.pop("value_base64", None)
+                row.update(then.fields())
             left = then.at(now.now_ms)
             same = now.content.matches(left)
             before, after = _shown(then, row["version"], face), _shown(now.content, now.version, face)
             say("BACKUP_KEY", key=row["key"], at_the_moment=before, now=after, same=same)
-            if not same:
+            if (state := _state(now.content, face)) and state.lock:
+                locked.append(row["key"])
+            elif not same:
                 differ += left.value is not None
                 there = there_field(now.version, False, now.content.expires_ms) if now.version else None
                 out.line({**row, "class": UNDONE if left.value is None else SAFE, "there": there, "nodes": []})
@@ -72,8 +82,22 @@ def _beside(arguments: Namespace, say: Say) -> int:
     except BaseException:
         out.abandon()
         raise
-    say("BACKUP_BESIDE", face=face, moment=moment, keys=len(rows), differ=differ)
+    say(
+        "BACKUP_BESIDE",
+        face=face,
+        moment=moment,
+        keys=len(rows),
+        differ=differ,
+        **({"locked": locked} if locked else {}),
+    )
     return Code.OK
+
+
+def _state(content: Content, mode: str) -> Record | None:
+    try:
+        return Record.decode(content.value or b"") if mode == "cp" else None
+    except BadValue:
+        return None
 
 
 def gather(files: list[Path]) -> tuple[list[dict[str, Any]], str, str]:
@@ -112,6 +136,8 @@ def _shown(content: Content, version: str, face: str) -> dict[str, Any] | None:
     written = moments.shown(milliseconds(f"{face}:".encode(), version) / 1000)
     if content.value is None:
         return {"deleted": True, "written": written}
+    if state := _state(content, face):
+        return {"state_bytes": state.size, "lock": state.lock, "written": written}
     fields = content.fields()
     name = "value_base64" if fields["value"] is None else "value"
     text = fields[name]

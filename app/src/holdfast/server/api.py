@@ -16,9 +16,10 @@ from ..errors import BadRequest, Internal, MethodNotAllowed, NotFound, ServiceEr
 from ..keys import raw_segments
 from ..telemetry.logs import LOG
 from ..telemetry.metrics import CONTENT_TYPE
-from . import auth, breakers, readiness
+from . import auth, breakers, readiness, tfstate
 from .openapi import document
-from .operations import Operations, Request, route
+from .operations import Operations, route
+from .request import Request
 from .responses import Response, failed
 from .runtime import Runtime
 
@@ -27,7 +28,7 @@ ADMITTED = ("openapi", "force_breaker")
 
 
 class RawPath:
-    """WSGI: route /read, /write and /v1/kv on the raw target, so that an encoded slash stays in its segment."""
+    """WSGI: route /read, /write and /v1 on the raw target, so that an encoded slash stays in its segment."""
 
     def __init__(self, inner: Callable[[WSGIEnvironment, StartResponse], Any]) -> None:
         self._inner = inner
@@ -39,6 +40,8 @@ class RawPath:
             environ |= {"PATH_INFO": f"/{segments[0]}", "holdfast.segments": segments}
         elif segments[:2] == ["v1", "kv"]:
             environ |= {"PATH_INFO": "/v1/kv/key" if segments[2:] else "/v1/kv", "holdfast.segments": segments}
+        elif segments[:2] == ["v1", "tfstate"]:
+            environ |= {"PATH_INFO": "/v1/tfstate", "holdfast.segments": segments}
         return self._inner(environ, start_response)
 
 
@@ -70,7 +73,7 @@ def client_address() -> str:
 
 def _install_routes(app: Flask, runtime: Runtime, operations: Operations) -> None:
     options: dict[str, Any] = {"provide_automatic_options": False}
-    spec = document(runtime.settings.mode, runtime.settings.data_format)
+    spec = document(runtime.settings.mode, runtime.settings.data_format, runtime.settings.tfstate)
 
     @app.get("/health", **options)
     def health() -> ResponseReturnValue:
@@ -105,6 +108,7 @@ def _install_routes(app: Flask, runtime: Runtime, operations: Operations) -> Non
     @app.route("/write", methods=["POST", "DELETE"], **options)
     @app.get("/v1/kv", **options)
     @app.route("/v1/kv/key", methods=["GET", "PUT", "DELETE"], **options)
+    @app.route("/v1/tfstate", methods=list(tfstate.METHODS), **options)
     def data() -> ResponseReturnValue:
         return _handle(operations)
 
@@ -124,6 +128,7 @@ def _handle(operations: Operations) -> FlaskResponse:
         environ["wsgi.input"].read,
         environ["RAW_URI"],
         environ["gunicorn.socket"],
+        request.method if request.path == "/v1/tfstate" else "",
     )
     return _response(operations.answer(incoming))
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+from base64 import b64decode
 
 from ..errors import PREFIX, Forbidden, Unauthorized
 from ..settings import Token
@@ -24,10 +25,18 @@ class Tokens:
         # Looked up by digest: the time this takes says nothing about the token itself.
         self._by_digest = {t.sha256: t for t in tokens}
 
-    def identify(self, authorization: str | None) -> Token | None:
-        """The token of an Authorization header, None if there is none or it is unknown."""
+    def identify(self, authorization: str | None, basic: bool = False) -> Token | None:
+        """The token of an Authorization header, None if there is none or it is unknown.
+
+        ``basic``: also accept it as a Basic password, with any user name. Terraform can send nothing else.
+        """
         scheme, _, credentials = (authorization or "").partition(" ")
         credentials = credentials.strip()
+        if basic and scheme.lower() == "basic":
+            try:
+                scheme, credentials = "bearer", b64decode(credentials).partition(b":")[2].decode().strip()
+            except ValueError:
+                return None
         if scheme.lower() != "bearer" or not credentials or len(credentials) > MAX_TOKEN:
             return None
         return self._by_digest.get(hash_token(credentials))

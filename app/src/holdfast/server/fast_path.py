@@ -74,8 +74,9 @@ def answers(runtime: Runtime, operations: Operations) -> Callable[[Head, bytes, 
     # Here, as the worker reads this module before it has patched the standard library.
     from werkzeug.http import parse_list_header
 
-    from .operations import Request, route
+    from .operations import route
     from .readiness import ROUTES
+    from .request import Request
 
     trusted_proxies = runtime.settings.trusted_proxy_count
 

@@ -7,6 +7,7 @@ from typing import Any
 from .. import __version__
 from ..errors import ALL_ERRORS, REASONS, STORE_FULL
 from ..listing import PAGE_KEYS
+from ..tfstate.record import LOCK_FIELDS
 from .kv_syntax import ETAGS, MAX_TTL_SEC, VERSION_ETAG
 
 _KEY = {
@@ -130,7 +131,40 @@ def _kv_paths(mode: str, common: tuple[str, ...], data_format: int) -> dict[str,
     return paths
 
 
-def document(mode: str, data_format: int) -> dict[str, Any]:
+def _tfstate_paths(common: tuple[str, ...]) -> dict[str, Any]:
+    """OpenAPI 3.1 has no LOCK or UNLOCK, so those methods are extensions."""
+    text = {"type": "string"}
+    state = {"application/json": {"schema": _object({"lineage": text})}}
+    lock = {"application/json": {"schema": _object(dict.fromkeys(LOCK_FIELDS, text), ["ID"])}}
+    done = {"application/json": {"schema": _object({"status": {"const": "SUCCESS"}, "mode": text, "key": text})}}
+    checksum = _optional("header", "Content-MD5", text, "the body's MD5 digest in base64")
+    holder = _optional("query", "ID", text, "the lock's ID; omit it only if the state is not locked")
+
+    def operation(summary: str, parameters: list[Any], content: dict[str, Any], *codes: str) -> dict[str, Any]:
+        errors = _errors(*common, "bad_value", "too_large", *codes)
+        return {
+            "summary": summary,
+            "security": [{"bearer": []}, {"basic": []}],
+            "parameters": [_KEY, *parameters],
+            "responses": {"200": {"description": "done", "content": content}, **errors},
+        }
+
+    def write(summary: str, parameters: list[Any], refusal: str, **body: Any) -> dict[str, Any]:
+        return operation(summary, parameters, done, refusal, "outcome_unknown") | (
+            {"requestBody": body} if body else {}
+        )
+
+    operations = {
+        "get": operation("Read an OpenTofu or Terraform state", [], state),
+        "post": write("Save a state", [holder, checksum], "conflict", content=state, required=True),
+        "delete": write("Delete a state that is not locked", [], "conflict"),
+        "x-lock": write("LOCK: a 423 has the holder's fields", [checksum], "locked", content=lock, required=True),
+        "x-unlock": write("UNLOCK: without a body, remove any lock", [checksum], "conflict", content=lock),
+    }
+    return {"/v1/tfstate/{key}": operations}
+
+
+def document(mode: str, data_format: int, tfstate: bool = False) -> dict[str, Any]:
     down = ("unavailable", "fenced", *(("no_quorum",) if mode == "cp" else ()))
     common = ("bad_key", "bad_request", "unauthorized", "forbidden", "rate_limited", "not_found", "internal", *down)
     writing = (*common, "outcome_unknown", "bad_value", "too_large")
@@ -174,6 +208,7 @@ def document(mode: str, data_format: int) -> dict[str, Any]:
             },
             "/read/{key}": {"get": read},
             **_kv_paths(mode, common, data_format),
+            **(_tfstate_paths(common) if tfstate and mode == "cp" and data_format > 1 else {}),
             "/health": {
                 "get": {
                     "summary": "Readiness check: whether this instance can serve requests in its mode",
@@ -219,7 +254,10 @@ def document(mode: str, data_format: int) -> dict[str, Any]:
             },
         },
         "components": {
-            "securitySchemes": {"bearer": {"type": "http", "scheme": "bearer"}},
+            "securitySchemes": {
+                "bearer": {"type": "http", "scheme": "bearer"},
+                "basic": {"type": "http", "scheme": "basic", "description": "/v1/tfstate only: the token as password"},
+            },
             "schemas": _schemas(mode),
         },
     }

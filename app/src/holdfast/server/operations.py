@@ -1,4 +1,4 @@
-"""What requests for /read, /write and /v1/kv do, from the token to the audit line, knowing no web framework.
+"""What requests for /read, /write and /v1 do, from the token to the audit line, knowing no web framework.
 
 The server's fast path and Flask's routes both end here, so a request is judged, counted, audited and answered alike
 whichever way it came. Order: rate limit, token and role, key, body, unsupported options, the operation.
@@ -20,6 +20,7 @@ from ..cp.contract import Condition
 from ..cp.service import CpAnswer
 from ..errors import (
     DATA_FORMAT,
+    DISABLED,
     MODE,
     OVERLOADED,
     WITHHELD,
@@ -42,9 +43,11 @@ from ..nodes.command import Admit
 from ..settings import Token
 from ..telemetry import logs
 from ..telemetry.logs import LOG
-from . import auth, kv_syntax, rate_limits, responses
+from ..tfstate.compression import Limits
+from . import auth, kv_syntax, rate_limits, responses, tfstate
 from .budget import SHARE, SMALL_BYTES, Budget, container_limit
 from .connection import Connection
+from .request import Request
 from .responses import Found, Response, failed, in_json, usual_headers
 from .runtime import Runtime
 from .unsupported import refuse_headers, refuse_unsupported
@@ -65,31 +68,13 @@ _EVENTS = {"cp": "CP", "ap": "AP"}
 
 
 def route(method: str, segments: list[str]) -> tuple[str, bool, list[str]]:
-    """The first fields of a Request, from all segments of a path below /read, /write or /v1/kv."""
+    """The first fields of a Request, from all segments of a path below /read, /write or /v1."""
+    if segments[0] == "v1" and segments[1] == "tfstate":
+        return tfstate.METHODS[method], True, segments[2:]
     operation = _OPERATIONS[method, segments[0]]
     if segments[0] != "v1":
         return operation, False, segments[1:]
     return operation if len(segments) > 2 else "list", True, segments[2:]
-
-
-@dataclass(slots=True)
-class Request:
-    """A request. ``v1``: for /v1/kv. ``segments``: the still-encoded path after that, /read or /write.
-
-    ``address``: what the trusted proxies saw. ``length`` is the declared size of the body, None if it is chunked;
-    ``body(n)`` reads at most n bytes of it. ``target``: as it was sent, with its query string. ``header`` takes a
-    lower-case name.
-    """
-
-    operation: str
-    v1: bool
-    segments: list[str]
-    address: str
-    header: Callable[[str], str | None]
-    length: int | None
-    body: Callable[[int], bytes]
-    target: str
-    connection: Connection
 
 
 @dataclass(slots=True, eq=False)
@@ -100,6 +85,7 @@ class _Noted:
     token: Token | None = None
     key: str | None = None
     version: str | None = None
+    operation: str | None = None
     needs: int = 0
     ended: bool = False
     leased: bool = False
@@ -194,10 +180,10 @@ class Operations:
         return failed(self._mode, error)
 
     def _serve(self, request: Request, noted: _Noted) -> Response:
-        noted.token = self.tokens.identify(request.header("authorization"))
+        noted.token = self.tokens.identify(request.header("authorization"), basic=bool(request.state_method))
         if noted.token is None or not self._region_closed():
-            may_use_reserve = request.v1 and self._mode == "cp" and request.header("if-match") is not None
-            self.check(noted.token, request.address, may_use_reserve)
+            holder = tfstate.from_holder(request) if request.state_method else request.header("if-match") is not None
+            self.check(noted.token, request.address, may_use_reserve=holder and request.v1 and self._mode == "cp")
         operation = request.operation
         token = auth.require(noted.token, "read" if operation in _READS else "write")
         if operation == "list":
@@ -210,6 +196,8 @@ class Operations:
         key = self._key(request, noted)
         auth.require_prefix(token, key)
         self._require_lease(noted)
+        if request.state_method:
+            return self._tfstate(request, noted, key)
         if operation == "read":
             read = self._get if request.v1 else self._read
             return self._read_within_budget(request, noted, partial(read, request, key))
@@ -218,6 +206,35 @@ class Operations:
             return self._write_v1(request, noted, key, value)
         refuse_unsupported(request.target, request.header, len(request.segments) == 2, value == b"")
         return self._write(request, noted, key, value)
+
+    def _tfstate(self, request: Request, noted: _Noted, key: str) -> Response:
+        cp = self._runtime.cp
+        if cp is None:
+            raise NotSupported("AP mode cannot lock a state: use the CP port").because(MODE)
+        if not self._runtime.settings.tfstate:
+            fix = "set app_tfstate: true and run `holdfast-deploy site`, or set TFSTATE=on"
+            raise NotSupported(f"the state backend is off: an operator must {fix}").because(DISABLED)
+        self._require_format_2("the state backend")
+
+        def reserve(size: int) -> None:
+            deadline = time.monotonic() + (0 if noted.needs else self._wait)  # no waiting while it holds ``work``
+            if size > SMALL_BYTES and not self.transfers.wait(request.connection, size, deadline):
+                raise _overloaded()
+
+        state = tfstate.StateRequest(request, key, cp, Limits(self._max), reserve, partial(self._admit, noted))
+        change = None
+        if request.operation != "read":
+            noted.operation, change = state.receive()
+            self._require_lease(noted)  # an upload can outlast a lease
+
+        def execute() -> Response:
+            with self._slots:
+                if change is None:
+                    return state.read()
+                noted.version = state.commit(change)
+            return in_json(200, {"status": "SUCCESS", "mode": self._mode, "key": key}, usual_headers())
+
+        return self._when_room(noted, execute)
 
     def _region_closed(self) -> bool:
         """Retries during a switchover are not counted: they would use up the limit before the region opens."""
@@ -307,10 +324,14 @@ class Operations:
             raise NotSupported(why).because(MODE)
         condition = kv_syntax.condition(header("if-match"), header("if-none-match"))
         self._require_format_2("a conditional write")
+        return self._when_room(noted, partial(self._write, request, noted, key, value, ttl_ms, condition))
+
+    def _when_room(self, noted: _Noted, execute: Callable[[], Response]) -> Response:
+        """For an operation that reads the old value, and writes nothing if there is no room for that."""
         deadline = time.monotonic() + self._wait
-        for _attempt in range(2):  # it reads the old value, and writes nothing if there is no room for that
+        for _attempt in range(2):
             with suppress(NoRoom):
-                return self._write(request, noted, key, value, ttl_ms, condition)
+                return execute()
             if not self._work.wait(noted, noted.needs, deadline):
                 break
         raise _overloaded()
@@ -394,12 +415,12 @@ class Operations:
         if request.length is not None and request.length > self._max:
             raise TooLarge(f"a value must be at most {self._max} bytes long")
         # A chunked body counts as the largest value once it has proved not to be small.
-        body = _receive(request, min(SMALL_BYTES, self._max) + 1) if request.length is None else b""
+        body = request.receive(min(SMALL_BYTES, self._max) + 1) if request.length is None else b""
         size = request.length if request.length is not None else self._max if len(body) > SMALL_BYTES else 0
         if size > SMALL_BYTES and not self.transfers.wait(request.connection, size, time.monotonic() + self._wait):
             raise _overloaded()
         if size:
-            body += _receive(request, self._max + 1 - len(body))
+            body += request.receive(self._max + 1 - len(body))
         if len(body) > self._max:
             raise TooLarge(f"a value must be at most {self._max} bytes long")
         if request.length is not None and len(body) != request.length:
@@ -425,18 +446,11 @@ class Operations:
             key=noted.key,
             client=request.address,
             actor=noted.token.name if noted.token is not None else None,
-            operation=request.operation,
+            operation=noted.operation or request.operation,
             outcome=status,
             http_status=http_status,
             version=noted.version,
         )
-
-
-def _receive(request: Request, most: int) -> bytes:
-    try:
-        return request.body(most)
-    except Exception as problem:  # whatever kind of error this server's reader has for broken chunks
-        raise BadRequest("the body could not be read") from problem
 
 
 def _overloaded() -> ServiceError:

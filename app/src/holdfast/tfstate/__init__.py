@@ -1,0 +1,1 @@
+"""The `http` state backend of OpenTofu and Terraform, without I/O. server/tfstate.py serves it."""

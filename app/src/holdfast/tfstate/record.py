@@ -1,0 +1,110 @@
+"""A state and its lock as one CP value, and the changes that the protocol allows. Pure.
+
+The value is MAGIC, a line of JSON, and the compressed state. It changes only by compare-and-set, so checking the lock
+and saving the state are one atomic step: a holder that was force-unlocked cannot overwrite its successor.
+Clients repeat a request whose reply was lost, so every change is idempotent.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from contextlib import suppress
+from dataclasses import dataclass, replace
+
+from ..errors import BadRequest, BadValue, Conflict, Locked
+
+#: Not UTF-8, so no text value starts with it.
+MAGIC = b"\xffholdfast-tfstate 1\n"
+MAX_LOCK_BYTES = 3072
+#: The part of a value that is reserved for everything but the state.
+HEADER_BYTES = 4096
+LOCK_FIELDS = ("ID", "Operation", "Info", "Who", "Version", "Created", "Path")
+_RFC_3339 = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)", re.ASCII)
+
+Lock = dict[str, str]
+
+
+@dataclass(frozen=True, slots=True)
+class Record:
+    """``size``: of the uncompressed state, 0 if there is none. ``serial``: the last one saved under this lock."""
+
+    compressed: bytes = b""
+    size: int = 0
+    lock: Lock | None = None
+    serial: int = 0
+
+    @staticmethod
+    def decode(value: bytes) -> Record:
+        """Raises BadValue."""
+        if value.startswith(MAGIC):
+            with suppress(ValueError, RecursionError):
+                end = value.index(b"\n", len(MAGIC), HEADER_BYTES)
+                match json.loads(value[len(MAGIC) : end]):
+                    case {"size": int(size), "lock": None | {"ID": str()} as lock, "serial": int(serial)}:
+                        if (size > 0) == (len(value) > end + 1):
+                            return Record(value[end + 1 :], size, lock, serial)
+        raise BadValue("this key holds something other than a state: use another key, or delete it through /v1/kv")
+
+    def encode(self) -> bytes | None:
+        """None if there is neither a state nor a lock, so that the key should not exist."""
+        if not self.compressed and self.lock is None:
+            return None
+        header = json.dumps({"size": self.size, "lock": self.lock, "serial": self.serial})
+        return b"%b%b\n%b" % (MAGIC, header.encode(), self.compressed)
+
+    def locked(self, lock: Lock) -> Record:
+        """Raises Locked."""
+        if self.lock is None:
+            return replace(self, lock=lock)
+        if self.lock["ID"] != lock["ID"]:
+            error = Locked(self._holder())
+            error.details = self.lock  # clients read the holder from the top level of the body
+            raise error
+        return self
+
+    def unlocked(self, lock_id: str | None = None) -> Record:
+        """Without an ID, it removes any lock. Raises Conflict."""
+        if self.lock is not None and lock_id is not None:
+            self._require_holder(lock_id)
+        return Record(self.compressed, self.size)
+
+    def saved(self, state: Record, lock_id: str | None) -> Record:
+        """Raises Conflict."""
+        self._require_holder(lock_id)
+        # An attempt that timed out can arrive after its retry, and after the same run's next save.
+        if state.serial < self.serial:
+            raise Conflict(f"serial {self.serial} was already saved under this lock: unlock before saving an older one")
+        return replace(state, lock=self.lock) if self.lock else state.unlocked()
+
+    def deleted(self) -> Record:
+        """Raises Conflict."""
+        self._require_holder(None)
+        return Record()
+
+    def _require_holder(self, lock_id: str | None) -> None:
+        if lock_id != (self.lock["ID"] if self.lock else None):
+            raise Conflict(self._holder())
+
+    def _holder(self) -> str:
+        if self.lock is None:
+            return "this lock is no longer held, so the state may have changed: lock and read it again"
+        return f"the state is locked with ID {self.lock['ID']!r}: wait for that run, or force-unlock it if it has ended"
+
+
+def parse_lock(body: bytes) -> Lock:
+    """Keeps the fields that clients show to whoever finds the state locked. Raises BadRequest."""
+    with suppress(ValueError, RecursionError):
+        if len(body) <= MAX_LOCK_BYTES and isinstance(given := json.loads(body), dict):
+            lock = {name: given[name] for name in LOCK_FIELDS if name in given}
+            if (
+                lock.get("ID")
+                and all(isinstance(value, str) for value in lock.values())
+                and ("Created" not in lock or _RFC_3339.fullmatch(lock["Created"]))
+                and len(json.dumps(lock)) <= MAX_LOCK_BYTES
+            ):
+                return lock
+    raise BadRequest(
+        f"malformed lock data: send a JSON object of strings, at most {MAX_LOCK_BYTES} bytes long, "
+        'with an "ID" and, optionally, an RFC 3339 time as "Created"'
+    )

@@ -1,0 +1,213 @@
+"""/v1/tfstate on the real server. tests/restores/test_tfstate_clients.py runs the real clients."""
+
+import base64
+import hashlib
+import json
+import re
+import socket
+import uuid
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import pytest
+from cluster import TOKENS, USUAL, wait_for
+from states import encrypted, state, typical
+
+ON = {"DATA_FORMAT": "2", "TFSTATE": "on", "NETWORK_TIMEOUT_SEC": "10"}
+KIB, MIB = 1 << 10, 1 << 20
+
+
+def lock(name, **more):
+    return json.dumps({"ID": name, "Who": "zoë@laptop", **more}).encode()
+
+
+def basic(token):
+    return {"Authorization": "Basic " + base64.b64encode(f"any:{TOKENS.get(token, token)}".encode()).decode()}
+
+
+class Backend:
+    """A new key. Every status must be one that /openapi.json lists."""
+
+    def __init__(self, app):
+        self.app, self.key = app, f"infra/{uuid.uuid4()}"
+        self.spec = app.request("GET", "/openapi.json").json["paths"].get("/v1/tfstate/{key}", {})
+
+    def __call__(self, method, body=None, query="", token="boss", headers=None):
+        reply = self.app.request(method, f"/v1/tfstate/{self.key}{query}", body, None, basic(token) | (headers or {}))
+        if self.spec and reply.status != 405:
+            assert str(reply.status) in self.spec[("x-" * ("LOCK" in method)) + method.lower()]["responses"]
+        return reply
+
+    def version(self):
+        return self.app.kv("HEAD", self.key).headers["ETag"]
+
+
+@pytest.fixture(scope="module")
+def app(shared):
+    path = shared.secrets / "api_tokens"
+    other = {"name": "other", "role": "write", "sha256": hashlib.sha256(b"other").hexdigest(), "prefixes": ["other/"]}
+    path.write_text(json.dumps([*json.loads(path.read_text()), other]))
+    return shared.run("serve", "cp", **ON)
+
+
+@pytest.fixture
+def backend(app):
+    return Backend(app)
+
+
+@pytest.fixture
+def held(backend):
+    assert backend("LOCK", lock("a")).status == backend("POST", state(5), "?ID=a").status == 200
+    return backend
+
+
+def test_every_step_can_be_repeated_and_is_audited(backend):
+    assert backend.spec
+    for step in (("LOCK", lock("a")), ("POST", state(), "?ID=a"), ("UNLOCK", lock("a"))):
+        assert backend(*step).status == backend(*step).status == 200
+    assert backend("GET", token="reader").body == state()
+    assert backend("DELETE").status == backend("DELETE").status == backend("UNLOCK").status == 200
+
+    def audited():
+        return [entry["operation"] for entry in backend.app.entries() if entry.get("key") == backend.key]
+
+    wait_for("the audit lines", lambda: len(audited()) == 10)
+    assert list(dict.fromkeys(audited())) == ["lock", "write", "unlock", "read", "delete", "force_unlock"]
+
+
+def test_a_lock_alone_is_no_state_and_leaves_no_key(backend):
+    assert backend("LOCK", lock("a")).status == 200
+    assert backend("GET").status == 404
+    assert backend("LOCK", lock("b")).json.items() >= json.loads(lock("a")).items()
+    assert backend("UNLOCK", lock("a")).status == 200
+    assert backend.version() is None
+
+
+def test_a_former_holder_cannot_save(held):
+    assert held("UNLOCK").status == 200
+    assert held("POST", state(6), "?ID=a").status == 409
+    assert held("LOCK", lock("b")).status == held("POST", state(2), "?ID=b").status == 200
+    assert held("POST", state(6), "?ID=a").status == 409
+    assert held("GET").body == state(2)
+
+
+def test_one_of_many_gets_the_lock(backend):
+    with ThreadPoolExecutor(8) as pool:
+        assert sorted(pool.map(lambda name: backend("LOCK", lock(name)).status, "abcdefgh")) == [200] + [423] * 7
+
+
+SAVE = ("POST", state(6), "?ID=a")
+BAD = {
+    "wrong token": (401, *SAVE, "wrong"),
+    "malformed credentials": (401, *SAVE, "", {"Authorization": "Basic é"}),
+    "read token": (403, "UNLOCK", None, "", "reader"),
+    "other prefix": (403, "GET", None, "", "other"),
+    "wrong ID": (409, "POST", state(6), "?ID=b"),
+    "no ID": (409, "POST", state(6)),
+    "late save": (409, "POST", state(4), "?ID=a"),
+    "unlock by another": (409, "UNLOCK", lock("b")),
+    "unlock with the ID in the query": (400, "UNLOCK", None, "?ID=b"),
+    "delete": (409, "DELETE"),
+    "no lock data": (400, "LOCK"),
+    **{f"lock data {n}": (400, "UNLOCK", body) for n, body in enumerate((b" ", b"{}", b"[]", b"\xff", b"[" * 3000))},
+    "numeric ID": (400, "LOCK", lock(1)),
+    "malformed time": (400, "LOCK", lock("a", Created="today")),
+    "long lock data": (400, "LOCK", lock("a", Info="x" * 9000)),
+    "lock_method POST": (400, "POST", lock("a")),
+    "unlock_method DELETE": (400, "DELETE", lock("a")),
+    "update_method PUT": (405, "PUT", state(6), "?ID=a"),
+    "empty state": (400, "POST", b"", "?ID=a"),
+    "truncated file": (400, "POST", state(6)[:-1], "?ID=a"),
+    "checksum": (400, *SAVE, "boss", {"Content-MD5": "1B2M2Y8AsgTpgAmY7PhCfg=="}),
+    "condition": (400, *SAVE, "boss", {"If-None-Match": "*"}),
+}
+
+
+@pytest.mark.parametrize("case", BAD)
+def test_bad_input_changes_nothing(held, case):
+    (status, *request), before = BAD[case], held.version()
+    assert held(*request).status == status
+    assert held.version() == before
+
+
+@pytest.mark.parametrize("framing", ["Content-Length: 900", "Transfer-Encoding: chunked"])
+@pytest.mark.parametrize(("method", "body", "query"), [SAVE, ("UNLOCK", b"", "")])
+def test_a_body_that_is_cut_off_changes_nothing(held, method, body, query, framing):
+    before = held.version()
+    head = f"{method} /v1/tfstate/{held.key}{query} HTTP/1.1\r\nHost: h\r\nAuthorization: Bearer {TOKENS['boss']}\r\n"
+    with socket.create_connection(("127.0.0.1", held.app.port), 30) as client:
+        client.sendall(f"{head}{framing}\r\n\r\n".encode() + b"fff\r\n" * ("chunked" in framing) + body)
+        client.shutdown(socket.SHUT_WR)
+        assert client.recv(12) == b"HTTP/1.1 400"
+    assert held.version() == before
+
+
+@pytest.mark.parametrize("value", [b"", state(), b"\xffholdfast-tfstate 1\n{}\n"])
+def test_a_key_that_holds_something_else_is_left_alone(backend, value):
+    backend.app.kv("PUT", backend.key, value)
+    for request in (["GET"], ["LOCK", lock("a")], ["POST", state()], ["UNLOCK"], ["DELETE"]):
+        assert backend(*request).code == "bad_value"
+    assert backend.app.kv("GET", backend.key).body == value
+
+
+def test_other_routes_take_no_basic_authentication(app):
+    assert app.kv("GET", "k", token=None, headers=basic("boss")).status == 401
+
+
+def test_waiters_cannot_use_up_the_holders_rate_limit(held):
+    wait_for("the limit", lambda: held("LOCK", lock("b"), token="slow").status == 429)
+    assert held(*SAVE, token="slow").status == 200
+
+
+def test_a_typical_state_of_10_mb_can_be_saved_and_locked(backend):
+    large = typical(10_000_000)
+    assert backend("POST", large).status == backend("LOCK", lock("a")).status == 200
+    assert backend("GET").body == large
+
+
+def test_near_the_limit_a_run_can_finish_but_none_can_start(backend):
+    assert backend("POST", encrypted(750 * KIB)).status == backend("LOCK", lock("a")).status == 200
+    assert backend("POST", encrypted(950 * KIB), "?ID=a").status == 200
+    assert backend("POST", encrypted(MIB), "?ID=a").status == 413
+    assert backend("POST", state(padding=" " * 16 * MIB), "?ID=a").status == 413
+    assert backend("UNLOCK", lock("a")).status == 200
+    assert backend("LOCK", lock("b")).status == 413
+    assert backend("GET").body == encrypted(950 * KIB)
+    assert backend("POST", iter([state(padding=" " * 13 * MIB)])).status == 200
+    assert backend("LOCK", lock("b")).status == 413
+
+
+@pytest.mark.parametrize(
+    ("mode", "settings", "reason"),
+    [("ap", ON, "mode"), ("cp", {"DATA_FORMAT": "2"}, "disabled"), ("cp", {"TFSTATE": "on"}, "data_format")],
+)
+def test_an_instance_without_the_backend_never_answers_404(shared, mode, settings, reason):
+    backend = Backend(shared.run("serve", mode, **settings))
+    assert not backend.spec
+    for reply in (backend("GET"), backend("LOCK", lock("a"))):
+        assert (reply.status, reply.json["reason"]) == (400, reason)
+
+
+def test_no_404_without_a_key_or_a_quorum(cluster):
+    backend = Backend(cluster.run("serve", "cp", **ON))
+    assert {backend.app.request("GET", path).status for path in ("/v1/tfstate", "/v1/tfstate/")} == {400}
+    for name in ("db_g2", "db_g3"):
+        cluster.nodes[name].kill()
+    assert backend("GET").status == backend("UNLOCK").status == 503
+
+
+@pytest.mark.long
+def test_many_large_states_at_once_fit_the_default_memory_limit(shared):
+    app, large = shared.run("serve", "cp", launch=USUAL, DATA_FORMAT="2", TFSTATE="on"), typical(15_000_000)
+
+    def save_and_read(backend):
+        wait_for("saved", lambda: backend("POST", large).status == 200, 180, pause=1)
+        for _ in range(3):
+            wait_for("read", lambda: backend("GET").body == large, 180, pause=1)
+
+    with ThreadPoolExecutor(12) as pool:
+        list(pool.map(save_and_read, [Backend(app) for _ in range(12)]))
+    worker = app.request("GET", "/circuit-breaker").json["nodes"]["db_g1"]["workers"][0]["pid"]
+    peak = int(re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{worker}/status").read_text())[1]) * KIB
+    print(f"peak memory: {peak // MIB} MiB")
+    assert peak < 192 * MIB

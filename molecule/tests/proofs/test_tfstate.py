@@ -1,0 +1,84 @@
+"""The real OpenTofu keeps its state in the lab, through its DNS name and edges. TFSTATE_PROGRAM=terraform runs Terraform instead.
+
+Each test can be run again, or alone with -k. The backend stays on until the next playbook run.
+"""
+
+import contextlib
+import os
+import socket
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from applications import lab_dns
+from backed_up import back_up, backed_up_moment
+from clients import play, wait_until_ready
+from conftest import PORTS, Lab
+from programs import succeeded
+from regions import runbook, start_hosts, switch_to, until
+from tfstate_project import NAME, installed
+from tfstate_steps import Steps
+
+
+class LabSite:
+    def __init__(self, lab) -> None:
+        self.lab, self.token, self.ca_file = lab, lab.token("write"), lab.ca_file
+
+    def connect(self) -> socket.socket:
+        return socket.create_connection((NAME, PORTS["cp"]), 3)
+
+    @contextlib.contextmanager
+    def zone_killed(self, edge):
+        [host] = [name for name in self.lab.serving if self.lab.hosts[name]["address"] == edge[0]]
+        subprocess.run(["docker", "kill", host], check=True, capture_output=True)
+        try:
+            yield
+        finally:
+            start_hosts(self.lab)
+            wait_until_ready(self.lab)
+
+    @contextlib.contextmanager
+    def switching_over(self):
+        def east_serves() -> bool:
+            with contextlib.suppress(OSError):
+                return client.get(f"{self.lab.edges[0]['cp']}/health", timeout=5).ok
+            return False
+
+        with self.lab.client(None) as client, ThreadPoolExecutor(1) as pool:
+            switch = pool.submit(switch_to, self.lab, "west")
+            until("east is fenced", 600, lambda: switch.done() or not east_serves())
+            yield
+            switch.result()
+        switch_to(self.lab, "east")
+        wait_until_ready(self.lab)
+
+    def backed_up_time(self) -> str:
+        time = backed_up_moment(self.lab, self.lab.serving)
+        back_up(self.lab, self.lab.serving)
+        return time
+
+    def restore(self, key: str, to: str) -> tuple[int, str]:
+        done, _ = runbook("restore_key", mode="cp", key=key, to=to, write="yes", confirm=key)
+        return done.returncode, done.stdout + done.stderr
+
+
+@pytest.fixture(scope="module")
+def program(tmp_path_factory):
+    return installed(os.environ.get("TFSTATE_PROGRAM", "tofu"), tmp_path_factory.mktemp("programs"))
+
+
+@pytest.fixture(scope="module")
+def site(lab):
+    if lab.edges[0]["region"] != "east":
+        switch_to(lab, "east")
+        lab = Lab()
+    wait_until_ready(lab)
+    if any(lab.host(name).run("docker exec app_cp_2 printenv TFSTATE").rc for name in [*lab.serving, "lab-dr1"]):
+        succeeded(play("playbooks/zones.yml", "--tags=app,edge", variables={"app_tfstate": True, "rollout_hosts_at_once": 4}))
+        wait_until_ready(lab)
+    with lab_dns(lab):
+        yield LabSite(lab)
+
+
+class TestOnTheLab(Steps):
+    pass

@@ -1,0 +1,194 @@
+"""The clients of docs/tfstate.md against real service processes, behind HAProxy with the edge's template."""
+
+import contextlib
+import json
+import signal
+import socket
+import subprocess
+import sys
+import time
+
+import jinja2
+import pytest
+import requests
+import yaml
+from authority import Authority, pem
+from edge_config import on_loopback
+from holdfast_client import Client
+from loaded_ansible import ROOT
+from local_servers import listens, until
+from plays import run_play
+from programs import succeeded
+from tfstate_project import MANUAL_URL, NAME, installed, manual
+from tfstate_steps import Steps
+
+sys.path.insert(0, str(ROOT / "app/tests/integration"))
+
+import cluster
+from backups import moment
+from restored_regions import RestoredRegion
+from two_regions import NAMES, Regions
+
+pytestmark = pytest.mark.long
+ENCRYPTION = """
+key_provider "pbkdf2" "key" { passphrase = "a passphrase for this test" }
+method "aes_gcm" "aes" { keys = key_provider.pbkdf2.key }
+state { method = method.aes_gcm.aes }
+"""
+
+
+class Zone:
+    """An app instance and its edge."""
+
+    def __init__(self, region, node: str, authority: Authority, cleanup: contextlib.ExitStack) -> None:
+        self.node, self.app = region.nodes[node], region.run("serve", "cp", node, DATA_FORMAT="2", TFSTATE="on")
+        place = self.node.directory
+        (place / "tls").mkdir()
+        (place / "tls/tls.crt").write_text("".join(map(pem, authority.issue([NAME, "127.0.0.1"]))))
+        variables = yaml.safe_load((ROOT / "roles/edge/defaults/main.yml").read_text())
+        variables |= {"edge_zone": node, "edge_replicas": 1, "edge_maxconn": 100, "__edge_ciphers": ["ECDHE-ECDSA-AES128-GCM-SHA256"]}
+        config = jinja2.Template((ROOT / "roles/edge/templates/haproxy.cfg.j2").read_text(), trim_blocks=True).render(variables)
+        backends = {f"app_{mode}_1:8000": f"127.0.0.1:{self.app.port}" for mode in ("cp", "ap")}
+        config, ports = on_loopback(config, place, backends, cluster.free_port)
+        (place / "edge.cfg").write_text(config)
+        with (place / "edge.log").open("w") as log:
+            command = [ROOT / ".venv/bin/haproxy", "-db", "-f", place / "edge.cfg"]
+            self.edge = cleanup.enter_context(subprocess.Popen(command, stdout=log, stderr=log))
+        cleanup.callback(self.edge.kill)
+        self.port, self.powered = ports[5001], True
+        until(lambda: listens(self.port), place / "edge.log")
+
+
+class LoopbackSite:
+    """With `Regions` as its world it can switch over; with `RestoredRegion` it can run the restore runbook."""
+
+    token = cluster.TOKENS["boss"]
+
+    def __init__(self, world, place, zones, cleanup: contextlib.ExitStack) -> None:
+        self.world, self.ca_file, authority = world, str(place / "ca.pem"), Authority("Test root")
+        (place / "ca.pem").write_text(pem(authority.certificate))
+        self.zones = [Zone(region, node, authority, cleanup) for region, node in zones]
+        until(self.zones[0].app.ready, self.zones[0].app.log)
+        self.url = f"https://127.0.0.1:{self.zones[0].port}"
+
+    def connect(self) -> socket.socket:
+        powered = [zone for zone in self.zones if zone.powered]
+        return socket.create_connection(("127.0.0.1", next((zone for zone in powered if zone.app.ready()), powered[0]).port))
+
+    @contextlib.contextmanager
+    def zone_killed(self, edge):
+        """Like a host without power, a stopped process closes no connection."""
+        [zone] = [zone for zone in self.zones if zone.port == edge[1]]
+        zone.powered = False
+        zone.edge.send_signal(signal.SIGSTOP)
+        zone.node.signal(signal.SIGSTOP)
+        yield
+
+    @contextlib.contextmanager
+    def switching_over(self):
+        west, east = self.world.west, self.world.east
+        for name in NAMES:
+            east.nodes[name].client().config_set("replica-serve-stale-data", "yes")
+            west.nodes[name].client().set("holdfast:heartbeat", int(time.time() * 1000))
+            (east.root / "redis" / name).mkdir(parents=True)
+            (east.root / "redis" / name / "replication.conf").touch()
+        env = east.env("cp", LOCAL_NODES=",".join(NAMES), REDIS_USERNAME="tester", HOST_DIR=str(east.root), PEER_REGION="west")
+        with subprocess.Popen([*cluster.program(None), "switchover", "--epoch=2", "--reason=a test"], env=env) as worker:
+            until(lambda: "fenced" in west.states(), "west was not fenced")
+            yield
+        assert worker.returncode == 0
+
+    def backed_up_time(self) -> str:
+        self.world.region.collect()
+        between = self.world.region.moment_between()
+        self.world.region.collect()
+        return moment(between)
+
+    def restore(self, key: str, to: str) -> tuple[int, str]:
+        urls = {"cp": f"http://127.0.0.1:{self.zones[0].app.port}", "ap": f"http://127.0.0.1:{self.world.ap.port}"}
+        return self.world.play("restore_key", drill_urls=urls, mode="cp", key=key, to=to, write="yes", confirm=key)
+
+
+@pytest.fixture(scope="module", params=["tofu", "terraform"])
+def program(request, tmp_path_factory):
+    return installed(request.param, tmp_path_factory.mktemp("programs"))
+
+
+@pytest.fixture(scope="module")
+def one_region(tmp_path_factory):
+    with contextlib.ExitStack() as cleanup:
+        world = RestoredRegion(place := tmp_path_factory.mktemp("one"))
+        cleanup.callback(world.stop)
+        for app in world.region.apps:
+            app.stop()  # they run on data format 1
+        world.ap = world.region.run("serve", "ap", DATA_FORMAT="2")
+        for name in NAMES:
+            world.region.run("replicate", "ap", name, DATA_FORMAT="2")  # builds the key index
+        yield LoopbackSite(world, place, [(world.region, "db_g1")], cleanup)
+
+
+@pytest.fixture
+def two_regions(tmp_path_factory):
+    with contextlib.ExitStack() as cleanup:
+        world = Regions(place := tmp_path_factory.mktemp("two"))
+        cleanup.callback(world.stop)
+        world.start()
+        yield LoopbackSite(world, place, [(world.west, "db_g1"), (world.west, "db_g2"), (world.east, "db_g1")], cleanup)
+
+
+@pytest.fixture
+def site(request):
+    return request.getfixturevalue("two_regions" if "during_an_apply" in request.node.name else "one_region")
+
+
+class TestOnLoopback(Steps):
+    @pytest.mark.parametrize("program", ["tofu"], indirect=True)
+    def test_export_and_import_of_an_encrypted_state(self, new_project, site):
+        def client(*words, stdin=""):
+            env = {"HOLDFAST_URL": site.url, "HOLDFAST_TOKEN": site.token, "HOLDFAST_CA_FILE": site.ca_file}
+            command = [sys.executable, "-m", "holdfast_client", *words]
+            return succeeded(subprocess.run(command, cwd=ROOT / "client/src", env=env, input=stdin, capture_output=True, text=True)).stdout
+
+        project = new_project
+        project.options["env"]["TF_ENCRYPTION"] = ENCRYPTION
+        project.init()
+        succeeded(project.apply(1))
+        assert "encrypted_data" in project.request("GET").json()
+        exported = client("export", f"--prefix={project.key}")
+        assert (project.request("DELETE").status_code, project.request("GET").status_code) == (200, 404)
+        client("import", "-", stdin=exported)
+        project.assert_no_changes(1)
+
+
+def example(number: int, site: LoopbackSite):
+    return yaml.safe_load(manual("yaml")[number].replace(MANUAL_URL, site.url).replace("ca.pem", site.ca_file).replace("TOKEN", site.token))
+
+
+def test_traefik_follows_a_key(site, tmp_path):
+    port, log = cluster.free_port(), tmp_path / "traefik.log"
+    static = {"entryPoints": {"web": {"address": f"127.0.0.1:{port}"}}, "ping": {"manualRouting": True, "entryPoint": "web"}}
+    static["global"] = {"checkNewVersion": False, "sendAnonymousUsage": False}
+    (tmp_path / "traefik.yml").write_text(yaml.safe_dump(example(0, site) | static))
+    command = [installed("traefik", tmp_path), f"--configFile={tmp_path}/traefik.yml"]
+    with log.open("w") as out, subprocess.Popen(command, env={}, stdout=out, stderr=out) as traefik, requests.Session() as browser:
+        browser.trust_env = False
+        try:
+            until(lambda: listens(port), log)
+            for path in ("/first", "/second"):
+                url, router = f"http://127.0.0.1:{port}{path}", {"rule": f"Path(`{path}`)", "service": "ping@internal"}
+                assert browser.get(url, timeout=10).status_code == 404
+                Client(site.url, site.token, site.ca_file).put("config/traefik", json.dumps({"http": {"routers": {"only": router}}}))
+                until(lambda url=url: browser.get(url, timeout=10).ok, log)
+        finally:
+            traefik.kill()
+
+
+def test_ansible_looks_up_a_key(site, tmp_path):
+    def look_up():
+        tasks = [*example(1, site), {"ansible.builtin.assert": {"that": "release == 'v1.2'"}}]
+        return run_play(tmp_path, {"tasks": tasks}, variables={"token": cluster.TOKENS["reader"]}, no_proxy="127.0.0.1")
+
+    missing = look_up()
+    assert missing.returncode != 0 and "404" in missing.stdout + missing.stderr
+    Client(site.url, site.token, site.ca_file).put("config/release", "v1.2")
+    succeeded(look_up())

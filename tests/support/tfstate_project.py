@@ -1,0 +1,147 @@
+"""Runs the real OpenTofu or Terraform with the configuration in docs/tfstate.md, and the proxies that tests put in its way."""
+
+import contextlib
+import os
+import re
+import select
+import shutil
+import signal
+import subprocess
+import threading
+import uuid
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+
+import requests
+from local_servers import until
+from programs import succeeded
+
+NAME = "cp.holdfast.test"
+URL, MANUAL_URL = f"https://{NAME}:5001", "https://cp.kv.example.net:5001"
+#: Only the built-in provider. An apply waits, holding the lock, while the file hold-<release> exists.
+RESOURCES = """
+variable "release" { type = number }
+resource "terraform_data" "server" {
+  triggers_replace = var.release
+  provisioner "local-exec" {
+    command = "touch started-${var.release}; while test -e hold-${var.release}; do sleep 0.1; done"
+  }
+}
+"""
+
+
+def manual(language: str) -> list[str]:
+    page = Path(__file__).resolve().parents[2] / "docs/tfstate.md"
+    return re.findall(rf"(?s)```{language}\n(.*?)```", page.read_text())
+
+
+def installed(name: str, prefix: Path) -> str:
+    if found := shutil.which(name):
+        return found
+    assert shutil.which("micromamba"), f"put {name} on PATH, or micromamba, which installs it"
+    package = "opentofu" if name == "tofu" else name
+    subprocess.run(
+        ["micromamba", "create", "-yq", "--prefix", prefix / name, "--override-channels", "-c", "conda-forge", package], check=True
+    )
+    return str(prefix / name / "bin" / name)
+
+
+@contextlib.contextmanager
+def proxy(handler, **attributes):
+    with ThreadingHTTPServer(("127.0.0.1", 0), handler) as server:
+        vars(server).update(attributes, url=f"http://127.0.0.1:{server.server_port}")
+        threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
+        try:
+            yield server
+        finally:
+            server.shutdown()
+
+
+class Tunnel(BaseHTTPRequestHandler):
+    """Stands in for a resolver that knows NAME, and connects to nothing else. TLS ends at the edge."""
+
+    def do_CONNECT(self) -> None:
+        assert f"https://{self.path}" == URL, self.path
+        with contextlib.suppress(OSError), self.server.connect() as edge:
+            edge.settimeout(None)
+            self.server.last_edge = edge.getpeername()
+            self.wfile.write(b"HTTP/1.1 200 OK\r\n\r\n")
+            other = {edge: self.connection, self.connection: edge}
+            while data := (source := select.select(list(other), [], [])[0][0]).recv(65536):
+                other[source].sendall(data)
+
+
+class Lossy(BaseHTTPRequestHandler):
+    """Forwards every request, and drops the first successful reply to each method."""
+
+    def forward(self) -> None:
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        reply = self.server.project.request(self.command, self.path, data=body, headers=dict(self.headers))
+        if reply.ok and self.command not in self.server.lost:
+            self.server.lost.add(self.command)
+            return
+        self.send_response_only(reply.status_code)
+        self.end_headers()
+        self.wfile.write(reply.content)
+
+    do_GET = do_POST = do_LOCK = do_UNLOCK = forward  # noqa: N815
+
+
+class Project:
+    """A working directory with a key of its own."""
+
+    def __init__(self, program: str, directory: Path, site, tunnel) -> None:
+        self.program, self.directory, self.site, self.tunnel = program, directory, site, tunnel
+        self.key = f"infra/{uuid.uuid4()}"
+        self.path = f"/v1/tfstate/{self.key}"
+        environment = {"PATH": os.environ["PATH"], "HOME": str(directory), "TOKEN": site.token, "HTTPS_PROXY": tunnel.url}
+        environment |= {"CHECKPOINT_DISABLE": "1", "TF_CLI_ARGS": "-no-color"}
+        self.options = {"cwd": directory, "env": environment, "text": True}
+        shutil.copy(site.ca_file, directory / "ca.pem")
+        (directory / "main.tf").write_text(RESOURCES)
+
+    def init(self, option: str = "-reconfigure", url: str = URL) -> None:
+        (self.directory / "backend.tf").write_text(manual("hcl")[0].replace(MANUAL_URL, url).replace("infra/network", self.key))
+        succeeded(self.run("init", option))
+
+    def command(self, *words: str) -> list[str]:
+        return ["sh", "-c", manual("sh")[0] + 'exec "$@"', "sh", self.program, *words]
+
+    def run(self, *words: str) -> subprocess.CompletedProcess:
+        """Answers a prompt with yes."""
+        return subprocess.run(self.command(*words), input="yes\n", capture_output=True, timeout=300, **self.options)
+
+    def apply(self, release: int) -> subprocess.CompletedProcess:
+        return self.run("apply", "-auto-approve", f"-var=release={release}")
+
+    def started(self, release: int) -> bool:
+        return (self.directory / f"started-{release}").exists()
+
+    def assert_no_changes(self, release: int) -> None:
+        """A plan takes the lock, so this also shows that none was left behind."""
+        succeeded(self.run("plan", "-detailed-exitcode", f"-var=release={release}"))
+
+    @contextlib.contextmanager
+    def paused_apply(self, release: int):
+        """Yields once the apply is changing a resource. The function that it yields resumes the apply and returns its result."""
+        hold, log = self.directory / f"hold-{release}", self.directory / f"apply-{release}.log"
+        hold.touch()
+        command = self.command("apply", "-auto-approve", f"-var=release={release}")
+
+        def finish() -> subprocess.CompletedProcess:
+            hold.unlink()
+            return subprocess.CompletedProcess(command, run.wait(300), log.read_text())
+
+        with log.open("w") as out, subprocess.Popen(command, stdout=out, stderr=out, start_new_session=True, **self.options) as run:
+            try:
+                until(lambda: self.started(release), log, seconds=120)
+                yield finish
+            finally:
+                if run.poll() is None:
+                    os.killpg(run.pid, signal.SIGKILL)
+
+    def request(self, method: str, path: str = "", **options) -> requests.Response:
+        defaults = {"auth": ("any", self.site.token), "verify": self.site.ca_file, "proxies": {"https": self.tunnel.url}, "timeout": 60}
+        with requests.Session() as session:
+            session.trust_env = False
+            return session.request(method, URL + (path or self.path), **defaults | options)
