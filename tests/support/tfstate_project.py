@@ -15,6 +15,7 @@ from pathlib import Path
 import requests
 from local_servers import until
 from programs import succeeded
+from requests.adapters import HTTPAdapter, Retry
 
 NAME = "cp.holdfast.test"
 URL, MANUAL_URL = f"https://{NAME}:5001", "https://cp.kv.example.net:5001"
@@ -144,4 +145,5 @@ class Project:
         defaults = {"auth": ("any", self.site.token), "verify": self.site.ca_file, "proxies": {"https": self.tunnel.url}, "timeout": 60}
         with requests.Session() as session:
             session.trust_env = False
+            session.mount(URL, HTTPAdapter(max_retries=Retry(10, read=0, allowed_methods=None, status_forcelist=(503, 504))))
             return session.request(method, URL + (path or self.path), **defaults | options)

@@ -79,10 +79,12 @@ class Steps:
         project.assert_no_changes(3)
 
     def test_10_mb(self, new_project):
-        project, state = new_project, typical(10_000_000)
+        project = new_project
+        state = typical(7_000_000 if Path(project.program).name == "terraform" else 11_000_000)  # Terraform indents it
         (project.directory / "large.json").write_bytes(state)
         project.init()
         succeeded(project.run("state", "push", "large.json"))
+        assert (size := len(project.request("GET").content)) >= 10_000_000, size
         succeeded(project.run("state", "rm", "{type}.{name}".format_map(json.loads(state)["resources"][0])))
         assert len(succeeded(project.run("state", "list")).stdout.split()) == len(json.loads(state)["resources"]) - 1
 

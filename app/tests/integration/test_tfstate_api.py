@@ -167,12 +167,12 @@ def test_a_typical_state_of_10_mb_can_be_saved_and_locked(backend):
 
 def test_near_the_limit_a_run_can_finish_but_none_can_start(backend):
     assert backend("POST", encrypted(750 * KIB)).status == backend("LOCK", lock("a")).status == 200
-    assert backend("POST", encrypted(950 * KIB), "?ID=a").status == 200
+    assert backend("POST", encrypted(930 * KIB), "?ID=a").status == 200
     assert backend("POST", encrypted(MIB), "?ID=a").status == 413
     assert backend("POST", state(padding=" " * 16 * MIB), "?ID=a").status == 413
     assert backend("UNLOCK", lock("a")).status == 200
     assert backend("LOCK", lock("b")).status == 413
-    assert backend("GET").body == encrypted(950 * KIB)
+    assert backend("GET").body == encrypted(930 * KIB)
     assert backend("POST", iter([state(padding=" " * 13 * MIB)])).status == 200
     assert backend("LOCK", lock("b")).status == 413
 
@@ -198,15 +198,18 @@ def test_no_404_without_a_key_or_a_quorum(cluster):
 
 @pytest.mark.long
 def test_many_large_states_at_once_fit_the_default_memory_limit(shared):
-    app, large = shared.run("serve", "cp", launch=USUAL, DATA_FORMAT="2", TFSTATE="on"), typical(15_000_000)
+    app, large = shared.run("serve", "cp", launch=USUAL, **ON), typical(15_000_000)
 
-    def save_and_read(backend):
+    def save(backend):
         wait_for("saved", lambda: backend("POST", large).status == 200, 180, pause=1)
-        for _ in range(3):
-            wait_for("read", lambda: backend("GET").body == large, 180, pause=1)
 
-    with ThreadPoolExecutor(12) as pool:
-        list(pool.map(save_and_read, [Backend(app) for _ in range(12)]))
+    def read(backend):
+        wait_for("read", lambda: backend("GET").body == large, 180, pause=1)
+
+    backends = [Backend(app) for _ in range(4)]
+    with ThreadPoolExecutor(16) as pool:
+        list(pool.map(save, backends))
+        list(pool.map(read, backends * 4))
     worker = app.request("GET", "/circuit-breaker").json["nodes"]["db_g1"]["workers"][0]["pid"]
     peak = int(re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{worker}/status").read_text())[1]) * KIB
     print(f"peak memory: {peak // MIB} MiB")

@@ -115,7 +115,7 @@ class Deployment:
         groups = {"zones": {"children": {"region_east": {"hosts": self.hosts}}}, "operations": {"hosts": {"a": {}}}}
         (self.place / "prod/hosts.yml").write_text(json.dumps({"all": {"vars": variables, "children": groups}}))
         environment = {"HOST_ROOT": "{{ host_root }}", "PATH": f"{self.place}:{os.environ['PATH']}"}
-        (file := self.place / f"runbooks/{name}.yml").write_text(json.dumps([play | {"environment": environment} for play in plays]))
+        (file := self.place / f"runbooks/{name}.yml").write_text(yaml.dump([play | {"environment": environment} for play in plays]))
         if name == "site":
             file = file.rename(self.place / "site.yml")
             if not (self.place / "group_vars").exists():

@@ -211,8 +211,9 @@ def test_only_the_name_servers_health_checks_keep_their_connection_to_a_standby(
 def test_the_state_backend_gets_no_stray_404_and_no_idle_connection(edge):
     with requests.Session() as session:
         session.trust_env, session.verify = False, edge.ca_file
+        before = edge.connections()
         empty, older = (session.get(f"{edge.url}/v1/tfstate/{key}/404", timeout=30) for key in ("empty", "older"))
-        assert (empty.status_code, empty.headers["Connection"]) == (404, "close")
+        assert (empty.status_code, edge.connections() - before) == (404, 2)
         assert (older.status_code, older.json()["error"]["code"]) == (400, "not_supported")
         for method in ("LOCK", "UNLOCK"):
             assert session.request(method, f"{edge.url}/v1/tfstate/broken", timeout=30).json()["error"]["code"] == "outcome_unknown"
