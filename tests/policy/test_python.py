@@ -9,7 +9,7 @@ from conftest import ROOT, Break, rule_tests
 ORDER = """
 locks ticks
 __init__ errors versions moments given_text escaping
-addresses keys kinds listing telemetry
+addresses keys kinds listing telemetry tfstate
 settings
 probe nodes
 evidence cp ap
