@@ -7,7 +7,7 @@ shape_layout: >-
             witness=witness_host if witness_wanted | bool else '')
      + ['', 'Clients connect to ' ~ shape_endpoints | join(', ') ~ ' on ports 5001 (CP) and 5002 (AP).']
      + lookup('topology', 'risks', regions=regions, active=region_active_at_first, backup_minutes=shape_backup_minutes,
-              backup_risk=lookup('recovery_kit', 'site').risk) }}
+              backup_risk=lookup('recovery_kit', 'site').risk, stretched=zone_round_trip_ms | int > 0) }}
 shape_summary: >-
   {{ shape_layout + ['', 'You can add a standby region or an operations host at any time. To add or remove zones, use the runbook change_zones.'] }}
 

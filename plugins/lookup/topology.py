@@ -349,14 +349,22 @@ class Topology:
             rows.append([name, *(str(self._placement(name).get(key, "-")) for key in ("region", "zone")), ", ".join(runs)])
         return aligned(rows)
 
-    def risks(self, regions: Mapping[str, Variables], active: str, backup_minutes: int, backup_risk: str) -> list[str]:
+    def risks(
+        self, regions: Mapping[str, Variables], active: str, backup_minutes: int, backup_risk: str, stretched: bool = False
+    ) -> list[str]:
         """Failures that the deployment does not tolerate. `backup_minutes` is 0 without backups."""
         risks = []
         if active in regions and len({node["host"] for node in regions[active]["nodes"]}) < 3:
             risks.append(f"{active} has fewer than three zones: losing one can cost the quorum and stop CP writes.")
         if len(regions) == 1:
             loss = f"a restore and up to {backup_minutes} minutes of lost writes" if backup_minutes else "losing all data (backups are off)"
-            risks.append(f"There is no standby region: losing the region means {loss}.")
+            if stretched:
+                risks.append(f"Losing a site can lose its last AP writes. Losing most sites stops CP, and losing all means {loss}.")
+            else:
+                risks.append(f"There is no standby region: losing the region means {loss}.")
+        for group, service in (("monitors", "paging"), ("name_servers", "DNS")):
+            if stretched and len(hosts := self._members(group)) == 1:
+                risks.append(f"Losing the site of {hosts[0]} stops {service}: add a host of another site to the group {group}.")
         if backup_risk:
             risks.append(backup_risk)
         return ["", "Risks:", *(f"  {risk}" for risk in risks)] if risks else []

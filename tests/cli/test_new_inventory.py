@@ -45,6 +45,9 @@ NAT = [f"{zone}1,10.0.0.{n},east,{zone},public=192.0.2.{n}" for n, zone in enume
         ([*NAT, "d1,10.0.0.1,west,d,public=198.51.100.1"], {}, "--between-regions"),
         ([*NAT, "d1,10.0.0.1,west,d,public=198.51.100.1"], {"between-regions": "private"}, "2 hosts have the address 10.0.0.1"),
         ([*NAT, "d1,10.0.0.4,west,d"], {"between-regions": "public"}, "d1 has no public address"),
+        (ZONES, {"stretched": "100.5"}, "100.5 ms"),
+        (ZONES, {"stretched": "-4"}, "'-4'"),
+        (ZONES, {"stretched": "80"}, "operations host"),
         (ZONES, {"jump-host": "jump -v"}, "'jump -v'"),
         (ZONES, {"admins": "10.0.0.0/99"}, "'10.0.0.0/99'"),
         (ZONES, {"admins": "any"}, "'any'"),
@@ -132,12 +135,12 @@ def test_what_is_there_is_kept(tmp_path):
 
 
 def test_a_terminal_is_asked_for_what_is_missing_until_it_can_be_used(tmp_path, capsys, monkeypatch):
-    answers = iter([A, "b1", B, C, "", "10.0.0.0/99", "203.0.113.0/24", "https://hooks.example.net/SECRET", "none"])
+    answers = iter([A, "b1", B, C, "", "far", "no", "10.0.0.0/99", "203.0.113.0/24", "https://hooks.example.net/SECRET", "none"])
     asked: list[str] = []
     monkeypatch.setattr(sys.stdin, "isatty", lambda: True, raising=False)
     monkeypatch.setattr("builtins.input", lambda question: asked.append(question) or next(answers))
     assert init.main(arguments(tmp_path / "mine", [], admins="", alerts=""), "init") == 0
-    assert [question.split()[0] for question in asked] == ["Host"] * 5 + ["Networks"] * 2 + ["Where"] * 2
+    assert [question.split()[0] for question in asked] == ["Host"] * 5 + ["If"] * 2 + ["Networks"] * 2 + ["Where"] * 2
     output = capsys.readouterr().out
     assert "'10.0.0.0/99'" in output and "SECRET" not in output
     assert init.main(arguments(tmp_path / "same/mine", ZONES), "init") == 0

@@ -223,3 +223,12 @@ def test_the_minutes_lost_are_those_of_the_backups(shapes, tmp_path):
 @pytest.mark.parametrize("shape", ["standby", *(pytest.param(shape, marks=pytest.mark.long) for shape in ("three", "example"))])
 def test_the_whole_site_can_be_read(shapes, shape):
     succeeded(playbook("playbooks/site.yml", "-i", shapes / shape, "--syntax-check"))
+
+
+def test_three_sites_have_two_monitors_and_name_servers_and_limits_that_follow_the_distance(tmp_path):
+    given = {"stretched": "79.2 ms", "domain": "kv.example.net", "backups": "s3:s3.example.net/bucket"}
+    assert init.main(arguments(tmp_path / "sites", ZONES, **given), "init") == 0
+    two = ["a1.example.net", "b1.example.net"]
+    expected = {"monitors_there": two, "evidence_metrics_hosts": two, "drill_resolvers": ["192.0.2.11", "192.0.2.12"]}
+    expected |= {"app_network_timeout_seconds": 2.0, "monitoring_latency_ms": 1000, "slow_round_trip_ms": 80}
+    assert resolve(tmp_path / "sites", " ".join(expected), tmp_path / "shown")["c1.example.net"] == expected

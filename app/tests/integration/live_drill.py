@@ -51,8 +51,14 @@ class LiveDrill:
         drill_files.write(self._directory, drill_files.record(fault={"kind": kind, "at": now}, phases=[switch]))
 
     def evaluate(self) -> tuple[int, dict[str, Any]]:
+        self.read_back(wait=30)
+        return self.report()
+
+    def read_back(self, wait: int) -> None:
+        verify(self.log, f"--wait={wait}", *self._access)
+
+    def report(self) -> tuple[int, dict[str, Any]]:
         """Exit code and record. A busy test machine may stall the probe, which is not under test here."""
-        verify(self.log, "--wait=30", *self._access)
         with patch.multiple(measure, MAX_STALL_SEC=60, MAX_STALLED_SHARE=1, MAX_UNSENT_SHARE=1):
             code = main(["evidence", "report", str(self._directory)])
         return code, json.loads((self._directory / "record.json").read_text())

@@ -227,3 +227,16 @@ def test_the_busiest_disk_and_what_the_machine_below_took() -> None:
         "stolen": 20,
     }
     assert readings.pressure("some avg10=12.50 avg60=1.00\nfull avg10=3.00\n") == 12.5
+
+
+def test_latency_that_the_distance_explains_is_not_slow() -> None:
+    def sites(far_ms: int, cp_ms: int) -> Any:
+        near = {"ways": {"db_g1": took(far_ms), "db_g2": took(5), "db_g3": took(5)}}
+        far = {"ways": dict.fromkeys(NODES.values(), took(far_ms))} | slow_replica(cp_ms)
+        return parts(region(a1=far, b1=near, c1=near), answers(700))
+
+    assert judge(sites(80, 6)).out == "a1"
+    assert judge(sites(80, 250)).out == "a1/app_cp_1"
+    assert judge(sites(80, 250), 80).next == judge(parts(region(), answers(10))).next
+    assert judge(sites(200, 250), 80).out == "a1"
+    assert judge(sites(80, 900), 80).out == "a1/app_cp_1"

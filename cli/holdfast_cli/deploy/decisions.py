@@ -1,6 +1,7 @@
 """Parses and validates the answers to `init`, in the formats that cloud providers and other tools print."""
 
 import ipaddress
+import math
 import os
 import re
 from collections import Counter
@@ -18,6 +19,8 @@ REPOSITORIES = {
     "s3": r"^s3:https://[^/@\s]+/[a-z0-9][a-z0-9.-]+(/[^/?#\s]+)*/?$",
     "sftp": r"^sftp:(//[A-Za-z0-9._-]+@[A-Za-z0-9.-]+(:[0-9]+)?//[^/\s]\S*|[A-Za-z0-9._-]+@[A-Za-z0-9.-]+:/\S*)$",
 }
+#: As role network has it; a test compares the two.
+MAX_ROUND_TRIP_MS = 100
 HOST_CURE = "use NAME,ADDRESS,REGION,ZONE, such as a1.example.net,192.0.2.11,east,a"
 #: ipaddress.is_private would also match the ranges for documentation.
 PRIVATE = [ipaddress.ip_network(network) for network in ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10")]
@@ -72,6 +75,7 @@ class Decisions:
     alerts: Receiver | None = None
     jump_host: str = ""
     regions_apart: bool = False  # they reach each other only at public addresses
+    round_trip_ms: int = 0  # between the zones, if they are separate sites
 
 
 def host(text: str) -> Host:
@@ -131,7 +135,8 @@ def hosts(given: list[Host]) -> list[Host]:
     if not regions:
         raise Problem("no host has a zone", HOST_CURE)
     if len(regions) > 2:
-        raise Problem(f"there are {len(regions)} regions: {', '.join(regions)}", "use one active region and at most one standby region")
+        fix = "use one active region and at most one standby. For three sites, use one region name, a zone per site, and --stretched"
+        raise Problem(f"there are {len(regions)} regions: {', '.join(regions)}", fix)
     first, *standby = regions
     if standby and regions[standby[0]] > regions[first]:
         raise Problem(
@@ -156,6 +161,18 @@ def regions_apart(text: str, given: list[Host]) -> bool:
     if apart and (hidden := [one for one in given if one.may_be_behind_nat and not one.public]):
         raise Problem(f"{hidden[0].name} has no public address, so the other region cannot reach it", "add public=ADDRESS to that host")
     return apart
+
+
+def round_trip(text: str) -> int:
+    """Milliseconds between the two most distant sites, as ping prints them; 0 if the zones are not separate sites."""
+    if text.lower() in ("", "no", "none"):
+        return 0
+    if not (number := re.fullmatch(r"([0-9]{1,6}(\.[0-9]+)?) ?(ms)?", text.lower())):
+        raise Problem(f"{text!r} is not a round-trip time", "ping between the sites and give the slowest result in ms, such as 40, or no")
+    if float(number[1]) > MAX_ROUND_TRIP_MS:
+        cause = f"sites {number[1]} ms apart are too distant for one quorum: the limit is {MAX_ROUND_TRIP_MS} ms"
+        raise Problem(cause, "choose closer sites, or make the distant one a standby region (docs/layouts.md)")
+    return math.ceil(float(number[1]))
 
 
 def jump_host(text: str) -> str:
@@ -237,6 +254,13 @@ def backups(text: str) -> str:
     else:
         fix = "use s3:https://host/bucket or sftp:user@host:/path, without a password, or operations for the operations host"
     raise Problem(f"{re.sub(r':(?!//)[^:@]+@', ':***@', text)!r} is not a valid backup location", fix)
+
+
+def external_backups(text: str) -> str:
+    if not (repository := backups(text)):
+        fix = "keep them outside the sites: use s3:https://host/bucket or sftp:user@host:/path"
+        raise Problem("backups on the operations host would be lost with its site", fix)
+    return repository
 
 
 def alerts(text: str) -> Receiver | None:

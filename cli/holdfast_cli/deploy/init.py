@@ -28,9 +28,15 @@ ASKED: list[tuple[str, Callable[[str], Any], str]] = [
     ("backups", decisions.backups, "Backup location (sftp:user@host:/path, s3:https://host/bucket, or 'operations' for that host)"),
     ("alerts", decisions.alerts, f"Where alerts go ({', '.join(decisions.RECEIVERS)}, or 'none'); site asks for the key or URL"),
 ]
+EXTERNAL_BACKUPS = (
+    "backups",
+    decisions.external_backups,
+    "Backup location outside the sites (sftp:user@host:/path, s3:https://host/bucket)",
+)
 HOSTS = "Host as NAME,ADDRESS,REGION,ZONE (empty line to finish)"
 PUBLIC = "Public address of {name}, if {address} is behind 1:1 NAT (empty for none)"
 BETWEEN = "Addresses at which the regions reach each other: 'private' (peered networks, a VPN) or 'public'"
+STRETCHED = "If each zone is a separate data centre, the slowest round trip between them in ms (e.g. 40); otherwise 'no'"
 #: What YAML takes for something else than text.
 WORDS = re.compile("true|false|yes|no|on|off|null|y|n", re.I)
 NEXT = """{about} Keep it in Git. Logs and the clients' tokens will be stored in {state}.
@@ -108,6 +114,8 @@ def _parser(name: str) -> argparse.ArgumentParser:
     about += ". ADDRESS is on the host's interface; append ,public=ADDRESS behind NAT, and ,ssh=NAME to connect by name"
     parser.add_argument("--host", action="append", metavar="NAME,ADDRESS,REGION,ZONE", help=about)
     parser.add_argument("--between-regions", metavar="private|public", help=f"{BETWEEN}. Needed for two regions with public=")
+    about = "three sites: each zone is a data centre, and MS is the slowest round trip between them. Needs S3 or SFTP backups"
+    parser.add_argument("--stretched", metavar="MS", help=about)
     parser.add_argument("--jump-host", default="", metavar="[USER@]HOST[:PORT]", help="SSH through this host, to the private addresses")
     about = "where to keep logs and the clients' tokens (default: ~/holdfast-FOLDER, numbered if already in use)"
     parser.add_argument("--state-directory", type=_state_directory, metavar="DIRECTORY", help=about)
@@ -136,10 +144,15 @@ def _decide(given: argparse.Namespace) -> Decisions:
         raise Problem(f"missing options: {', '.join(missing)}", "pass them, or run init in a terminal to be prompted")
     hosts = decisions.hosts([decisions.host(each) for each in given.host]) if given.host else _ask_hosts()
     apart = _regions_apart(given.between_regions, hosts)
+    if given.stretched is None and not given.host and len({host.region for host in hosts if host.region}) == 1:
+        round_trip = _ask(STRETCHED, decisions.round_trip)
+    else:
+        round_trip = decisions.round_trip((given.stretched or "").strip())
+    asked = [EXTERNAL_BACKUPS if round_trip and one[0] == "backups" else one for one in ASKED]
     answers = {
-        name: _ask(question, read) if getattr(given, name) is None else read(getattr(given, name).strip()) for name, read, question in ASKED
+        name: _ask(question, read) if getattr(given, name) is None else read(getattr(given, name).strip()) for name, read, question in asked
     }
-    return Decisions(hosts=hosts, jump_host=decisions.jump_host(given.jump_host), regions_apart=apart, **answers)
+    return Decisions(hosts=hosts, jump_host=decisions.jump_host(given.jump_host), regions_apart=apart, round_trip_ms=round_trip, **answers)
 
 
 def _regions_apart(answer: str | None, hosts: list[Host]) -> bool:
@@ -176,6 +189,8 @@ def text(decided: Decisions, state: str, playbook_command: str) -> str:
     operations = next((host for host in decided.hosts if not host.zone), zones[0])
     # One in each region, so that they outlive either.
     watching = [operations, *(next(host for host in zones if host.region == region) for region in regions[1:])]
+    if decided.round_trip_ms and len(regions) == 1:
+        watching = zones[:2]  # a dedicated operations host may share a site with either
     lines = [
         "# Holdfast inventory. All other settings are derived from it; a variable that you add under vars overrides its default.",
         "all:",
@@ -198,7 +213,7 @@ def text(decided: Decisions, state: str, playbook_command: str) -> str:
         f"    operations: {{hosts: {{{_yaml(operations.name)}: {own}}}}}  # runs the registry and the backup server",
         f"    monitors: {_members(watching)}",
     ]
-    if decided.domain and len(regions) > 1:
+    if decided.domain and len(watching) > 1:
         lines.append(f"    name_servers: {_members(watching)}  # delegate the domain to these hosts")
     key = f", ansible_ssh_private_key_file: {_yaml(decided.key)}" if decided.key else ""
     jump = f", ansible_ssh_common_args: {_yaml(f'-o ProxyJump={decided.jump_host}')}" if decided.jump_host else ""
@@ -216,6 +231,10 @@ def text(decided: Decisions, state: str, playbook_command: str) -> str:
         f"    {TOKEN_LIMIT}",
         f"    backup_repository: {_yaml(decided.backups or '{{ operations_repository }}')}",
     ]
+    if decided.round_trip_ms:
+        lines.append(
+            f"    zone_round_trip_ms: {decided.round_trip_ms}  # the slowest between two sites; sets timeouts and the latency alert"
+        )
     if decided.backups:
         lines.append(f"    backup_access: {ACCESS[decided.backups.partition(':')[0]]}")
     if to := decided.alerts:

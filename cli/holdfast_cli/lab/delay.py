@@ -26,8 +26,9 @@ SETTING = paths.STATE / "delay.json"
 LINKS = Path("/run/holdfast-lab")
 DEVICES = Path("/sys/class/net")
 PACKAGES = {"vde_switch": "vde-switch", "wirefilter": "vde-wirefilter", "ip": "iproute2", "iptables": "iptables"}
-#: Table and rule. Docker would drop or masquerade traffic on a bridge that is not its own.
-RULES = {"filter": "FORWARD -i hf-far-+ -o hf-far-+ -j ACCEPT", "nat": "POSTROUTING -o hf-far-+ -j ACCEPT"}
+#: Table and rule. Docker would drop or masquerade traffic on a bridge that is not its own. NAT is decided where a connection is first
+#: tracked, which must be on the lab's bridge, or a delayed host could not reach the package mirrors.
+RULES = {"filter": "FORWARD -i hf-far-+ -o hf-far-+ -j ACCEPT", "raw": "PREROUTING -i hf-far-+ -j CT --notrack"}
 
 
 @dataclass(frozen=True)
@@ -57,9 +58,16 @@ def apply(report: Report, lab: hosts.Lab) -> None:
     delay = configured()
     if delay == Delay() and not LINKS.exists():
         return
+    set_links(report, {host: delay.one_way_ms(lab, host) for host in lab.hosts})
+    if delay == Delay():
+        remove()
+
+
+def set_links(report: Report, one_way_ms: dict[hosts.Host, float]) -> None:
+    """Delay the links of those of the hosts that are running."""
     bridge = "br-" + hosts.docker("network", "inspect", "-f", "{{.Id}}", hosts.NETWORK).stdout[:12]
-    for host in filter(lambda host: hosts.running(host.name), lab.hosts):
-        link, milliseconds = _link(host), delay.one_way_ms(lab, host)
+    for host in filter(lambda host: hosts.running(host.name), one_way_ms):
+        link, milliseconds = _link(host), one_way_ms[host]
         port = socket.if_indextoname(int(_run(report, f"docker exec {host.name} cat /sys/class/net/eth0/iflink")))
         if not milliseconds or link.one_way_ms() != milliseconds:
             _run(report, f"ip link set {port} master {bridge}")
@@ -68,8 +76,6 @@ def apply(report: Report, lab: hosts.Lab) -> None:
                 link.create(report, bridge, milliseconds)
         if milliseconds:
             _run(report, f"ip link set {port} master {link.bridge}")
-    if delay == Delay():
-        remove()
 
 
 def missing(lab: hosts.Lab) -> list[str]:

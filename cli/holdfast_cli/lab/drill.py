@@ -1,6 +1,6 @@
 """Drills on the lab: the active region loses power, the standby takes over, and the service fails back.
 
-`bin/lab drill` runs one round; `bin/drills` repeats these steps with preloaded keys.
+`bin/lab drill` runs one round; `bin/drills` repeats these steps with preloaded keys. `bin/lab drill --zone` cuts off one zone instead.
 """
 
 import json
@@ -64,6 +64,30 @@ def main(automatic: bool = False) -> int:
     except KeyboardInterrupt:
         print(f"\nInterrupted. {LAB} create restores power; {LAB} drill then checks the lab and says how to continue.")
         return 130
+    return _summarize(runs)
+
+
+def lose_zone(zone: str) -> int:
+    """`bin/lab drill --zone`. Exit code 0 if the drill passed."""
+    lab, home, _ = regions()
+    zones = [host.zone for host in lab.hosts if host.serves and host.region == home]
+    if zone not in zones:
+        raise Problem(f"the active region {home} has no zone {zone!r}", f"choose one of {', '.join(zones)}", code=2)
+    report = Report("drill", 1)
+    try:
+        with report.step(f"Cut off zone {zone}, measure, and bring it back") as step:
+            run = _run(report, "zone_drill", {"drill_zone": zone, "confirm": zone}, step.echo, f"{LAB} drill --zone {zone}")
+            step.note = run.record["verdict"]
+    except Problem as problem:
+        report.fail(problem)
+        return 1
+    except KeyboardInterrupt:
+        print("\nInterrupted. The zone comes back by itself within four minutes; then run the same command again.")
+        return 130
+    return _summarize({"Zone drill": run})
+
+
+def _summarize(runs: dict[str, Run]) -> int:
     for title, run in runs.items():
         rows = [row for row in summary.rows(run.record, run.directory) if row[0] not in ("Record", "Other files")]
         print(f"\n{title}\n{summary.text(rows)}")
@@ -111,11 +135,15 @@ def _check_health(lab: hosts.Lab, home: str, standby: str) -> None:
 
 def runbook(report: Report, name: str, to: str, show: Callable[[str], None], **more: object) -> Run:
     """Run a runbook as a drill. `show` gets its progress lines, and its summary if it failed."""
+    return _run(report, name, {"to": to, "drill": True, **more}, show, f"{LAB} drill")
+
+
+def _run(report: Report, name: str, arguments: dict[str, object], show: Callable[[str], None], typed: str) -> Run:
     before = set(EVIDENCE.glob(f"*-{name}"))
-    variables = {"to": to, "reason": "a drill on the lab", "drill": True, **more}
+    variables = {"reason": "a drill on the lab", **arguments}
     command = [str(playbook.ansible("ansible-playbook")), f"runbooks/{name}.yml", "-i", str(paths.INVENTORY), "-e", json.dumps(variables)]
     env = playbook.playbook_environment() | playbook.COLLECTIONS | playbook.with_progress(report.log_path)
-    env["HOLDFAST_COMMAND"] = f"{LAB} drill"
+    env["HOLDFAST_COMMAND"] = typed
     progress: list[str] = []
     ending: list[str] = []
 

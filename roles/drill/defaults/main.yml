@@ -1,5 +1,6 @@
 drill_fault: none
 drill_power_off_command: ""
+drill_power_on_command: ""
 drill_hosts: []
 drill_resolvers: []
 drill_credentials: [token, ca]
@@ -19,3 +20,10 @@ drill_judge_seconds: 10
 drill_edge_addresses: []
 drill_edge_port: 5001
 drill_route_required: none
+drill_zone: ""
+drill_outage_seconds: 30
+drill_boot_seconds: 900
+drill_regions: {}
+drill_edges: {}
+drill_health_urls: []
+drill_fallback_urls: {}

@@ -15,6 +15,10 @@ argument_specs:
         type: str
         default: ""
         description: Command on the control machine that powers off the hosts named in its arguments; empty if there is none.
+      drill_power_on_command:
+        type: str
+        default: ""
+        description: The command that powers them on again, which a zone drill with fault=power needs.
       drill_hosts:
         type: list
         elements: str
@@ -92,6 +96,35 @@ argument_specs:
         type: int
         default: 10
         description: How long judge probes, at 15 requests per second per mode and zone.
+      drill_zone:
+        type: str
+        default: ""
+        description: The zone of the active region that a zone drill takes down.
+      drill_outage_seconds:
+        type: int
+        default: 30
+        description: How long a zone drill's clients run without the zone, from 15 to 600.
+      drill_boot_seconds:
+        type: int
+        default: 900
+        description: How long a zone drill waits for a host that it has powered on.
+      drill_regions:
+        type: dict
+        default: {}
+        description: For a zone drill, the inventory's regions.
+      drill_edges:
+        type: dict
+        default: {}
+        description: For a zone drill, each region's edges with zone, host and public address.
+      drill_health_urls:
+        type: list
+        elements: str
+        default: []
+        description: The URLs at which this host reaches its own edge.
+      drill_fallback_urls:
+        type: dict
+        default: {}
+        description: By mode, where the lost zone's clients reconnect; empty for another zone's edge.
   preflight: *main
   credentials:
     short_description: Check that the control machine has the client token and the CA certificate, and reaches the service
@@ -134,3 +167,7 @@ argument_specs:
   replay: *main
   beside: *main
   judge: *main
+  zone_plan: *main
+  zone_down: *main
+  zone_measure: *main
+  zone_up: *main

@@ -19,7 +19,7 @@
       ansible.builtin.command:
         # The client has stopped, so nothing is measured any more: as fast as the service answers. After a promotion the zones copy their
         # whole AP data from each other, and while they do each says that it is stale.
-        argv: "{{ __drill_python + ['probe', 'verify', __drill_file, '--rate=2000', '--wait=120'] + __drill_client_arguments }}"
+        argv: "{{ __drill_python + ['probe', 'verify', __drill_file, '--rate=2000', '--wait=' ~ __drill_verify_wait_seconds] + __drill_client_arguments }}"
       register: __drill_verified
       changed_when: false
       until: __drill_verified.rc == 0

@@ -14,7 +14,7 @@
       ansible.builtin.set_stats:
         data: {holdfast_evidence: {undo: [{role: firewall, tasks_from: rejoin}]}}
 
-    - name: Isolate the region
+    - name: Isolate the hosts
       ansible.builtin.include_role: {name: firewall, tasks_from: isolate}
       when: drill_fault == 'partition'
 
@@ -25,4 +25,4 @@
     # Connecting and writing the rules can take many seconds, and the RPO would be too low by as much.
     - name: Record when the partition began
       ansible.builtin.set_stats:
-        data: {holdfast_evidence: {fault: {kind: "{{ drill_fault }}", at: "{{ __firewall_isolated_at }}"}}}
+        data: {holdfast_evidence: {fault: "{{ __drill_fault_record | combine({'at': __firewall_isolated_at}) }}"}}

@@ -9,7 +9,8 @@
     - name: Start the probe
       ansible.builtin.shell:
         cmd: >-
-          nohup setsid {{ (__drill_run + __drill_options) | map('quote') | join(' ') }} > {{ (drill_directory ~ '/probe.log') | quote }} 2>&1 < /dev/null &
+          nohup setsid {{ (__drill_measuring_run + __drill_options) | map('quote') | join(' ') }}
+          > {{ (drill_directory ~ '/probe.log') | quote }} 2>&1 < /dev/null &
           echo $! > {{ (drill_directory ~ '/probe.pid') | quote }}
         executable: /bin/bash
       vars:
@@ -23,15 +24,15 @@
           - --out={{ __drill_file }}
       changed_when: true
 
-    - name: Wait for an acknowledged write in each mode
+    - name: Wait for an acknowledged write through each target
       ansible.builtin.wait_for:
         path: "{{ __drill_file }}"
-        search_regex: '"op": ?"write", ?"mode": ?"{{ item }}".*"outcome": ?"ok"'
+        search_regex: '"op": ?"write",.*"writer": ?"{{ item }}".*"outcome": ?"ok"'
         timeout: 20
         msg: >-
-          No {{ item | upper }} write of the probe was acknowledged within 20 s; see probe.log and probe.jsonl in {{ drill_directory }}. If no region is serving
+          No write of the client {{ item }} was acknowledged within 20 s; see probe.log and probe.jsonl in {{ drill_directory }}. If no region is serving
           because an earlier drill stopped before the promotion, run the runbook again without -e drill=true.
-      loop: [cp, ap]
+      loop: "{{ __drill_writers }}"
 
     - name: Measure a baseline
       ansible.builtin.wait_for:
@@ -39,7 +40,7 @@
 
     - name: Record the time of the fault
       ansible.builtin.set_stats:
-        data: {holdfast_evidence: {fault: {kind: "{{ drill_fault }}", at: "{{ now(utc=true).isoformat(timespec='milliseconds') }}Z"}}}
+        data: {holdfast_evidence: {fault: "{{ __drill_fault_record | combine({'at': now(utc=true).isoformat(timespec='milliseconds') ~ 'Z'}) }}"}}
 
     - name: Power off the hosts
       ansible.builtin.command:

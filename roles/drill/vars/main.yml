@@ -23,3 +23,12 @@ __drill_cut_off: "{{ 'localhost' | extract(hostvars, '__drill_no_route') | defau
 __drill_route_problem: >-
   the control machine reaches no edge ({{ drill_edge_addresses | join(', ') }}, port {{ drill_edge_port | int }}). A jump host carries only SSH.
   Set each host's public_address and allow this machine in your security groups (holdfast-deploy ports), or run from a machine in the hosts' network.
+
+# What differs in a zone drill, for which zone_plan.yml has set the fact __drill_zone_plan.
+__drill_of_zone: "{{ __drill_zone_plan is defined }}"
+__drill_measuring_run: >-
+  {{ __drill_python + ['probe', 'run'] + __drill_zone_plan.probe_options + __drill_client_arguments if __drill_of_zone else __drill_run }}
+__drill_writers: "{{ __drill_zone_plan.writers if __drill_of_zone else ['cp-cp', 'ap-ap'] }}"
+__drill_fault_record: "{{ {'kind': drill_fault} | combine({'zone': drill_zone | string} if __drill_of_zone else {}) }}"
+# AP reports stale answers for as long as a zone is down, so waiting for fresh ones would be in vain.
+__drill_verify_wait_seconds: "{{ 5 if __drill_of_zone else 120 }}"

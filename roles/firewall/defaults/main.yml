@@ -3,3 +3,4 @@ firewall_builtin_openings: []
 firewall_revert_seconds: 120
 firewall_redirects: []
 firewall_link_peers: []
+firewall_isolation_seconds: 0

@@ -42,6 +42,10 @@ argument_specs:
         elements: str
         default: []
         description: The peers that `cut_link` cuts off, each an IPv4 ADDRESS or ADDRESS:PORT.
+      firewall_isolation_seconds:
+        type: int
+        default: 0
+        description: Time after which an isolation ends by itself, as it then also does at a reboot; 0 to keep it until `rejoin`.
       firewall_revert_seconds:
         type: int
         default: 120

@@ -1,11 +1,11 @@
-# Cuts the host off at once, established connections included; SSH from the admin networks stays. Holds across reboots.
+# Cuts the host off at once, established connections included; SSH from the admin networks stays. Holds across reboots, unless it has a time limit.
 - name: Read the SSH port, which must stay open even if firewall_ssh_port is wrong
   ansible.builtin.import_tasks: ssh_port.yml
 
 - name: Validate and write the isolation rules
   ansible.builtin.template:
     src: isolation.nft.j2
-    dest: /etc/holdfast/firewall/isolation.nft
+    dest: "{{ __firewall_isolation_file }}"
     owner: root
     group: root
     mode: "0600"
@@ -16,7 +16,7 @@
     __firewall_isolated_at: "{{ now(utc=true).isoformat(timespec='milliseconds') }}Z"
 
 - name: Isolate the host
-  ansible.builtin.command: nft --file /etc/holdfast/firewall/isolation.nft
+  ansible.builtin.command: nft --file {{ __firewall_isolation_file }}
   changed_when: true
   when: not ansible_check_mode
 

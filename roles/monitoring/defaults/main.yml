@@ -16,6 +16,7 @@ monitoring_heartbeat_url: ""
 monitoring_days: 30
 monitoring_storage_bytes: 10737418240
 monitoring_max_staleness_ms: 5000
+monitoring_latency_ms: 500
 monitoring_rpo_seconds: 300
 monitoring_backup_seconds: 0
 monitoring_upkeep_days: 14

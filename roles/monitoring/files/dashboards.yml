@@ -14,9 +14,9 @@
       limit: 0.05
       queries:
         "[[region]] [[mode]]": region_mode:errors:rate30s / region_mode:requests:rate30s
-    - title: "p99 latency (threshold 500 ms)"
+    - title: "p99 latency"
       unit: s
-      limit: 0.5
+      limit: latency_seconds
       queries:
         "[[mode]] [[operation]]": histogram_quantile(0.99, sum by (mode, operation, le) (rate(app_request_latency_seconds_bucket{part_of="holdfast"}[1m])))
     - title: "Rejected requests by status"

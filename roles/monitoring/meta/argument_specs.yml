@@ -64,6 +64,10 @@ argument_specs:
           type: int
           default: 5000
           description: Threshold of HighStaleness, the AP replication lag between zones, in milliseconds.
+        monitoring_latency_ms:
+          type: int
+          default: 500
+          description: Threshold of SlowRequests, the p99 latency, in milliseconds.
         monitoring_rpo_seconds:
           type: int
           default: 300

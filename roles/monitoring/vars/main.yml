@@ -8,6 +8,7 @@ __monitoring_with_nodes: "{{ monitoring_hosts | selectattr('nodes', 'defined') |
 __monitoring_pages: "{{ lookup('ansible.builtin.file', role_path ~ '/files/dashboards.yml') | from_yaml }}"
 __monitoring_settings:
   max_staleness_ms: "{{ monitoring_max_staleness_ms | int }}"
+  latency_seconds: "{{ monitoring_latency_ms | int / 1000 }}"
   region_rpo_seconds: "{{ monitoring_rpo_seconds | int }}"
   backup_seconds: "{{ monitoring_backup_seconds | int }}"
   hosts_keep_time: "{{ monitoring_keeps_time | bool | int }}"

@@ -1,1 +1,2 @@
 network_checks_connections: true
+network_round_trip_ms: "0"

@@ -11,6 +11,10 @@ from typing import Any
 Host = Mapping[str, Any]
 Hosts = Mapping[str, Host]
 Answers = Mapping[str, str]
+#: AP ignores clock readings that take over 125 ms, so it could not detect clock skew much beyond this.
+MAX_ROUND_TRIP_MS = 100
+#: By how much a round trip may exceed the declared one without a warning.
+TOLERANCE_MS = 10
 
 
 def _is_ipv4(text: str) -> bool:
@@ -56,7 +60,10 @@ def address_problems(hosts: Hosts, name: str) -> list[str]:
             problems.append(f"{name} and {', '.join(twins)} share the public_address {public}. Give each host its own.")
     region = [other for other in hosts if host["region"] and hosts[other]["region"] == host["region"]]
     if apart := [other for other in region if hosts[other]["private_network"] != host["private_network"]]:
-        problems.append(f"{name} and {apart[0]} are in one region but differ in private_network. Set it once, on the region's group.")
+        problems.append(
+            f"{name} and {apart[0]} are in one region but differ in private_network. Zones must reach each other without NAT: "
+            "connect their sites by peering or a VPN, and set private_network once, on the region's group."
+        )
     return problems
 
 
@@ -116,6 +123,30 @@ def blocked(targets: Sequence[Mapping[str, Any]], answers: Answers) -> list[str]
     return [f"{target} ({label})" for target, label in labels.items() if target not in answers]
 
 
+def zone_peers(hosts: Hosts, name: str) -> dict[str, list[Any]]:
+    """Targets for the module network_round_trip: the edges of the region's other zones."""
+    zones = {other: host for other, host in hosts.items() if host["edge_port"] and host["region"] == hosts[name]["region"]}
+    return {other: [host["address"], host["edge_port"]] for other, host in zones.items() if other != name}
+
+
+def distance(hosts: Hosts, measured: Mapping[str, Mapping[str, int]], declared: int, may_refuse: bool) -> dict[str, str]:
+    """A `refusal`, a `warning` or neither. Only a new deployment is refused: an existing one must stay repairable."""
+    links = [(min(ms, measured[peer].get(name, ms)), *sorted((name, peer))) for name in measured for peer, ms in measured[name].items()]
+    slowest, one, other = max(links, default=(0, "", ""))
+    found = f"The round trip between {one} and {other} is {slowest} ms"
+    kind = "refusal" if may_refuse and not any(host["deployed"] for host in hosts.values()) else "warning"
+    if slowest > MAX_ROUND_TRIP_MS:
+        fix = "Choose closer sites, or make the distant one a standby region (docs/layouts.md)."
+        return {kind: f"{found}. Above {MAX_ROUND_TRIP_MS} ms, CP requests can time out and clock skew can go undetected. {fix}"}
+    fix = f"Set zone_round_trip_ms: {slowest} in the inventory."
+    if declared > MAX_ROUND_TRIP_MS and links:
+        return {kind: f"zone_round_trip_ms is {declared}, above the limit of {MAX_ROUND_TRIP_MS}. {found}. {fix}"}
+    if slowest > declared + TOLERANCE_MS:
+        return {"warning": f"{found}, but timeouts and the latency alert assume {declared} ms. {fix}"}
+    return {}
+
+
 class FilterModule:
     def filters(self) -> dict[str, Any]:
-        return {f"network_{each.__name__}": each for each in (address_problems, public_probes, public_verdict, ports, blocked)}
+        filters = (address_problems, public_probes, public_verdict, ports, blocked, zone_peers, distance)
+        return {f"network_{each.__name__}": each for each in filters}

@@ -20,4 +20,8 @@ argument_specs:
         type: bool
         default: true
         description: Whether to test public addresses and ports by connecting to them.
+      network_round_trip_ms:
+        type: str
+        default: "0"
+        description: The inventory's zone_round_trip_ms, which the measured round trips between zones are compared with.
   preflight: *main

@@ -22,3 +22,13 @@
     __network_targets: "{{ __network_hosts | network_ports(inventory_hostname, firewalled=false) }}"
     __network_state_note: Nothing was changed.
   when: network_checks_connections | bool and __network_targets | length > 0
+
+- name: Assert that the declared round trip is a number
+  ansible.builtin.assert:
+    that: network_round_trip_ms | string is match('[0-9]+([.][0-9]+)?$')
+    fail_msg: "zone_round_trip_ms is '{{ network_round_trip_ms }}'. Use milliseconds without a unit, such as 80."
+    quiet: true
+
+- name: Check the distance between the zones
+  ansible.builtin.include_tasks: distance.yml
+  when: network_checks_connections | bool

@@ -18,6 +18,10 @@ argument_specs:
         type: int
         default: 60
         description: How long a started part may take to become ready and its node to vote.
+      slow_round_trip_ms:
+        type: int
+        default: 0
+        description: The normal round trip between zones. Latency that it explains is not reported as slow.
   preflight: *main
   look: *main
   tell: *main

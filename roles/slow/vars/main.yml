@@ -6,6 +6,7 @@ __slow_program:
   - holdfast
   - slow
   - --of-hosts
+  - --round-trip-ms={{ slow_round_trip_ms | int }}
 
 # What every host of the play has measured; null of one that said nothing, or has left the run.
 __slow_told: >-

@@ -15,6 +15,7 @@ GIVEN = {
     "firewall_admin_networks": ["192.0.2.0/24"],
     "firewall_openings": [],
     "firewall_builtin_openings": [],
+    "firewall_isolation_seconds": 0,
     "ansible_managed": "a test",
 }
 GIVEN["__firewall_reached_port"] = 22
@@ -113,3 +114,18 @@ def test_a_link_cut_blocks_only_the_named_peers_and_never_ssh(neighbours):
     succeeded(host.run("nft", "--file", "-", input=rules("isolation", __firewall_cut_peers=[standby, f"{witness}:6379"])))
     attempts = [(standby, 7000, 5001), (witness, 6379, 5001), (standby, 7001, 22), (witness, 7000, 5001), (client, 7000, 5001)]
     assert succeeded(other.run("python3", "-c", REACHED, json.dumps(attempts))).stdout.split() == ["no", "no", "yes", "yes", "yes"]
+
+
+def test_an_isolation_with_a_time_limit_ends_by_itself(neighbours):
+    host, other = neighbours
+    for number, machine in enumerate(neighbours, 1):
+        succeeded(machine.run("ip", "address", "add", f"192.0.2.{number}/24", "dev", "up0"))
+
+    def reached(*ports):
+        return succeeded(other.run("python3", "-c", REACHED, json.dumps([("192.0.2.2", 0, port) for port in ports]))).stdout.split()
+
+    succeeded(host.play("firewall", "isolate", **GIVEN | {"firewall_isolation_seconds": 600}))
+    assert reached(5001, 22) == ["no", "yes"]
+    assert not (host.etc / "holdfast/firewall/isolation.nft").exists(), "a reboot would isolate it again"
+    succeeded(host.run("nft", "--file", "-", input=rules("isolation", firewall_isolation_seconds=1)))
+    assert reached(5001) == ["yes"]

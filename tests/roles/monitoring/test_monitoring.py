@@ -87,3 +87,32 @@ def test_the_rules_fire_when_they_should_and_stay_quiet_else(files, tmp_path, un
 def test_who_is_told(files, labels, receiver):
     done = program("prometheus-alertmanager", "amtool", "config", "routes", "test", f"--config.file={files}/alertmanager.yml", *labels)
     assert done.stdout.strip() == receiver, done.stdout + done.stderr
+
+
+def test_three_sites_owe_a_zone_drill_and_have_a_higher_latency_threshold(tmp_path):
+    host = {"name": "a1", "address": "127.0.0.1", "region": "east", "zone": "a", "containers": [], "nodes": []}
+    written(tmp_path, monitoring_hosts=[host], zone_round_trip_ms=80)
+    old = f"{-93 * 86400}x5"
+
+    def series(name, values, labels=""):
+        return {"series": f'{name}{{part_of="holdfast", region="east", job="service", {labels}}}', "values": values}
+
+    def case(alert, raised, *given):
+        check = {"expr": f'count(ALERTS{{alertname="{alert}"}})', "eval_time": "1m", "exp_samples": [{"labels": "{}", "value": 1}] * raised}
+        return {"interval": "15s", "input_series": list(given), "promql_expr_test": [check]}
+
+    def drills(deployed, *drilled, nodes=3):
+        yield series("holdfast_upkeep_expected_since_timestamp_seconds", deployed)
+        yield from (series("holdfast_drill_last_success_timestamp_seconds", at, 'runbook="zone_drill"') for at in drilled)
+        yield from (series("node_voting", "1x5", f'node="db_g{n}"') for n in range(nodes))
+
+    def latency(seconds):
+        yield series("app_request_latency_seconds_count", "0+100x5")
+        yield from (series("app_request_latency_seconds_bucket", "0+100x5", f'le="{edge}"') for edge in (seconds, "+Inf"))
+
+    cases = [case("DrillOverdue", True, *given) for given in (drills(old), drills("0x5", old))]
+    cases += [case("DrillOverdue", False, *given) for given in (drills("0x5"), drills(old, "0x5"), drills(old, nodes=1))]
+    cases += [case("SlowRequests", False, *latency(0.75)), case("SlowRequests", True, *latency(1.5))]
+    tests = {"rule_files": ["settings.yml", "rules.yml"], "evaluation_interval": "15s", "tests": cases}
+    (tmp_path / "test.yml").write_text(yaml.safe_dump(tests))
+    succeeded(program("promtool", "promtool", "test", "rules", tmp_path / "test.yml"))

@@ -1,6 +1,9 @@
 """Which addresses are refused, and which connections are tested. tests/cli/test_whole_site.py runs the role against an SSH server."""
 
 import pytest
+from holdfast_cli.deploy import decisions
+from local_servers import free_port
+from plays import run_play
 from role_modules import load
 
 NETWORK = load("network", "network", "filter_plugins")
@@ -69,3 +72,36 @@ def test_ports_are_tested_at_the_address_that_leads_there():
     deployed = {"firewalled": True, "deployed": True}
     assert targets("h1", h2=deployed) == [["10.0.0.3", 6379]]
     assert targets("h1", firewalled=True, h2=deployed, h3=deployed | {"isolated": True}) == [["10.0.0.2", 6379]]
+
+
+@pytest.mark.parametrize(
+    ("there", "back", "declared", "deployed", "may_refuse", "expected"),
+    [
+        (2, 2, 0, False, True, []),
+        (84, 300, 80, False, True, []),
+        (100, 100, 100, False, True, []),
+        (40, 40, 0, False, True, ["warning"]),
+        (101, 101, 100, False, True, ["refusal"]),
+        (40, 40, 400, False, True, ["refusal"]),
+        (140, 140, 80, True, True, ["warning"]),
+        (140, 140, 80, False, False, ["warning"]),
+    ],
+)
+def test_only_a_new_deployment_is_refused_for_distance(there, back, declared, deployed, may_refuse, expected):
+    measured = {"h1": {"h2": 1}, "h2": {"h3": there}, "h3": {"h2": back}, "h4": {}}
+    verdict = NETWORK.distance(hosts(h1={"deployed": deployed}), measured, declared, may_refuse)
+    assert list(verdict) == expected and all("h2 and h3" in text for text in verdict.values())
+    assert decisions.MAX_ROUND_TRIP_MS == NETWORK.MAX_ROUND_TRIP_MS
+
+
+def test_the_distance_to_the_standby_is_not_measured():
+    assert list(NETWORK.zone_peers(hosts(), "h1")) == ["h2", "h3"] and NETWORK.zone_peers(hosts(), "h4") == {}
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(("options", "code"), [((), 2), (("--limit=h1,h2",), 0)])
+def test_the_role_measures_hosts_that_run_nothing_yet(tmp_path, options, code):
+    local = {name: {"__network_host": host | {"address": "127.0.0.1", "edge_port": free_port()}} for name, host in hosts().items()}
+    play = {"tasks": [{"ansible.builtin.import_role": {"name": "network", "tasks_from": "distance"}}]}
+    done = run_play(tmp_path, play, *options, hosts=local, variables={"network_round_trip_ms": "400"})
+    assert done.returncode == code and "zone_round_trip_ms: " in done.stdout, done.stdout + done.stderr

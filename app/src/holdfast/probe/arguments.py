@@ -32,6 +32,14 @@ def add_arguments(probe: argparse.ArgumentParser) -> None:
     run.add_argument("--realtime", action="store_true", help="use real-time scheduling (requires root)")
     run.add_argument("--lock-and-counter", action="store_true", help="also run these on the first CP target (format 2)")
     run.add_argument("--keep-alive", action="store_true", help="add a writer per target that keeps its one connection")
+    run.add_argument("--lost-zone", metavar="ZONE", help="the zone that a drill will take down; verify skips it")
+    run.add_argument(
+        "--fallback",
+        action="append",
+        default=[],
+        metavar="MODE=URL",
+        help="where the lost zone's keep-alive client reconnects (default: another zone's target)",
+    )
     run.add_argument("--out", type=Path, required=True, metavar="FILE", help="log file; must not exist")
     verify = commands.add_parser("verify", help="read back every acknowledged write and log the results")
     verify.add_argument("file", type=Path, help="log file from `run`")

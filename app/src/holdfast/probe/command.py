@@ -22,6 +22,7 @@ from .options import (
     check_targets,
     checked,
     make_access,
+    parse_fallback,
     parse_target,
     read_targets,
 )
@@ -53,6 +54,8 @@ def _run(arguments: argparse.Namespace) -> int:
             arguments.realtime,
             arguments.lock_and_counter,
             arguments.keep_alive,
+            arguments.lost_zone,
+            tuple(map(parse_fallback, arguments.fallback)),
         )
     )
     try:
@@ -159,6 +162,7 @@ def _load(file: Path) -> tuple[Acks, list[Target]]:
                     acks.add(record)
                     if record["type"] == "run":
                         given = [t for t in record["targets"] if not t.get("keep_alive")]
+                        given = [t for t in given if t["zone"] != record.get("lost_zone")]
                         targets = [checked(t["zone"], t["mode"], t["url"], str(file)) for t in given]
     except OSError as problem:
         raise SettingsError(f"{file}: cannot be read ({problem.strerror})") from None

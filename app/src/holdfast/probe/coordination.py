@@ -1,5 +1,6 @@
 """A lock and a counter beside the probe's plain writes: two clients contend for each. They need CP and data format 2.
 
+In a zone drill one of the two goes through the zone that will be lost, and also holds a second lock for the whole run.
 Where the service refuses conditions, they stop without leaving a line. coordination_check.py judges the lines.
 """
 
@@ -7,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import itertools
 import time
 from collections.abc import Callable
 from typing import Any
@@ -17,13 +19,20 @@ from .client import Client, NoAnswer, Refused
 from .http1 import Answer
 from .records import NO_ANSWER, OK, REFUSED_CONNECTION
 
-CLIENTS = 2
 LEASE_SEC, HOLD_SEC, PAUSE_SEC = 3, 0.5, 0.25
+LONG_LEASE_SEC = 3600
 
 
 class Coordination:
-    def __init__(self, client: Client, prefix: str, timeout: float, log: Callable[[dict[str, Any]], None]) -> None:
-        self._client, self._timeout, self._log = client, timeout, log
+    def __init__(
+        self,
+        client: Client,
+        prefix: str,
+        timeout: float,
+        log: Callable[[dict[str, Any]], None],
+        lost_zone: Client | None = None,
+    ) -> None:
+        self._client, self._lost_zone, self._timeout, self._log = client, lost_zone, timeout, log
         self._path = f"/v1/kv/{quote(prefix, safe=':')}"
         self._stopped = asyncio.Event()
 
@@ -32,46 +41,67 @@ class Coordination:
         self._stopped.set()
 
     async def run(self) -> None:
-        self._client.start()
+        clients = [self._client, self._lost_zone or self._client]
+        for client in set(clients):
+            client.start()
+        loops = [self._repeat(step, client) for step in (self._lock, self._count) for client in clients]
         try:
-            await asyncio.gather(*(self._repeat(step) for step in (self._lock, self._count) for _ in range(CLIENTS)))
+            await asyncio.gather(*loops, *([self._hold(self._lost_zone)] if self._lost_zone else []))
         finally:
-            self._client.close()
+            for client in set(clients):
+                client.close()
 
-    async def _repeat(self, step: Callable[[], Any]) -> None:
+    async def _repeat(self, step: Callable[[Client], Any], client: Client) -> None:
         while not self._stopped.is_set():
-            await step()
+            await step(client)
             await self._pause(PAUSE_SEC)
 
-    async def _lock(self) -> None:
+    async def _hold(self, holder: Client) -> None:
+        """The short lock may be free at the instant of the fault. This one is held then, and challenged throughout."""
+        for attempt in itertools.count():
+            name = f"held{attempt}"  # a failed attempt may have taken its key
+            if self._stopped.is_set() or await self._take(holder, name):
+                break
+            await self._pause(PAUSE_SEC)
+        await self._repeat(lambda client: self._take(client, name), self._client)
+
+    async def _take(self, client: Client, name: str) -> bool:
         sent = time.monotonic()
-        result, version, _ = await self._send("PUT", f"lock?ttl={LEASE_SEC}", {"If-None-Match": "*"})
+        result, version, _ = await self._send(client, "PUT", f"{name}?ttl={LONG_LEASE_SEC}", {"If-None-Match": "*"})
+        if result == OK:
+            times = {"m0": sent, "m1": time.monotonic(), "until": sent + LONG_LEASE_SEC}
+            self._log({"type": "grant", "lock": name, "version": version, **times})
+        return result == OK
+
+    async def _lock(self, client: Client) -> None:
+        sent = time.monotonic()
+        result, version, _ = await self._send(client, "PUT", f"lock?ttl={LEASE_SEC}", {"If-None-Match": "*"})
         if result != OK:
             return
         granted = time.monotonic()
         await self._pause(HOLD_SEC)
         until = min(time.monotonic(), sent + LEASE_SEC)
         self._log({"type": "grant", "version": version, "m0": sent, "m1": granted, "until": until})
-        await self._send("DELETE", "lock", {"If-Match": f'"{version}"'})
+        await self._send(client, "DELETE", "lock", {"If-Match": f'"{version}"'})
 
-    async def _count(self) -> None:
+    async def _count(self, client: Client) -> None:
         began = time.monotonic()
-        _, _, read = await self._send("GET", "counter", {})
+        _, _, read = await self._send(client, "GET", "counter", {})
         if read is None or read.status not in (200, 404) or self._stopped.is_set():
             return
         seen = 0 if read.status == 404 else int(read.body) if read.body.isdigit() else -1
         condition = {"If-Match": read.headers.get(b"etag", b"").decode("latin-1")} if seen else {"If-None-Match": "*"}
-        result, version, _ = await self._send("PUT", "counter", condition, b"%d" % (seen + 1))
+        result, version, _ = await self._send(client, "PUT", "counter", condition, b"%d" % (seen + 1))
         if result != "not_supported":
             line = {"type": "increment", "seen": seen, "outcome": result, "version": version}
             self._log(line | {"m0": began, "m1": time.monotonic()})
 
     async def _send(
-        self, method: str, name: str, headers: dict[str, str], body: bytes = b""
+        self, client: Client, method: str, name: str, headers: dict[str, str], body: bytes = b""
     ) -> tuple[str, str | None, Answer | None]:
         """The outcome, the version that was written, and the response."""
         try:
-            answer = await self._client.request(method, self._path + name, headers, body, self._timeout)
+            answer = await client.request(method, self._path + name, headers, body, self._timeout)
         except (Refused, NoAnswer) as failure:
             return REFUSED_CONNECTION if isinstance(failure, Refused) else NO_ANSWER, None, None
         fields = parse(answer.body)

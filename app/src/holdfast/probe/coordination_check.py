@@ -42,11 +42,11 @@ def check(lines: Sequence[Line]) -> dict[str, int] | None:
 
 def _lock(grants: Sequence[Line]) -> tuple[int, int]:
     twice = violations = 0
-    last: dict[int, Line] = {}
+    locks: dict[str, dict[int, Line]] = {}
     for grant in grants:
         if grant["until"] <= grant["m1"]:  # the lease had ended when the response arrived, so it was never held
             continue
-        epoch = epoch_of(grant["version"])
+        epoch, last = epoch_of(grant["version"]), locks.setdefault(grant.get("lock", ""), {})
         twice += any(grant["m1"] < other["until"] for other in last.values())
         if before := last.get(epoch):
             violations += grant["m1"] < before["until"] or grant["version"] <= before["version"]

@@ -24,13 +24,16 @@ RATE = 5.0
 RESPONSE_TIMEOUTS = 3
 #: Time to follow a failover, in the same unit. By default it covers a response timeout, a failed connect and the TTL.
 GRACE_TIMEOUTS = 6
+#: The response timeout of a client that has a fallback, as in holdfast_client.
+FAILOVER_RESPONSE_SEC = 5.0
 
 
 class KeepAliveClient(Client):
     """The caller must wait for each request to end. ``connections`` counts those opened so far."""
 
-    def __init__(self, url: Url, access: Access) -> None:
+    def __init__(self, url: Url, access: Access, response_sec: float | None = None) -> None:
         super().__init__(url, access.token, access.tls)
+        self._response_sec = response_sec
         self._names = OnDemandNames(url.host, url.port, access.lookup())
         self._task: asyncio.Task[None] | None = None
         self.connection: Connection | None = None
@@ -57,17 +60,23 @@ class KeepAliveClient(Client):
                 done(refused)
                 return
             self.connections += 1
-        self.connection.send(request, time.monotonic() + RESPONSE_TIMEOUTS * timeout, done)
+        self.connection.send(request, time.monotonic() + (self._response_sec or RESPONSE_TIMEOUTS * timeout), done)
 
 
 class KeepAliveWriter:
-    """``served_at``: when the latest completed write began (monotonic) if it was acknowledged, else 0."""
+    """``served_at``: when the latest completed write began (monotonic) if it was acknowledged, else 0.
+
+    The writer of a lost zone moves to the fallback URL at its first failure.
+    """
 
     def __init__(self, options: RunOptions, target: Target, layout: Layout, sink: Sink) -> None:
         self.target = Target(target.zone, target.mode, target.url, keep_alive=True)
         self.served_at = 0.0
         self._sink: Sink | None = sink
-        self._client = KeepAliveClient(Url.parse(target.url), options.access)
+        urls, response_sec = [target.url], None
+        if target.zone == options.lost_zone:
+            urls, response_sec = [target.url, options.fallback_url(target.mode)], FAILOVER_RESPONSE_SEC
+        self._client, *self._fallbacks = (KeepAliveClient(Url.parse(url), options.access, response_sec) for url in urls)
         written = {self.target.writer: Written(layout, self.target.writer)}
         self._face = Face(options, self.target, layout, written, self, self._client)
 
@@ -90,3 +99,7 @@ class KeepAliveWriter:
             record |= {"address": self._client.connection.address, "connection": self._client.connections}
         if self._sink is not None:
             self._sink.record(record)
+            if record["outcome"] != OK and self._fallbacks:
+                self._client.close()
+                self._client = self._face.client = self._fallbacks.pop()
+                self._client.start()

@@ -72,6 +72,20 @@ class RunOptions:
     realtime: bool = False
     lock_and_counter: bool = False
     keep_alive: bool = False
+    lost_zone: str | None = None
+    fallbacks: tuple[Target, ...] = ()
+
+    def survivors(self, mode: str) -> list[Target]:
+        return [t for t in self.targets if t.mode == mode and t.zone != self.lost_zone]
+
+    def fallback_url(self, mode: str) -> str:
+        return next(t.url for t in (*self.fallbacks, *self.survivors(mode)) if t.mode == mode)
+
+
+def parse_fallback(text: str) -> Target:
+    """``mode=url``."""
+    mode, _, url = text.partition("=")
+    return checked("fallback", mode, url, f"--fallback {text!r}")
 
 
 def parse_target(text: str, default_mode: str) -> Target:
@@ -164,6 +178,7 @@ def check_run(options: RunOptions) -> RunOptions:
         raise SettingsError(f"--value-bytes is {options.value_bytes}: it must be 0 to 1048576")
     if options.lock_and_counter and all(t.mode != "cp" for t in options.targets):
         raise SettingsError("--lock-and-counter needs conditional writes: give a CP target")
+    _check_lost_zone(options)
     longest = max(len(replace(t, keep_alive=options.keep_alive).writer) for t in options.targets) + 32
     if not options.prefix or len(options.prefix.encode()) + longest > MAX_KEY_BYTES or not options.prefix.isprintable():
         raise SettingsError("--prefix must be 1 to about 400 printable characters; the default is " + DEFAULT_PREFIX)
@@ -172,3 +187,13 @@ def check_run(options: RunOptions) -> RunOptions:
     if not options.out.absolute().parent.is_dir():
         raise SettingsError(f"--out {options.out}: no such directory; create it first")
     return options
+
+
+def _check_lost_zone(options: RunOptions) -> None:
+    if options.fallbacks and not (options.lost_zone and options.keep_alive):
+        raise SettingsError("--fallback needs --lost-zone and --keep-alive")
+    if options.lost_zone is None:
+        return
+    for mode in {t.mode for t in options.targets}:
+        if not {options.lost_zone} < {t.zone for t in options.targets if t.mode == mode}:
+            raise SettingsError(f"--lost-zone {options.lost_zone}: give a {mode} target in that zone and in another")

@@ -32,8 +32,9 @@ class Probe:
         self._layout = Layout(options.prefix, secrets.token_hex(6), Layout.registers_for(options.rate, self._timeout))
         self._requests = self._stalls = 0
         self._reason = "duration"
-        kept = options.targets if options.keep_alive else ()
+        kept = [t for t in options.targets if options.keep_alive and options.lost_zone in (None, t.zone)]
         self._keep_alive = [keep_alive.KeepAliveWriter(options, target, self._layout, self) for target in kept]
+        self._keep_alive_of = dict(zip(kept, self._keep_alive, strict=True))
 
     async def run(self) -> dict[str, Any]:
         """Returns the ``end`` record: after the duration, or after a signal and the answers still due."""
@@ -81,8 +82,9 @@ class Probe:
         def log(record: dict[str, Any]) -> None:
             self._out.write(encode(record))
 
-        client = self._client(next(t.url for t in self._options.targets if t.mode == "cp"))
-        return Coordination(client, f"{self._layout.prefix}{self._layout.run}:", self._timeout, log)
+        options, prefix = self._options, f"{self._layout.prefix}{self._layout.run}:"
+        lost = [self._client(t.url) for t in options.targets if (t.zone, t.mode) == (options.lost_zone, "cp")]
+        return Coordination(self._client(options.survivors("cp")[0].url), prefix, self._timeout, log, *lost)
 
     def _streams(self, faces: list[Face]) -> list[Stream]:
         """Targets are spread over the interval, and reads lie between writes, so that load is even."""
@@ -92,8 +94,8 @@ class Probe:
             share = number / len(faces)
             paced: list[tuple[float, float, Callable[[float, bool], None]]]
             paced = [(options.rate, 0.0, face.due_write), (options.read_rate, 0.5, face.due_read)]
-            if self._keep_alive:
-                paced.append((min(options.rate, keep_alive.RATE), 0.25, self._keep_alive[number].due_write))
+            if writer := self._keep_alive_of.get(options.targets[number]):
+                paced.append((min(options.rate, keep_alive.RATE), 0.25, writer.due_write))
             for rate, phase, start in paced:
                 if rate > 0:
                     count = max(1, int(options.duration_sec * rate + 0.5)) if options.duration_sec else None
@@ -122,6 +124,7 @@ class Probe:
                     "duration": options.duration_sec,
                     "timeout": self._timeout,
                     "value_bytes": options.value_bytes,
+                    "lost_zone": options.lost_zone,
                     "scheduling": scheduling,
                     "cpu_seconds": _cpu_seconds(),
                     "targets": [t.as_json() for t in (*options.targets, *(w.target for w in self._keep_alive))],

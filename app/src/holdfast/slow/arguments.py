@@ -17,6 +17,13 @@ def add_arguments(slow: argparse.ArgumentParser) -> None:
     slow.add_argument("--json", action="store_true", help="print JSON")
     slow.add_argument("--seconds", type=_seconds, default=3.0, metavar="N", help="measurement time (default: 3)")
     slow.add_argument(
+        "--round-trip-ms",
+        type=_milliseconds,
+        default=0,
+        metavar="N",
+        help="normal round trip between zones (default: 0)",
+    )
+    slow.add_argument(
         "--replica",
         action="append",
         type=_replica,
@@ -41,6 +48,12 @@ def _seconds(text: str) -> float:
     if not re.fullmatch(r"[0-9]{1,2}(\.[0-9]+)?", text) or not 0.1 <= float(text) <= 60:
         raise argparse.ArgumentTypeError(f"{text!r} is not a number of seconds from 0.1 to 60")
     return float(text)
+
+
+def _milliseconds(text: str) -> int:
+    if not re.fullmatch(r"[0-9]{1,4}", text):
+        raise argparse.ArgumentTypeError(f"{text!r} is not a whole number of milliseconds, such as 80")
+    return int(text)
 
 
 def _replica(text: str) -> tuple[str, str]:

@@ -28,20 +28,20 @@ def execute(arguments: Namespace) -> int:
     if not arguments.of_hosts:
         if arguments.out or arguments.back:
             raise SettingsError("slow: --out and --back require --of-hosts; use runbooks/find_slow.yml")
-        return _show({HERE: _look(arguments, os.environ)}, {}, arguments.json)
+        return _show({HERE: _look(arguments, os.environ)}, {}, arguments)
     looks, client = _told()
     if arguments.out or arguments.back:
         return _plan(plan.take_out if arguments.out else plan.take_back, arguments.out or arguments.back, looks)
-    return _show(looks, client, arguments.json)
+    return _show(looks, client, arguments)
 
 
-def _show(looks: Mapping[str, Look | None], client: Mapping[str, Any], as_json: bool) -> int:
-    """``as_json`` of one host is what it has measured, for --of-hosts."""
-    own = looks.get(HERE)
-    if as_json:
-        sys.stdout.write(json.dumps(own.as_json() if own else report.as_json(parts(looks, client), looks)) + "\n")
+def _show(looks: Mapping[str, Look | None], client: Mapping[str, Any], arguments: Namespace) -> int:
+    """The JSON of one host is what it has measured, for --of-hosts."""
+    own, measured = looks.get(HERE), (parts(looks, client), looks, arguments.round_trip_ms)
+    if arguments.json:
+        sys.stdout.write(json.dumps(own.as_json() if own else report.as_json(*measured)) + "\n")
     else:
-        sys.stdout.write(Deployment.load(os.environ).complete(report.text(parts(looks, client), looks)))
+        sys.stdout.write(Deployment.load(os.environ).complete(report.text(*measured)))
     return 0
 
 

@@ -13,6 +13,8 @@ from .figures import AP, CLIENT, CP, DISK, EDGE, HERE, LIMIT_MS, NETWORK, NODE, 
 TIMES, LONGER_MS = 3, LIMIT_MS / 10
 #: The same for a processor, whose figure ends at 100 %.
 TIMES_BUSY, MORE_PERCENT = 2, 20
+#: Round trips between zones that a healthy part may take. SlowRequests' threshold rises by CP's share.
+ROUND_TRIPS = {NETWORK: 1.0, CP: 6.25}
 #: Who waits for whom, the last cause first: a slow disk makes its node slow, and that the replicas.
 CAUSES = (NETWORK, DISK, NODE, CP, AP, EDGE)
 RUNBOOK = PLAYBOOK.format("runbooks/find_slow.yml")
@@ -39,12 +41,12 @@ class Verdict:
     out: str = ""
 
 
-def judge(parts: Sequence[Part]) -> Verdict:
+def judge(parts: Sequence[Part], round_trip_ms: int = 0) -> Verdict:
     """The part that explains most of the longest wait; one that others wait for goes before them."""
     ahead = [(part, others) for part in parts if part.kind in CAUSES and (others := _others(part, parts)) is not None]
-    ahead = [(part, others) for part, others in ahead if _stands_out(part, others)]
+    ahead = [(part, others) for part, others in ahead if _stands_out(part, others, round_trip_ms)]
     if not ahead:
-        return _none(parts)
+        return _none(parts, LIMIT_MS + ROUND_TRIPS[CP] * round_trip_ms)
     longest = max(_figure(part) - others for part, others in ahead)
     causes = [(part, others) for part, others in ahead if _figure(part) - others >= longest / 2]
     slow, others = min(causes, key=lambda one: (CAUSES.index(one[0].kind), -_figure(one[0])))
@@ -72,7 +74,7 @@ def slowest(parts: Sequence[Part]) -> list[Part]:
     return found
 
 
-def _none(parts: Sequence[Part]) -> Verdict:
+def _none(parts: Sequence[Part], limit_ms: float) -> Verdict:
     client = [part for part in parts if part.kind == CLIENT]
     failed = [part.name for part in client if part.wrong]
     silent = [part.name for part in parts if part.kind == NODE and part.wrong]
@@ -85,7 +87,7 @@ def _none(parts: Sequence[Part]) -> Verdict:
         return Verdict(
             None, f"Client requests fail ({', '.join(failed)}), but no component is slower than its peers.", HEALTH
         )
-    if longest > LIMIT_MS:
+    if longest > limit_ms:
         what = f"Client latency reaches {ms(longest)}, but no component is slower than its peers"
         return Verdict(None, f"{what}: either all are overloaded or the client's network is slow.", HEALTH)
     if any(HERE in part.hosts for part in parts):
@@ -106,9 +108,12 @@ def _others(part: Part, parts: Sequence[Part]) -> float | None:
     return None if part.figure is None or not same else statistics.median_low(same)
 
 
-def _stands_out(part: Part, others: float) -> bool:
+def _stands_out(part: Part, others: float, round_trip_ms: int = 0) -> bool:
+    """Compares only the time that the distance between the zones does not explain."""
+    expected = ROUND_TRIPS.get(part.kind, 0) * round_trip_ms
+    others = max(0.0, others - expected)
     times, more = (TIMES_BUSY, MORE_PERCENT) if part.kind == PROCESSOR else (TIMES, LONGER_MS)
-    return _figure(part) >= max(times * others, others + more)
+    return _figure(part) - expected >= max(times * others, others + more)
 
 
 def _busier(way: Part, parts: Sequence[Part]) -> str:

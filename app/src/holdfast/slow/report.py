@@ -12,8 +12,8 @@ from .judge import judge, slowest
 HEAD = ("", "kind", "component", "measured", "")
 
 
-def text(parts: Sequence[Part], looks: Mapping[str, Look | None]) -> str:
-    marked, verdict = slowest(parts), judge(parts)
+def text(parts: Sequence[Part], looks: Mapping[str, Look | None], round_trip_ms: int = 0) -> str:
+    marked, verdict = slowest(parts), judge(parts, round_trip_ms)
     rows = [HEAD] + [
         ("*" if p in marked else "", p.kind, p.name, p.shown, ", ".join(filter(None, (p.more, p.wrong)))) for p in parts
     ]
@@ -28,8 +28,8 @@ def text(parts: Sequence[Part], looks: Mapping[str, Look | None]) -> str:
     )
 
 
-def as_json(parts: Sequence[Part], looks: Mapping[str, Look | None]) -> dict[str, Any]:
-    verdict = judge(parts)
+def as_json(parts: Sequence[Part], looks: Mapping[str, Look | None], round_trip_ms: int = 0) -> dict[str, Any]:
+    verdict = judge(parts, round_trip_ms)
     told = {"what": verdict.what, "next": verdict.next, "out": verdict.out, "unseen": unseen(looks)}
     return {"slow": verdict.slow.name if verdict.slow else None, **told, "parts": [asdict(part) for part in parts]}
 

@@ -21,6 +21,8 @@ redis_node_maxmemory_bytes: 536870912
 upkeep_restart_command: docker restart --time 60
 # A container has no power switch.
 drill_power_off_command: sh {{ playbook_dir }}/../cli/holdfast_cli/lab/power-off.sh
+# Starting the container stands in for it.
+drill_power_on_command: docker start
 # The hosts are disposable.
 drills_allowed: true
 # Each new lab has new host keys at the same addresses, so they stay out of ~/.ssh/known_hosts.

@@ -3,8 +3,8 @@ app_replicas: 2
 
 # Timeout for a request to the Redis nodes, in seconds. Use several times the slowest round trip between zones plus the slowest fsync, and less than
 # edge_server_timeout_seconds. Too short: healthy nodes count as failed, circuit breakers open and writes return outcome_unknown. Too long: clients wait that
-# long during a partition.
-app_network_timeout_seconds: 1.0
+# long during a partition. By default it follows zone_round_trip_ms.
+# app_network_timeout_seconds: 1.0
 
 # Replication lag above which an AP response has "stale": true, in milliseconds. Set it to the oldest data that your clients can safely act on. Too low: every
 # response is stale and the flag gets ignored.

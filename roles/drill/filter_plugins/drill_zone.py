@@ -1,0 +1,72 @@
+"""Plans a zone drill, and refuses one that could cause an outage. Pure: no I/O."""
+
+import json
+from collections.abc import Mapping, Sequence
+from typing import Any
+from urllib.parse import urlsplit
+
+Record = Mapping[str, Any]
+MODES = ("cp", "ap")
+
+
+def _status(report: Record) -> Record:
+    return json.loads(report["status"]["stdout"]) if report["status"].get("rc") == 0 else {}
+
+
+def _problems(edge: Record, report: Record | None) -> list[str]:
+    """What is wrong as seen from one zone. Every zone is asked, because the link between two survivors may be down."""
+    host = edge["host"]
+    if not report or not (status := _status(report)):
+        return [f"{host} does not report its status"]
+    problems = ["a change of zones is unfinished"] if status.get("changing") else []
+    for name, node in status["nodes"].items():
+        if not node["reachable"]:
+            problems.append(f"{host} cannot reach {name}")
+        elif (node["role"], node["state"], node["confirmed"]) != ("primary", "member", True) or node.get("problem"):
+            problems.append(f"{name} is not a healthy voting member")
+    for answer in report["edges"]:
+        if answer.get("status") != 200 or str(answer.get("json", {}).get("zone")) != str(edge["zone"]):
+            problems.append(f"{answer['item']} is not served by its own zone, {edge['zone']}")
+    return problems
+
+
+def drill_zone_plan(
+    reports: Mapping[str, Record], zone: str, regions: Mapping[str, Record], edges: Mapping[str, Sequence[Record]], fallbacks: Record
+) -> dict[str, Any]:
+    """The plan, or only a `refusal`.
+
+    `reports` has, for each reachable host, the results of `holdfast region status` and of its edge's CP and AP health checks.
+    """
+    active = {status["region"] for status in map(_status, reports.values()) if status.get("serving_epoch")}
+    if len(active) != 1:
+        return {"refusal": f"A zone drill needs exactly one active region, and found {len(active)}. Run `sudo holdfast health` on a host"}
+    [region] = active
+    zones = {str(edge["zone"]): edge for edge in edges[region]}
+    if zone not in zones:
+        return {"refusal": f"The active region {region} has no zone {zone}. Give -e drill_zone=<one of {', '.join(zones)}>"}
+    lost, nodes = zones[zone], regions[region]["nodes"]
+    left = [node["name"] for node in nodes if node["host"] != lost["host"]]
+    if 2 * len(left) <= len(nodes):
+        return {"refusal": f"Without zone {zone}, {region} has {len(left)} of {len(nodes)} nodes and no quorum. It needs three zones"}
+    if problems := dict.fromkeys(problem for edge in zones.values() for problem in _problems(edge, reports.get(edge["host"]))):
+        return {"refusal": f"Every zone must be healthy, but {'; '.join(problems)}. Run `sudo holdfast health` on a host for the fix"}
+    targets = {
+        (name, mode): (edge["address"], urlsplit(answer["item"]).port)
+        for name, edge in zones.items()
+        for mode, answer in zip(MODES, reports[edge["host"]]["edges"], strict=True)
+    }
+    options = [f"--target={name}/{mode}=https://{address}:{port}" for (name, mode), (address, port) in targets.items()]
+    return {
+        "refusal": "",
+        "region": region,
+        "host": lost["host"],
+        "edge": list(targets[zone, "cp"]),
+        "left": left,
+        "writers": [f"{name}-{mode}" for name, mode in targets],
+        "probe_options": [*options, f"--lost-zone={zone}", *(f"--fallback={mode}={url}" for mode, url in fallbacks.items())],
+    }
+
+
+class FilterModule:
+    def filters(self) -> dict[str, Any]:
+        return {"drill_zone_plan": drill_zone_plan}

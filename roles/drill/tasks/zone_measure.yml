@@ -1,0 +1,23 @@
+# Contacts no host, because the zone's may be powered off.
+- name: Let the clients run without the zone
+  ansible.builtin.wait_for:
+    timeout: "{{ drill_outage_seconds | int }}"
+  delegate_to: localhost
+  become: false
+
+- name: Read back every write through the other zones, and evaluate
+  ansible.builtin.import_tasks: end.yml
+
+- name: Connect to the lost zone's edge
+  network_connect:
+    targets: ["{{ __drill_zone_plan.edge }}"]
+  register: __drill_lost_edge
+  delegate_to: localhost
+  become: false
+
+- name: Check that the zone stayed down during the read-back
+  ansible.builtin.assert:
+    that: "'open' not in __drill_lost_edge.answers.values()"
+    fail_msg: >-
+      Zone {{ drill_zone }} came back before the read-back ended, so it may have supplied writes that the other zones lacked. Repeat the drill.
+    quiet: true

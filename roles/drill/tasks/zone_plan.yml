@@ -1,0 +1,67 @@
+# For all zones' hosts. Sets __drill_zone_plan, __drill_zone_steps and __drill_isolation_seconds, or refuses. Changes nothing.
+- name: Check that the zone can be powered off and on
+  ansible.builtin.assert:
+    that: drill_fault != 'power' or (drill_power_off_command != '' and drill_power_on_command != '')
+    fail_msg: >-
+      fault=power needs drill_power_off_command and drill_power_on_command in the inventory: commands that take host names as arguments. Set both,
+      or use -e fault=partition.
+    quiet: true
+  run_once: true
+
+- name: Check the length of the outage
+  ansible.builtin.assert:
+    that: 15 <= drill_outage_seconds | int <= 600
+    fail_msg: "drill_outage_seconds is {{ drill_outage_seconds }}. Give 15 to 600 seconds."
+    quiet: true
+  run_once: true
+
+- name: Read the nodes' status from each zone
+  ansible.builtin.command: holdfast region status
+  register: __drill_status
+  changed_when: false
+  failed_when: false  # the plan names the host
+  check_mode: false
+
+# The host asks its own edge, which may present a certificate for another name.
+- name: Read the health of each zone's edge
+  ansible.builtin.uri:
+    url: "{{ item }}/health"
+    validate_certs: false
+    use_proxy: false
+    timeout: 5
+  loop: "{{ drill_health_urls }}"
+  register: __drill_health
+  failed_when: false  # the plan names the edge
+  check_mode: false
+
+- name: Share the results with the other hosts
+  ansible.builtin.set_fact:
+    __drill_zone_report: {status: "{{ __drill_status }}", edges: "{{ __drill_health.results }}"}
+
+- name: Plan the drill
+  ansible.builtin.set_fact:
+    __drill_zone_plan: >-
+      {{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, '__drill_zone_report')))
+         | drill_zone_plan(drill_zone | string, drill_regions, drill_edges, drill_fallback_urls) }}
+    # Leaves time for the read-back, which grows with the outage.
+    __drill_isolation_seconds: "{{ 2 * drill_outage_seconds | int + 180 }}"
+  run_once: true
+
+- name: Check that the region can do without the zone
+  ansible.builtin.assert:
+    that: __drill_zone_plan.refusal == ''
+    fail_msg: "{{ __drill_zone_plan.refusal }}."
+    quiet: true
+  run_once: true
+
+- name: Describe the plan
+  ansible.builtin.set_fact:
+    __drill_zone_steps:
+      - >-
+        {{ 'Power off' if drill_fault == 'power' else 'Isolate' }} {{ __drill_zone_plan.host }} (zone {{ drill_zone }} of {{ __drill_zone_plan.region }}),
+        measure for {{ drill_outage_seconds | int }} s, read back every write, and bring it back
+      - "Meanwhile only {{ __drill_zone_plan.left | join(', ') }} serve, and alerts are silenced"
+      - >-
+        If this run is interrupted,
+        {{ 'power the host on yourself' if drill_fault == 'power' else 'the isolation ends by itself after ' ~ __drill_isolation_seconds ~ ' s' }}
+  run_once: true

@@ -1,0 +1,12 @@
+# The inverse of zone_down.yml, and its rollback. Safe to repeat.
+- name: End the isolation
+  ansible.builtin.include_role: {name: firewall, tasks_from: rejoin}
+  when: drill_fault == 'partition'
+
+- name: Restore power
+  ansible.builtin.include_tasks: power_on.yml
+  when: drill_fault == 'power'
+
+# A monitor in the zone has seen every other host fail, and would page before its alerts resolve.
+- name: Replace the silence with a short one
+  ansible.builtin.include_role: {name: monitoring, tasks_from: silence}

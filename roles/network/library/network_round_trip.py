@@ -1,0 +1,47 @@
+#!/usr/bin/python
+"""Measures round trips by TCP handshakes, because security groups often drop ICMP."""
+
+import contextlib
+import socket
+import time
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+
+from ansible.module_utils.basic import AnsibleModule
+
+DOCUMENTATION = """
+module: network_round_trip
+short_description: Measure the round-trip time to other hosts
+description: Read-only. A refused connection takes one round trip too, so no service has to run.
+options:
+  targets: {type: dict, required: true, description: "Name -> [address, port]."}
+author: Holdfast
+"""
+EXAMPLES = "- network_round_trip: {targets: {b1: [192.0.2.12, 5001]}}"
+RETURN = "milliseconds: {type: dict, returned: always, description: By name. Silent targets are left out.}"
+
+SAMPLES, TIMEOUT_SECONDS = 5, 2
+
+
+def round_trip_ms(target: list[Any]) -> int | None:
+    """The fastest sample: load and packet loss only ever add time."""
+    samples = []
+    with contextlib.suppress(OSError):
+        for _ in range(SAMPLES):
+            began = time.monotonic()
+            with contextlib.suppress(ConnectionRefusedError):
+                socket.create_connection((target[0], int(target[1])), TIMEOUT_SECONDS).close()
+            samples.append(round((time.monotonic() - began) * 1000))
+    return min(samples, default=None)
+
+
+def main() -> None:
+    module = AnsibleModule(argument_spec={"targets": {"type": "dict", "required": True}}, supports_check_mode=True)
+    targets = module.params["targets"]
+    with ThreadPoolExecutor() as pool:
+        measured = dict(zip(targets, pool.map(round_trip_ms, targets.values()), strict=True))
+    module.exit_json(changed=False, milliseconds={name: value for name, value in measured.items() if value is not None})
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,27 @@
+- name: Measure the round trips to the other zones
+  network_round_trip:
+    targets: "{{ __network_hosts | network_zone_peers(inventory_hostname) }}"
+  register: __network_round_trips
+
+- name: Compare them with the inventory
+  ansible.builtin.set_fact:
+    __network_distance: "{{ __network_hosts | network_distance(__network_measured, network_round_trip_ms | int, __network_may_refuse) }}"
+  vars:
+    __network_measured: >-
+      {{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars) | map(attribute='__network_round_trips.milliseconds', default={}))) }}
+    # Empty hosts belong to an existing deployment in a runbook such as recover, and may do so with --limit.
+    __network_may_refuse: "{{ ansible_limit is undefined and lookup('ansible.builtin.env', 'HOLDFAST_RUN') == '' }}"
+  run_once: true
+
+- name: Assert that the zones of a new deployment are close enough
+  ansible.builtin.assert:
+    that: __network_distance.refusal is undefined
+    fail_msg: "{{ __network_distance.refusal | default('') }} Nothing was changed."
+    quiet: true
+  run_once: true
+
+- name: Warn of the distance between the zones
+  ansible.builtin.debug:
+    msg: "WARNING: {{ __network_distance.warning }}"
+  run_once: true
+  when: __network_distance.warning is defined

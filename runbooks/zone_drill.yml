@@ -1,0 +1,129 @@
+# Drill the loss of one zone: take it down, measure what clients see, and bring it back.
+#
+# When to use: every quarter, with a different zone each time. The inventory must set drills_allowed: true.
+# When not to use: a zone is unhealthy (the run refuses), or to drill the loss of a region (dr_failover.yml).
+# Impact: the zone's clients must reconnect, and AP reads report stale. Losing another of three zones meanwhile costs CP its quorum.
+#   Alerts are silenced until two minutes after the zone is back.
+# Duration: the outage, plus the read-back and the zone's return.
+# Rollback: playbooks/health.yml (shows what is still down; a failed run brings the zone back by itself)
+# Command: holdfast-deploy run zone_drill -i INVENTORY -e drill_zone=b -e 'reason="quarterly drill"'
+# Options:
+#   fault=partition|power     isolate the zone's host (default), or use drill_power_off_command and drill_power_on_command
+#   drill_outage_seconds=<n>  how long clients run without the zone (default: 30)
+#   confirm=<zone>            skip the prompt
+#
+# If the run is interrupted, the isolation ends by itself, by default after four minutes. A host that was powered off stays off.
+- name: "1 Open: check arguments"
+  hosts: all
+  any_errors_fatal: true
+  tags: always
+  tasks:
+    - name: Validate the arguments
+      ansible.builtin.import_role: {name: evidence, tasks_from: arguments}
+      run_once: true
+      vars:
+        evidence_arguments:
+          - right: "{{ drill_zone | default('') | string != '' }}"
+            say: "Name the zone to take down: -e drill_zone=<zone>."
+          - right: "{{ fault | default('partition') in ['partition', 'power'] }}"
+            say: "fault is '{{ fault | default('') }}'. A zone drill accepts -e fault=partition or power."
+          - right: "{{ drill | default(true) | bool }}"
+            say: This runbook always injects a real fault. For a dry run use --check.
+          - right: "{{ ansible_check_mode or hostvars[groups.zones | first].evidence_drills_allowed | default(false) | bool }}"
+            say: "A drill injects a real fault. To allow it, set drills_allowed: true in the inventory."
+
+- name: "1 Open: take the lock"
+  hosts: zones
+  become: true
+  tags: always
+  tasks:
+    - name: Open the run and take the lock
+      ansible.builtin.import_role: {name: evidence, tasks_from: open}
+      vars: {evidence_drill: "{{ not ansible_check_mode }}"}
+
+- name: "2 Preflight: check every zone"
+  hosts: zones
+  become: true
+  any_errors_fatal: true
+  tags: always
+  vars: &drill
+    drill_fault: "{{ fault | default('partition') }}"
+    drill_route_required: edges
+    drill_regions: "{{ regions }}"
+    drill_edges: "{{ public_edges }}"
+    drill_health_urls: ["https://{{ address }}:{{ edge_cp_port | int }}", "https://{{ address }}:{{ edge_ap_port | int }}"]
+    drill_fallback_urls: "{{ drill_urls if public_domain else {} }}"
+  tasks:
+    - name: Check the client credentials
+      ansible.builtin.import_role: {name: drill, tasks_from: credentials}
+
+    - name: Check that the region can do without the zone
+      ansible.builtin.import_role: {name: drill, tasks_from: zone_plan}
+
+    - name: Select the zone's host
+      ansible.builtin.group_by: {key: drilled_zone}
+      changed_when: false
+      when: inventory_hostname == __drill_zone_plan.host
+
+- name: "3 Confirm: review the plan"
+  hosts: zones
+  become: true
+  any_errors_fatal: true
+  tags: always
+  tasks:
+    - name: Show the plan and ask for confirmation
+      ansible.builtin.import_role: {name: evidence, tasks_from: confirm}
+      vars:
+        evidence_name: "{{ drill_zone | string }}"
+        evidence_plan: "{{ __drill_zone_steps }}"
+
+# There is no phase 5, so any failure from here on brings the zone back.
+- name: "4 Prepare: take the zone down"
+  hosts: drilled_zone
+  become: true
+  tags: always
+  vars: *drill
+  tasks:
+    - name: Start the clients and inject the fault
+      ansible.builtin.include_role: {name: drill, tasks_from: zone_down}
+      vars:
+        drill_hosts: ["{{ inventory_hostname }}"]
+        drill_writes_per_second: 10  # per zone and mode
+        drill_reads_per_second: 5
+        drill_seconds: "{{ __drill_isolation_seconds | int }}"
+        firewall_isolation_seconds: "{{ __drill_isolation_seconds | int }}"
+        monitoring_silence_seconds: "{{ __drill_isolation_seconds | int + 180 }}"
+      when: not ansible_check_mode
+
+- name: "6 Verify: measure without the zone"
+  hosts: drilled_zone
+  become: true
+  tags: always
+  vars: *drill
+  tasks:
+    - name: Measure, and read back before the zone returns
+      ansible.builtin.include_role: {name: drill, tasks_from: zone_measure}
+      when: not ansible_check_mode
+
+- name: "7 Release: bring the zone back"
+  hosts: drilled_zone
+  become: true
+  tags: always
+  vars: *drill
+  tasks:
+    - name: End the fault
+      ansible.builtin.include_role: {name: drill, tasks_from: zone_up}
+      vars: {monitoring_silence_seconds: 120}
+      when: not ansible_check_mode
+
+    - name: Wait until its node votes and its edge serves
+      ansible.builtin.include_role: {name: upkeep, tasks_from: back}
+      when: not ansible_check_mode
+
+- name: "8 Close: release the lock"
+  hosts: zones
+  become: true
+  tags: always
+  tasks:
+    - name: Close the run
+      ansible.builtin.import_role: {name: evidence, tasks_from: close}

@@ -1,0 +1,50 @@
+"""When a zone drill is refused. tests/runbooks/test_zone_drill_runbook.py runs the plan on real processes."""
+
+import json
+
+import pytest
+from role_modules import load
+
+PLAN = load("drill", "drill_zone", "filter_plugins").drill_zone_plan
+VOTER = {"reachable": True, "role": "primary", "state": "member", "confirmed": True}
+HOSTS = {"east": ["e1", "e2", "e3"], "west": ["w1"]}
+EDGES = {region: [{"zone": int(host[1]), "host": host, "address": host} for host in hosts] for region, hosts in HOSTS.items()}
+REGIONS = {region: {"nodes": [{"name": f"db_g{n + 1}", "host": (hosts * 3)[n]} for n in range(3)]} for region, hosts in HOSTS.items()}
+
+
+def report(host, active="east", node=VOTER, answers=None, rc=0, **more):
+    region = "east" if host in HOSTS["east"] else "west"
+    status = {"region": region, "serving_epoch": int(region == active), "nodes": {"db_g1": VOTER, "db_g3": node}} | more
+    edges = [{"item": f"https://{host}:{port}", "status": 200, "json": {"zone": answers or host[1]}} for port in (5001, 5002)]
+    return {"status": {"rc": rc, "stdout": json.dumps(status)}, "edges": edges}
+
+
+def plan(zone="1", active="east", **changed):
+    reports = {host: report(host, active) for host in ("w1", "e1", "e2", "e3")} | changed
+    return PLAN({host: one for host, one in reports.items() if one}, zone, REGIONS, EDGES, {"cp": "https://cp.example.net"})
+
+
+def test_the_zone_is_the_active_regions_whatever_the_standby_does():
+    assert plan() == plan(w1=None) and plan()["host"] == "e1"
+    assert {"--target=3/ap=https://e3:5002", "--lost-zone=1", "--fallback=cp=https://cp.example.net"} < set(plan()["probe_options"])
+
+
+@pytest.mark.parametrize(
+    ("changed", "named"),
+    [
+        ({"zone": "4"}, "1, 2, 3"),
+        ({"active": "west"}, "0 of 3"),
+        ({"active": ""}, "0"),
+        ({"w1": report("w1", "west")}, "2"),
+        ({"e2": None}, "e2"),
+        ({"e2": report("e2", rc=1)}, "e2"),
+        ({"e2": report("e2", node={"reachable": False})}, "db_g3"),
+        ({"e2": report("e2", node=VOTER | {"state": "promoted"})}, "db_g3"),
+        ({"e2": report("e2", node=VOTER | {"confirmed": False})}, "db_g3"),
+        ({"e2": report("e2", node=VOTER | {"problem": "disk"})}, "db_g3"),
+        ({"e2": report("e2", answers="1")}, "e2:5001"),
+        ({"e2": report("e2", changing=["db_g4"])}, "change"),
+    ],
+)
+def test_an_unsafe_drill_is_refused(changed, named):
+    assert named in plan(**changed)["refusal"]

@@ -1,0 +1,126 @@
+"""runbooks/zone_drill.yml with its real roles and an inventory from `init`. Each zone is a node, app instances and HAProxy on loopback."""
+
+import json
+import os
+import shlex
+import subprocess
+
+import pytest
+from holdfast_cli.deploy import init
+from host_variables import add_vault
+from init_arguments import arguments
+from loaded_ansible import ROOT, playbook
+from plays import HERE
+from programs import write_program
+from real_regions import program, wait_for
+
+# isort: split
+from cluster import TOKENS, Cluster, free_port
+from pki import authority, certificate
+
+pytestmark = pytest.mark.long
+PATH = f"{ROOT}/.venv/bin:{os.environ['PATH']}"
+NUMBERS = (1, 2, 3)
+POWER = """#!/bin/sh
+cd "$(dirname "$0")"
+case $1 in
+off) kill -STOP "$(cat $2.node)"; kill -KILL "$(cat $2.pid)"; rm $2.pid ;;
+on) kill -CONT "$(cat $2.node)"; [ -e $2.pid ] || haproxy -D -f $2.cfg -p $2.pid ;;
+esac
+"""
+
+
+class Sites:
+    def __init__(self, place, cluster):
+        self.place, ports = place, {"cp": free_port(), "ap": free_port()}
+        leaf = certificate(place, authority(place, "ca"), "edge", ",".join(f"IP:127.0.0.{n}" for n in NUMBERS))
+        (place / "edge.pem").write_text("".join(part.read_text() for part in leaf))
+        (place / "token").write_text(TOKENS["boss"])
+        write_program(place / "power", POWER)
+        settings = [f"{name}={value}" for name, value in cluster.env("cp").items()]
+        write_program(place / "holdfast", f'#!/bin/sh\nexec env {shlex.join([*settings, *program(None)])} "$@"\n')
+        for n in NUMBERS:
+            config = ["global", "maxconn 500", "defaults", "timeout connect 5s", "timeout client 60s", "timeout server 60s"]
+            cluster.run("replicate", "ap", f"db_g{n}", DATA_FORMAT="2")
+            for mode, port in ports.items():
+                app = cluster.run("serve", mode, f"db_g{n}", DATA_FORMAT="2", ZONE=str(n), NETWORK_TIMEOUT_SEC="2")
+                wait_for("ready", app.ready)
+                config += [f"listen {mode}", f"bind 127.0.0.{n}:{port} ssl crt edge.pem", f"server app 127.0.0.1:{app.port}"]
+            (place / f"h{n}.cfg").write_text("\n".join([*config, ""]))
+            (place / f"h{n}.node").write_text(str(cluster.nodes[f"db_g{n}"].process.pid))
+        hosts = [f"h{n},192.0.2.{n},lab,{n}" for n in NUMBERS]
+        init.main(arguments(place / "prod", hosts, stretched="80", backups="sftp:backup@localhost:/srv"), "init")
+        (place / "prod/hosts.yml").write_text((place / "prod/hosts.yml").read_text().replace("192.0.2.", "127.0.0."))
+        add_vault(place / "prod")
+        variables = HERE | {
+            "ansible_connection": "local",
+            "production_state_dir": str(place),
+            "monitoring_wanted": False,
+            "drills_allowed": True,
+            "edge_cp_port": ports["cp"],
+            "edge_ap_port": ports["ap"],
+            "upkeep_urls": "{{ drill_health_urls }}",
+            "evidence_lock_file": f"{place}/{{{{ inventory_hostname }}}}.lock",
+            "evidence_metrics_directory": f"{place}/metrics",
+            "drill_ca_file": f"{place}/ca.crt",
+            "drill_authorization_file": f"{place}/token",
+            "drill_power_off_command": f"{place}/power off",
+            "drill_power_on_command": f"{place}/power on",
+        }
+        (place / "prod/group_vars/all/here.yml").write_text(json.dumps(variables))
+
+    def power(self, state, *numbers):
+        for n in numbers:
+            subprocess.run([self.place / "power", state, f"h{n}"], env={"PATH": PATH})
+
+    def drill(self, *options, **more):
+        """Exit code, output and the newest record. Every zone must be as it was, and unlocked."""
+        up = sorted(self.place.glob("h*.pid"))
+        given = {"drill_zone": 1, "confirm": 1, "fault": "power", "drill_outage_seconds": 15, "reason": "on loopback"} | more
+        command = [ROOT / "runbooks/zone_drill.yml", "-i", self.place / "prod", "-e", json.dumps(given), *options]
+        done = playbook(*command, PATH=f"{self.place}:{PATH}", ANSIBLE_STRATEGY="mitogen_linear")
+        output = (done.stdout + done.stderr)[-4000:]
+        assert sorted(self.place.glob("h*.pid")) == up and not list(self.place.glob("h*.lock")), output
+        record = max(self.place.glob("evidence/*/record.json"), default=None)
+        return done.returncode, output, record and json.loads(record.read_text())
+
+
+@pytest.fixture(scope="module")
+def sites(tmp_path_factory):
+    cluster = Cluster(tmp_path_factory.mktemp("cluster"))
+    try:
+        cluster.start()
+        made = Sites(tmp_path_factory.mktemp("sites"), cluster)
+        made.power("on", *NUMBERS)
+        yield made
+        made.power("off", *NUMBERS)
+    finally:
+        cluster.stop()
+
+
+def test_only_a_dry_run_works_unless_drills_are_allowed(sites):
+    code, output, _ = sites.drill("--check", drills_allowed=False)
+    assert code == 0 and "db_g2, db_g3" in output, output
+    code, output, _ = sites.drill(drills_allowed=False)
+    assert code == 2 and "drills_allowed: true" in output, output
+
+
+def test_a_drill_passes_and_publishes_its_metrics(sites):
+    code, output, record = sites.drill()
+    assert (code, record["verdict"]) == (0, "passed"), output
+    assert (record["drill"], record["fault"]["zone"], record["facts"]["has_standby"]) == (True, "1", False)
+    assert 'last_success_timestamp_seconds{runbook="zone_drill"}' in (sites.place / "metrics/holdfast_drills.prom").read_text()
+
+
+def test_a_failed_drill_brings_the_zone_back(sites):
+    code, output, record = sites.drill(evidence_targets={"rto_seconds": 0.001, "rpo_seconds": 300})
+    assert (code, record["verdict"], record["failed_phase"]) == (2, "failed", "phase 6 Verify") and "INCOMPLETE" not in output, output
+
+
+def test_it_refuses_while_another_zone_is_down(sites):
+    sites.power("off", 3)
+    try:
+        code, output, record = sites.drill()
+    finally:
+        sites.power("on", 3)
+    assert (code, record["failed_phase"], record["fault"]) == (2, "phase 2 Preflight", None) and "db_g3" in output, output
