@@ -88,8 +88,8 @@
       ansible.builtin.include_role: {name: drill, tasks_from: zone_down}
       vars:
         drill_hosts: ["{{ inventory_hostname }}"]
-        drill_writes_per_second: 10  # per zone and mode
-        drill_reads_per_second: 5
+        drill_writes_per_second: 5  # per zone and mode
+        drill_reads_per_second: 3
         drill_seconds: "{{ __drill_isolation_seconds | int }}"
         firewall_isolation_seconds: "{{ __drill_isolation_seconds | int }}"
         monitoring_silence_seconds: "{{ __drill_isolation_seconds | int + 180 }}"

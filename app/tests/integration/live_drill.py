@@ -38,7 +38,7 @@ class LiveDrill:
                 probe.kill()
 
     def writes(self, writer: str, outcome: str = "ok") -> list[dict[str, Any]]:
-        records = filter(None, decode(self.log.read_text().splitlines()))
+        records = filter(None, decode(line for line in self.log.read_text().splitlines() if writer in line))
         return [r for r in records if (r.get("op"), r.get("writer"), r.get("outcome")) == ("write", writer, outcome)]
 
     def wait_for_writes(self, writer: str, more: int = 1, outcome: str = "ok") -> None:

@@ -21,6 +21,8 @@ from holdfast.probe.records import encode, stamp
 
 ROUND_TRIPS = {"ab": 0.04, "ac": 0.06, "bc": 0.08}
 NODES = {"a": "db_g1", "b": "db_g2", "c": "db_g3"}
+#: As a delay. Unlike `cut` it does not poll, which adds up with the connections that the lost zone's clients open.
+NEVER = 3600
 Lines = list[dict[str, Any]]
 
 
@@ -47,19 +49,19 @@ def lose_zone_a(place: Path, clusters: dict[str, Cluster], modes: tuple[str, ...
             for mode in modes:
                 app = cluster.run("serve", mode, NODES[zone], **settings)
                 wait_for("ready", app.ready)
-                edge = proxies.path(app.port)
-                cut += [edge] if zone == "a" else []
-                targets.append(f"--target={zone}/{mode}=http://127.0.0.1:{edge.port}")
+                if zone == "a":
+                    cut.append(proxies.path(app.port))
+                targets.append(f"--target={zone}/{mode}=http://127.0.0.1:{cut[-1].port if zone == 'a' else app.port}")
         drill = LiveDrill(place, *token(place))
-        with drill.running(*targets, "--rate=10", "--read-rate=5", "--lock-and-counter", "--lost-zone=a"):
+        with drill.running(*targets, "--rate=5", "--read-rate=3", "--lock-and-counter", "--lost-zone=a"):
             begin_fault(drill)
             for path in cut:
-                path.cut = path.delay > 0
+                path.delay = NEVER if path.delay else 0
             if "ap" in modes:  # writes that no other zone gets
                 drill.wait_for_writes("a-ap", 3)
             for path in cut:
-                path.cut = True
-            drill.wait_for_writes("b-cp", 50)
+                path.delay = NEVER
+            drill.wait_for_writes("b-cp", 30)
         drill.read_back(wait=1)
         return drill
     finally:
