@@ -1,8 +1,11 @@
 ---
-# The host firewall, tried from the network: who reaches what, neighbours with bad intent, reload under load, a lock-out, isolation.
-scenario:
-  test_sequence:
-    - verify
-verifier:
-  name: testinfra
-  directory: ../tests/firewall
+# The firewall in front of Docker's published ports. The scenario reachability tests it between the lab's hosts.
+provisioner:
+  name: ansible
+  inventory:
+    group_vars:
+      all:
+        firewall_ssh_port: 22
+        firewall_openings:
+          - {name: public, ports: [5001, 5002], from: [any]}
+          - {name: private, ports: [6379], from: [192.0.2.2, containers]}

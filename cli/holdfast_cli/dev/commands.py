@@ -5,6 +5,8 @@ from .. import paths
 PYTHON = f"{paths.VENV}/bin/python"
 #: The tests outside app/ that can share one pytest process.
 TOOLING = tuple(f"tests/{name}" for name in ("cli", "playbooks", "plugins", "roles", "runbooks"))
+#: The roles with a Molecule scenario of their own.
+ROLE_SCENARIOS = ("baseline", "firewall", "docker_engine", "pki", "redis_node", "edge")
 
 
 def tool(name: str, *arguments: str) -> list[str]:
@@ -15,6 +17,6 @@ def pytest(*arguments: str) -> list[str]:
     return [PYTHON, "-m", "pytest", "-q", "-ra", "--color=no", "--durations=20", *arguments]
 
 
-def molecule(without: tuple[str, ...]) -> list[str]:
-    """All scenarios but these, on a lab that is up, or on one that it makes and removes."""
-    return tool("molecule", "test", "--all", *(word for name in without for word in ("--exclude", name)))
+def molecule(*scenarios: str) -> list[str]:
+    """Tests these scenarios in order. The lab's scenarios use a lab that is up, or create one and remove it."""
+    return tool("molecule", "test", *(word for name in scenarios for word in ("-s", name)))

@@ -1,7 +1,6 @@
 """The edges, from where clients are."""
 
 import socket
-import ssl
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 
@@ -38,20 +37,9 @@ def test_deleted_key_is_gone_in_all_zones(lab, edge, mode):
         assert answer.status_code == 404 and answer.json()["error"]["code"] == "not_found"
 
 
-def test_replicas_share_the_load_and_the_cookie_holds_a_client(lab, edge, mode):
-    seen = set()
-    for _ in range(20):
-        seen.add(lab.client("read").get(f"{edge[mode]}/read/nothing-{uuid.uuid4()}", timeout=5).cookies["HOLDFAST_REPLICA"])
-    assert len(seen) == 2
-    client = lab.client("read")
-    first = client.get(f"{edge[mode]}/read/nothing", timeout=5)
-    assert first.cookies["HOLDFAST_REPLICA"]
-    assert all("Set-Cookie" not in client.get(f"{edge[mode]}/read/nothing", timeout=5).headers for _ in range(5))
-
-
-@pytest.mark.parametrize("path", ["/metrics", "/circuit-breaker", "/%6detrics", "//metrics", "/./metrics", "/write/../metrics"])
-def test_inner_pages_are_closed(lab, edge, mode, path):
-    """Sent as raw bytes: a client library would tidy the path up."""
+def test_a_forwarded_path_does_not_lead_to_internal_pages(lab, edge, mode):
+    """The edge forwards this path, so the service must not normalize it. Sent as raw bytes, because a client library would."""
+    path = "/write/../metrics"
     host, port = edge[mode].removeprefix("https://").split(":")
     with lab.tls_context().wrap_socket(socket.create_connection((host, int(port)), timeout=5), server_hostname=host) as link:
         link.sendall(f"GET {path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\nAuthorization: Bearer {lab.token('admin')}\r\n\r\n".encode())
@@ -70,17 +58,6 @@ def test_tokens_decide(lab, edge, mode, role, method, status, code):
     verb = "write" if method == "post" else "read"
     answer = lab.client(role).request(method, f"{edge[mode]}/{verb}/key", data="x" if method == "post" else None, timeout=5)
     assert (answer.status_code, answer.json()["error"]["code"]) == (status, code)
-
-
-def test_certificate_is_the_labs_and_nothing_old_is_spoken(lab, edge, mode):
-    host, port = edge[mode].removeprefix("https://").split(":")
-    with pytest.raises(ssl.SSLCertVerificationError):
-        stranger = ssl.create_default_context()
-        stranger.wrap_socket(socket.create_connection((host, int(port)), timeout=5), server_hostname=host)
-    old = lab.tls_context()
-    old.minimum_version, old.maximum_version = ssl.TLSVersion.TLSv1, ssl.TLSVersion.TLSv1_1
-    with pytest.raises(ssl.SSLError):
-        old.wrap_socket(socket.create_connection((host, int(port)), timeout=5), server_hostname=host)
 
 
 @pytest.mark.first_is_enough

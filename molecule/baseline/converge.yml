@@ -1,0 +1,6 @@
+---
+- name: Converge
+  hosts: instance
+  gather_facts: false
+  become: true
+  roles: [baseline]

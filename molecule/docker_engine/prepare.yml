@@ -1,0 +1,3 @@
+---
+- name: Prepare the registry
+  ansible.builtin.import_playbook: ../shared/registry.yml
