@@ -52,18 +52,11 @@ jobs:
           micromamba-binary-path: ${{ runner.temp }}/tools/micromamba
           init-shell: none
 
-      # The lab needs Debian, root and a Docker Engine of its own. A job container would be given the runner's engine.
-      - name: Run the tests on Debian
+      # On Ubuntu, bin/test moves to its Debian 13 control container, and takes micromamba along.
+      - name: Run the tests
         env:
           ARGUMENTS: ${{ matrix.arguments }}
-        run: |
-          docker run --rm --init --privileged --cgroupns=host --volume /var/lib/docker --volume "$PWD:/srv/holdfast" --workdir /srv/holdfast \
-            --volume "$RUNNER_TEMP/tools:/opt/tools:ro" --env ARGUMENTS --env CI debian:12 sh -ec '
-              export PATH=$PATH:/opt/tools
-              apt-get update -q
-              apt-get install -qy ca-certificates git python3
-              git config --global safe.directory "*"
-              exec python3 bin/test $ARGUMENTS'
+        run: PATH=$PATH:$RUNNER_TEMP/tools xargs bin/test <<< "$ARGUMENTS"
 
       - name: Keep the logs
         if: failure()

@@ -4,7 +4,6 @@ import shutil
 import subprocess
 from pathlib import Path
 
-import pytest
 from conftest import ROOT
 from holdfast_cli.dev.lint import project_files
 
@@ -28,7 +27,6 @@ def changed_by_windows(place: Path, files: list[Path]) -> list[str]:
     return [str(name) for name in names if (place / "to" / name).read_bytes() != (ROOT / name).read_bytes()]
 
 
-@pytest.mark.skipif(not shutil.which("git"), reason="there is no git")
 def test_no_file_is_changed_by_a_checkout_on_windows(tmp_path):
     files = [path for path in project_files(ROOT) if path.is_file() and not path.is_symlink()]
     names = {str(path.relative_to(ROOT)) for path in files}
@@ -36,6 +34,5 @@ def test_no_file_is_changed_by_a_checkout_on_windows(tmp_path):
     assert changed_by_windows(tmp_path, files) == []
 
 
-@pytest.mark.skipif(not shutil.which("git"), reason="there is no git")
 def test_control(tmp_path):
     assert changed_by_windows(tmp_path, [ROOT / "app/compose/make-secrets.sh"]) == ["app/compose/make-secrets.sh"]

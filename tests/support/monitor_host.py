@@ -9,6 +9,7 @@ from pathlib import Path
 import yaml
 from loaded_ansible import ROOT, playbook
 from local_servers import free_port
+from missing_programs import require
 from programs import succeeded, write_program
 from role_modules import load
 
@@ -34,6 +35,7 @@ esac
 
 def install(place: Path) -> str:
     """Return a PATH with the programs of a monitor. Debian's builds read their default templates from /usr/share."""
+    require("unshare", PACKAGE)
     (place / "bin").mkdir()
     user = [] if os.geteuid() == 0 else ["--map-root-user"]
     mounted = ["unshare", "--mount", *user, "sh", "-c", 'mount --bind "$0" /usr/share && exec "$@"', f"{PACKAGE}/usr/share"]

@@ -11,19 +11,21 @@ from pathlib import Path
 from typing import Any
 
 import yaml
+from missing_programs import UNPACKED, require, unavailable
 from runs import ROOT
 
 #: What Ansible connects to: the same programs, inside.
 HOST = {"ansible_connection": "local", "ansible_python_interpreter": "{{ ansible_playbook_python }}", "ansible_become": False}
 
 
-PATH = ":".join([*map(str, (ROOT / ".venv/debian").glob("*/usr/*bin")), "/usr/local/sbin", os.environ["PATH"], "/usr/sbin", "/sbin"])
+PATH = ":".join([*map(str, UNPACKED.glob("*/usr/*bin")), "/usr/local/sbin", os.environ["PATH"], "/usr/sbin", "/sbin"])
 
 
 class OwnHost:
     """``etc`` is its /etc, which begins as a copy of this machine's."""
 
     def __init__(self, place: Path) -> None:
+        require("unshare", "ip", "ssh-keygen", UNPACKED / "openssh-server")
         self.place, self.etc = place, place / "etc"
         place.mkdir(exist_ok=True)
         subprocess.run(["cp", "--recursive", "--no-dereference", "--preserve=mode", "/etc", self.etc], stderr=subprocess.DEVNULL)
@@ -31,7 +33,8 @@ class OwnHost:
         made = "mount --make-rprivate / && mount --bind $0 /etc && mount -t tmpfs tmpfs /run && mount -t sysfs sysfs /sys"
         made += " && ip link set lo up && echo made && exec sleep infinity"
         self.holder = subprocess.Popen([*self.inside, "sh", "-c", made, self.etc], stdout=subprocess.PIPE, text=True)
-        assert self.holder.stdout and self.holder.stdout.readline() == "made\n", "no name spaces for a host of its own: this needs root"
+        if not self.holder.stdout or self.holder.stdout.readline() != "made\n":
+            unavailable("unshare cannot create namespaces for this user")
         self._have_what_the_ssh_server_wants()
 
     def close(self) -> None:
@@ -48,6 +51,9 @@ class OwnHost:
         key.unlink(missing_ok=True)
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], check=True)
         assert self.run("mkdir", "/run/sshd").returncode == 0
+        helpers = UNPACKED / "openssh-server/usr/lib/openssh"
+        if (helpers / "sshd-session").exists():  # since OpenSSH 9.8
+            assert self.run("mount", "--bind", helpers, "/usr/lib/openssh").returncode == 0
 
     def start(self, *command: str | Path, **options: Any) -> subprocess.Popen[str]:
         """A command on the host."""

@@ -15,6 +15,8 @@ from pathlib import Path
 from types import TracebackType
 from typing import Any
 
+from missing_programs import unavailable
+
 NAMES = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")
 TIMEOUT = 30.0
 #: The browser reads commands from descriptor 3 and answers on 4, whatever numbers the pipes have here.
@@ -30,7 +32,8 @@ class Browser:
 
     def __init__(self, directory: Path) -> None:
         found = program()
-        assert found is not None, "these tests need a browser (Debian: apt-get install chromium-headless-shell)"
+        if found is None:
+            unavailable("chromium is not installed")
         there, ours = os.pipe()
         back, theirs = os.pipe()
         command = [

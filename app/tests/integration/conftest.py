@@ -1,6 +1,5 @@
 from __future__ import annotations
 
-import shutil
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -12,8 +11,6 @@ from two_regions import Regions
 
 
 def _made(path: Path) -> Iterator[Cluster]:
-    if shutil.which("redis-server") is None:
-        pytest.fail("these tests need redis-server (Debian: apt-get install redis-server)")
     cluster = Cluster(path)
     try:
         cluster.start()

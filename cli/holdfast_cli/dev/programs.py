@@ -6,9 +6,11 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from control_container import debian_release
+
 from .. import paths
 from ..lab import machine
-from ..progress import Report
+from ..progress import Problem, Report
 
 # What the programs need that are unpacked and not installed.
 LIBRARIES = {
@@ -17,7 +19,17 @@ LIBRARIES = {
     "libedit.so.2": "libedit2",
     "libseccomp.so.2": "libseccomp2",
     "libgnutls.so.30": "libgnutls30",
+    **({"libwtmpdb.so.0": "libwtmpdb0"} if debian_release() == "13" else {}),
 }
+#: Programs that a minimal Debian lacks, with their packages.
+PROGRAMS = {"curl": "curl", "git": "git", "hexdump": "bsdextrautils", "ip": "iproute2", "openssl": "openssl", "ps": "procps"}
+
+
+def check_environment() -> str:
+    """For --no-install; returns a note for the step's line."""
+    if not (paths.VENV / "bin/pytest").exists():
+        raise Problem("the requirements are not installed in .venv", "python3 -m venv .venv && .venv/bin/pip install -r requirements.txt")
+    return "skipped"
 
 
 def prepare(report: Report) -> str:
@@ -32,7 +44,7 @@ def prepare(report: Report) -> str:
     if links and not Path("/usr/bin/redis-check-rdb").exists():
         packages.append("redis-tools")
     packages += [package for library, package in LIBRARIES.items() if not list(Path("/usr/lib").glob(f"*/{library}"))]
-    packages += [package for name, package in (("curl", "curl"), ("hexdump", "bsdextrautils")) if not shutil.which(name)]  # for dehydrated
+    packages += [package for name, package in PROGRAMS.items() if not shutil.which(name)]
     if packages:
         machine.install(report, packages)
     for package in ("openssh-server", "chrony", "nftables"):  # installed, they would start what they are

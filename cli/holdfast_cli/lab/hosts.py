@@ -7,6 +7,8 @@ import time
 from dataclasses import dataclass
 from pathlib import Path
 
+from control_container import UNCONFINED
+
 from .. import paths
 from ..paths import LAB
 from ..playbook import ansible, playbook_environment
@@ -18,6 +20,7 @@ NETWORK = "holdfast-lab"
 #: How long a host may take until all its services were started, and then until it lets us in. A busy machine needs most of it.
 BOOT_SECONDS, SSH_SECONDS = 240, 60
 TIMED_OUT = 124  # the exit code of timeout(1)
+CGROUP_V2 = Path("/sys/fs/cgroup/cgroup.controllers")
 
 
 @dataclass(frozen=True)
@@ -167,15 +170,13 @@ def _make_host(report: Report, host: Host, image: str) -> bool:
 
 
 def _systemd_options() -> list[str]:
-    """What systemd as PID 1 and a nested engine need; every capability but the one that some virtual machines lack."""
-    options = [
-        "--cgroupns", "host", "--volume", "/sys/fs/cgroup:/sys/fs/cgroup:rw", "--volume", "/var/lib/docker",
-        "--tmpfs", "/run", "--tmpfs", "/tmp:exec", "--cap-add", "ALL", "--cap-drop", "SYS_RESOURCE",
-        "--security-opt", "seccomp=unconfined", "--security-opt", "apparmor=unconfined", "--security-opt", "systempaths=unconfined",
-    ]  # fmt: skip
-    if not Path("/sys/fs/cgroup/cgroup.controllers").exists():
-        options += ["--env", "SYSTEMD_PROC_CMDLINE=systemd.unified_cgroup_hierarchy=0 SYSTEMD_CGROUP_ENABLE_LEGACY_FORCE=1"]
-    return options
+    """What systemd as PID 1 and a nested engine need."""
+    options = ["--volume", "/var/lib/docker", "--tmpfs", "/run", "--tmpfs", "/tmp:exec", *UNCONFINED]
+    if CGROUP_V2.exists():
+        # runc builds a container's cgroup path from the root of the tree, so each host needs its own root. See also host/boot.sh.
+        return [*options, "--cgroupns", "private"]
+    legacy = "SYSTEMD_PROC_CMDLINE=systemd.unified_cgroup_hierarchy=0 SYSTEMD_CGROUP_ENABLE_LEGACY_FORCE=1"
+    return [*options, "--cgroupns", "host", "--volume", "/sys/fs/cgroup:/sys/fs/cgroup:rw", "--env", legacy]
 
 
 def _prepare_ssh(lab: Lab, host: Host) -> str:

@@ -13,6 +13,8 @@ import threading
 import time
 from pathlib import Path
 
+from control_container import debian_release
+
 from .. import failures, paths, unsupported_python
 from ..paths import LAB
 from ..progress import Problem, Report
@@ -33,7 +35,7 @@ def check() -> None:
     if os.geteuid() != 0:
         raise Problem(f"{LAB} makes containers that act as hosts, and that needs root", f"sudo {LAB}")
     if not Path("/etc/debian_version").exists():
-        raise Problem("this machine is not Debian", "use a Debian 12 or 13 machine, virtual or not")
+        raise Problem("this machine is not Debian", "run bin/lab from a checkout, with HOLDFAST_CONTROL unset: it then uses a container")
     if odd := re.search(r"""[\s%:"'$\\]""", str(paths.OWNER)):  # to SSH and Docker they have a meaning
         what, cure = "this checkout", "move the checkout, to /srv/holdfast for instance. Playbooks for your own hosts run where it is"
         if paths.INSTALLED:
@@ -84,7 +86,7 @@ def unpacked(report: Report, package: str, suite: str = "", libraries: tuple[str
     if place.exists():
         return place
     cause = f"Debian's package {package} could not be fetched"
-    _kept, apt = _debian(report, suite)
+    _kept, apt = _debian(report, "" if (suite, debian_release()) == ("trixie", "13") else suite)
     with tempfile.TemporaryDirectory() as draft:
         report.command([*apt, "download", package, *libraries], cause=cause, cwd=Path(draft))
         for archive in Path(draft).glob("*.deb"):
@@ -171,7 +173,7 @@ def engine(report: Report) -> str:
         return "there"
     note = "started"
     if not shutil.which("dockerd"):
-        install(report, ["docker.io", "iptables"])
+        install(report, ["docker.io", "iptables", *(["docker-cli"] if debian_release() == "13" else [])])
         note = "installed"
     if Path("/run/systemd/system").is_dir():
         report.command(["systemctl", "start", "docker"], cure="see why: journalctl -u docker; then run the same command again")
@@ -261,7 +263,7 @@ def host_image(report: Report) -> tuple[str, str]:
     """Build the image of a lab host, named by the hash of what it is made from; returns (image, note)."""
     packages = (paths.HOST_IMAGE / "cached-packages.txt").read_text().split()
     base = report.command(["docker", "image", "inspect", "-f", "{{.Id}}", BASE_IMAGE]).strip()
-    made_from = base + " ".join(packages) + (paths.HOST_IMAGE / "Dockerfile").read_text()
+    made_from = base + " ".join(packages) + "".join((paths.HOST_IMAGE / name).read_text() for name in ("Dockerfile", "boot.sh"))
     name = "holdfast-lab-host:" + hashlib.sha256(made_from.encode()).hexdigest()[:12]
     if has_image(name):
         return name, "there"

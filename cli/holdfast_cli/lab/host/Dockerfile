@@ -31,5 +31,6 @@ RUN rm -f /etc/apt/apt.conf.d/docker-clean \
  && touch /etc/apt/sources.list && cat /etc/apt/sources.list >> /tmp/lab.list && mv /tmp/lab.list /etc/apt/sources.list \
  && apt-get clean
 
+COPY boot.sh /boot.sh
 STOPSIGNAL SIGRTMIN+3
-ENTRYPOINT ["/sbin/init"]
+ENTRYPOINT ["/bin/sh", "/boot.sh"]

@@ -1,0 +1,108 @@
+"""Which commands move to the control container, and what it gets. A script stands in for Docker."""
+
+import os
+import shutil
+import subprocess
+import sys
+
+import control_container
+import pytest
+from holdfast_cli.dev import programs
+from holdfast_cli.lab import delay, hosts
+from loaded_ansible import ROOT
+from programs import write_program
+
+DEBIAN, UBUNTU = 'ID=debian\nVERSION_ID="12"', 'ID=ubuntu\nID_LIKE=debian\nVERSION_ID="24.04"'
+DOCKER = """#!/bin/sh
+case $1 in
+    "$FAILING") echo broken >&2; exit 1 ;;
+    context) echo unix:///engine.sock ;;
+    info) echo "{\\"SecurityOptions\\": [\\"$SECURITY\\"]}" ;;
+    run) printf '%s\\n' "$@"; exit 7 ;;
+esac
+"""
+
+
+@pytest.fixture
+def checkout(tmp_path, monkeypatch):
+    """It lacks holdfast_cli, which the launchers must not need before the container starts."""
+    root = tmp_path / "checkout"
+    for name in ("bin", "cli/control_container"):
+        shutil.copytree(ROOT / name, root / name)
+    (root / "pyproject.toml").touch()
+    (root / ".lab/deployment").mkdir(parents=True)
+    write_program(tmp_path / "docker", DOCKER)
+    monkeypatch.setattr(control_container, "ROOT", root)
+    monkeypatch.setattr(control_container, "OS_RELEASE", tmp_path / "os-release")
+    monkeypatch.setattr(os, "environ", {"PATH": str(tmp_path)})
+    monkeypatch.chdir(root)
+    return root
+
+
+def launch(*command, **variables):
+    env = os.environ | {"HOLDFAST_CONTROL": "container"} | variables
+    return subprocess.run([sys.executable, *command], env=env, input="", capture_output=True, text=True)
+
+
+@pytest.mark.parametrize(
+    ("system", "choice", "command", "expected"),
+    [
+        (DEBIAN, "", "lab", False),
+        (DEBIAN, "container", "lab", True),
+        (DEBIAN.replace("12", "11"), "", "lab", True),
+        (UBUNTU, "", "test", True),
+        (UBUNTU, "native", "test", False),
+        (UBUNTU, "", "test --no-install", False),
+        (UBUNTU, "", "test proofs --list", False),
+        (UBUNTU, "", "lab ssh lab-a1 df -h", True),
+        (UBUNTU, "", "holdfast-deploy zones --limit lab-a1 --diff", True),
+        (UBUNTU, "", "holdfast-deploy run dr_follow -i inventories/lab/hosts.yml", True),
+        (UBUNTU, "", "holdfast-deploy site --inventory=.lab/deployment", True),
+        (UBUNTU, "", "holdfast-deploy init prod", False),
+        (UBUNTU, "", "holdfast-deploy site -i prod", False),
+        (UBUNTU, "container", "holdfast-deploy site -i inventories/lab -viprod", False),
+    ],
+)
+def test_where_a_command_runs(checkout, system, choice, command, expected):
+    control_container.OS_RELEASE.write_text(system)
+    os.environ["HOLDFAST_CONTROL"] = choice
+    program, *arguments = command.split()
+    assert control_container.needed(program, arguments) is expected
+
+
+@pytest.mark.parametrize("program", ["control", "drills", "holdfast-deploy", "lab", "test"])
+def test_arguments_settings_and_the_exit_code_pass_through(checkout, program):
+    done = launch(f"bin/{program}", "run", "a $b", HOLDFAST_LAB_PREFIX="10.0.0", https_proxy="me:hunter2@proxy", PIP_CERT="/own.pem")
+    words = done.stdout.splitlines()
+    assert done.returncode == 7 and words[-2:] == ["run", "a $b"], done
+    assert {"--env=HOLDFAST_LAB_PREFIX", "--env=https_proxy", f"--volume={checkout}:{checkout}"} < set(words)
+    assert not {"--tty", "--env=HOLDFAST_CONTROL", "--env=PIP_CERT"} & set(words) and "hunter2" not in done.stdout
+
+
+def test_a_worktree_gets_its_history_but_not_a_linked_environment(checkout, tmp_path):
+    main = tmp_path / "main"
+    (main / ".git/worktrees/one").mkdir(parents=True)
+    (main / ".git/worktrees/one/commondir").write_text("../..\n")
+    (checkout / ".git").write_text("gitdir: ../main/.git/worktrees/one\n")
+    (checkout / ".venv").symlink_to(main / ".venv")
+    environment, history = (word for word in launch("bin/test").stdout.splitlines() if str(main) in word)
+    assert environment.startswith("--volume=holdfast-control-venv-") and history == f"--volume={main}/.git:{main}/.git:ro"
+
+
+@pytest.mark.parametrize(
+    "setting", ["HOLDFAST_CONTROL=yes", "PATH=/none", "DOCKER_HOST=ssh://far", "SECURITY=rootless", "FAILING=version", "FAILING=build"]
+)
+def test_an_unusable_setup_is_refused_with_a_fix(checkout, setting):
+    done = launch("bin/lab", **dict([setting.split("=")]))
+    assert done.returncode == 1 and "\nFix: " in done.stderr and not done.stdout, done
+
+
+def test_the_image_has_the_packages_that_every_run_would_otherwise_install():
+    packages = {*programs.LIBRARIES.values(), *programs.PROGRAMS.values(), *delay.PACKAGES.values()}
+    assert packages <= set(control_container.DOCKERFILE.read_text().split())
+
+
+def test_hosts_share_no_cgroup_tree_on_v2(monkeypatch, tmp_path):
+    monkeypatch.setattr(hosts, "CGROUP_V2", tmp_path)
+    options = " ".join(hosts._systemd_options())
+    assert "--cgroupns private" in options and "/sys/fs/cgroup" not in options

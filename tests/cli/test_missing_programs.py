@@ -1,0 +1,48 @@
+"""A missing program skips a test, except under bin/test. Nothing else does."""
+
+import os
+import re
+import shutil
+import subprocess
+import sys
+
+import missing_programs
+import pytest
+from holdfast_cli.dev import programs, tests
+
+SAMPLE = """
+import subprocess, pytest
+from missing_programs import require
+@pytest.fixture(scope="module")
+def server(): subprocess.run(["redis-server"])
+def test_fixture(server): pass
+def test_cached_fixture(server): pass
+def test_direct(): subprocess.run(["haproxy"])
+def test_declared(): require("gdnsd")
+def test_typo(): subprocess.run(["haprxy"])
+def test_own_file(tmp_path): open(tmp_path / "restic")
+"""
+
+
+@pytest.mark.parametrize(("required", "skipped", "failures"), [("0", {"redis-server", "haproxy", "gdnsd", "restic"}, 2), ("1", set(), 7)])
+def test_outcomes_without_any_program(tmp_path, required, skipped, failures):
+    for name in ("support", "repositories"):
+        (tmp_path / "tests" / name).mkdir(parents=True)
+    shutil.copy(missing_programs.__file__, tmp_path / "tests/support")
+    (tmp_path / "tests/test_sample.py").write_text(SAMPLE)
+    (tmp_path / "tests/repositories/test_indirect.py").write_text("def test_indirect(): pass")
+    env = {"PATH": "", "PYTHONPATH": "tests/support", "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "HOLDFAST_REQUIRE_PROGRAMS": required}
+    command = [sys.executable, "-m", "pytest", "-p", "missing_programs", "-ra", "--tb=no", "--basetemp=tmp"]
+    output = subprocess.run(command, cwd=tmp_path, env=env, capture_output=True, text=True).stdout
+    assert set(re.findall(r"^SKIPPED .*?: (\S+)", output, re.M)) == skipped, output
+    assert len(re.findall("^(FAILED|ERROR) ", output, re.M)) == failures, output
+
+
+@pytest.mark.parametrize(("options", "expected"), [([], 1), (["--no-install"], 0)])
+def test_bin_test_requires_the_programs_if_it_installs_them(monkeypatch, tmp_path, options, expected):
+    installations, report = [], tests.Report
+    monkeypatch.setattr(os, "environ", os.environ | {"HOLDFAST_REQUIRE_PROGRAMS": str(1 - expected)})
+    monkeypatch.setattr(tests, "Report", lambda *given: report(*given, tmp_path))
+    monkeypatch.setattr(programs, "prepare", lambda report: installations.append(report) or "")
+    monkeypatch.setitem(tests.STAGES, "policy", [["sh", "-c", f"test $HOLDFAST_REQUIRE_PROGRAMS = {expected}"]])
+    assert tests.main([*options, "policy"], "") == 0 and len(installations) == expected

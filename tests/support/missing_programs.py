@@ -1,0 +1,72 @@
+"""A pytest plugin that skips a test whose program is not installed, and names the program.
+
+bin/test installs them all and sets HOLDFAST_REQUIRE_PROGRAMS=1, which makes a missing one a failure.
+
+A test that starts one of PROGRAMS itself needs to do nothing. If a script or a playbook starts it, call `require`, or add to INDIRECT.
+"""
+
+import os
+import shutil
+from collections.abc import Generator
+from pathlib import Path
+from typing import NoReturn
+
+import pytest
+
+ROOT = Path(__file__).resolve().parents[2]
+REQUIRED = os.environ.get("HOLDFAST_REQUIRE_PROGRAMS") == "1"
+#: Debian's packages that bin/test unpacks.
+UNPACKED = ROOT / ".venv/debian"
+#: By name, so that a typo or a lost script of our own still fails.
+PROGRAMS = set(
+    "apt-config curl dehydrated docker-registry gdnsd git haproxy ip logrotate named openssl pebble ps redis-check-aof redis-cli "
+    "redis-server restic restic-rest-server ssh ssh-add ssh-agent ssh-keygen unshare".split()
+)
+#: Test directories and files, and what they require.
+INDIRECT: dict[str, tuple[str | Path, ...]] = {
+    "tests/repositories": ("restic",),
+    "tests/restores": ("redis-server", "restic"),
+    "tests/roles/acme": ("dehydrated", "gdnsd", "pebble"),
+    "tests/roles/logs/test_log_collection.py": (UNPACKED / "rsyslog",),
+    "tests/roles/monitoring/test_monitoring_looks.py": (UNPACKED / "prometheus",),
+}
+
+
+def require(*programs: str | Path) -> None:
+    """Each is a name on PATH, or a path."""
+    for program in programs:
+        if not (program.exists() if isinstance(program, Path) else shutil.which(program)):
+            unavailable(f"{Path(program).name} is not installed")
+
+
+def unavailable(reason: str) -> NoReturn:
+    if REQUIRED:
+        pytest.fail(reason)
+    pytest.skip(f"{reason}; sudo bin/test runs this test")
+
+
+def pytest_configure() -> None:
+    os.environ["HOLDFAST_CONTROL"] = "native"  # the commands under test run where pytest does
+    os.environ["PATH"] = f"{ROOT}/.venv/bin:{os.environ.get('PATH', os.defpath)}"
+
+
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    for tests, programs in INDIRECT.items():
+        if item.path.is_relative_to(ROOT / tests):
+            require(*programs)
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_call() -> Generator[None, object, object]:
+    try:
+        return (yield)
+    except FileNotFoundError as error:
+        path = Path(os.fsdecode(error.filename or ""))
+        if path.is_relative_to(UNPACKED) or (path.name in PROGRAMS and path.parent in (Path(), ROOT / ".venv/bin")):
+            require(path if path.is_absolute() else path.name)
+        raise
+
+
+@pytest.hookimpl(wrapper=True, specname="pytest_runtest_setup")
+def pytest_runtest_setup_fixtures() -> Generator[None, object, object]:
+    return (yield from pytest_runtest_call())
