@@ -1,7 +1,5 @@
 # Holdfast on one machine, without Ansible and TLS: to try the service and to develop it.
-#   cp .env.example .env        and fill it in
-#   sh compose/make-secrets.sh  writes .secrets/ from .env
-#   docker compose up -d --build
+# bin/quickstart generates .env and .secrets/, and starts this. After that, plain `docker compose` commands work here.
 # CP answers on http://127.0.0.1:5001, AP on http://127.0.0.1:5002. `docker compose down -v` removes everything.
 # Not for production: three nodes on one disk survive nothing that the disk does not. Production is playbooks/site.yml.
 name: holdfast-try
@@ -22,6 +20,7 @@ x-node: &node
   restart: unless-stopped
   build:
     context: ../roles/redis_node/files/image
+    network: ${BUILD_NETWORK:-default}
     args:
       BASE_IMAGE: ${BASE_IMAGE:-debian:trixie-slim}
   # Writes the ACL from the secret file, then goes on with the image's own redis-node.
@@ -49,6 +48,7 @@ x-command: &command
   image: holdfast-app:try
   build: &build
     context: .
+    network: ${BUILD_NETWORK:-default}
     args:
       BASE_IMAGE: ${BASE_IMAGE:-debian:trixie-slim}
     secrets: [extra_ca]
@@ -95,16 +95,19 @@ x-environment: &environment
 services:
   db_g1:
     <<: *node
+    container_name: db_g1
     hostname: db_g1
     environment: {REDIS_NODE_ID: db_g1, REDIS_NODE_INIT: "true"}
     volumes: [./compose/redis:/etc/redis:ro, db_g1:/data]
   db_g2:
     <<: *node
+    container_name: db_g2
     hostname: db_g2
     environment: {REDIS_NODE_ID: db_g2, REDIS_NODE_INIT: "true"}
     volumes: [./compose/redis:/etc/redis:ro, db_g2:/data]
   db_g3:
     <<: *node
+    container_name: db_g3
     hostname: db_g3
     environment: {REDIS_NODE_ID: db_g3, REDIS_NODE_INIT: "true"}
     volumes: [./compose/redis:/etc/redis:ro, db_g3:/data]
@@ -124,12 +127,14 @@ services:
 
   app_cp:
     <<: *app
+    container_name: app_cp
     command: [serve]
     environment: {<<: *environment, APP_MODE: cp, ZONE: zone1}
     networks: [nodes, front]
     ports: ["127.0.0.1:5001:8000"]
   app_ap:
     <<: *app
+    container_name: app_ap
     command: [serve]
     environment: {<<: *environment, APP_MODE: ap, ZONE: zone1, LOCAL_NODE: db_g1}
     networks: [nodes, front]
@@ -137,16 +142,19 @@ services:
 
   app_replicate_g1:
     <<: *app
+    container_name: app_replicate_g1
     command: [replicate]
     environment: {<<: *environment, APP_MODE: ap, ZONE: zone1, LOCAL_NODE: db_g1}
     networks: [nodes]
   app_replicate_g2:
     <<: *app
+    container_name: app_replicate_g2
     command: [replicate]
     environment: {<<: *environment, APP_MODE: ap, ZONE: zone2, LOCAL_NODE: db_g2}
     networks: [nodes]
   app_replicate_g3:
     <<: *app
+    container_name: app_replicate_g3
     command: [replicate]
     environment: {<<: *environment, APP_MODE: ap, ZONE: zone3, LOCAL_NODE: db_g3}
     networks: [nodes]

@@ -7,15 +7,15 @@ set -eu
 umask 022
 cd "$(dirname "$0")/.."
 
-[ -f .env ] || { echo "make-secrets: there is no .env: cp .env.example .env, then fill it in" >&2; exit 2; }
-if [ "$(tr -d '\000' < .env | wc -c)" -ne "$(wc -c < .env)" ]; then
+[ -f .env ] || { echo "make-secrets: there is no .env: bin/quickstart creates it" >&2; exit 2; }
+if [ "$(LC_ALL=C tr -d '\000' < .env | wc -c)" -ne "$(wc -c < .env)" ]; then
   echo "make-secrets: .env is saved as UTF-16 (\"Unicode\"): save it as UTF-8" >&2; exit 2
 fi
 
 # The lines of .env as Compose reads them, whatever editor wrote them: without byte-order mark, Windows line ends, `export`,
 # spaces around names and values, comments behind them, quotes.
 mark=$(printf '\357\273\277')
-lines=$(tr -d '\r' < .env | LC_ALL=C sed -e "1s/^$mark//" -e 's/^[[:blank:]]*//' -e 's/^export[[:blank:]]*//' -e 's/[[:blank:]]*=[[:blank:]]*/=/' \
+lines=$(LC_ALL=C tr -d '\r' < .env | LC_ALL=C sed -e "1s/^$mark//" -e 's/^[[:blank:]]*//' -e 's/^export[[:blank:]]*//' -e 's/[[:blank:]]*=[[:blank:]]*/=/' \
   -e 't quoted' -e ': quoted' -e 's/=\(["'\'']\)\(.*\)\1[[:blank:]]*\(#.*\)\{0,1\}$/=\2/' -e t \
   -e 's/[[:blank:]]\{1,\}#.*$//' -e 's/[[:blank:]]*$//')
 
@@ -32,7 +32,9 @@ value() {
   printf '%s' "$found"
 }
 
-digest() { printf '%s' "$1" | sha256sum | cut -d' ' -f1; }
+# macOS may have only shasum.
+sha256() { if command -v sha256sum > /dev/null; then sha256sum; else shasum -a 256; fi; }
+digest() { printf '%s' "$1" | sha256 | cut -d' ' -f1; }
 
 secret_key=$(value SECRET_KEY)
 redis_password=$(value REDIS_PASSWORD)
@@ -62,4 +64,7 @@ cat > .secrets/api_tokens <<TOKENS
 ]
 TOKENS
 chmod 0444 .secrets/secret_key .secrets/redis_password .secrets/api_tokens
+if selinuxenabled 2> /dev/null; then
+  chcon -R -t container_file_t compose/redis .secrets || echo "make-secrets: SELinux may deny the containers these files" >&2
+fi
 echo "make-secrets: wrote .secrets/secret_key, .secrets/redis_password, .secrets/api_tokens, and the tokens themselves beside them"

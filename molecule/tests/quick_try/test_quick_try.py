@@ -38,6 +38,10 @@ def test_metrics_as_the_guide_asks(ops, mode):
     assert "app_requests_total" in ops.check_output(f"curl -sS http://127.0.0.1:{PORTS[mode]}/metrics")
 
 
+def test_containers_have_short_names(ops, mode):
+    ops.check_output(f"docker logs app_{mode}")
+
+
 def test_published_on_loopback_only(ops):
     listening = ops.check_output("ss -Hltn")
     for port in PORTS.values():
@@ -48,10 +52,10 @@ def test_cp_goes_on_without_one_node_and_refuses_without_two(ops):
     base = "http://127.0.0.1:5001"
     compose = "docker compose --project-directory /srv/try/app"
     try:
-        ops.check_output(f"{compose} kill db_g2")
+        ops.check_output("docker kill db_g2")
         status, answer = curl(ops, "WRITE_TOKEN", f"-d one {base}/write/loss")
         assert status == 200, answer
-        ops.check_output(f"{compose} kill db_g3")
+        ops.check_output("docker kill db_g3")
         status, answer = curl(ops, "WRITE_TOKEN", f"-d two {base}/write/loss")
         assert status == 503 and answer["error"]["code"] == "no_quorum", answer
     finally:
