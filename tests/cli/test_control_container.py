@@ -106,3 +106,11 @@ def test_hosts_share_no_cgroup_tree_on_v2(monkeypatch, tmp_path):
     monkeypatch.setattr(hosts, "CGROUP_V2", tmp_path)
     options = " ".join(hosts._systemd_options())
     assert "--cgroupns private" in options and "/sys/fs/cgroup" not in options
+
+
+def test_a_lab_is_not_abandoned_just_because_the_container_cannot_see_its_checkout(monkeypatch):
+    monkeypatch.setenv(control_container.IMAGE_VARIABLE, "image")
+    monkeypatch.setattr(hosts, "owner", lambda: "/not/mounted")
+    monkeypatch.setattr(hosts, "remove", lambda *_, **__: pytest.fail("removed another checkout's lab"))
+    with pytest.raises(hosts.Problem):
+        hosts.make(None, None, "image")

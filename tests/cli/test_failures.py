@@ -12,6 +12,7 @@ from holdfast_cli import paths, playbook
 from holdfast_cli.deploy import ssh
 from holdfast_cli.lab import hosts, inventory, machine
 from holdfast_cli.progress import Problem, Report, answered
+from missing_programs import require
 from programs import write_program
 
 
@@ -36,6 +37,7 @@ def problem_of(function, *arguments, **options):
 
 @pytest.mark.parametrize("mode", [0o777, 0o555], ids=["apt", "read-only checkout"])
 def test_bin_test_without_root_suggests_sudo(mode):
+    require("apt-get")
     with tempfile.TemporaryDirectory() as name:  # only its owner can enter pytest's directory
         place = Path(name)
         for directory in ("bin", "cli"):
@@ -46,9 +48,8 @@ def test_bin_test_without_root_suggests_sudo(mode):
         place.chmod(mode)
         user = {"user": 65534, "group": 65534} if os.geteuid() == 0 else {}
         python = shutil.which("python3", path=os.defpath) or sys.executable
-        done = subprocess.run(
-            [python, "bin/test", "--fast"], cwd=place, env={"PATH": f"{place}/bin"}, capture_output=True, text=True, **user
-        )
+        env = {"PATH": f"{place}/bin", "HOLDFAST_CONTROL": "native"}
+        done = subprocess.run([python, "bin/test", "--fast"], cwd=place, env=env, capture_output=True, text=True, **user)
     assert done.returncode == 1 and "Fix:   sudo bin/test --fast\n" in done.stdout and not done.stderr, done.stdout + done.stderr
 
 

@@ -16,6 +16,7 @@ from loaded_ansible import ROOT
 @pytest.fixture
 def state(tmp_path, monkeypatch):
     """A `.lab` of the test's own."""
+    monkeypatch.delenv("HOLDFAST_CONTROL_IMAGE", raising=False)
     for name, value in {
         "STATE": tmp_path,
         "SECRETS": tmp_path / "secrets",

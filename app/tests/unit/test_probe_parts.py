@@ -275,5 +275,7 @@ print(got, os.sched_getscheduler(0) & ~os.SCHED_RESET_ON_FORK == os.SCHED_RR, th
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root is given real-time priority")
 @pytest.mark.parametrize(("uid", "told"), [((), "realtime True True"), (("65534",), "normal False True")])
 def test_root_gets_precedence_for_the_main_thread_and_others_go_on_without(uid: tuple[str, ...], told: str) -> None:
+    if not uid and subprocess.run(["chrt", "--rr", "1", "true"], check=False).returncode:
+        pytest.skip("this cgroup has no real-time budget")
     done = subprocess.run([sys.executable, "-c", PRECEDENCE, *uid], capture_output=True, text=True, check=True)
     assert done.stdout.strip() == told

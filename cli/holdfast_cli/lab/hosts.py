@@ -2,12 +2,13 @@
 
 import concurrent.futures
 import json
+import os
 import subprocess
 import time
 from dataclasses import dataclass
 from pathlib import Path
 
-from control_container import UNCONFINED
+from control_container import IMAGE_VARIABLE, UNCONFINED
 
 from .. import paths
 from ..paths import LAB
@@ -101,10 +102,15 @@ def owner() -> str:
     return docker("container", "inspect", "-f", f'{{{{index .Config.Labels "{LABEL}"}}}}', names[0]).stdout.strip() if names else ""
 
 
+def _may_exist(path: Path) -> bool:
+    """The control container sees no checkout but its own."""
+    return IMAGE_VARIABLE in os.environ or path.exists()
+
+
 def check_owner() -> None:
     """Leave a lab alone that another checkout made, or the package."""
     if (other := owner()) and other != str(paths.OWNER):
-        theirs = f"{other}/bin/lab" if Path(other, "bin/lab").exists() else "holdfast-deploy lab"
+        theirs = f"{other}/bin/lab" if _may_exist(Path(other, "bin/lab")) else "holdfast-deploy lab"
         raise Problem(
             f"another lab is on this machine, created from {other}",
             f"use that one, or remove it: {theirs} down (or {LAB} down --any here)",
@@ -113,7 +119,7 @@ def check_owner() -> None:
 
 def make(report: Report, lab: Lab, image: str) -> str:
     """Have every host running and ready to be used, with our key in and its host key recorded; returns a note."""
-    if (other := owner()) and not Path(other).exists():
+    if (other := owner()) and not _may_exist(Path(other)):
         remove(report, any_owner=True)  # of a checkout that is gone, and its keys with it: nobody can use it
     check_owner()
     _make_key(report)
