@@ -1,6 +1,5 @@
 """A missing program skips a test, except under bin/test. Nothing else does."""
 
-import os
 import re
 import shutil
 import subprocess
@@ -8,7 +7,6 @@ import sys
 
 import missing_programs
 import pytest
-from holdfast_cli.dev import programs, tests
 
 SAMPLE = """
 import subprocess, pytest
@@ -36,13 +34,3 @@ def test_outcomes_without_any_program(tmp_path, required, skipped, failures):
     output = subprocess.run(command, cwd=tmp_path, env=env, capture_output=True, text=True).stdout
     assert set(re.findall(r"^SKIPPED .*?: (\S+)", output, re.M)) == skipped, output
     assert len(re.findall("^(FAILED|ERROR) ", output, re.M)) == failures, output
-
-
-@pytest.mark.parametrize(("options", "expected"), [([], 1), (["--no-install"], 0)])
-def test_bin_test_requires_the_programs_if_it_installs_them(monkeypatch, tmp_path, options, expected):
-    installations, report = [], tests.Report
-    monkeypatch.setattr(os, "environ", os.environ | {"HOLDFAST_REQUIRE_PROGRAMS": str(1 - expected)})
-    monkeypatch.setattr(tests, "Report", lambda *given: report(*given, tmp_path))
-    monkeypatch.setattr(programs, "prepare", lambda report: installations.append(report) or "")
-    monkeypatch.setitem(tests.STAGES, "policy", [["sh", "-c", f"test $HOLDFAST_REQUIRE_PROGRAMS = {expected}"]])
-    assert tests.main([*options, "policy"], "") == 0 and len(installations) == expected

@@ -17,8 +17,8 @@ from plays import run
 
 #: What nobody needs who deploys. A new folder at the top belongs here or into the package.
 LEFT_OUT = re.compile(
-    r"(\.ci|\.config|\.github|client|molecule|tests|app/tests|app/benchmarks)/|cli/holdfast_cli/dev/|bin/(test|drills|holdfast-deploy)$"
-    r"|(?!ansible\.cfg)[^/]+$"
+    r"(\.ci|\.config|\.github|client|molecule|tests|app/tests|app/benchmarks)/|cli/holdfast_cli/dev/"
+    r"|bin/(control|drills|holdfast-deploy|quickstart|test)$|(?!ansible\.cfg)[^/]+$"
 )
 #: What lies around in a used checkout.
 OWN = ["inventories/mine/hosts.yml", ".lab/secrets/key", "app/.env", "app/.secrets/key", "roles/app/files/__pycache__/x.pyc"]
