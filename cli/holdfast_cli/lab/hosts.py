@@ -2,10 +2,13 @@
 
 import concurrent.futures
 import json
+import os
 import subprocess
 import time
 from dataclasses import dataclass
 from pathlib import Path
+
+from control_container import IMAGE_VARIABLE, UNCONFINED
 
 from .. import paths
 from ..paths import LAB
@@ -18,6 +21,7 @@ NETWORK = "holdfast-lab"
 #: How long a host may take until all its services were started, and then until it lets us in. A busy machine needs most of it.
 BOOT_SECONDS, SSH_SECONDS = 240, 60
 TIMED_OUT = 124  # the exit code of timeout(1)
+CGROUP_V2 = Path("/sys/fs/cgroup/cgroup.controllers")
 
 
 @dataclass(frozen=True)
@@ -98,10 +102,15 @@ def owner() -> str:
     return docker("container", "inspect", "-f", f'{{{{index .Config.Labels "{LABEL}"}}}}', names[0]).stdout.strip() if names else ""
 
 
+def _may_exist(path: Path) -> bool:
+    """The control container sees no checkout but its own."""
+    return IMAGE_VARIABLE in os.environ or path.exists()
+
+
 def check_owner() -> None:
     """Leave a lab alone that another checkout made, or the package."""
     if (other := owner()) and other != str(paths.OWNER):
-        theirs = f"{other}/bin/lab" if Path(other, "bin/lab").exists() else "holdfast-deploy lab"
+        theirs = f"{other}/bin/lab" if _may_exist(Path(other, "bin/lab")) else "holdfast-deploy lab"
         raise Problem(
             f"another lab is on this machine, created from {other}",
             f"use that one, or remove it: {theirs} down (or {LAB} down --any here)",
@@ -110,7 +119,7 @@ def check_owner() -> None:
 
 def make(report: Report, lab: Lab, image: str) -> str:
     """Have every host running and ready to be used, with our key in and its host key recorded; returns a note."""
-    if (other := owner()) and not Path(other).exists():
+    if (other := owner()) and not _may_exist(Path(other)):
         remove(report, any_owner=True)  # of a checkout that is gone, and its keys with it: nobody can use it
     check_owner()
     _make_key(report)
@@ -171,15 +180,13 @@ def _make_host(report: Report, host: Host, image: str) -> bool:
 
 
 def _systemd_options() -> list[str]:
-    """What systemd as PID 1 and a nested engine need; every capability but the one that some virtual machines lack."""
-    options = [
-        "--cgroupns", "host", "--volume", "/sys/fs/cgroup:/sys/fs/cgroup:rw", "--volume", "/var/lib/docker",
-        "--tmpfs", "/run", "--tmpfs", "/tmp:exec", "--cap-add", "ALL", "--cap-drop", "SYS_RESOURCE",
-        "--security-opt", "seccomp=unconfined", "--security-opt", "apparmor=unconfined", "--security-opt", "systempaths=unconfined",
-    ]  # fmt: skip
-    if not Path("/sys/fs/cgroup/cgroup.controllers").exists():
-        options += ["--env", "SYSTEMD_PROC_CMDLINE=systemd.unified_cgroup_hierarchy=0 SYSTEMD_CGROUP_ENABLE_LEGACY_FORCE=1"]
-    return options
+    """What systemd as PID 1 and a nested engine need."""
+    options = ["--volume", "/var/lib/docker", "--tmpfs", "/run", "--tmpfs", "/tmp:exec", *UNCONFINED]
+    if CGROUP_V2.exists():
+        # runc builds a container's cgroup path from the root of the tree, so each host needs its own root. See also host/boot.sh.
+        return [*options, "--cgroupns", "private"]
+    legacy = "SYSTEMD_PROC_CMDLINE=systemd.unified_cgroup_hierarchy=0 SYSTEMD_CGROUP_ENABLE_LEGACY_FORCE=1"
+    return [*options, "--cgroupns", "host", "--volume", "/sys/fs/cgroup:/sys/fs/cgroup:rw", "--env", legacy]
 
 
 def _prepare_ssh(lab: Lab, host: Host) -> str:
