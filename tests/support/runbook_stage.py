@@ -46,6 +46,7 @@ VERSION: dict[str, Any] = {"version": "3f2a91c2-5b1e0c", "images": {"app": "imag
 FOUND: dict[str, Any] = {
     "__region_plan": {"epoch": 4, "loss": [], "behind": []},
     "__data_format_host": {"format": 1},
+    "__drill_beside": {"stdout_lines": ["{}"]},
     "__drill_missing": [],
     "__region_seen": {"epoch": 3, "nodes": {}},
     "__region_switchover_supported": True,

@@ -63,6 +63,7 @@ GROUPS = {
     "upgrade_pip": on_own_hosts("from 78c018f, installed with pip, to this tree, and back", "one_file/test_upgrade", "-k", "78c018f"),
     "switch": on_own_hosts("from the first release to data format 2, interrupted once", "proofs/test_switch", "-x"),
     "tokens": on_new_lab("adding, using and revoking a token with a prefix, under load", [*proof("tokens"), "-s", "-x"]),
+    "tfstate": on_new_lab("OpenTofu through lost replies, a lost zone, a switchover and a restore", [*proof("tfstate"), "-s", "-x"]),
     "serving": on_new_lab("DNS, images, app instances, the checklist", long("molecule/tests/serving", f"--ignore={GIVEN_CERTIFICATE}")),
     "edge": on_new_lab("your own certificate; replacing an edge", long(GIVEN_CERTIFICATE), proof("edge")),
     "zone_loss": on_new_lab(
