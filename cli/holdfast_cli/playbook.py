@@ -13,6 +13,7 @@ from .progress import Problem, Report, Step, last_lines
 
 #: A task's failure stands there twice; the line with its host counts.
 FAILED = re.compile(r"^(?:\[ERROR\]: (?!Task failed)|fatal: |failed: )(.*)")
+WARNING = re.compile(r'"msg": ("WARNING: .*")')
 RECAP = re.compile(r"^(\S+)\s+: ok=(\d+)\s+changed=(\d+)\s+unreachable=(\d+)\s+failed=(\d+)")
 
 #: A folder that is not there, so that Ansible takes the collections of our own environment and not older ones of the user's.
@@ -57,7 +58,7 @@ def said(failure: str) -> str:
     if not isinstance(fields, dict):
         return failure[:400]
     output = last_lines(str(fields.get("stderr") or fields.get("stdout") or ""), 8)
-    return f"{host} {str(fields.get('msg', ''))[:400]}" + (f"\n{output}" if output else "")
+    return f"{host} {str(fields.get('msg', ''))[:1500]}" + (f"\n{output}" if output else "")
 
 
 class Watcher:
@@ -85,6 +86,8 @@ class Watcher:
         elif match := FAILED.match(text):
             hidden = self.cause if '{"censored": ' in text else ""
             self.errors.append(f"{self.task}: {said(match[1])}{hidden}")
+        elif match := WARNING.fullmatch(text.strip()):
+            self.step.echo(json.loads(match[1]))
         elif match := RECAP.match(text):
             self.changed[match[1]] = int(match[3])
             if match[4] != "0" or match[5] != "0":

@@ -1,11 +1,16 @@
 ---
 # The quick try of the service with Compose alone, as app/README.md tells it, on the operations host (it has Compose).
+shared_state: true
 scenario:
   test_sequence:
     - converge
     - verify
     - cleanup
 ansible:
+  executor:
+    args:
+      ansible_playbook:
+        - --inventory=${MOLECULE_PROJECT_DIRECTORY}/inventories/lab
   playbooks:
     converge: converge.yml
     cleanup: cleanup.yml

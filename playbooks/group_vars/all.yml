@@ -8,6 +8,8 @@ main_region_assumed: "{{ main_region | string if main_region is defined else loo
 regions: "{{ lookup('topology', 'regions', main=main_region_assumed) }}"
 region_active_at_first: "{{ main_region_assumed }}"
 region_rpo_seconds: 300
+# The slowest round trip between two zones of a region, if they are separate sites. See docs/layouts.md.
+zone_round_trip_ms: 0
 # ansible_host is for SSH only. Services listen on address; clients and the control machine connect to public_address. See docs/networks.md.
 address: "{{ ansible_host | default(inventory_hostname) }}"
 public_address: "{{ address }}"
@@ -95,6 +97,7 @@ node_addresses: "{{ lookup('topology', 'node_addresses', regions=regions, source
 # Whether a service listens on address, which must then be on one of the host's interfaces.
 binds_own_address: >-
   {{ address in ([redis_node_bind_address, edge_bind_address] if 'zones' in group_names else []) + ([exporters_bind_address] if exporters_monitors else []) }}
+network_round_trip_ms: "{{ zone_round_trip_ms | string }}"
 network_host:
   address: "{{ address }}"
   public_address: "{{ public_address }}"
@@ -227,6 +230,8 @@ monitoring_name_servers: "{{ lookup('topology', 'addresses', names=groups.name_s
 
 # Thresholds that follow from other decisions, or from those roles' own defaults.
 monitoring_max_staleness_ms: "{{ lookup('ansible.builtin.vars', 'app_max_staleness_ms', default=5000) | int }}"
+# As in app/src/holdfast/slow/judge.py.
+monitoring_latency_ms: "{{ (500 + 6.25 * zone_round_trip_ms | int) | int }}"
 monitoring_rpo_seconds: "{{ region_rpo_seconds | int }}"
 monitoring_backup_seconds: "{{ (lookup('ansible.builtin.vars', 'backup_aof_minutes', default=4) | int * 60) if backup_wanted | bool else 0 }}"
 monitoring_keeps_time: "{{ lookup('ansible.builtin.vars', 'baseline_keeps_time', default=true) | bool }}"
@@ -259,7 +264,7 @@ monitoring_away: "{{ region_other if monitoring_fault.kind in ['power', 'partiti
 region_export_file: "{{ drill_directory }}/only-there.jsonl"
 drill_replay_file: "{{ region_export_file }}"
 evidence_drills_allowed: "{{ drills_allowed }}"
-evidence_metrics_hosts: "{{ groups.operations }}"
+evidence_metrics_hosts: "{{ (groups.operations + (monitors_there if zone_round_trip_ms | int and regions | length == 1 else [])) | unique }}"
 evidence_records_hosts: "{{ monitors_there }}"
 evidence_records_directory: "{{ monitoring_records_directory }}"
 monitoring_records_directory: /var/lib/holdfast-records

@@ -42,6 +42,9 @@ app_secret_key_previous: "{{ vault_app_secret_key_previous }}"
 app_api_tokens: "{{ vault_app_api_tokens }}"
 app_witness: >-
   {{ lookup('topology', 'address', name=witness_host, sources=[inventory_hostname]) ~ ':' ~ witness_port | int if witness_wanted | bool else '' }}
+# 25 round trips, for large values and retries of conditional writes. A witness allows at most 2 s.
+app_network_timeout_seconds: "{{ [1.0, [zone_round_trip_ms | int / 40, 2.0] | min] | max }}"
+slow_round_trip_ms: "{{ zone_round_trip_ms | int }}"
 app_failover_rpo_seconds: "{{ region_rpo_seconds | int }}"
 redis_node_has_agent: "{{ region_other != '' }}"
 app_monitors: "{{ monitoring_readers }}"

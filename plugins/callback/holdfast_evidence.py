@@ -234,7 +234,7 @@ class CallbackModule(CallbackBase):
             self.console.say("Cleaning up ..." if begun else "Rolling back ...")
             self.console.status("Running put_back.yml")
             state = runbook_cleanup.roll_back(self.launcher, self.place.parent, undo, set(self.away)) or state
-        if (self.record["fault"] or {}).get("kind") == "power" and not begun:
+        if (self.record["fault"] or {}).get("kind") == "power" and not begun and "zone" not in self.record["fault"]:
             state += f" The drill's hosts are still powered off: start them (in the lab: {paths.LAB} create)."
         self.record |= {"failed_phase": stop.title, "failed_hosts": list(stop.failures), "stopped": stop.recorded(state)}
         return stop.shown(state)

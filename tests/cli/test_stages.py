@@ -126,3 +126,12 @@ def test_resume_repeats_only_groups_that_failed_or_whose_files_changed(tmp_path,
 def test_changed_selects_groups_in_addition_to_the_named_ones(monkeypatch, arguments, base, changed, groups):
     monkeypatch.setattr(affected, "changed_files", {base: [changed]}.get)
     assert tests.stages(["proofs", *arguments.split()]) == [f"proofs {name}" for name in groups]
+
+
+@pytest.mark.parametrize(("options", "expected"), [([], 1), (["--no-install"], 0)])
+def test_programs_are_required_if_they_are_installed(monkeypatch, options, expected):
+    installations = []
+    monkeypatch.setenv("HOLDFAST_REQUIRE_PROGRAMS", str(1 - expected))
+    monkeypatch.setattr(programs, "prepare", lambda report: installations.append(report) or "")
+    monkeypatch.setitem(tests.STAGES, "policy", [["sh", "-c", f"test $HOLDFAST_REQUIRE_PROGRAMS = {expected}"]])
+    assert tests.main([*options, "policy"], "") == 0 and len(installations) == expected

@@ -34,13 +34,13 @@ class Smtp(socketserver.StreamRequestHandler):
 
 
 class Sink:
-    def __init__(self):
+    def __init__(self, address="127.0.0.1", port=0):
         self.received = []
-        self.servers = [ThreadingHTTPServer(("127.0.0.1", 0), Webhook), socketserver.ThreadingTCPServer(("127.0.0.1", 0), Smtp)]
+        self.servers = [ThreadingHTTPServer((address, port), Webhook), socketserver.ThreadingTCPServer(("127.0.0.1", 0), Smtp)]
         for server in self.servers:
             server.received, server.daemon_threads = self.received, True
             threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
-        self.url = f"http://127.0.0.1:{self.servers[0].server_address[1]}"
+        self.url = f"http://{address}:{self.servers[0].server_address[1]}"
         self.smarthost = f"127.0.0.1:{self.servers[1].server_address[1]}"
 
     def close(self):

@@ -40,6 +40,7 @@ GIVEN: dict[str, dict[str, Any]] = {
     "update_hosts": {"confirm": "update"},
     "rotate_certificates": {"renew": "leaves", "confirm": "leaves"},
     "rotate_secrets": {"stage": "use", "confirm": "use"},
+    "zone_drill": {"drill_zone": "b", "confirm": "b", "drills_allowed": True, "evidence_drill": False},  # nothing measures here
 }
 VERSION: dict[str, Any] = {"version": "3f2a91c2-5b1e0c", "images": {"app": "image"}, "settings": {"all": {"app_log_level": "INFO"}}}
 #: What the real roles would find out.
@@ -65,6 +66,8 @@ FOUND: dict[str, Any] = {
     "__rotation_store": {"given": {}},
     "__backup_drill_results": [],
     "__drill_times": {},
+    "__drill_zone_plan": {"host": "b1"},
+    "__drill_zone_steps": ["isolate b1"],
     "__versions_from": VERSION,
     "__versions_found": VERSION,
     "__versions_to": VERSION | {"version": "9c1d0000-5b1e0c"},

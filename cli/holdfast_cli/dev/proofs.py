@@ -6,7 +6,7 @@ Keep a group within 45 minutes on two cores. Split one that outgrows that.
 from typing import NamedTuple
 
 from .. import paths
-from .commands import PYTHON, TOOLING, molecule, pytest
+from .commands import PYTHON, ROLE_SCENARIOS, TOOLING, molecule, pytest
 
 LAB = [PYTHON, f"{paths.ROOT}/bin/lab"]
 NODE_FAULTS = "node or password or certificate or disk or damaged"
@@ -47,6 +47,7 @@ GROUPS = {
     "service": Group("10,000 simulation seeds; long integration tests", [pytest("app/tests/simulation"), long("app/tests/integration")]),
     "tooling": Group("the long tests of tests/", [long(*TOOLING), long("tests/repositories"), long("tests/restores")]),
     "client": Group("export and import of 250,000 keys in constant memory; installation with pip", [long("-s", "tests/client")]),
+    "roles": Group("the roles' Molecule scenarios, one container each", [molecule(name) for name in ROLE_SCENARIOS]),
     "install": on_own_hosts("from a Git URL: three servers, then a standby, then a new address", "one_file/test_one_file"),
     "cloud": on_own_hosts("private networks behind NAT, a load balancer and a jump host", "one_file/test_cloud", "-x"),
     "newest": on_own_hosts("from a wheel, on the newest Python and ansible-core: deploy, failover, failback", "one_file/test_newest"),
@@ -59,6 +60,7 @@ GROUPS = {
         "every host and the control machine are lost, and recovered from the kit",
         [pytest("-s", "-x", "molecule/tests/one_file/test_recovery.py")],
     ),
+    "three_sites": on_own_hosts("40 to 80 ms apart: a drill of each site, and the first is replaced", "one_file/test_three_sites", "-x"),
     "upgrade": on_own_hosts("from f06a5c5 and its example inventory to this tree, and back", "one_file/test_upgrade", "-k", "f06a5c5"),
     "upgrade_pip": on_own_hosts("from 78c018f, installed with pip, to this tree, and back", "one_file/test_upgrade", "-k", "78c018f"),
     "switch": on_own_hosts("from the first release to data format 2, interrupted once", "proofs/test_switch", "-x"),
@@ -68,9 +70,10 @@ GROUPS = {
     "edge": on_new_lab("your own certificate; replacing an edge", long(GIVEN_CERTIFICATE), proof("edge")),
     "zone_loss": on_new_lab(
         "a lost zone, the firewall, the Compose quick start",
-        molecule(without=("default", "failover")),
+        molecule("reachability", "quick_try", "zone_loss"),
         long("molecule/tests/firewall"),
         long("molecule/tests/zone_loss"),
+        [*LAB, "drill", "--zone", "b"],
     ),
     "failover": on_new_lab("power loss, a partition, bin/drills", long("molecule/tests/failover"), proof("drills", "partition")),
     "distance": with_witness(

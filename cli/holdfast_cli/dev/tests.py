@@ -42,10 +42,11 @@ STAGES: dict[str, list[list[str]]] = {
         *(pytest("-n", "2", "-m", "not long", tests) for tests in ("app/tests/unit", "tests/repositories", "tests/restores")),
         pytest("-m", "not long", "tests/client"),
     ],
+    "pure": [pytest("-n", "2", "-m", "not long", "app/tests/unit")],  # part of unit
     "simulation": [["env", "SIMULATION_SEEDS=2000", *pytest("app/tests/simulation")]],
     "integration": [pytest(*processes(6), "-m", "not (alone or long)", "app/tests/integration"), ALONE],
     # Molecule remembers, outside the checkout, that it has made hosts which may be gone since.
-    "molecule": [tool("molecule", "reset"), molecule(without=("firewall", "quick_try", "zone_loss"))],
+    "molecule": [tool("molecule", "reset"), molecule("default", "failover")],
     **{f"proofs {name}": group.commands for name, group in proofs.GROUPS.items()},
 }
 FAST = ["policy", "unit", "integration", "lint", "simulation"]
@@ -90,6 +91,10 @@ def main(arguments: list[str], usage: str) -> int:
 
 
 def _main(arguments: list[str]) -> int:
+    install = "--no-install" not in arguments
+    if not install:
+        arguments = [word for word in arguments if word != "--no-install"] or ["policy", "pure", "lint"]
+    os.environ["HOLDFAST_REQUIRE_PROGRAMS"] = str(int(install))  # see tests/support/missing_programs.py
     chosen = stages(arguments)
     if unknown := [name for name in chosen if name not in STAGES]:
         fix = f"choose from {', '.join(ALL)}, proofs or --fast. bin/test proofs --list shows the groups"
@@ -101,7 +106,7 @@ def _main(arguments: list[str]) -> int:
     if "--list" in arguments:
         print(proofs.listing([name.removeprefix("proofs ") for name in chosen if name not in ALL]))
     elif chosen:
-        return _run_stages(chosen, reused)
+        return _run_stages(chosen, reused, install)
     else:
         print(results.table(reused) if reused else "The changed files call for no proof group.")
     return 0
@@ -129,14 +134,14 @@ def _recorded(stage: str, finished: list[results.Result]) -> Iterator[None]:
         results.record(finished[-1])
 
 
-def _run_stages(chosen: list[str], finished: list[results.Result]) -> int:
+def _run_stages(chosen: list[str], finished: list[results.Result], install: bool) -> int:
     report = Report("test", len(chosen) + 1)
     passed, failed = [], []
     seconds: defaultdict[str, float] = defaultdict(float)
     beside = ThreadPoolExecutor(2)
     try:
         with report.step("Install what the tests need") as step, explained("cannot install what the tests need"):
-            step.note = programs.prepare(report)
+            step.note = programs.prepare(report) if install else programs.check_environment()
         begun: dict[str, list[Future[Ran]]] = {}
         for number, name in enumerate(chosen):
             ahead = _images_ahead() if name == "integration" and "molecule" in chosen[number:] else None

@@ -16,6 +16,8 @@ import subprocess
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
+import control_container
+
 from .. import paths
 from ..progress import Problem, Report
 from . import hosts, machine
@@ -92,6 +94,7 @@ def remove() -> None:
         Link(directory.name).remove()
     for table, rule in RULES.items():
         subprocess.run(f"iptables -t {table} -D {rule}".split(), capture_output=True)
+    control_container.stop_daemons()
     LINKS.rmdir()
 
 
@@ -139,7 +142,8 @@ class Link:
 
     def _start(self, report: Report, program: str, options: str) -> None:
         """With a high priority, or a busy machine would add to the delay."""
-        _run(report, f"nice -n -10 {program} --daemon --pidfile {self.directory}/{program}.pid {options}")
+        prefix = " ".join(control_container.daemon_prefix())
+        _run(report, f"{prefix} nice -n -10 {program} --daemon --pidfile {self.directory}/{program}.pid {options}")
 
     def _processes(self) -> list[int]:
         """Checks each command line, because a PID may have been reused."""

@@ -45,7 +45,9 @@ def _run(words: list[str], description: str) -> int:
         commands.add_parser(command.__name__, help=text, description=text, allow_abbrev=False).set_defaults(command=command)
     for name in ("up", "reset"):
         commands.choices[name].add_argument("--witness", action="store_true", help="add a witness for automatic failover, until down")
-    commands.choices["drill"].add_argument("--automatic", action="store_true", help="let the standby take over by itself")
+    kind = commands.choices["drill"].add_mutually_exclusive_group()
+    kind.add_argument("--automatic", action="store_true", help="let the standby take over by itself")
+    kind.add_argument("--zone", help="cut off only this zone (a, b or c), and bring it back")
     for option, text in (("regions", "the regions (default: as between zones)"), ("zones", "the zones of east (default: 0)")):
         commands.choices["delay"].add_argument(f"--{option}", type=_milliseconds, metavar="MS", help=f"round-trip time between {text}")
     commands.choices["status"].add_argument("--json", action="store_true", help="print addresses and credential paths as JSON")
@@ -64,7 +66,7 @@ def _run(words: list[str], description: str) -> int:
     given, unknown = parser.parse_known_args(words[:2] if words[0] == "ssh" else words)
     given.remote = words[2:]  # argparse would take the remote command's options for ours
     if unknown and given.command is drill:
-        parser.error(f"drill takes no arguments but --automatic: {' '.join(unknown)}")
+        parser.error(f"drill takes no arguments but --automatic or --zone: {' '.join(unknown)}")
     if unknown and given.command is reset:
         parser.error(f"reset takes no arguments but --witness: {' '.join(unknown)}")
     if given.command is delay and (unknown or given.regions is given.zones is None):
@@ -265,7 +267,7 @@ def ssh(given: argparse.Namespace) -> int:
 
 
 def drill(given: argparse.Namespace) -> int:
-    return drills.main(given.automatic)
+    return drills.main(given.automatic) if given.zone is None else drills.lose_zone(given.zone)
 
 
 def delay(given: argparse.Namespace) -> int:

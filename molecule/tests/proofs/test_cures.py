@@ -56,8 +56,13 @@ def test_data_that_does_not_agree_is_healed(lab):
 SLOW_DISK = """set -e
 disk=$(stat -c %%Hd:%%Ld /var/lib/docker)
 if [ -e /sys/dev/block/$disk/partition ]; then disk=$(cat /sys/dev/block/$disk/../dev); fi
-group=$(sed -n 's/^[0-9]*:blkio://p' /proc/$(docker inspect --format '{{.State.Pid}}' db_g2)/cgroup)
-echo "$disk %s" > /sys/fs/cgroup/blkio$group/blkio.throttle.write_iops_device"""
+iops=%s groups=/proc/$(docker inspect --format '{{.State.Pid}}' db_g2)/cgroup
+if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
+    [ $iops != 0 ] || iops=max
+    echo "$disk wiops=$iops" > /sys/fs/cgroup$(sed -n 's/^0:://p' $groups)/io.max
+else
+    echo "$disk $iops" > /sys/fs/cgroup/blkio$(sed -n 's/^[0-9]*:blkio://p' $groups)/blkio.throttle.write_iops_device
+fi"""
 SLOW_LINK = """nft -f - << 'END'
 table inet slow { chain in { type filter hook prerouting priority -400; ip saddr %s numgen random mod 2 == 0 drop; }; }
 END"""

@@ -87,13 +87,13 @@ groups:
         expr: |
           histogram_quantile(0.99, sum by (region, mode, operation, le) (
             rate(app_request_latency_seconds_bucket{part_of="holdfast", job="service"}[1m])
-          )) > 0.5
+          )) > on () group_left () setting:latency_seconds
           and sum by (region, mode, operation) (rate(app_request_latency_seconds_count{part_of="holdfast", job="service"}[1m])) > 1.6
         for: 2m
         labels: {severity: warning, part_of: holdfast}
         annotations:
           summary: "p99 latency of {{ $labels.mode }} {{ $labels.operation }} requests in {{ $labels.region }} is {{ $value | humanizeDuration }}."
-          notice: "At least 1% of requests take longer than 500 ms."
+          notice: "At least 1% of requests exceed the latency threshold: 500 ms, or more between distant sites."
           first: "holdfast-deploy run find_slow -i INVENTORY -e '{reason: SlowRequests fires}'"
           runbook_url: docs/alerts/SlowRequests.md
       # The window is shorter than `for`, so that one short restart, which stays in the window for 20 s, cannot fire.
@@ -395,12 +395,17 @@ groups:
           notice: "None now. Losing the active region would need an operator."
           first: "holdfast region auto"
           runbook_url: docs/alerts/FailoverNotArmed.md
+      # Without a standby a zone drill counts, and the first is due 92 days after the deployment.
       - alert: DrillOverdue
         expr: |
           (
             time() - max(last_over_time(holdfast_drill_last_success_timestamp_seconds{part_of="holdfast", runbook="dr_failover"}[1d])) > 92 * 86400
             or absent_over_time(holdfast_drill_last_success_timestamp_seconds{part_of="holdfast", runbook="dr_failover"}[1d])
           ) and on () setting:regions > 1
+          or time() - (
+            max(last_over_time(holdfast_drill_last_success_timestamp_seconds{part_of="holdfast", runbook="zone_drill"}[1d]))
+            or min(holdfast_upkeep_expected_since_timestamp_seconds{part_of="holdfast"})
+          ) > 92 * 86400 and on () setting:regions == 1 and on () region:nodes:count >= 3
         for: 1h
         labels: {severity: warning, part_of: holdfast}
         annotations:
@@ -409,7 +414,9 @@ groups:
           # Without drill=true, which is refused unless the inventory allows drills.
           first: "{{ with query `region:standby:info` -}}
             holdfast-deploy run dr_failover -i INVENTORY --check -e to={{ . | first | label `region` }} -e '{reason: DrillOverdue fires}'
-            {{- else }}holdfast health{{ end }}"
+            {{- else }}{{ with query `up{part_of='holdfast', job='redis'} and on () setting:regions == 1` -}}
+            holdfast-deploy run zone_drill -i INVENTORY --check -e drill_zone={{ . | first | label `zone` }} -e '{reason: DrillOverdue fires}'
+            {{- else }}holdfast health{{ end }}{{ end }}"
           runbook_url: docs/alerts/DrillOverdue.md
 
   - name: edges

@@ -150,8 +150,9 @@ def recovery_items(backups: dict[str, Any], listed: dict[str, Any]) -> list[dict
 
 
 def drill_item(evidence: str, now: float, has_standby: bool, days: int = 90) -> dict[str, Any]:
-    """An item from the records in the directory of evidence: the newest fail-over that was a drill and passed must be young enough."""
-    records = [json.loads(path.read_text()) for path in Path(evidence).glob("*-dr_failover/record.json")]
+    """The newest passed drill must be recent: a failover or, without a standby, a zone drill."""
+    runbook = "dr_failover" if has_standby else "zone_drill"
+    records = [json.loads(path.read_text()) for path in Path(evidence).glob(f"*-{runbook}/record.json")]
     passed = [
         record for record in records if record.get("drill") and record.get("verdict") == "passed" and record.get("rto_seconds") is not None
     ]
@@ -163,13 +164,13 @@ def drill_item(evidence: str, now: float, has_standby: bool, days: int = 90) -> 
         if newest
         else "no drill has passed: see docs/drills.md to run one"
         if has_standby
-        else "there is no standby region to fail over to: losing the region means a restore"
+        else "there is no standby region, and no zone drill has passed: see holdfast-deploy run zone_drill"
     )
     return {
         "section": "High availability",
         "item": f"A failover was proven within {days} days",
         "passed": age is not None and age <= days,
-        "pending": not has_standby or not any(record.get("drill") for record in records),
+        "pending": not any(record.get("drill") and (has_standby or record.get("fault")) for record in records),
         "evidence": said,
     }
 

@@ -58,6 +58,7 @@ def _verdict(drill: Drill, measurement: Measurement | None, judgement: Judgement
         tag("ul", [tag("li", reason) for reason in judgement.reasons]) if judgement.reasons else None,
         tag("p", _summary(measurement)),
         _link_note(drill, measurement),
+        _zone_note(measurement),
         _recovered(drill),
         class_=f"verdict {class_}",
         aria_labelledby="verdict",
@@ -89,6 +90,12 @@ def _link_note(drill: Drill, measurement: Measurement | None) -> Html | None:
         f"replicate. The RTO includes that time; writes failed for {duration(numbers['refused_seconds'])}.",
         id="link",
     )
+
+
+def _zone_note(measurement: Measurement | None) -> Html | None:
+    if not (measurement and measurement.measured and measurement.zone_loss):
+        return None
+    return tag("p", measurement.zone_loss.note({face.mode: face.lost for face in measurement.faces}), id="zone")
 
 
 def _recovered(drill: Drill) -> Html | None:

@@ -46,6 +46,8 @@ def judge(drill: Drill, measurement: Measurement | None) -> Judgement:
         reasons += [f"not measured: {problem}" for problem in measurement.problems or ["the probe has no target"]]
         return Judgement(_not_passed(drill), False, reasons, NOT_MEASURED)
     reasons += _missed(drill, measurement) + _coordination(drill, measurement.lock_and_counter)
+    if measurement.zone_loss:
+        reasons += measurement.zone_loss.reasons(sum(face.lost for face in measurement.faces if face.mode == "cp"))
     verdict = _not_passed(drill) if reasons else "passed"
     return Judgement(verdict, True, reasons, FAILED if reasons else PASSED)
 
@@ -71,6 +73,8 @@ def updated(drill: Drill, measurement: Measurement | None, judgement: Judgement)
             "faces": {face.mode: _face(face) for face in measurement.faces},
             "lock_and_counter": measurement.lock_and_counter,
         }
+        if measurement.zone_loss:
+            record["measurement"]["zone_loss"] = asdict(measurement.zone_loss)
     return record
 
 

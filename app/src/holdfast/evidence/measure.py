@@ -21,6 +21,7 @@ from ..probe.report import NoRun, Report
 from ..probe.series import Gap, loss_window
 from .clients import Client, Failures, measure_client, refused_seconds
 from .drill import FIGURES, Drill
+from .zone_loss import ZoneLog, ZoneLoss
 
 #: A probe that itself did not run for so long, or for this share of the time, has not measured the service.
 MAX_STALL_SEC = 5.0
@@ -82,6 +83,7 @@ class Measurement:
     moment_is: str = ""
     probe: dict[str, Any] = field(default_factory=dict)
     lock_and_counter: dict[str, int] | None = None
+    zone_loss: ZoneLoss | None = None
 
     @property
     def measured(self) -> bool:
@@ -106,16 +108,18 @@ class Measurement:
 def measure(path: Path, drill: Drill) -> Measurement:
     """Memory: some 30 bytes a write. Never raises for what is in the file."""
     failures: dict[str, Failures] = defaultdict(Failures)
-    report, number = Report(), 0
+    report, zone, number = Report(), ZoneLog(), 0
     try:
         with path.open(encoding="utf-8", errors="replace") as lines:
             for number, record in enumerate(decode(lines), start=1):  # noqa: B007
                 report.add(record)
+                if record is not None:
+                    zone.add(record)
                 if record is not None and record["type"] == "request" and record["op"] == "write":
                     failures[record["writer"]].add(record)
         if number == 0:
             return Measurement(["probe.jsonl is empty"], [])
-        return _measure(report, failures, drill)
+        return _measure(report, failures, zone, drill)
     except FileNotFoundError:
         return Measurement(["probe.jsonl is missing: no probe measured this run"], [])
     except OSError as problem:
@@ -126,7 +130,7 @@ def measure(path: Path, drill: Drill) -> Measurement:
         return Measurement([f"probe.jsonl is corrupt at line {number}"], [])
 
 
-def _measure(report: Report, failures: dict[str, Failures], drill: Drill) -> Measurement:
+def _measure(report: Report, failures: dict[str, Failures], zone: ZoneLog, drill: Drill) -> Measurement:
     result = report.result()
     wall = parse_time(result["start"])
     at, kind = _moment(drill)
@@ -134,16 +138,16 @@ def _measure(report: Report, failures: dict[str, Failures], drill: Drill) -> Mea
     inside = 0 <= moment <= result["seconds"]
     mono = report.began + moment
     faces = [
-        _face(mode, of, report, failures, mono if inside and result["verified"] else None)
+        _face(mode, of, report, failures, mono if inside and result["verified"] else None, zone.pinned)
         for mode, of in sorted(result["modes"].items(), reverse=True)  # CP first
     ]
     problems = _problems(result, report)
     if not inside:
         problems.append(f"the {kind} is outside the probe's run ({result['start']} to {result['end']})")
     else:
-        problems += _coverage(report, drill, mono, wall, kind)
+        problems += _coverage(report, drill, mono, wall, kind) + zone.problems(report, mono)
     seconds, probe, both = result["seconds"], result["probe"], result["lock_and_counter"]
-    return Measurement(problems, faces, wall, seconds, moment if inside else None, kind, probe, both)
+    return Measurement(problems, faces, wall, seconds, moment if inside else None, kind, probe, both, zone.result(mono))
 
 
 def _moment(drill: Drill) -> tuple[float, str]:
@@ -203,9 +207,17 @@ def _coverage(report: Report, drill: Drill, moment: float, wall: float, kind: st
     return problems
 
 
-def _face(mode: str, of: dict[str, Any], report: Report, failures: dict[str, Failures], moment: float | None) -> Face:
+def _face(
+    mode: str,
+    of: dict[str, Any],
+    report: Report,
+    failures: dict[str, Failures],
+    moment: float | None,
+    pinned: list[str],
+) -> Face:
     """``moment``: on the probe's clock; None: there are no RTO and RPO."""
     logs = {w: log for w, log in report.acks.writers.items() if log.mode == mode}
+    served = [writer for writer in logs if writer not in pinned]
     write = of["operations"].get("write", {})
     unexplained = of["violations"] - of["reads"]["stale_of_lost_writes"]
     if mode == "ap" and of["recovery"].get(LOST):
@@ -218,7 +230,7 @@ def _face(mode: str, of: dict[str, Any], report: Report, failures: dict[str, Fai
         "outcomes": write.get("outcomes", {}),
         "acknowledged": of["recovery"]["acknowledged"],
         "outcome_unknown": of["recovery"]["outcome_unknown"],
-        "refused_seconds": max((refused_seconds(log, failures[w], report) for w, log in logs.items()), default=0.0),
+        "refused_seconds": max((refused_seconds(logs[w], failures[w], report) for w in served), default=0.0),
         "violations": of["violations"],
         "unexplained_violations": max(0, unexplained),
     }
@@ -232,7 +244,7 @@ def _face(mode: str, of: dict[str, Any], report: Report, failures: dict[str, Fai
         seconds[second] = seconds.get(second, 0) + 1
     return Face(
         **face,
-        clients=[measure_client(writer, failures[writer], report, moment) for writer in logs],
+        clients=[measure_client(writer, failures[writer], report, moment) for writer in served],
         rpo_seconds=round(moment - lost[0], 3) if before else 0.0,
         loss_window_seconds=loss_window(lost, moment),
         lost=sum(seconds.values()),
