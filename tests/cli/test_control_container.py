@@ -104,7 +104,7 @@ def test_the_image_has_the_packages_that_every_run_would_otherwise_install():
 
 def test_hosts_share_no_cgroup_tree_on_v2(monkeypatch, tmp_path):
     monkeypatch.setattr(hosts, "CGROUP_V2", tmp_path)
-    options = " ".join(hosts._systemd_options())
+    options = " ".join(hosts.systemd_options())
     assert "--cgroupns private" in options and "/sys/fs/cgroup" not in options
 
 

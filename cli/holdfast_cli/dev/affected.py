@@ -15,6 +15,7 @@ from pathlib import Path
 from .. import paths
 from ..checkout import git
 from ..progress import Problem
+from .commands import ROLE_SCENARIOS
 from .proofs import GROUPS
 
 APP, CLI = "app/src/holdfast", "cli/holdfast_cli"
@@ -24,7 +25,7 @@ AREAS = {
     "app/src app/Dockerfile app/requirements* app/pyproject.toml app/.*ignore app/tests/integration app/tests/simulation": "service",
     "roles playbooks runbooks plugins inventories cli bin tests .github docs/examples": "tooling",
     "client": "client distance tokens",
-    "app/compose* app/.env.example molecule/quick_try molecule/zone_loss roles/firewall": "zone_loss",
+    "app/compose* app/.env.example bin/quickstart molecule/quick_try molecule/reachability molecule/zone_loss roles/firewall": "zone_loss",
     f"{APP}/*.lua {APP}/keys.py {APP}/kinds.py {APP}/versions.py": "upgrade upgrade_pip switch restore_region",
     f"{APP}/agent {APP}/region roles/witness": "auto_drills auto_quiet",
     f"{APP}/region roles/region roles/dns_failover runbooks/dr_* runbooks/open_region.yml": "failover second_faults switchover",
@@ -38,6 +39,10 @@ AREAS = {
     "roles/app roles/versions runbooks/deploy.yml runbooks/roll_back.yml": "versions upgrade_pip",
     "roles/data_format runbooks/switch_format.yml": "switch",
     "roles/edge": "edge distance",
+    " ".join(f"{top}/{role}" for role in ROLE_SCENARIOS for top in ("roles", "molecule")) + " molecule/shared molecule/tests/roles": "roles",
+    f"{APP}/*tfstate* docs/terraform.md runbooks/restore_key.yml": "tfstate",
+    f"{APP}/probe roles/drill roles/network runbooks/zone_drill.yml": "three_sites",
+    "roles/logs roles/verify docs/checklist.md docs/exercises.md": "checklist",
     "roles/acme": "acme",
     "roles/pki plugins/certificate_signing.py runbooks/rotate_certificates.yml": "rotate_certificates year",
     f"roles/rotation runbooks/rotate_secrets.yml {CLI}/vault": "rotate_secrets",

@@ -43,7 +43,7 @@ class RoleHost:
         run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", str(key)])
         run(["docker", "network", "create", "--label", LABEL, self.name])
         names = ["--name", self.name, "--hostname", "instance", "--network", self.name, "--label", LABEL]
-        run(["docker", "run", "--detach", *names, *hosts._systemd_options(), image])
+        run(["docker", "run", "--detach", *names, *hosts.systemd_options(), image])
         host_key = run(
             ["docker", "exec", "--interactive", self.name, "timeout", str(hosts.BOOT_SECONDS), "sh", "-ec", FIRST_BOOT],
             input=key.with_suffix(".pub").read_text(),

@@ -165,7 +165,7 @@ def make_network(report: Report, lab: Lab) -> None:
 def create_host(report: Report, host: Host, image: str) -> None:
     report.command(
         ["docker", "create", "--name", host.name, "--hostname", host.name, "--network", NETWORK, "--ip", host.address,
-         "--label", f"{LABEL}={paths.OWNER}", *_systemd_options(), image],
+         "--label", f"{LABEL}={paths.OWNER}", *systemd_options(), image],
         cause=f"the host {host.name} could not be created", cure=f"{LAB} down, then {LAB}",
     )  # fmt: skip
 
@@ -179,7 +179,7 @@ def _make_host(report: Report, host: Host, image: str) -> bool:
     return True
 
 
-def _systemd_options() -> list[str]:
+def systemd_options() -> list[str]:
     """What systemd as PID 1 and a nested engine need."""
     options = ["--volume", "/var/lib/docker", "--tmpfs", "/run", "--tmpfs", "/tmp:exec", *UNCONFINED]
     if CGROUP_V2.exists():

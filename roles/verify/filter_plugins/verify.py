@@ -149,10 +149,18 @@ def recovery_items(backups: dict[str, Any], listed: dict[str, Any]) -> list[dict
     return [site, item("The inventory is backed up off-site", problem, "holdfast-deploy kit prints the recovery kit")]
 
 
+def _record(path: Path) -> dict[str, Any]:
+    """A damaged record counts as a drill that did not pass."""
+    try:
+        return dict(json.loads(path.read_text()))
+    except (OSError, ValueError, TypeError):
+        return {"drill": True, "fault": "unknown"}
+
+
 def drill_item(evidence: str, now: float, has_standby: bool, days: int = 90) -> dict[str, Any]:
     """The newest passed drill must be recent: a failover or, without a standby, a zone drill."""
     runbook = "dr_failover" if has_standby else "zone_drill"
-    records = [json.loads(path.read_text()) for path in Path(evidence).glob(f"*-{runbook}/record.json")]
+    records = [_record(path) for path in Path(evidence).glob(f"*-{runbook}/record.json")]
     passed = [
         record for record in records if record.get("drill") and record.get("verdict") == "passed" and record.get("rto_seconds") is not None
     ]
@@ -170,6 +178,7 @@ def drill_item(evidence: str, now: float, has_standby: bool, days: int = 90) -> 
         "section": "High availability",
         "item": f"A failover was proven within {days} days",
         "passed": age is not None and age <= days,
+        "warning": age is not None and age <= days + 2,  # quarterly drills can be 92 days apart
         "pending": not any(record.get("drill") and (has_standby or record.get("fault")) for record in records),
         "evidence": said,
     }
