@@ -15,12 +15,16 @@ from holdfast.nodes.guard import recorded
 from holdfast.nodes.links import drive
 from holdfast.repair.heal import heal, readmit
 from holdfast.repair.membership import Goal
+from holdfast.versions import Tag
 
 KEY = "x"
 
 
 class Scene(ConditionalWorld):
     """One key, one instance and no faults but the scripted ones. Nodes are named by their digits."""
+
+    #: Otherwise no request queues behind an earlier one.
+    one_worker = False
 
     def __init__(self, controls: frozenset[str], size: int) -> None:
         self.size = size
@@ -50,6 +54,8 @@ class Scene(ConditionalWorld):
 
     def _reaching(self, reach: str) -> None:
         self.reach, self.held = dict(zip((Query, Prepare, Store), (reach.split() * 3)[:3], strict=True)), []
+        if not self.one_worker:
+            self.instance.queues.clear()
 
     def op(self, what: str, reach: str) -> list:
         """``reach``: the nodes that get its queries, prepares and stores. Returns the stores that are held back."""
@@ -155,6 +161,43 @@ def listed_under_a_ballot(scene: Scene) -> None:
     scene.op("r", "012")
 
 
+def blocked_write_joins_a_queue(scene: Scene) -> None:
+    """A plain write with a high tag reaches one node, and is blocked there. The queue's ballots hear the other two."""
+    scene.one_worker = True
+    scene.op("w", "012")
+    swap = scene.op("c", "01 01 -")
+    scene.instance.clock_error = 400
+    write = scene.op("w", "01 - -")
+    scene.instance.clock_error = 0
+    scene.nodes["n2"].promises[KEY] = str(Tag(1, 1000, "0" * 28))
+    scene.deliver(write, "2")
+    scene.deliver(swap, "01")
+    scene.op("r", "12")
+
+
+def member_times_out_under_a_ballot(scene: Scene) -> None:
+    """Its time is up while the ballot is collecting promises, so its value has not been sent yet."""
+    scene.op("w", "012")
+    for _request in range(2):
+        scene.request(scene.instance, KEY, "p")
+    proposer, (_first, second) = scene.instance.queues[KEY]
+    while second.proposal not in proposer.members:
+        scene.events.run(scene.events.now + 0.005)
+    second.expire()
+    scene.events.run(scene.events.now + 8)
+    scene.op("r", "012")
+
+
+def applied_write_is_collected(scene: Scene) -> None:
+    """A conditional write is read, deleted and collected before its proposer has a majority. It then reads nothing."""
+    scene.op("w", "012")
+    swap = scene.op("c", "012 012 0")
+    scene.op("r", "01")
+    scene.op("d", "012")
+    scene.collect()
+    scene.deliver(swap, "12")
+
+
 #: By the control that takes the rule away: the schedule and its number of nodes.
 SCENES = {
     "412 without a store": (rejected_on_a_minority_write, 3),
@@ -162,6 +205,9 @@ SCENES = {
     "level without promises": (promiser_leaves, 4),
     "no floor for collected promises": (promise_is_collected, 3),
     "open promise collected": (tombstone_is_collected_under_a_ballot, 3),
+    "ballots below a member's store": (blocked_write_joins_a_queue, 3),
+    "412 by a read below the store": (applied_write_is_collected, 3),
+    "leaves a running round": (member_times_out_under_a_ballot, 3),
     "promises not listed": (listed_under_a_ballot, 3),
 }
 

@@ -150,6 +150,17 @@ class ConditionalWorld(CpWorld):
         return self.result.problem or (None if self.controls else self._unfinished())
 
 
+class ConditionalHotWorld(ConditionalWorld):
+    """More clients and a single key, so that most rounds are shared. Fewer messages are lost, so more finish."""
+
+    def run(self) -> Result:
+        self.keys, self.mix = KEYS[:1], self.random.choice(("rcccn", "nxr", "ppcrn", "wrcpxl"))
+        self.network.loss, self.network.slow = self.network.loss / 4, self.network.slow / 4
+        for number in range(4):
+            self.events.at(self.random.uniform(6, 20), self._client, number)
+        return super().run()
+
+
 class ConditionalChangingWorld(ConditionalWorld, ChangingWorld):
     length = 600.0
 
@@ -205,18 +216,23 @@ class ConditionalPromotedWorld(ConditionalWorld):
 
 WORLDS = {
     "conditional": ConditionalWorld,
+    "conditional-hot": ConditionalHotWorld,
     "conditional-changing": ConditionalChangingWorld,
     "conditional-promoted": ConditionalPromotedWorld,
 }
 #: What a test can take away: the world, a seed in which the checker finds that, and within how many it must have.
 CONTROLS = {
     "writes ignore promises": ("conditional", 15, 500),
-    "reads ignore promises": ("conditional", 12, 1000),
-    "retries ignore the lineage": ("conditional", 0, 200),
+    "reads ignore promises": ("conditional", 22, 1000),
+    "retries ignore the lineage": ("conditional", 2, 200),
     "expiry without a tombstone": ("conditional", 40, 1000),
-    "expiry by the fastest clock": ("conditional", 18, 1000),
-    "majority ballots after a promotion": ("conditional-promoted", 8, 2500),
-    "sent again in a new region epoch": ("conditional-promoted", 18, 1000),
+    "expiry by the fastest clock": ("conditional", 143, 1000),
+    "joins a running read": ("conditional-hot", 0, 1000),
+    "joins a running ballot": ("conditional-hot", 0, 1000),
+    "one version for a whole ballot": ("conditional-hot", 0, 200),
+    "conditions ignore the ballot's writes": ("conditional-hot", 0, 200),
+    "majority ballots after a promotion": ("conditional-promoted", 226, 2500),
+    "sent again in a new region epoch": ("conditional-promoted", 231, 1000),
 }
 
 

@@ -48,7 +48,8 @@ class Instance:
         self.changing: frozenset[str] = frozenset()
         self.boot = 0
         self.paused_until = 0.0
-        self.running: set[Operation] = set()
+        #: Not a set, whose order would differ between runs of one seed.
+        self.running: dict[Operation, None] = {}
         self.clock_error = 0
         #: Controls are known by their seeds, which this would change.
         self.groups = not controls
@@ -59,6 +60,8 @@ class Instance:
         self.book = GuardBook(self.region, self.names, self.changing)
         self.writers = WriterIds(f"{self.events.random.getrandbits(64):016x}")
         self._leaving: dict[str, list[tuple[Ask, Callable[[Told], None]]]] = {}
+        #: By key: its proposer, and the requests in that one's queue.
+        self.queues: dict[str, tuple] = {}
         self._look(self.boot)
 
     def restart(self, names: tuple[str, ...] = ()) -> None:
@@ -174,7 +177,7 @@ class Operation:
         self.over = False
         self.attempt = 0
         self.inner: Read | Write
-        instance.running.add(self)
+        instance.running[self] = None
         instance.events.at(DEADLINE, self.expire)
         self._begin()
 
@@ -265,7 +268,7 @@ class Operation:
 
     def _end(self) -> None:
         self.over = True
-        self.instance.running.discard(self)
+        self.instance.running.pop(self, None)
         self.done(self)
 
     def abandon(self) -> None:

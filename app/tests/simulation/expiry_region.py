@@ -20,6 +20,7 @@ from holdfast.ap.positions import Position
 from holdfast.cp import collect as cp
 from holdfast.cp.ballot import Proposal
 from holdfast.cp.contract import Ask, NotDone, Register
+from holdfast.cp.proposer import Proposer
 from holdfast.cp.registers import Decision, Operation, Write
 from holdfast.nodes.guard import MEMBER, PROMOTED, Guard
 from holdfast.nodes.horizon import Checkpoint
@@ -89,10 +90,13 @@ class Region:
         return self._operate(key, write, reached).register.tag
 
     def propose(self, key: str, proposal: Proposal) -> None:
-        reached = self._reached()
+        reached, proposer = self._reached(), Proposer()
+        proposer.queue.append(proposal)
         for _attempt in range(10):
-            operation = proposal.begin(NAMES, self.epoch, 0, self.writers.next(), self.now())
-            if proposal.conclude(self._operate(key, operation, reached)):
+            proposer.open_round()
+            operation = proposer.begin(NAMES, self.epoch, 0, self.writers.next, self.now())
+            proposer.conclude(self._operate(key, operation, reached))
+            if proposal.result:
                 return
 
     def _operate(self, key: str, operation: Operation, reached: list[str]) -> Decision:

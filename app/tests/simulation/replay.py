@@ -1,8 +1,9 @@
 """Run seeds by hand: ``python tests/simulation/replay.py WORLD SEED [CONTROL]`` prints a trace of one seed.
 
 WORLD: cp, edited (CP with an edited list of nodes), changing (CP while nodes join and leave), ap, promoted (CP after a
-promotion), promoted-ap, ap-fallback (AP writes that go on to another node), conditional, conditional-changing and
-conditional-promoted (CP in data format 2), expiry (early collection, then a failover or recovery).
+promotion), promoted-ap, ap-fallback (AP writes that go on to another node), conditional, conditional-hot,
+conditional-changing and conditional-promoted (CP in data format 2), expiry (early collection, then a failover or
+recovery).
 """
 
 from __future__ import annotations

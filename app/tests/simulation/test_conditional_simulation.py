@@ -14,12 +14,13 @@ SEEDS = WANTED // 4 if WANTED >= 10_000 else 25
 #: What must happen at least once in ten seeds, in every world and in its own.
 EVERYWHERE = (
     *("conditional write success", "conditional write precondition_failed", "conditional write outcome_unknown"),
-    *("plain write blocked", "read blocked", "expired value met", "listing", "collection"),
+    *("plain write blocked", "read blocked", "expired value met", "listing"),
 )
 BESIDES = {
-    "conditional": ("promises copied",),
-    "conditional-changing": ("promises copied", "3 to 4", "4 to 5", "5 to 4", "4 to 3"),
-    "conditional-promoted": ("planned move", "failover", "restore", "ballot while unsettled"),
+    "conditional": ("collection", "promises copied"),
+    "conditional-hot": ("shared read", "shared ballot", "several writes in a ballot", "sent write decided by a read"),
+    "conditional-changing": ("collection", "promises copied", "3 to 4", "4 to 5", "5 to 4", "4 to 3"),
+    "conditional-promoted": ("collection", "planned move", "failover", "restore", "ballot while unsettled"),
 }
 
 

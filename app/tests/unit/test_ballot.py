@@ -5,6 +5,7 @@ import pytest
 from holdfast import kinds
 from holdfast.cp.ballot import LINEAGE, LINEAGE_MS, SEAL_SKEW_MS, Change, Proposal
 from holdfast.cp.contract import NotDone, Register, Reply
+from holdfast.cp.proposer import Proposer
 from holdfast.cp.registers import Read, Verdict, Write
 from holdfast.versions import Tag, sealed
 
@@ -15,12 +16,23 @@ def tag(counter):
     return str(Tag(1, counter, "0" * 28))
 
 
+def queued(proposal):
+    proposer = Proposer()
+    proposer.queue.append(proposal)
+    return proposer
+
+
+def begin(proposer):
+    proposer.open_round()
+    return proposer.begin(NODES, 1, 0, lambda: "1" * 28, NOW)
+
+
 def prepared(change, held, clocks=(NOW, NOW)):
-    """The proposal, its ballot, and what that stores."""
-    proposal = Proposal(change, held.tag)
-    ballot = proposal.begin(NODES, 1, 0, "1" * 28, NOW)
+    """The proposer, its ballot, and what that stores."""
+    proposer = queued(Proposal(change, held.tag))
+    ballot = begin(proposer)
     sends = [ballot.on_reply(n, 1, Reply(held, held.tag, "", clock)) for n, clock in zip("ab", clocks, strict=True)]
-    return proposal, ballot, sends[1].request.register
+    return proposer, ballot, sends[1].request.register
 
 
 @pytest.mark.parametrize(("apart_ms", "length"), [(1, LINEAGE), (LINEAGE_MS * 2 // 5, 4), (LINEAGE_MS, 2)])
@@ -41,10 +53,11 @@ def test_a_deadline_counts_from_the_fastest_clock_of_the_majority():
 
 @pytest.mark.parametrize(("certain", "verdict"), [(True, Verdict.NO_QUORUM), (False, Verdict.UNKNOWN)])
 def test_nothing_was_written_only_if_every_node_certainly_refused(certain, verdict):
-    proposal, ballot, _ = prepared(Change(b"new"), Register(tag(1), "v", b"old"))
+    proposer, ballot, _ = prepared(Change(b"new"), Register(tag(1), "v", b"old"))
     for node in NODES:
         ballot.on_reply(node, 2, NotDone("oom", certain or node != "c"))
-    assert proposal.conclude(ballot.decision).verdict is verdict
+    proposer.conclude(ballot.decision)
+    assert proposer.queue[0].result.verdict is verdict
 
 
 def test_a_floor_alone_starts_no_ballot_so_format_1_stays_format_1():
@@ -63,11 +76,12 @@ def test_a_floor_alone_starts_no_ballot_so_format_1_stays_format_1():
     ("found", "clock", "seals"), [(tag(1), NOW, True), (tag(2), NOW, False), (tag(1), NOW + SEAL_SKEW_MS + 1, False)]
 )
 def test_a_seal_needs_the_checked_register_and_the_right_time(found, clock, seals):
-    proposal, writer = Proposal(None, tag(1), seal=True), "1" * 28
+    proposer, writer = queued(Proposal(None, tag(1), seal=True)), "1" * 28
     for _attempt in range(2):
-        ballot = proposal.begin(NODES, 1, 0, writer, NOW)
+        ballot = begin(proposer)
         _, store = (ballot.on_reply(n, 1, Reply(Register(found, "v e=5", b"x"), found, "", clock)) for n in "ab")
-        if store or proposal.conclude(ballot.decision):
+        if store:
             break
+        proposer.conclude(ballot.decision)
     assert store.request.register.value is None
     assert store.request.register.tag.endswith(sealed(writer)) is seals

@@ -15,7 +15,12 @@ later operation could contradict the answer (CASSANDRA-12126).
 
 A store that did not count may still be read, so a request must not simply write again. Each register that a ballot
 stores lists its latest versions, the *lineage*. A retry finds its own version there (applied), finds that the lineage
-reaches back past it (not applied, and once this ballot is stored it never will be), or cannot tell (unknown).
+reaches back past it (not applied, and once this ballot is stored it never will be), or cannot tell (unknown). A
+completed read of a larger tag proves as much as a stored ballot: by the invariant, no later ballot builds on less.
+
+One ballot decides several requests (cp/proposer.py). It applies their changes in order and stores the last result, so
+they take effect together or not at all, and share one entry in the lineage: the ballot's tag, which is also the last
+write's version. The earlier writes get versions between h and the ballot, which nobody ever reads.
 
 Expiry is a conditional delete: a ballot takes h for a tombstone once every clock in its majority has reached the
 deadline. Only what is stored decides later answers, so linearizability trusts no clock.
@@ -23,24 +28,16 @@ deadline. Only what is stored decides later answers, so linearizability trusts n
 
 from __future__ import annotations
 
-import math
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from ..kinds import BOUND, Kind, is_value, parse
-from ..versions import NO_TAG, TOMBSTONE, VALUE, epoch_of, next_tag, sealed
+from ..versions import NO_TAG, TOMBSTONE, VALUE, epoch_of
 from .contract import Condition, Floored, NotDone, Prepare, Register, Reply
-from .registers import Decision, Operation, Read, Send, Verdict
+from .registers import EMPTY, Decision, Operation, Send, Verdict
 
 #: A lineage keeps at most so many versions, and only one that is older than any running request. A shorter one can
 #: only turn a definite answer into an unknown one.
 LINEAGE, LINEAGE_MS = 16, 5000
-#: So often a read gives way to another request's ballot before it runs one of its own.
-REREADS = 3
-#: What one more read and then a ballot take, in durations of a read.
-REREAD_AND_BALLOT = 3
-#: The longest pause, in durations of the last attempt. A request that has sent its value must return before the
-#: lineage has moved past it.
-BACKOFF, BACKOFF_SENT = 16, 4
 #: How far the time of a seal may be behind the nodes' clocks.
 SEAL_SKEW_MS = 60_000
 
@@ -60,89 +57,69 @@ class Change:
 
 
 class Proposal:
-    """One request over all its attempts: a conditional write, or a plain read or write that was BLOCKED.
+    """One request over all its rounds: a conditional write, or a plain read or write of a contended key.
 
-    The caller runs the operation from ``begin``, passes its decision to ``conclude``, and repeats that after a
-    ``pause`` until there is a result; at its deadline it calls ``give_up``. ``change`` None is a read. ``promise``: one
-    that a ballot is to close, without reading first. With ``seal`` it is instead a tag that every node holds, and the
-    first ballot seals that register (cp/collect.py).
+    ``change`` None is a read. ``promise``: one that a ballot is to close, without reading first. With ``seal`` it is
+    instead a tag that every node holds, and the first ballot seals that register (cp/collect.py).
     """
 
     def __init__(self, change: Change | None, promise: str = NO_TAG, seal: bool = False) -> None:
-        self.change = change
-        #: The kinds that this request has sent, by version, oldest first.
-        self.sent: dict[str, str] = {}
-        #: The largest tag or promise seen.
-        self.top = promise
-        self._reading, self._rereads, self._conflicts = not promise, 0, 0
-        self._waits, self._seal, self._proposed = False, seal, False
+        self.change, self.promise, self.seal = change, promise, seal
+        #: By the tag of each store that has carried this change: what the request has written if that was applied.
+        self.sent: dict[str, Register] = {}
+        #: Whether it shares no round with other requests.
+        self.alone = bool(promise)
+        self.result: Decision | None = None
 
     def after_write(self, blocked: Decision) -> Proposal:
         """Continue a plain write, whose value may have been read already."""
-        self.sent[blocked.register.tag] = blocked.register.kind
-        self._reading = False
+        self.sent[blocked.register.tag] = blocked.register
         return self
 
-    def begin(self, nodes: tuple[str, ...], epoch: int, unsettled_epoch: int, writer: str, clock_ms: int) -> Operation:
-        if self._reading:
-            return Read(nodes, unsettled_epoch=unsettled_epoch)
-        # Without voters the epoch is 0, and nothing is sent.
-        above = self.top if epoch_of(self.top) <= epoch else NO_TAG
-        self._proposed = True
-        if self._seal:
-            expected, self._seal = self.top, False
-            tag = next_tag(above, epoch, sealed(writer), clock_ms)
-            self.top = max(self.top, tag)
-            return Ballot(nodes, tag, self, unsettled_epoch, expected)
-        return Ballot(nodes, next_tag(above, epoch, writer, clock_ms), self, unsettled_epoch)
-
-    def conclude(self, decision: Decision) -> Decision | None:
-        """The result of the request, or None if it needs another attempt."""
-        self.top = max(self.top, decision.register.tag, decision.promise)
-        self._waits = bool(decision.promise)
-        if decision.verdict is Verdict.BLOCKED:
-            self._conflicts += self._waits
-            self._rereads = self._rereads + 1 if self._reading else 0
-            # A read disturbs nobody, and the ballot that was in the way has often made the condition false.
-            self._reading = self._waits and not self.sent and self._rereads <= REREADS
-            return None
-        if decision.verdict is Verdict.NO_QUORUM:
-            return self.give_up(decision)
-        if not self._reading or self.change is None:
-            return decision
-        if not self.change.allowed(decision.register):
-            return replace(decision, verdict=Verdict.REJECTED)
-        self._reading = False
+    def earlier_outcome(self, lineage: tuple[str, ...], epoch: int) -> Decision | None:
+        """What became of the stores that were sent. None if the register with this lineage includes none of them."""
+        for tag, written in self.sent.items():
+            if tag in lineage:
+                return Decision(Verdict.SUCCESS, written, ())
+        if self.sent and (lineage[-1] > min(self.sent) or epoch_of(min(self.sent)) != epoch):
+            return Decision(Verdict.UNKNOWN, EMPTY, (), ("later writes or a failover hide whether it was applied",))
         return None
 
-    def pause(self, draw: float, left: float = math.inf) -> float:
-        """How long to wait. That and the time ``left`` are in durations of the last attempt; ``draw`` is from 0 to 1.
+    def on_read(self, register: Register, epoch: int) -> Decision | None:
+        """The outcome that a completed read proves. None if the request needs a ballot."""
+        if self.change is None:
+            return Decision(Verdict.SUCCESS, register, ())
+        if self.sent and (earlier := self.earlier_outcome(parse(register.kind).lineage or (register.tag,), epoch)):
+            return earlier
+        if self._sent_above(register) or self.change.allowed(register):
+            return None
+        return Decision(Verdict.REJECTED, EMPTY, ())
 
-        The promise in the way may be a dead proposer's, so rereads end while there is still time for a ballot.
-        """
-        if not self._proposed:
-            left -= REREAD_AND_BALLOT
-            self._reading = self._reading and left > 0
-        longest: int = min(2**self._conflicts, BACKOFF_SENT if self.sent else BACKOFF)
-        return max(0.0, min(draw * longest, left / 2)) if self._waits else 0.0
-
-    def give_up(self, last: Decision) -> Decision:
-        return replace(last, verdict=Verdict.UNKNOWN if self.sent else Verdict.NO_QUORUM)
+    def _sent_above(self, register: Register) -> bool:
+        """Then the write may have been applied, deleted and collected. Only a ballot sees the floor that shows it."""
+        return max(self.sent, default=NO_TAG) > register.tag
 
 
 class Ballot(Operation):
     """One attempt under one set of guards. NO_QUORUM and BLOCKED end the attempt only: see ``Proposal.sent``.
 
-    ``expected``: for a seal, the tag that must still be the largest.
+    ``tags``: an unused one for each member, ascending; the last is the ballot. ``expected``: for a seal, the tag that
+    must still be the largest.
     """
 
     def __init__(
-        self, nodes: tuple[str, ...], tag: str, proposal: Proposal, unsettled_epoch: int = 0, expected: str = NO_TAG
+        self,
+        nodes: tuple[str, ...],
+        tags: list[str],
+        members: list[Proposal],
+        unsettled_epoch: int = 0,
+        expected: str = NO_TAG,
     ) -> None:
         super().__init__(nodes, unsettled_epoch)
-        self._tag, self._proposal, self._expected = tag, proposal, expected
+        self._tags, self._tag, self._members, self._expected = tags, tags[-1], members, expected
         self._floor = NO_TAG
-        self._verdict, self._result = Verdict.SUCCESS, self._target
+        #: They hold only once the ballot has succeeded.
+        self.outcomes: dict[Proposal, Decision] = {}
 
     def start(self) -> Send:
         return Send(1, self._nodes, Prepare(self._tag))
@@ -160,20 +137,27 @@ class Ballot(Operation):
     def _after_query(self) -> Send | None:
         if self._expected and not self._may_seal():
             return self._block(NO_TAG)
-        sent, change = self._proposal.sent, self._proposal.change
-        self._result = stored = self._kept()
+        if max(self._largest().tag, self._floor) > self._tags[0]:  # another thread has minted a tag among these
+            return self._block(NO_TAG)
+        stored = self._kept()
         past = parse(stored.kind).lineage
-        if applied := next((version for version in sent if version in past), None):
-            self._result = Register(applied, sent[applied], None)
-        elif sent and (past[-1] > min(sent) or epoch_of(min(sent)) != epoch_of(self._tag)):
-            why = "later writes or a failover hide whether it was applied"
-            self.decision = Decision(Verdict.UNKNOWN, stored, (), (why,))
-            return None
-        elif change is not None and change.allowed(stored):
-            self._result = stored = self._changed(change, past)
-            sent[self._tag] = stored.kind
-        elif change is not None:
-            self._verdict = Verdict.REJECTED
+        writes: list[tuple[Proposal, Change]] = []
+        for member in self._members:
+            if member.change is None:
+                continue
+            if earlier := member.earlier_outcome(past, epoch_of(self._tag)):
+                self.outcomes[member] = earlier
+            elif member.change.allowed(stored):
+                stored = self._changed(member.change, self._tag, past)
+                writes.append((member, member.change))
+            else:
+                self.outcomes[member] = Decision(Verdict.REJECTED, EMPTY, ())
+        for (member, change), version in zip(reversed(writes), reversed(self._tags), strict=False):
+            member.sent[self._tag] = stored if version == self._tag else self._changed(change, version, ())
+            self.outcomes[member] = Decision(Verdict.SUCCESS, member.sent[self._tag], ())
+        for member in self._members:
+            if member.change is None:
+                self.outcomes[member] = Decision(Verdict.SUCCESS, stored, ())
         return self._begin_store(stored, self._nodes, ())
 
     def _may_seal(self) -> bool:
@@ -191,22 +175,19 @@ class Ballot(Operation):
             return Register(self._tag, str(Kind(TOMBSTONE, None, lineage)), None)
         return Register(self._tag, str(kind._replace(lineage=lineage)), held.value)
 
-    def _changed(self, change: Change, past: tuple[str, ...]) -> Register:
-        recent = sum(_counter(self._tag) - _counter(version) < LINEAGE_MS for version in past)
-        lineage = (self._tag, *past[: recent + 1])[:LINEAGE]
+    def _changed(self, change: Change, tag: str, past: tuple[str, ...]) -> Register:
+        recent = sum(_counter(tag) - _counter(version) < LINEAGE_MS for version in past)
+        lineage = (tag, *past[: recent + 1])[:LINEAGE]
         letter = TOMBSTONE if change.value is None else VALUE
-        return Register(self._tag, str(Kind(letter, self._expiry(change.ttl_ms), lineage)), change.value)
+        return Register(tag, str(Kind(letter, self._expiry(change.ttl_ms), lineage)), change.value)
 
     def _hopeless(self) -> bool:
         return super()._hopeless() and (self._querying or self._storing_is_decided())
 
-    def _succeed(self) -> None:
-        self.decision = Decision(self._verdict, self._result, tuple(self._acks))
-
     def _fail(self) -> None:
         if not self._querying and self._refused_by_all():
-            self._proposal.sent.pop(self._tag, None)
-        self._proposal.top = max(self._proposal.top, self._tag)
+            for member in self._members:
+                member.sent.pop(self._tag, None)
         super()._fail()
 
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import queue
-import random
 import secrets
 import time
 from collections.abc import Callable, Collection
@@ -34,6 +33,8 @@ from ..versions import TOMBSTONE, VALUE, WriterIds
 from .ballot import Change, Proposal
 from .contract import Condition, NotDone, Range, Reply
 from .listing import ListPage
+from .proposer import Proposer
+from .queues import KeyQueues
 from .registers import Decision, Operation, Read, Send, Verdict, Write
 from .storage import UNINDEXED, RedisRegisters
 
@@ -41,8 +42,6 @@ from .storage import UNINDEXED, RedisRegisters
 ATTEMPTS, RAISE_PAUSE_SEC = 6, 0.01
 #: How often a write is stored once more because guards were moved while it was being stored.
 CONFIRMS = 3
-#: Pauses between ballots are measured in the duration of the last attempt, taken as at least this.
-LEAST_ATTEMPT_SEC = 0.002
 #: The last share of a request's time, in which it begins no further ballot or read. One that is cut off by the deadline
 #: would cost the connections to healthy nodes.
 CLOSING_SHARE = 0.2
@@ -61,6 +60,7 @@ class CpService:
         self._nodes = nodes
         self._timeout = timeout_sec
         self._writers = WriterIds(secrets.token_hex(8))
+        self._queues = KeyQueues(timeout_sec * CLOSING_SHARE)
 
     def write(
         self,
@@ -160,7 +160,10 @@ class CpService:
         began = time.monotonic()
         decision = self._decide(key, _new_read, deadline, admit)
         if decision.verdict is Verdict.BLOCKED:
-            decision = self._propose(key, Proposal(None), decision, deadline, admit, began)
+            decision = self._propose(key, Proposal(None), decision, deadline, admit, time.monotonic() - began)
+            # The round may have run within another request's budget.
+            if admit and not admit(len(decision.register.value or b"")):
+                raise NoRoom
         if decision.verdict is not Verdict.SUCCESS:
             raise self._failure(NoQuorum, "no quorum", "the read failed", decision)
         return decision
@@ -190,7 +193,8 @@ class CpService:
             decision = self._propose(key, Proposal(Change(value, ttl_ms, condition)), None, deadline, admit)
         elif (decision := self._decide(key, begin, deadline)).verdict is Verdict.BLOCKED:
             proposal = Proposal(Change(value, ttl_ms)).after_write(decision)
-            decision = self._propose(key, proposal, decision, deadline, admit)
+            took = time.monotonic() - (deadline - self._timeout)
+            decision = self._propose(key, proposal, decision, deadline, admit, took / 2)
         if decision.verdict is Verdict.SUCCESS:
             return _answer(decision, None)
         if decision.verdict is Verdict.REJECTED:
@@ -205,36 +209,23 @@ class CpService:
         self,
         key: str,
         proposal: Proposal,
-        last: Decision | None,
+        blocked: Decision | None,
         deadline: float,
         admit: Admit | None = None,
-        began: float | None = None,
+        round_trip: float = 0.0,
     ) -> Decision:
-        """The slow path: attempts until there is a result, or no time.
+        """The slow path: wait in the key's queue until a round gives a result, or time is up.
 
-        ``last``, ``began``: the decision and the start of the plain operation before.
+        ``blocked``, ``round_trip``: the decision of the plain operation before, and the seconds that a phase took.
         """
 
-        def begin(names: tuple[str, ...], epoch: int, copies: int) -> Operation:
-            return proposal.begin(names, epoch, copies, self._writers.next(), _clock_ms())
+        def run(proposer: Proposer, until: float) -> Decision:
+            def begin(names: tuple[str, ...], epoch: int, copies: int) -> Operation:
+                return proposer.begin(names, epoch, copies, self._writers.next, _clock_ms())
 
-        reading, began = proposal.change is None, began or time.monotonic()
-        # A first attempt is a read, or a ballot that has no value to send.
-        last = last or self._decide(key, begin, deadline, admit, reading)
-        while (result := proposal.conclude(last)) is None:
-            took = max(LEAST_ATTEMPT_SEC, time.monotonic() - began)
-            if pause := proposal.pause(random.random(), self._time_left(deadline) / took):  # noqa: S311
-                time.sleep(pause * took)
-            if self._time_left(deadline) <= 0:
-                return proposal.give_up(last)
-            began = time.monotonic()
-            try:
-                last = self._decide(key, begin, deadline, admit, reading)
-            except (Fenced, NoRoom):
-                if not proposal.sent:  # both errors say that nothing was written
-                    raise
-                return proposal.give_up(last)
-        return result
+            return self._decide(key, begin, until, admit, not any(member.change for member in proposer.members))
+
+        return self._queues.decide(key, proposal, deadline, run, blocked, round_trip)
 
     def _decide(
         self,
@@ -316,13 +307,14 @@ class _Run:
 
     def decide(self, send: Send) -> Decision:
         """Raises what the operation itself raised."""
-        self._send(send)
         try:
+            self._send(send)
             problem = self._ended.get(timeout=max(0.0001, self._deadline - time.monotonic()))
         except queue.Empty:
             problem = None
-        with self._lock:
-            operation, self._operation = self._operation, None
+        finally:
+            with self._lock:
+                operation, self._operation = self._operation, None
         if problem is not None:
             raise problem
         if operation is None:

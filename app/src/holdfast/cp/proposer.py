@@ -1,0 +1,132 @@
+"""One worker's queue of requests for one key, and the rounds that decide them. Pure: no I/O, no clock.
+
+Ballots on one key pre-empt each other, so a worker runs one round at a time, for all requests that are waiting. A round
+is a read or a ballot (cp/ballot.py).
+
+Invariant: a round's members are fixed before it sends anything. The round therefore lies within the lifetime of each
+member, and all of them can be linearized where it is. A request that joined a running round could miss a write that
+had completed before it arrived.
+
+Workers do not know of each other, and give way by reading, which pre-empts nobody. A read answers plain reads and
+failed conditions, and tells a pre-empted write whether it was applied. A ballot follows only if something is left to
+write, or if a promise stays in the way for too long. Safety depends on none of this timing.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable
+from dataclasses import replace
+
+from ..versions import NO_TAG, epoch_of, next_tag, sealed
+from .ballot import Ballot, Proposal
+from .registers import EMPTY, Decision, Operation, Read, Verdict
+
+#: At least so many rereads give way to one promise, whose proposer may be dead, and to a succession of promises.
+REREADS, REREADS_IN_ALL = 3, 8
+#: The longest pause, in durations of a read.
+BACKOFF = 7
+#: What one more read and then a ballot take, in durations of a read.
+REREAD_AND_BALLOT = 3
+_QUEUED = Decision(Verdict.BLOCKED, EMPTY, (), ("timed out behind other requests for the key",))
+
+
+class Proposer:
+    """The caller repeats ``pause``, ``open_round``, the operation from ``begin``, and ``conclude``.
+
+    It appends requests to ``queue`` at any time, and removes each once it has a result. ``patience``: the least time
+    that it gives way to one promise; to a succession, twice that. Reads do not show how long a ballot's fsyncs take.
+    """
+
+    def __init__(self, patience: float = 0.0) -> None:
+        self._patience = patience
+        self.queue: list[Proposal] = []
+        #: Of the running round. They must not give up, as their values may be sent at any moment.
+        self.members: list[Proposal] = []
+        #: The largest tag or promise seen.
+        self._top = NO_TAG
+        self._last, self._epoch = _QUEUED, 0
+        self._reading = True
+        self._ballot: Ballot | None = None
+        #: Consecutive rounds that were blocked: by the latest promise, and by any; and when the first of each ended.
+        self._stalls = self._conflicts = 0
+        self._stalled_at = self._blocked_at = 0.0
+
+    def pause(self, draw: float, left: float = math.inf) -> float:
+        """How long to wait. That and the time ``left`` are in durations of the last round; ``draw`` is from 0 to 1.
+
+        The promise in the way may be a dead proposer's, so rereads end while there is still time for a ballot.
+        """
+        if not self._conflicts:
+            return 0.0
+        left -= REREAD_AND_BALLOT
+        if left <= 0 and (self._stalls > 1 or self._conflicts == 1) and not self._ballot:
+            self._reading = False
+        longest: int = min(2 ** (self._stalls - 1) - 1, BACKOFF)
+        return max(0.0, min(draw * longest, left / 2))
+
+    def open_round(self) -> list[Proposal]:
+        first, *others = [proposal for proposal in self.queue if proposal.result is None]
+        self.members = [first] if first.alone else [first, *(other for other in others if not other.alone)]
+        return self.members
+
+    def begin(
+        self, nodes: tuple[str, ...], epoch: int, unsettled_epoch: int, writer: Callable[[], str], clock_ms: int
+    ) -> Operation:
+        """May be repeated within a round, after NO_QUORUM. ``writer`` mints growing writer ids."""
+        first, self._epoch, self._ballot = self.members[0], epoch, None
+        promise, first.promise = first.promise, NO_TAG
+        if promise:
+            self._top, self._reading = max(self._top, promise), False
+        if self._reading:
+            return Read(nodes, unsettled_epoch=unsettled_epoch)
+        expected = promise if first.seal else NO_TAG
+        writers = [sealed(writer())] if expected else [writer() for _ in self.members]
+        above = self._above(epoch)
+        tags = [next_tag(above, epoch, one, clock_ms) for one in writers]
+        self._top = max(self._top, tags[-1])
+        self._ballot = Ballot(nodes, tags, self.members, unsettled_epoch, expected)
+        return self._ballot
+
+    def _above(self, epoch: int) -> str:
+        """A ballot must exceed every store of its members, or one of those could be applied after it, a second time."""
+        known = (self._top, *(tag for member in self.members for tag in member.sent))
+        # Without voters the epoch is 0, and nothing is sent.
+        return max((tag for tag in known if epoch_of(tag) <= epoch), default=NO_TAG)
+
+    def conclude(self, decision: Decision, now: float = 0.0) -> None:
+        """End the round, and set the result of each member that it has decided.
+
+        Before the first round, it takes the decision of the plain operation that was BLOCKED.
+        """
+        members, self.members = self.members, []
+        self._top = max(self._top, decision.register.tag, decision.promise)
+        if decision.promise:
+            self._stalls = self._stalls + 1 if self._reading and decision.promise <= self._last.promise else 1
+            self._conflicts = self._conflicts + 1 if self._reading else 1
+            self._stalled_at = now if self._stalls == 1 else self._stalled_at
+            self._blocked_at = now if self._conflicts == 1 else self._blocked_at
+        else:
+            self._stalls = self._conflicts = 0
+        self._last = _QUEUED if decision.verdict is Verdict.SUCCESS else replace(decision, register=EMPTY)
+        if decision.verdict is Verdict.BLOCKED:
+            abandoned = self._stalls > REREADS and now - self._stalled_at >= self._patience
+            starved = self._conflicts > REREADS_IN_ALL and now - self._blocked_at >= 2 * self._patience
+            self._reading = bool(decision.promise) and not (abandoned or starved)
+        elif decision.verdict is Verdict.SUCCESS:
+            ballot = self._ballot
+            for member in members:
+                if outcome := (ballot.outcomes[member] if ballot else member.on_read(decision.register, self._epoch)):
+                    outcome.acks, member.result = decision.acks, outcome
+            self._reading = all(member.result for member in members)
+        else:
+            self._reading = True
+            # One member's deadline, or its value on a full node, must not fail the others.
+            for member in members:
+                member.alone = True
+            if len(members) == 1:
+                self.give_up(members[0])
+
+    def give_up(self, proposal: Proposal) -> None:
+        """For a request that is in no running round."""
+        proposal.result = replace(self._last, verdict=Verdict.UNKNOWN if proposal.sent else Verdict.NO_QUORUM)

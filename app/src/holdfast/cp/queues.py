@@ -1,0 +1,120 @@
+"""Runs each key's ``Proposer`` on the threads of its requests: the first in the queue runs the rounds for all."""
+
+from __future__ import annotations
+
+import contextlib
+import queue
+import random
+import time
+from collections.abc import Callable
+from dataclasses import dataclass, field
+
+from ..errors import Fenced, NoRoom
+from ..locks import BriefLock
+from .ballot import Proposal
+from .proposer import Proposer
+from .registers import Decision
+
+#: Pauses between rounds are measured in the duration of the last round, taken as at least this.
+LEAST_ROUND_SEC = 0.002
+#: How long another worker's ballot may take before it is pre-empted, unless the timeout is too short for that.
+PATIENCE_SEC = 0.15
+#: Runs the proposer's open round, and returns by the given deadline.
+RunRound = Callable[[Proposer, float], Decision]
+
+
+@dataclass(slots=True)
+class _Key:
+    round_sec: float
+    proposer: Proposer
+    deadlines: dict[Proposal, float] = field(default_factory=dict)
+    wakeups: dict[Proposal, queue.SimpleQueue[None]] = field(default_factory=dict)
+
+    def wake(self, proposal: Proposal) -> None:
+        if wakeup := self.wakeups.pop(proposal, None):
+            wakeup.put(None)
+
+
+class KeyQueues:
+    """Thread-safe. A key takes memory only while it has requests.
+
+    A request gives up ``closing_sec`` before its deadline, unless it is in a running round.
+    """
+
+    def __init__(self, closing_sec: float) -> None:
+        self._closing_sec = closing_sec
+        self._keys: dict[str, _Key] = {}
+        self._lock = BriefLock()
+
+    def decide(
+        self, key: str, proposal: Proposal, deadline: float, run: RunRound, blocked: Decision | None, took: float
+    ) -> Decision:
+        """``blocked``, ``took``: the plain operation's decision and round trip. Raises what ``run`` raises."""
+        with self._lock:
+            if (state := self._keys.get(key)) is None:
+                state = self._keys[key] = _Key(took, Proposer(min(PATIENCE_SEC, self._closing_sec)))
+                if blocked:
+                    state.proposer.conclude(blocked, time.monotonic())
+            waiting = state.proposer.queue
+            waiting.append(proposal)
+            state.deadlines[proposal] = deadline
+        try:
+            while proposal.result is None:
+                if waiting[0] is proposal:
+                    self._lead(state, proposal, run)
+                else:
+                    self._follow(state, proposal)
+            return proposal.result
+        finally:
+            with self._lock:
+                waiting.remove(proposal)
+                del state.deadlines[proposal]
+                state.wakeups.pop(proposal, None)
+                if waiting:
+                    state.wake(waiting[0])
+                else:
+                    del self._keys[key]
+
+    def _time_left(self, state: _Key, proposal: Proposal) -> float:
+        return state.deadlines[proposal] - self._closing_sec - time.monotonic()
+
+    def _follow(self, state: _Key, proposal: Proposal) -> None:
+        """Wait until a round with this request ends, it is first in the queue, or its time is up."""
+        with self._lock:
+            if proposal.result or state.proposer.queue[0] is proposal:
+                return
+            left = self._time_left(state, proposal)
+            if left <= 0 and proposal not in state.proposer.members:
+                state.proposer.give_up(proposal)
+                return
+            wakeup = state.wakeups[proposal] = queue.SimpleQueue()
+        with contextlib.suppress(queue.Empty):
+            wakeup.get(timeout=max(left, 0.001) if left > 0 else None)
+
+    def _lead(self, state: _Key, proposal: Proposal, run: RunRound) -> None:
+        """Run one round, which ends by the earliest deadline of its members."""
+        proposer, unit = state.proposer, max(LEAST_ROUND_SEC, state.round_sec)
+        if pause := proposer.pause(random.random(), self._time_left(state, proposal) / unit):  # noqa: S311
+            time.sleep(pause * unit)
+        with self._lock:
+            for waiting in proposer.queue:
+                if waiting.result is None and self._time_left(state, waiting) <= 0:
+                    proposer.give_up(waiting)
+            if proposal.result:
+                return
+            members = proposer.open_round()
+            deadline = min([state.deadlines[member] for member in members])
+        began, decision = time.monotonic(), None
+        try:
+            decision = run(proposer, deadline)
+        except (Fenced, NoRoom):
+            if not proposal.sent:  # both errors say that nothing was written
+                raise
+            proposer.give_up(proposal)
+        finally:
+            with self._lock:
+                if decision:
+                    proposer.conclude(decision, time.monotonic())
+                proposer.members, state.round_sec = [], time.monotonic() - began
+                for member in members:
+                    state.wake(member)

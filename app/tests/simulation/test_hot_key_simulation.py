@@ -1,0 +1,141 @@
+"""The real service on a contended key, in simulated time: progress, deadlines, and isolation within a queue."""
+
+from functools import partial
+
+import pytest
+from hot_key_world import KEY, HotKeyWorld, counter, lock, overwrite
+
+from holdfast.cp import proposer, queues
+from holdfast.cp.contract import Condition, NotDone, Register, Store
+from holdfast.errors import NoQuorum, NoRoom, OutcomeUnknown
+from holdfast.versions import Tag
+
+PRESENT = Condition(True)
+REQUESTS = {
+    "read": lambda cp: cp.read(KEY).value == b"old",
+    "write": lambda cp: bool(cp.write(KEY, b"new")),
+    "conditional write": lambda cp: bool(cp.write(KEY, b"new", condition=PRESENT)),
+    "conditional delete": lambda cp: bool(cp.delete(KEY, PRESENT)),
+    "listing": lambda cp: [item.key for item in cp.list("", "", 1, False).items] == [KEY],
+}
+
+
+def contention(work, round_trip):
+    """32 clients: their share of 5xx, and their rate and the reader's p99 as multiples of the uncontended ones."""
+    idle, one, many = (HotKeyWorld(round_trip).contend(work, count, 200 * round_trip) for count in (0, 1, 32))
+    assert not any(worker._queues._keys for worker in many.workers)
+    counts = many.counts
+    if work is counter:
+        assert 0 <= int(many.run(partial(many.workers[0].read, KEY))[0].value) - counts["done"] <= counts["5xx"]
+    figures = counts["5xx"] / counts["requests"], counts["done"] / one.counts["done"], many.read_p99 / idle.read_p99
+    print(work.__name__, round_trip, *(f"{figure:.3f}" for figure in figures))
+    return figures
+
+
+@pytest.mark.parametrize(("work", "round_trip"), [(counter, 0.002), (counter, 0.03), (lock, 0.03)])
+def test_contention_costs_no_requests_and_little_throughput(work, round_trip):
+    failed, rate, read_p99 = contention(work, round_trip)
+    assert failed < 0.005
+    assert rate > 0.8
+    assert read_p99 < 8
+
+
+def test_control_workers_that_do_not_give_way_collapse(monkeypatch):
+    monkeypatch.setattr(proposer, "REREADS", 0)
+    monkeypatch.setattr(queues, "PATIENCE_SEC", 0)
+    assert contention(counter, 0.03)[1] < 0.8
+
+
+def test_a_ballot_that_waits_for_slow_disks_is_not_pre_empted(monkeypatch):
+    monkeypatch.setattr("hot_key_world.FSYNC_SEC", 0.05)
+    counts = HotKeyWorld(0.002).contend(counter, 32, 2.0).counts
+    assert counts["5xx"] == 0
+    assert counts["done"] > 15
+
+
+def test_writes_that_all_succeed_share_ballots():
+    failed, rate, _read_p99 = contention(overwrite, 0.03)
+    assert failed < 0.05
+    assert rate > 5
+
+
+def world_with_a_key(round_trip=0.03, dead_proposer=False):
+    world = HotKeyWorld(round_trip)
+    for node in world.nodes.values():
+        node.registers[KEY] = Register(str(Tag(1, 1, "0" * 28)), "v", b"old")
+        if dead_proposer:
+            node.promises[KEY] = str(Tag(1, 2**50, "0" * 28))  # from a fast clock, so it never looks old
+    return world, world.workers[0]
+
+
+@pytest.mark.parametrize("request_name", REQUESTS)
+@pytest.mark.parametrize("round_trip", [0.001, 0.03, 0.1, 0.15, 0.2, 0.24])
+def test_the_next_request_closes_a_dead_proposers_promise_within_the_default_timeout(request_name, round_trip):
+    world, cp = world_with_a_key(round_trip, dead_proposer=True)
+    world.random.random = lambda: 0.999  # the longest pauses
+    assert world.run(partial(REQUESTS[request_name], cp)) == [True]
+
+
+def test_one_ballot_decides_the_queue_in_order():
+    world, cp = world_with_a_key()
+    written = world.run(*(partial(cp.write, KEY, b"%d" % n, 1000 * n, PRESENT) for n in range(1, 41)))
+    versions = [answer.version for answer in written]
+    assert (world.counts["ballots"], versions) == (1, sorted(set(versions)))
+    assert written[-1].expires_ms - written[0].expires_ms == 39_000
+    [read] = world.run(partial(cp.read, KEY))
+    assert (read.value, read.version, read.expires_ms) == (b"40", versions[-1], written[-1].expires_ms)
+
+
+def test_a_value_that_full_nodes_refuse_fails_no_other_request():
+    world, cp = world_with_a_key(dead_proposer=True)
+    execute = world.execute
+
+    def full(name, key, request):
+        refused = isinstance(request, Store) and request.register.value == b"large"
+        return NotDone("oom", True) if refused else execute(name, key, request)
+
+    world.execute, world.round_trip = full, 0.002
+    write, read = world.run(partial(cp.write, KEY, b"large", None, PRESENT), partial(cp.read, KEY))
+    assert (type(write), read.value) == (NoQuorum, b"old")
+
+
+@pytest.mark.parametrize("error", [NoRoom, ZeroDivisionError])
+def test_the_queue_goes_on_when_its_first_request_raises(error):
+    world, cp = world_with_a_key()
+    decide = cp._decide
+
+    def fails_once(*_arguments):
+        cp._decide = decide
+        world.sleep(0.01)
+        raise error
+
+    cp._decide = fails_once
+    first, second = world.run(*[partial(REQUESTS["conditional write"], cp)] * 2)
+    assert (type(first), second) == (error, True)
+
+
+def test_a_shared_value_counts_against_each_readers_budget():
+    world, cp = world_with_a_key(dead_proposer=True)
+    write = partial(cp.write, KEY, b"large", None, PRESENT)
+    assert isinstance(world.run(write, partial(cp.read, KEY, lambda size: size < 5))[1], NoRoom)
+
+
+@pytest.mark.parametrize("hang_at", [0.0, 0.02, 0.05, 0.08, 0.11, 0.14])
+def test_every_request_ends_by_its_deadline_when_the_nodes_hang(hang_at):
+    world, cp = world_with_a_key()
+    world.events.at(hang_at, setattr, world, "round_trip", 10.0)
+
+    def write(delay):
+        world.sleep(delay)
+        try:
+            cp.write(KEY, b"%f" % delay, None, PRESENT)
+        except OutcomeUnknown:
+            pass
+        except NoQuorum:
+            refused.add(b"%f" % delay)
+        return world.events.now - delay
+
+    refused = set()
+    assert max(world.run(*(partial(write, n * n / 100) for n in range(10)))) < 1.001
+    assert refused
+    assert not refused & {node.registers[KEY].value for node in world.nodes.values()}
