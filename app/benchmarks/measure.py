@@ -6,13 +6,16 @@ import time
 from collections import Counter
 from collections.abc import Collection, Iterator
 from contextlib import closing, contextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
-from load import BenchmarkError, Client, Operation, Result
+from contention import Contention, contend
+from load import CONNECTIONS, BenchmarkError, Client, Operation, Result
 from processes import machine_cpu_seconds
-from targets import System
+from targets import TOKEN, System
 
 LOW_RATE = 200
+#: Between distant zones: the clients on one key, and the requests a second on different keys.
+CONTENDERS, DISTANT_RATE = 32, 100
 #: A pause after each load, so that the replication and log writes it caused are not charged to the next one.
 SETTLE_SEC = 0.3
 
@@ -76,6 +79,40 @@ def measure(system: System, only: Collection[str], seconds: float) -> Round:
         system.processes.stop()
     system.verify(sent)
     return measured
+
+
+@dataclass(frozen=True)
+class DistantRound:
+    """``uncontended``: by write, read and cas. ``one``, ``many``: a counter with one client and with CONTENDERS."""
+
+    round_trip_ms: float
+    uncontended: dict[str, Result]
+    one: Contention
+    many: Contention
+
+
+def measure_distant(system: System, seconds: float) -> DistantRound:
+    """Measure CP mode or etcd across three zones. The counter's loads last three times ``seconds``."""
+    uncontended, sent, counters = {}, Counter[str](), []
+    try:
+        operations = {name.split()[1]: one for name, one in system.start().items() if not name.startswith("ap ")}
+        if "cas" not in operations:
+            raise BenchmarkError("that checkout has no conditional writes: use a later one, or omit --rtt")
+        for name, operation in operations.items():
+            few = replace(operation, requests=operation.requests[: 2 * CONNECTIONS])
+            with _client(system, name, few) as client:
+                client.run(count=len(few.requests))
+                # At a fixed rate: clients that wait for their responses would fall into step with the batches.
+                uncontended[name] = client.run(seconds=seconds, rate=DISTANT_RATE)
+            sent[name] = len(few.requests) + len(uncontended[name].latencies)
+        for count in (1, CONTENDERS):
+            reader, *writers = (system.counter(operations["cas"].port, system.ca, TOKEN) for _ in range(count + 1))
+            counters.append(contend(reader, writers, f"counter-{count}", 3 * seconds))
+            sent["cas"] += counters[-1].updates
+    finally:
+        system.processes.stop()
+    system.verify(sent)
+    return DistantRound(system.round_trip_ms, uncontended, *counters)
 
 
 @contextmanager

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from statistics import median
 
-from measure import LOW_RATE, Load, Round
+from measure import CONTENDERS, DISTANT_RATE, LOW_RATE, DistantRound, Load, Round
 
 #: The names of the systems. SOURCE is the checkout given with --source.
 HOLDFAST, SOURCE, ETCD = "holdfast", "source", "etcd"
 QUIET_CORES = 0.1
+OPERATIONS = ("write", "read", "cas")
 
 
 def report(systems: Mapping[str, Sequence[Round]]) -> None:
@@ -45,6 +46,25 @@ def report(systems: Mapping[str, Sequence[Round]]) -> None:
     other_cores = max(one.other_cores for rounds in systems.values() for one in rounds)
     if other_cores > QUIET_CORES:
         print(f"\nWarning: other processes used up to {other_cores:.2f} cores. Repeat the run on an idle machine.")
+
+
+def report_distant(systems: Mapping[tuple[str, float], Sequence[DistantRound]]) -> None:
+    """``systems``: by name and requested round trip."""
+    latency, counter = [], []
+    for (system, requested), rounds in systems.items():
+        label, round_trip = f"{system}, {requested:g} ms", median(one.round_trip_ms for one in rounds)
+        p50 = {name: median(one.uncontended[name].percentile_ms(50) for one in rounds) for name in OPERATIONS}
+        latency.append([label, f"{round_trip:.1f}", *(f"{ms:.1f} ({ms / round_trip:.2f})" for ms in p50.values())])
+        alone, together = median(one.one.rate for one in rounds), median(one.many.rate for one in rounds)
+        p99 = median(one.many.reads.percentile_ms(99) for one in rounds)
+        row = [label, f"{alone:.1f}", f"{together:.1f}", f"{together / alone:.2f}" if alone else ""]
+        counter.append(
+            [*row, f"{median(one.many.failed for one in rounds):.2%}", f"{p99:.0f} ({p99 / p50['read']:.1f})"]
+        )
+    columns = [f"{name}: p50 ms (round trips)" for name in OPERATIONS]
+    _table([f"{DISTANT_RATE} requests/s on different keys", "measured round trip, ms", *columns], latency)
+    rates = ["updates/s, 1 client", f"{CONTENDERS} clients", "ratio"]
+    _table(["one key", *rates, "5xx", "read: p99 ms (uncontended reads)"], counter)
 
 
 def _cpu(loads: Sequence[Load]) -> str:

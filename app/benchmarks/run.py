@@ -1,6 +1,6 @@
 """Benchmarks the deployed request path on loopback, beside etcd behind the same edge. Prints Markdown tables.
 
-    .venv/bin/python app/benchmarks/run.py [--only cp,ap,etcd] [--source CHECKOUT]
+    .venv/bin/python app/benchmarks/run.py [--only cp,ap,etcd] [--source CHECKOUT] [--rtt 2,30]
 
 The path is a TLS client, HAProxy, the service and three Redis nodes, configured by the roles' templates and defaults.
 The systems take turns, and only one runs at a time. app/README.md describes the method.
@@ -18,12 +18,14 @@ import sys
 import tempfile
 from collections import defaultdict
 from collections.abc import Callable
+from contextlib import suppress
 from functools import partial
+from itertools import product
 from pathlib import Path
 
 from load import CONNECTIONS, BenchmarkError
-from measure import Round, measure
-from report import ETCD, HOLDFAST, SOURCE, report
+from measure import DistantRound, Round, measure, measure_distant
+from report import ETCD, HOLDFAST, SOURCE, report, report_distant
 from targets import KEYS, ROOT, VALUE, Etcd, Holdfast, System
 
 sys.path.append(str(ROOT / "cli"))
@@ -35,7 +37,7 @@ MODES = ("cp", "ap", "etcd")
 
 def main() -> int:
     given = _arguments()
-    systems: dict[str, Callable[[Path], System]] = {}
+    systems: dict[str, Callable[..., System]] = {}
     if {"cp", "ap"} & set(given.only):
         systems[HOLDFAST] = partial(Holdfast, source=ROOT, workers=given.workers, v1=given.v1)
         if given.source:
@@ -54,12 +56,17 @@ def main() -> int:
         return 2
 
     rounds: dict[str, list[Round]] = defaultdict(list)
+    distant: dict[tuple[str, float], list[DistantRound]] = defaultdict(list)
     for number in range(1, given.rounds + 1):
-        for name, system in systems.items():
-            print(f"Round {number} of {given.rounds}: {name}", file=sys.stderr)
+        for rtt, name in product(given.rtt or [0], systems):
+            print(f"Round {number} of {given.rounds}: {name}" + (f", {rtt:g} ms" if rtt else ""), file=sys.stderr)
             try:
                 with temporary() as directory:
-                    rounds[name].append(measure(system(Path(directory)), given.only, given.seconds))
+                    system = systems[name](Path(directory), round_trip_ms=rtt)
+                    if rtt:
+                        distant[name, rtt].append(measure_distant(system, given.seconds))
+                    else:
+                        rounds[name].append(measure(system, given.only, given.seconds))
             except BenchmarkError as error:
                 print(f"The benchmark of {name} failed: {error}", file=sys.stderr)
                 return 1
@@ -67,8 +74,18 @@ def main() -> int:
         f"{len(os.sched_getaffinity(0))} cores, {CONNECTIONS} connections, {len(KEYS)} keys, {len(VALUE)}-byte values.",
         f"Medians of {given.rounds} alternating rounds, {given.seconds:g} s per load.",
     )
-    report(rounds)
+    if distant:
+        report_distant(distant)
+    else:
+        report(rounds)
     return 0
+
+
+def _round_trips(text: str) -> list[float]:
+    with suppress(ValueError):
+        if all(1 <= float(part) <= 100 for part in text.split(",")):
+            return [float(part) for part in text.split(",")]
+    raise argparse.ArgumentTypeError(f"{text!r} is not a list of milliseconds from 1 to 100, such as 2,30")
 
 
 def _arguments() -> argparse.Namespace:
@@ -80,6 +97,9 @@ def _arguments() -> argparse.Namespace:
     parser.add_argument("--only", default=",".join(MODES), help="what to measure (default: %(default)s)")
     parser.add_argument("--source", type=Path, metavar="CHECKOUT", help="also measure this checkout's code and roles")
     parser.add_argument("--v1", action="store_true", help="also measure plain writes and reads through /v1/kv")
+    parser.add_argument(
+        "--rtt", type=_round_trips, metavar="MS,...", help="instead measure latency and contention across three zones"
+    )
     given = parser.parse_args()
     if given.quick:
         given.rounds, given.seconds = 1, 0.5
@@ -88,6 +108,8 @@ def _arguments() -> argparse.Namespace:
         parser.error(f"--only has no {unknown[0]!r}: choose from {', '.join(MODES)}")
     if given.rounds < 1 or not 0.1 <= given.seconds <= 600 or (given.workers is not None and given.workers < 1):
         parser.error("--rounds and --workers must be at least 1, and --seconds between 0.1 and 600")
+    if given.rtt and (given.v1 or ("ap" in given.only and "cp" not in given.only)):
+        parser.error("--rtt measures only CP mode and etcd: omit --v1, and ap from --only")
     if given.source:
         given.source = given.source.resolve()
         if not all((given.source / part).is_dir() for part in ("app/src/holdfast", "roles/edge")):

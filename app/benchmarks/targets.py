@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import base64
 import hashlib
 import http.client
 import json
@@ -16,10 +15,12 @@ import sys
 from abc import ABC, abstractmethod
 from collections.abc import Mapping
 from functools import partial
+from itertools import cycle
 from pathlib import Path
 from typing import Any
 
 import yaml
+from contention import EtcdCounter, HoldfastCounter, as_base64, etcd_swap
 from load import BenchmarkError, Operation, request
 from processes import Processes
 from role_templates import render
@@ -39,10 +40,15 @@ EDGE_PORTS = {"cp": 5001, "ap": 5002}
 
 
 class System(ABC):
-    """One run of a system, with its files in ``directory`` and the roles of the checkout ``source``."""
+    """One run of a system, with its files in ``directory`` and the roles of the checkout ``source``.
 
-    def __init__(self, directory: Path, source: Path) -> None:
-        self.directory, self.source = directory, source
+    With ``round_trip_ms`` it has three zones that far apart, and the edge spreads requests over all of them.
+    """
+
+    counter = HoldfastCounter
+
+    def __init__(self, directory: Path, source: Path, round_trip_ms: float = 0) -> None:
+        self.directory, self.source, self.round_trip_ms = directory, source, round_trip_ms
         self.processes = Processes(directory)
         self.tls = directory / "tls"
         self.tls.mkdir()
@@ -57,8 +63,24 @@ class System(ABC):
     def verify(self, sent: Mapping[str, int]) -> None:  # noqa: B027  optional
         """Check the stopped system against the number of requests of each operation."""
 
+    def _from_afar(self, ports: list[int]) -> dict[int, int]:
+        """Where other zones reach each of ``ports``. Replaces ``round_trip_ms`` with the measured one."""
+        if not self.round_trip_ms:
+            return {port: port for port in ports}
+        command = [sys.executable, Path(__file__).with_name("distance.py"), self.round_trip_ms, *ports]
+        self.processes.start("network", "network", [str(word) for word in command])
+        log = self.processes.log("network")
+        ready = json.loads(self.processes.wait_for("network", lambda: re.findall(r"(?m)^\{.*\}$", log.read_text()))[0])
+        self.round_trip_ms = ready["round_trip_ms"]
+        return dict(zip(ports, ready["ports"], strict=True))
+
+    def _replicas(self) -> int:
+        """App instances of each mode."""
+        per_zone = yaml.safe_load((self.source / "roles/app/defaults/main.yml").read_text())["app_replicas"]
+        return int(per_zone) * (3 if self.round_trip_ms else 1)
+
     def _edge_config(self) -> str:
-        given = {"edge_zone": "a"}
+        given = {"edge_zone": "a", "edge_replicas": self._replicas()}
         return render(self.source / "roles/edge", "haproxy.cfg.j2", **given)
 
     def _start_edge(self, config: str, addresses: Mapping[str, str]) -> dict[str, int]:
@@ -75,8 +97,10 @@ class System(ABC):
 class Holdfast(System):
     """One zone's edge and app instances, and the region's three nodes with their replicators."""
 
-    def __init__(self, directory: Path, source: Path, workers: int | None, v1: bool = False) -> None:
-        super().__init__(directory, source)
+    def __init__(
+        self, directory: Path, source: Path, workers: int | None, v1: bool = False, round_trip_ms: float = 0
+    ) -> None:
+        super().__init__(directory, source, round_trip_ms)
         self._workers, self._v1 = workers, v1
         self._instances: list[str] = []
 
@@ -143,14 +167,26 @@ class Holdfast(System):
         if done.returncode != 0:
             raise BenchmarkError(f"holdfast bootstrap failed:\n{done.stdout}{done.stderr}")
         ports = {name: free_port() for name in services}
+        serving = [name for name, service in services.items() if service["command"] == ["serve"]]
+        addresses = {f"{name}:8000": f"127.0.0.1:{ports[name]}" for name in serving}
+        if self.round_trip_ms:
+            services = self._in_zones(services, nodes)
         for name, service in services.items():
             env = self._environment(service) | {"LISTEN": f"127.0.0.1:{ports[name]}"}
             self.processes.start(service["command"][0], name, [*holdfast, *service["command"]], env)
-        self._instances = [name for name, service in services.items() if service["command"] == ["serve"]]
-        for name, port in ports.items():
+        self._instances = [name for name in serving if name in services]
+        for name in services:
             path = "/health" if name in self._instances else "/health/live"
-            self.processes.wait_for(name, partial(_json, port, "GET", path))
-        return {f"{name}:8000": f"127.0.0.1:{ports[name]}" for name in self._instances}
+            self.processes.wait_for(name, partial(_json, ports[name], "GET", path))
+        return addresses
+
+    def _in_zones(self, services: Mapping[str, Any], nodes: Mapping[str, int]) -> dict[str, Any]:
+        """Each CP instance is near one node. AP requests cross no zones, so those instances are left out."""
+        distant = self._from_afar(list(nodes.values()))
+        for name, local in zip([name for name in services if name.startswith("app_cp_")], cycle(nodes)):
+            listed = (f"{node}=127.0.0.1:{port if node == local else distant[port]}" for node, port in nodes.items())
+            services[name]["environment"] |= {"NODES": ",".join(listed), "LOCAL_NODE": local}
+        return {name: service for name, service in services.items() if not name.startswith("app_ap_")}
 
     def _services(self, nodes: Mapping[str, int]) -> dict[str, Any]:
         # The limit is counted like any other, and never reached.
@@ -166,6 +202,7 @@ class Holdfast(System):
             app_image="holdfast:benchmark",
             app_region="bench",
             app_zone="a",
+            app_replicas=self._replicas(),
             app_nodes=[{"name": name, "address": "127.0.0.1", "port": port} for name, port in nodes.items()],
             app_local_nodes=list(nodes),  # for a replicator per node; the instances use the first node
             app_secret_key=SECRET_KEY,
@@ -192,13 +229,17 @@ class Holdfast(System):
 class Etcd(System):
     """Three members with mutual TLS for clients and peers, behind the edge's CP frontend."""
 
+    counter = EtcdCounter
+
     def start(self) -> dict[str, Operation]:
         members = {f"etcd{number}": (free_port(), free_port(), free_port()) for number in (1, 2, 3)}
-        peers = ",".join(f"{name}=https://127.0.0.1:{peer}" for name, (_, _, peer) in members.items())
+        distant = self._from_afar([peer for _, _, peer in members.values()])
+        peers = ",".join(f"{name}=https://127.0.0.1:{distant[peer]}" for name, (_, _, peer) in members.items())
         for name, ports in members.items():
             gateway, grpc, peer = (f"https://127.0.0.1:{port}" for port in ports)
             command = [str(ETCD), f"--name={name}", f"--data-dir={self.directory / name}", f"--initial-cluster={peers}"]
-            command += [f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}"]
+            command += [f"--listen-peer-urls={peer}"]
+            command += [f"--initial-advertise-peer-urls=https://127.0.0.1:{distant[ports[2]]}"]
             # With a port of its own, gRPC is served by grpc-go instead of the slower net/http.
             command += [f"--listen-client-http-urls={gateway}", f"--listen-client-urls={grpc}"]
             command += [f"--advertise-client-urls={grpc}"]
@@ -208,18 +249,16 @@ class Etcd(System):
             self.processes.start("etcd", name, command)
         gateways = [gateway for gateway, _, _ in members.values()]
         leader = self.processes.wait_for("etcd1", partial(self._leader, gateways))
-        port = self._start_edge(self._routed_to(leader), {})["cp"]
+        port = self._start_edge(self._routed_to(gateways if self.round_trip_ms else [leader]), {})["cp"]
 
-        headers, value = {"Content-Type": "application/json"}, _base64(VALUE)
-        bodies = {key: {"key": _base64(key)} for key in KEYS}
+        headers, value = {"Content-Type": "application/json"}, as_base64(VALUE)
+        bodies = {key: {"key": as_base64(key)} for key in KEYS}
         writes = [request("POST", f"/write/{k}", headers, json.dumps(b | {"value": value})) for k, b in bodies.items()]
         reads = [request("POST", f"/read/{key}", headers, json.dumps(body)) for key, body in bodies.items()]
 
         def swap(number: int, response: bytes = b"") -> bytes:
-            key = {"key": _base64(f"cas-{KEYS[number]}")}
-            compare = key | {"target": "MOD", "mod_revision": _field("revision", response) if response else "0"}
-            transaction = {"compare": [compare], "success": [{"request_put": key | {"value": value}}]}
-            return request("POST", f"/v1/kv/cas-{KEYS[number]}", headers, json.dumps(transaction))
+            key, revision = f"cas-{KEYS[number]}", _field("revision", response) if response else None
+            return request("POST", f"/v1/kv/{key}", headers, etcd_swap(key, VALUE, revision))
 
         return {
             "etcd write": Operation(port, writes),
@@ -236,23 +275,28 @@ class Etcd(System):
             return None
         return next((port for port, s in statuses.items() if s["leader"] == s["header"]["member_id"]), None)
 
-    def _routed_to(self, leader: int) -> str:
+    def _routed_to(self, gateways: list[Any]) -> str:
         """The shipped configuration without Holdfast's instances, and with a first routing rule that selects etcd.
 
-        Requests go to the leader, which saves etcd a hop. Its connections are always reused, even if the edge closes
-        those to Holdfast, as each would cost a TLS handshake.
+        In one zone requests go to the leader, which saves etcd a hop. Its connections are always reused, even if the
+        edge closes those to Holdfast, as each would cost a TLS handshake.
         """
         config = re.sub(r"(?m)^ +server \S+ app_\w+:8000 .*\n", "", self._edge_config())
+        # An edge without instances would close every client's connection.
+        config = config.replace("acl serving nbsrv(cp_zone)", "acl serving nbsrv(etcd)")
         config = config.replace("option http-server-close", "option http-keep-alive")
         config = re.sub(r"(?ms)^(frontend cp\n.*?)^( +(?:use|default)_backend )", r"\1    use_backend etcd\n\2", config)
+        options = f"pool-purge-delay 1h check ssl verify required ca-file {self.ca} crt {self.cert}"
+        servers = "\n".join(f"    server etcd_{port} 127.0.0.1:{port} {options}" for port in gateways)
         return f"""{config}
 backend etcd
+    balance leastconn
     http-reuse always
     http-request set-path /v3/kv/put if {{ path_beg /write/ }}
     http-request set-path /v3/kv/range if {{ path_beg /read/ }}
     http-request set-path /v3/kv/txn if {{ path_beg /v1/kv/ }}
     option httpchk GET /health
-    server leader 127.0.0.1:{leader} pool-purge-delay 1h check ssl verify required ca-file {self.ca} crt {self.cert}
+{servers}
 """
 
 
@@ -261,10 +305,6 @@ def _field(name: str, response: bytes) -> str:
     if found := re.search(rf'"{name}": ?"([^"]+)"'.encode(), response):
         return found[1].decode()
     raise BenchmarkError(f"a response has no {name}: {response.decode(errors='replace')}")
-
-
-def _base64(text: str) -> str:
-    return base64.b64encode(text.encode()).decode()
 
 
 def _listens(port: int) -> bool:

@@ -11,14 +11,16 @@ import sys
 import threading
 import time
 from collections.abc import Iterator
-from contextlib import closing, suppress
+from contextlib import closing, nullcontext, suppress
 from pathlib import Path
+from unittest import mock
 
 import pki
 import pytest
 
 ROOT = Path(__file__).resolve().parents[3]
 sys.path.append(str(ROOT / "app/benchmarks"))
+import contention  # noqa: E402
 import load  # noqa: E402
 
 OK = b"HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nvalue"
@@ -92,6 +94,27 @@ def test_one_failed_request_fails_the_load(send, path: str) -> None:
         send(["/ok", path, "/ok"])
 
 
+@pytest.mark.parametrize("step", [0, 1, 2])
+def test_a_counter_that_loses_or_repeats_updates_fails(tls, step: int) -> None:
+    class InMemory(contention.HoldfastCounter):
+        count = 0
+
+        def get(self, key):
+            if self is writer and self.statuses[200] == 3:
+                raise contention._TimeUp
+            return contention.Entry(key, b"%d" % InMemory.count, "version")
+
+        def _swap(self, *_arguments):
+            InMemory.count += step
+            self.statuses[200] += 1
+            return True
+
+    with mock.patch.object(contention.http.client, "HTTPSConnection"):
+        reader, writer = (InMemory(1, tls[0], "token") for _ in range(2))
+    with nullcontext() if step == 1 else pytest.raises(load.BenchmarkError):
+        assert contention.contend(reader, [writer], "key", 0.01).updates == 3
+
+
 def benchmark(*arguments: str) -> subprocess.CompletedProcess[str]:
     command = [sys.executable, str(ROOT / "app/benchmarks/run.py"), *arguments]
     return subprocess.run(command, capture_output=True, text=True, timeout=600)
@@ -113,6 +136,16 @@ def test_quick_run() -> None:
 
 
 @pytest.mark.long
+def test_quick_run_across_distant_zones() -> None:
+    done = benchmark("--quick", "--rtt", "30")
+    assert done.returncode == 0, done.stderr
+    for system, round_trips in {"holdfast": 2, "etcd": 1}.items():
+        latency, counter = (row.split(" | ") for row in re.findall(rf"(?m)^\| {system}, 30 ms \| (.*)", done.stdout))
+        assert float(latency[1].split()[0]) >= 30 * round_trips
+        assert float(counter[1]) > 0
+
+
+@pytest.mark.long
 def test_a_checkout_that_acknowledges_writes_without_auditing_them_fails(tmp_path: Path) -> None:
     for part in ("app/src", "roles"):
         shutil.copytree(ROOT / part, tmp_path / part)
@@ -126,7 +159,9 @@ def test_a_checkout_that_acknowledges_writes_without_auditing_them_fails(tmp_pat
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("arguments", [("--only", "webdis"), ("--rounds", "0"), ("--source", str(ROOT / "docs"))])
+@pytest.mark.parametrize(
+    "arguments", [("--only", "webdis"), ("--rounds", "0"), ("--rtt", "2,"), ("--source", str(ROOT / "docs"))]
+)
 def test_bad_arguments_are_refused(arguments: tuple[str, str]) -> None:
     done = benchmark(*arguments)
     assert (done.returncode, done.stdout) == (2, "")
