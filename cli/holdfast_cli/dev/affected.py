@@ -39,8 +39,9 @@ AREAS = {
     "roles/app roles/versions runbooks/deploy.yml runbooks/roll_back.yml": "versions upgrade_pip",
     "roles/data_format runbooks/switch_format.yml": "switch",
     "roles/edge": "edge distance",
-    " ".join(f"{top}/{role}" for role in ROLE_SCENARIOS for top in ("roles", "molecule")) + " molecule/shared molecule/tests/roles": "roles",
-    f"{APP}/*tfstate* docs/terraform.md runbooks/restore_key.yml": "tfstate",
+    " ".join(f"{top}/{role}" for role in ROLE_SCENARIOS for top in ("roles", "molecule"))
+    + " molecule/shared molecule/tests/roles": "roles",
+    f"{APP}/*tfstate* docs/tfstate.md runbooks/restore_key.yml": "tfstate",
     f"{APP}/probe roles/drill roles/network runbooks/zone_drill.yml": "three_sites",
     "roles/logs roles/verify docs/checklist.md docs/exercises.md": "checklist",
     "roles/acme": "acme",

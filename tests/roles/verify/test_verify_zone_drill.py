@@ -24,3 +24,17 @@ def test_which_zone_drills_count(tmp_path, verdict, fault, has_standby, days, ex
     (tmp_path / "1-zone_drill/record.json").write_text(json.dumps(RECORD | {"verdict": verdict, "fault": fault}))
     item = FILTERS.drill_item(str(tmp_path), days * 86400, has_standby)
     assert (item["passed"], item["pending"]) == expected
+
+
+@pytest.mark.parametrize("damaged", [b'{"drill": tr', b"\xff", b"7"])
+def test_a_damaged_record_does_not_count_and_a_quarterly_drill_may_be_92_days_old(tmp_path, damaged):
+    def verdict(days):
+        [row] = FILTERS.verdicts([{"host": "a", "items": [FILTERS.drill_item(str(tmp_path), days * 86400, False)]}], {})
+        return row["verdict"]
+
+    for name in ("1-zone_drill", "2-zone_drill"):
+        (tmp_path / name).mkdir()
+        (tmp_path / name / "record.json").write_bytes(damaged)
+    assert verdict(1) == "FAIL"
+    (tmp_path / "1-zone_drill/record.json").write_text(json.dumps(RECORD | {"verdict": "passed", "fault": {"zone": "a"}}))
+    assert [verdict(days) for days in (90, 92, 93)] == ["PASS", "WARN", "FAIL"]
