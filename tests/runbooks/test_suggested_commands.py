@@ -27,7 +27,7 @@ from statuses import AWAY, NAMES, copy, primary
 
 HOST = "a1.east.example.net"
 #: What a reader of a page fills in. Alerts and `holdfast health` may leave only a decision open.
-PLACEHOLDERS = {"<region>": "west", "<host>": HOST}
+PLACEHOLDERS = {"<region>": "west", "<host>": HOST, "<zone>": "a"}
 DECISION = {"<that region>": "west"}
 #: Region -> (its hosts are up, it serves).
 STATES = {

@@ -149,7 +149,7 @@ def _decide(given: argparse.Namespace) -> Decisions:
     else:
         round_trip = decisions.round_trip((given.stretched or "").strip())
     asked = [EXTERNAL_BACKUPS if round_trip and one[0] == "backups" else one for one in ASKED]
-    answers = {
+    answers: dict[str, Any] = {
         name: _ask(question, read) if getattr(given, name) is None else read(getattr(given, name).strip()) for name, read, question in asked
     }
     return Decisions(hosts=hosts, jump_host=decisions.jump_host(given.jump_host), regions_apart=apart, round_trip_ms=round_trip, **answers)

@@ -131,9 +131,9 @@ def zone_peers(hosts: Hosts, name: str) -> dict[str, list[Any]]:
 
 def distance(hosts: Hosts, measured: Mapping[str, Mapping[str, int]], declared: int, may_refuse: bool) -> dict[str, str]:
     """A `refusal`, a `warning` or neither. Only a new deployment is refused: an existing one must stay repairable."""
-    links = [(min(ms, measured[peer].get(name, ms)), *sorted((name, peer))) for name in measured for peer, ms in measured[name].items()]
-    slowest, one, other = max(links, default=(0, "", ""))
-    found = f"The round trip between {one} and {other} is {slowest} ms"
+    links = [(min(ms, measured[peer].get(name, ms)), name, peer) for name in measured for peer, ms in measured[name].items()]
+    slowest, *ends = max(links, default=(0, "", ""))
+    found = f"The round trip between {' and '.join(sorted(ends))} is {slowest} ms"
     kind = "refusal" if may_refuse and not any(host["deployed"] for host in hosts.values()) else "warning"
     if slowest > MAX_ROUND_TRIP_MS:
         fix = "Choose closer sites, or make the distant one a standby region (docs/layouts.md)."
