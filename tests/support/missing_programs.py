@@ -27,7 +27,7 @@ INDIRECT: dict[str, tuple[str | Path, ...]] = {
     "tests/repositories": ("restic",),
     "tests/restores": ("redis-server", "restic"),
     "tests/roles/acme": ("dehydrated", "gdnsd", "pebble"),
-    "tests/roles/logs/test_log_collection.py": (UNPACKED / "rsyslog",),
+    "tests/roles/logs/test_log_collection.py": (UNPACKED / "rsyslog-openssl",),
     "tests/roles/monitoring/test_monitoring_looks.py": (UNPACKED / "prometheus",),
     "tests/roles/redis_node/test_redis_torn_log.py": ("redis-server",),
 }

@@ -40,7 +40,7 @@ AREAS = {
     "roles/data_format runbooks/switch_format.yml": "switch",
     "roles/edge": "edge distance",
     " ".join(f"{top}/{role}" for role in ROLE_SCENARIOS for top in ("roles", "molecule"))
-    + " molecule/shared molecule/tests/roles": "roles",
+    + " molecule/shared molecule/tests/roles .config/molecule *role_host.py": "roles",
     f"{APP}/*tfstate* docs/tfstate.md runbooks/restore_key.yml": "tfstate",
     f"{APP}/probe roles/drill roles/network runbooks/zone_drill.yml": "three_sites",
     "roles/logs roles/verify docs/checklist.md docs/exercises.md": "checklist",
