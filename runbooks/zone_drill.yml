@@ -91,8 +91,8 @@
         drill_writes_per_second: 5  # per zone and mode
         drill_reads_per_second: 3
         drill_seconds: "{{ __drill_isolation_seconds | int }}"
-        firewall_isolation_seconds: "{{ __drill_isolation_seconds | int }}"
-        monitoring_silence_seconds: "{{ __drill_isolation_seconds | int + 180 }}"
+        firewall_isolation_seconds: "{{ __drill_isolation_seconds | int }}"  # noqa: var-naming[no-role-prefix] - passed on to role firewall
+        monitoring_silence_seconds: "{{ __drill_isolation_seconds | int + 180 }}"  # noqa: var-naming[no-role-prefix] - passed on to role monitoring
       when: not ansible_check_mode
 
 - name: "6 Verify: measure without the zone"
@@ -113,11 +113,15 @@
   tasks:
     - name: End the fault
       ansible.builtin.include_role: {name: drill, tasks_from: zone_up}
-      vars: {monitoring_silence_seconds: 120}
+      vars: {monitoring_silence_seconds: 120}  # noqa: var-naming[no-role-prefix] - passed on to role monitoring
       when: not ansible_check_mode
 
     - name: Wait until its node votes and its edge serves
       ansible.builtin.include_role: {name: upkeep, tasks_from: back}
+      when: not ansible_check_mode
+
+    - name: Copy the writes that its node has missed
+      ansible.builtin.include_role: {name: region, tasks_from: heal}
       when: not ansible_check_mode
 
 - name: "8 Close: release the lock"

@@ -71,7 +71,7 @@ def test_the_reason_comes_from_the_program(report, command, cause, fix):
 def test_another_address_range_is_suggested_only_if_this_one_is_in_use(report, failing, monkeypatch, message, in_use):
     failing("docker", f"Error response from daemon: {message}")
     monkeypatch.setattr(inventory, "forget_addresses", lambda: None)
-    problem = problem_of(hosts._make_network, report, hosts.Lab("192.0.2.0/24", "admin", []))
+    problem = problem_of(hosts.make_network, report, hosts.Lab("192.0.2.0/24", "admin", []))
     assert message in problem.cause and ("HOLDFAST_LAB_PREFIX" in problem.cure) is in_use
 
 

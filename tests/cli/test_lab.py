@@ -105,7 +105,7 @@ def test_lab_of_a_checkout_that_is_gone_makes_room(state, monkeypatch, host_prog
     monkeypatch.setattr(hosts, "owner", lambda: owners.pop(0))
     monkeypatch.setattr(hosts, "docker", lambda *arguments: subprocess.run(["echo", *arguments], capture_output=True, text=True))
     monkeypatch.setattr(hosts, "_make_key", lambda _: None)
-    monkeypatch.setattr(hosts, "_make_network", lambda *_: None)
+    monkeypatch.setattr(hosts, "make_network", lambda *_: None)
     monkeypatch.setattr(paths, "KNOWN_HOSTS", state / "known")
     assert hosts.make(progress.Report("try", 1, state / "log"), hosts.Lab("172.30.77.0/24", "admin", []), "image") == "running"
     assert "docker rm -f -v" in (host_programs / "asked").read_text()

@@ -84,7 +84,7 @@ def test_the_vault_is_not_rewritten_with_the_operators_production_password(lab):
 def test_an_address_range_in_use_gives_way_to_another(tmp_path):
     lab = Checkout(tmp_path)
     (tmp_path / "bin/docker").symlink_to("/bin/false")
-    create = "inventory.write(); hosts._make_network(Report('test', 1), hosts.Lab('172.30.77.0/24', '', []))"
+    create = "inventory.write(); hosts.make_network(Report('test', 1), hosts.Lab('172.30.77.0/24', '', []))"
     assert "172.30.77.0/24" in lab.run(sys.executable, "-c", IMPORTS + create, PATH=str(tmp_path / "bin")).stderr.splitlines()[-1]
     lab.python("inventory.write()", HOLDFAST_LAB_PREFIX="172.30.99")
     assert "172.30.99.11" in (lab.deployment / "hosts.yml").read_text()
