@@ -12,15 +12,15 @@ from guards import guard
 
 from holdfast import settings
 from holdfast.nodes import group, scripts
-from holdfast.nodes.command import Answer, Failed, Outcome, script_command
+from holdfast.nodes.command import Answer, Failed, Outcome
 from holdfast.nodes.guard import Guard
 from holdfast.nodes.link import NodeLink
 
-FLOOR, ABOVE = f"00000001.{5:016x}.", f"00000001.{9:016x}."
+FLOOR, ABOVE, BALLOT = (f"00000001.{counter:016x}." for counter in (5, 9, 12))
 
 
 class Asker:
-    """Sends what it is given at once, as if the link had been busy meanwhile."""
+    """Sends what it is given at once, as if it had arrived together."""
 
     def __init__(self, cluster: Cluster) -> None:
         self.node = cluster.nodes["db_g1"].client()
@@ -28,18 +28,26 @@ class Asker:
         self.given = settings.load_nodes(cluster.env("cp"))
 
     def ask(self, script: scripts.Script, asked: list[tuple[Guard, str, tuple[str, ...]]]) -> list[Outcome]:
+        """The deadline of the key ``late`` has passed."""
         box: queue.SimpleQueue[tuple[int, Outcome]] = queue.SimpleQueue()
         link = NodeLink("db_g1", self.given.nodes["db_g1"], self.given.redis, 10.0)
+        grouper = group.Grouper(lambda _node, command: link.submit(command))
+        voters = {believed: {"db_g1": believed} for believed, _key, _own in asked}
         for number, (believed, key, own) in enumerate(asked):
-            keys = scripts.cp_keys(key)
-            args = [*believed.expectation(), *own]
-            link.submit(script_command(script, keys, args, time.monotonic() + 30, lambda o, n=number: box.put((n, o))))
+
+            def hear(_node, what, number=number):
+                box.put((number, Answer([b"OK", *what]) if isinstance(what, list) else what))
+
+            until = 0 if key == "late" else time.monotonic() + 30
+            grouper.send(group.Member(script, f"cp:{key}", own, 0, ("db_g1",), voters[believed], until, hear, hear))
         link.start()
+        grouper.start()
         try:
             return [
                 outcome for _number, outcome in sorted((box.get(timeout=60) for _ in asked), key=lambda one: one[0])
             ]
         finally:
+            grouper.stop()
             link.stop()
 
     def calls(self) -> int:
@@ -82,7 +90,7 @@ def test_each_has_its_own_answer_and_its_own_refusal(asker: Asker, most: int, mo
 
 
 def test_control_guards_that_are_mixed_let_an_old_store_through(asker: Asker, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(group, "_alike", lambda command: command.args[1])
+    monkeypatch.setattr(group, "_alike", lambda member: member.script)
     stores = [(asker.ours, "new", (ABOVE, "v", "", "")), (old(asker.ours), "old", (ABOVE, "v", "stale", ""))]
     asker.ask(scripts.CP_STORE, stores)
     assert asker.node.hget("cp:old", "v") == b"stale"
@@ -107,3 +115,28 @@ def test_large_values_do_not_hold_the_node_up(asker: Asker) -> None:
     before = asker.calls()
     assert asker.ask(scripts.CP_QUERY, queries) == [Answer([b"OK", ABOVE.encode(), b"v", value.encode()])] * 6
     assert asker.calls() - before == 1 + 4
+    prepares = [(asker.ours, f"large-{n}", (BALLOT,)) for n in range(6)]
+    asker.ask(scripts.CP_PREPARE, [(asker.ours, "large-0", (FLOOR,))])
+    before = asker.calls()
+    assert [one.value[3:5] for one in asker.ask(scripts.CP_PREPARE, prepares)] == [[value.encode(), ABOVE.encode()]] * 6
+    assert asker.calls() - before == 1 + 4
+
+
+@pytest.mark.parametrize(("key", "value", "reason"), [("late", "", "timeout"), ("unpackable", None, "protocol")])
+def test_a_member_that_cannot_be_sent_fails_alone(asker: Asker, key: str, value: str, reason: str) -> None:
+    stores = [(asker.ours, key, (ABOVE, "v", value, "")), (asker.ours, f"with-{key}", (ABOVE, "v", "", ""))]
+    assert asker.ask(scripts.CP_STORE, stores) == [Failed(reason, True), Answer([b"OK", ABOVE.encode(), b"", b""])]
+    assert not asker.node.exists(f"cp:{key}")
+
+
+def test_each_ballot_is_promised_or_refused_by_itself_even_on_a_full_node(asker: Asker) -> None:
+    for key in ("promised", "too-low"):
+        asker.node.hset(f"cp:{key}", mapping={"t": ABOVE, "k": "v", "v": key})
+    ballots = {"no-room": BALLOT, "promised": BALLOT, "too-low": FLOOR}
+    asker.node.config_set("maxmemory", 1)
+    try:
+        full, *heard = asker.ask(scripts.CP_PREPARE, [(asker.ours, key, (tag,)) for key, tag in ballots.items()])
+    finally:
+        asker.node.config_set("maxmemory", 0)
+    assert (full, [outcome.value[3] for outcome in heard]) == (Failed("oom", True), [b"promised", b""])
+    assert [asker.node.hget(f"cp:{key}", "p") for key in ballots] == [None, BALLOT.encode(), None]

@@ -20,7 +20,7 @@ from holdfast.versions import TOMBSTONE, VALUE, WriterIds, epoch_of
 
 DEADLINE = 100.0
 LOOK_EVERY = 10.0
-#: So long requests may wait for the link, which sends those that wait together (nodes/group.py).
+#: So long requests may wait to be sent together (nodes/group.py).
 BUSY = 3.0
 
 

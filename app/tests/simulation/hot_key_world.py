@@ -94,7 +94,15 @@ class HotKeyWorld:
     def execute(self, name, key, request):
         return self.nodes[name].execute(Ask(self.nodes[name].guard, key, request), "")
 
-    def _send(self, zone, name, key, request, _deadline, done) -> None:
+    def _send(self, zone, to, request, receiver, phase) -> None:
+        def done(name, reply) -> None:
+            if receiver.wants(phase):
+                receiver.receive(name, phase, reply)
+
+        for name in to:
+            self._carry(zone, name, receiver.key, request, partial(done, name))
+
+    def _carry(self, zone, name, key, request, done) -> None:
         def one_way() -> float:
             return (name != zone) * self.round_trip / 2 + self.random.expovariate(2 / LOCAL_SEC)
 

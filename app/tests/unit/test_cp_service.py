@@ -5,13 +5,14 @@ from __future__ import annotations
 import time
 from collections.abc import Callable
 from dataclasses import replace
+from functools import partial
 from types import SimpleNamespace
 from typing import Any, cast
 
 import pytest
 
 from holdfast.cp import service
-from holdfast.cp.contract import NotDone, Query, Reply, Request
+from holdfast.cp.contract import NotDone, Query, Receiver, Reply, Request
 from holdfast.cp.registers import EMPTY
 from holdfast.errors import OutcomeUnknown
 from holdfast.nodes.guard import MEMBER, Guard, GuardBook
@@ -51,9 +52,11 @@ class Registers:
     def __init__(self, nodes: Nodes, voters: dict[str, Guard], _reading: bool = False) -> None:
         self.nodes, self.voters = nodes, voters
 
-    def send(
-        self, node: str, _key: str, request: Request, _until: float, done: Callable[[Reply | NotDone], None]
-    ) -> None:
+    def send(self, to: tuple[str, ...], request: Request, receiver: Receiver, phase: int) -> None:
+        for node in to:
+            self.execute(node, request, partial(receiver.receive, node, phase))
+
+    def execute(self, node: str, request: Request, done: Callable[[Reply | NotDone], None]) -> None:
         if node == "c" and not isinstance(request, Query):
             self.nodes.raise_epoch("c")
         held = self.nodes.held.get(node)

@@ -5,7 +5,6 @@ Nothing here is changed once it is made. What each request makes is not frozen a
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Protocol
 
@@ -144,13 +143,23 @@ class Differs:
     guard: Guard | None
 
 
+class Receiver(Protocol):
+    """The running operation. ``deadline``: seconds, monotonic."""
+
+    key: str
+    deadline: float
+
+    def wants(self, phase: int) -> bool:
+        """False once no reply to that phase can matter."""
+
+    def receive(self, node: str, phase: int, reply: Reply | NotDone) -> None: ...
+
+
 class Storage(Protocol):
     """What a majority register needs of its storage.
 
-    ``send`` never blocks on the network and calls ``done`` exactly once, from any thread, at the latest shortly after
-    ``deadline`` (seconds, monotonic).
+    ``send`` never blocks on the network. Each node's reply is received once, from any thread, at the latest shortly
+    after the deadline; one that is not wanted may be dropped.
     """
 
-    def send(
-        self, node: str, key: str, request: Request, deadline: float, done: Callable[[Reply | NotDone], None]
-    ) -> None: ...
+    def send(self, to: tuple[str, ...], request: Request, receiver: Receiver, phase: int) -> None: ...

@@ -7,7 +7,6 @@ import secrets
 import time
 from collections.abc import Callable, Collection
 from dataclasses import dataclass
-from functools import partial
 
 from ..errors import (
     INDEXING,
@@ -31,7 +30,7 @@ from ..nodes.pool import Nodes
 from ..nodes.status import majority
 from ..versions import TOMBSTONE, VALUE, WriterIds
 from .ballot import Change, Proposal
-from .contract import Condition, NotDone, Range, Reply
+from .contract import Condition, NotDone, Range, Reply, Storage
 from .listing import ListPage
 from .proposer import Proposer
 from .queues import KeyQueues
@@ -297,9 +296,9 @@ class _Run:
     at once and the waiting request wakes up for the decision only."""
 
     def __init__(
-        self, key: str, operation: Operation, storage: RedisRegisters, deadline: float, admit: Admit | None = None
+        self, key: str, operation: Operation, storage: Storage, deadline: float, admit: Admit | None = None
     ) -> None:
-        self._key, self._storage, self._deadline, self._admit = key, storage, deadline, admit
+        self.key, self._storage, self.deadline, self._admit = key, storage, deadline, admit
         #: None once it has ended: requests that wait for a hanging node must not keep the other nodes' replies alive.
         self._operation: Operation | None = operation
         self._lock = BriefLock()
@@ -309,7 +308,7 @@ class _Run:
         """Raises what the operation itself raised."""
         try:
             self._send(send)
-            problem = self._ended.get(timeout=max(0.0001, self._deadline - time.monotonic()))
+            problem = self._ended.get(timeout=max(0.0001, self.deadline - time.monotonic()))
         except queue.Empty:
             problem = None
         finally:
@@ -325,11 +324,18 @@ class _Run:
         return operation.decision
 
     def _send(self, send: Send) -> None:
+        if not send.apart:
+            self._storage.send(send.to, send.request, self, send.phase)
+            return
         for node in send.to:
-            receive = partial(self._receive, node, send.phase)
-            self._storage.send(node, self._key, send.request_to(node), self._deadline, receive)
+            self._storage.send((node,), send.request_to(node), self, send.phase)
 
-    def _receive(self, node: str, phase: int, reply: Reply | NotDone) -> None:
+    def wants(self, phase: int) -> bool:
+        """A read still counts the stores of earlier phases, but no operation returns to its first."""
+        operation = self._operation
+        return operation is not None and operation.decision is None and (phase > 1 or operation.phase == 1)
+
+    def receive(self, node: str, phase: int, reply: Reply | NotDone) -> None:
         with self._lock:
             operation = self._operation
             if operation is None or operation.decision is not None:

@@ -2,17 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
 from functools import partial
+from typing import Any
 
 from ..kinds import is_tombstone, is_value
 from ..listing import PAGE_BYTES, bounds
 from ..nodes import scripts
-from ..nodes.command import FULL, Answer, Command, Done, Outcome, register_command, script_command
+from ..nodes.command import FULL, Answer, Outcome, script_command
+from ..nodes.group import Member
 from ..nodes.guard import RECOVERING, Guard
 from ..nodes.pool import Nodes
 from ..versions import VALUE
-from .contract import Floored, Listed, NotDone, Prepare, Query, Range, Register, Reply, Request, Store
+from .contract import Floored, Listed, NotDone, Prepare, Query, Range, Receiver, Register, Reply, Request, Store
 from .registers import EMPTY
 
 UNINDEXED = "its key index is not built yet"
@@ -27,71 +30,73 @@ class RedisRegisters:
     def __init__(self, nodes: Nodes, voters: Mapping[str, Guard], reading: bool = False) -> None:
         self._nodes, self._voters, self._reading = nodes, voters, reading
 
-    def send(
-        self, node: str, key: str, request: Request, deadline: float, done: Callable[[Reply | NotDone], None]
-    ) -> None:
-        guard = self._voters.get(node)
-        if guard is None:
-            self._send_to_recovering(node, key, request, deadline, done)
-            return
+    def send(self, to: tuple[str, ...], request: Request, receiver: Receiver, phase: int) -> None:
+        voters = self._voters
+        others = [node for node in to if node not in voters]
+        if others:
+            to = tuple(node for node in to if node in voters)
+        if isinstance(request, Range):
+            self._list(to, request, receiver, phase)
+        elif to:
+            self._nodes.grouper.send(self._member(to, request, receiver, phase))
+        for node in others:
+            receiver.receive(node, phase, self._send_to_recovering(node, receiver.key, request, receiver.deadline))
+
+    def _member(self, to: tuple[str, ...], request: Query | Prepare | Store, receiver: Receiver, phase: int) -> Member:
         args: tuple[str | bytes, ...]
+        parse: Callable[..., Reply | NotDone]
+        key, size = scripts.cp_key(receiver.key), len(receiver.key)
         if isinstance(request, Query):
-            args = (*guard.expectation(), query_word(request))
-            command = register_command(scripts.CP_QUERY, key, args, 0, deadline, partial(_queried, done))
+            script, args, parse = scripts.CP_QUERY, (query_word(request),), queried
         elif isinstance(request, Prepare):
-            args = (*guard.expectation(), request.tag)
-            command = register_command(scripts.CP_PREPARE, key, args, 0, deadline, partial(_prepared, done))
-        elif isinstance(request, Range):
-            page = [
-                *guard.expectation(),
-                *bounds(key, request.after),
-                request.limit,
-                PAGE_BYTES if request.values else 0,
-            ]
-            command = script_command(scripts.CP_LIST, [scripts.GUARD], page, deadline, partial(_listed, done))
+            script, args, parse = scripts.CP_PREPARE, (request.tag,), _prepared
         else:
             register, value = request.register, request.register.value or b""
-            args = (*guard.expectation(), register.tag, register.kind, value, request.vouched)
-            then: Done = partial(_stored, done, register)
-            if self._reading or is_tombstone(register.kind):
-                again = register_command(scripts.CP_STORE_RESERVE, key, args, len(value), deadline, then)
-                then = partial(self._again_if_full, node, again)
-            command = register_command(scripts.CP_STORE, key, args, len(value), deadline, then)
-        self._nodes.submit(node, command)
+            script, parse, size = scripts.CP_STORE, partial(stored, register), size + len(value)
+            args = (register.tag, register.kind, value, request.vouched)
 
-    def _again_if_full(self, node: str, again: Command, outcome: Outcome) -> None:
+        def answered(node: str, fields: Sequence[Any]) -> None:
+            if receiver.wants(phase):
+                receiver.receive(node, phase, parse(*fields))
+
+        def failed(node: str, outcome: Outcome) -> None:
+            receiver.receive(node, phase, _not_done(outcome))
+
+        member = Member(script, key, args, size, to, self._voters, receiver.deadline, answered, failed)
+        if isinstance(request, Store) and (self._reading or is_tombstone(request.register.kind)):
+            return replace(member, failed=partial(self._again_if_full, member))
+        return member
+
+    def _again_if_full(self, member: Member, node: str, outcome: Outcome) -> None:
         if outcome == FULL:
-            self._nodes.submit(node, again)
+            self._nodes.grouper.send_alone(replace(member, script=scripts.CP_STORE_RESERVE, to=(node,)))
         else:
-            again.done(outcome)
+            member.failed(node, outcome)
 
-    def _send_to_recovering(
-        self, node: str, key: str, request: Request, deadline: float, done: Callable[[Reply | NotDone], None]
-    ) -> None:
+    def _list(self, to: tuple[str, ...], request: Range, receiver: Receiver, phase: int) -> None:
+        page = [*bounds(receiver.key, request.after), request.limit, PAGE_BYTES if request.values else 0]
+        for node in to:
+            args = [*self._voters[node].expectation(), *page]
+            done = partial(_listed, partial(receiver.receive, node, phase))
+            self._nodes.submit(node, script_command(scripts.CP_LIST, [scripts.GUARD], args, receiver.deadline, done))
+
+    def _send_to_recovering(self, node: str, key: str, request: Request, deadline: float) -> NotDone:
         """A node that is being healed gets stores, so that it comes back fresh. Its answer never counts; as it may keep
         the value, it is not a certain refusal either."""
         reason = f"not voting ({self._nodes.guard_state(node)})"
         guard = self._nodes.guards.healing(node)
         if guard is None or not isinstance(request, Store):
-            done(NotDone(reason, True))
-            return
+            return NotDone(reason, True)
         register = request.register
         args = [*guard.expectation(RECOVERING), register.tag, register.kind, register.value or b"", ""]
         keys = scripts.cp_keys(key)
         self._nodes.send(node, scripts.CP_STORE, keys, args, deadline, lambda _result: None)
-        done(NotDone(reason, False))
+        return NotDone(reason, False)
 
 
 def query_word(query: Query) -> str:
     """What cp_query.lua is asked for."""
     return "held" if query.bare else "value" if query.want_value else "clock" if query.clock else "tag"
-
-
-def _queried(done: Callable[[Reply | NotDone], None], outcome: Outcome) -> None:
-    if isinstance(outcome, Answer) and outcome.value[0] == b"OK":
-        done(queried(*outcome.value[1:]))
-    else:
-        done(_not_done(outcome))
 
 
 def queried(head: bytes, kind: bytes, value: bytes) -> Reply:
@@ -107,12 +112,8 @@ def _register(tag: str, kind: bytes, value: bytes) -> Register:
     return Register(tag, kind.decode(), value if is_value(kind) else None) if kind else Register(tag, VALUE, None)
 
 
-def _prepared(done: Callable[[Reply | NotDone], None], outcome: Outcome) -> None:
-    if isinstance(outcome, Answer) and outcome.value[0] == b"OK":
-        _ok, tag, kind, value, top, floor, clock = outcome.value
-        done(Reply(_register(tag.decode(), kind, value), top.decode(), floor.decode(), clock))
-    else:
-        done(_not_done(outcome))
+def _prepared(tag: bytes, kind: bytes, value: bytes, top: bytes, floor: bytes, clock: int) -> Reply:
+    return Reply(_register(tag.decode(), kind, value), top.decode(), floor.decode(), clock)
 
 
 def _listed(done: Callable[[Reply | NotDone], None], outcome: Outcome) -> None:
@@ -125,13 +126,6 @@ def _listed(done: Callable[[Reply | NotDone], None], outcome: Outcome) -> None:
         done(Listed(EMPTY, rows=rows, more=bool(more)))
     elif isinstance(outcome, Answer) and outcome.value[0] == b"UNINDEXED":
         done(NotDone(UNINDEXED, True))
-    else:
-        done(_not_done(outcome))
-
-
-def _stored(done: Callable[[Reply | NotDone], None], register: Register, outcome: Outcome) -> None:
-    if isinstance(outcome, Answer) and outcome.value[0] == b"OK":
-        done(stored(register, *outcome.value[1:]))
     else:
         done(_not_done(outcome))
 

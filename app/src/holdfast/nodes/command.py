@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from .scripts import Script, cp_keys
+from .scripts import Script
 
 
 @dataclass(slots=True)
@@ -44,29 +44,30 @@ class Command:
     size: int
     #: Only on this connection (``NodeLink.generation``), on no later one. None: on any.
     generation: int | None = None
-    #: Those that this one asks for, and whether it may not be one of them (nodes/group.py).
-    members: tuple[Command, ...] = ()
-    alone: bool = False
+    #: Of a group (nodes/group.py): its number of requests, the latest of their deadlines, and what sends them singly.
+    requests: int = 1
+    last_deadline: float = 0.0
+    split: Callable[[], None] | None = None
     #: Is told before ``done`` what came of how many requests: once for a call, whatever it asks for.
     watcher: Callable[[Outcome, int], None] | None = None
 
     def end(self, outcome: Outcome) -> None:
         if self.watcher is not None:
-            self.watcher(outcome, len(self.members) or 1)
+            self.watcher(outcome, self.requests)
         self.done(outcome)
+
+    def reject(self, reason: str) -> None:
+        """End a command that has not run. A group is split instead, as the reason may concern only one request."""
+        if self.split is None:
+            self.end(Failed(reason, True))
+        else:
+            self.split()
 
 
 def script_command(script: Script, keys: list[str], args: list[Any], deadline: float, done: Done) -> Command:
     """EVALSHA of ``script``. ``deadline``: seconds, monotonic."""
     words = ("EVALSHA", script.sha, len(keys), *keys, *args)
     return Command(words, script, deadline, done, _size(keys) + _size(args))
-
-
-def register_command(
-    script: Script, key: str, args: tuple[str | bytes, ...], size: int, deadline: float, done: Done
-) -> Command:
-    """As ``script_command`` for one register of CP, of which each operation makes several. ``size``: of its value."""
-    return Command(("EVALSHA", script.sha, 3, *cp_keys(key), *args), script, deadline, done, len(key) + size)
 
 
 def plain_command(args: tuple[Any, ...], deadline: float, done: Done, script: Script | None = None) -> Command:

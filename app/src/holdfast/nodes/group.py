@@ -1,81 +1,144 @@
-"""Many operations' requests as one call of a script: the node checks their guard and enters Lua once for all of them.
+"""Groups the requests of concurrent CP operations before they fan out, so that a group costs one command per node.
 
-Only requests of the same script under the same guard, that wait for the node at the same time. The call is one atomic
-step. No operation relies on that; it is why a call has a bound: nobody else is served meanwhile. If its answer is lost,
-it is lost for all members, as it would be for those that wait on the connection behind a lost one. Its deadline is
-that of its earliest member, so nothing is sent for an operation that has ended.
+Only requests of the same script, to the same nodes and under the same guards share a call. The call is one atomic step.
+No operation relies on that; it is why a call has a bound: nobody else is served meanwhile. If its answer is lost, it is
+lost for all members, as it would be for those that wait on the connection behind a lost one. It is not sent after the
+deadline of its earliest member, so nothing is sent for an operation that has timed out.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
-from itertools import chain
+import contextlib
+import queue
+import threading
+import time
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from functools import partial
+from typing import Any
 
+from ..telemetry.logs import LOG
 from .command import Answer, Command, Outcome
-from .scripts import Script
+from .guard import Guard
+from .scripts import CP_STATE, GUARD, Script
 
-#: Registers of one call, and the size of one that may be in it. What cp_query.lua answers has a bound as well. So a
+#: Registers of one call, and the size of one that may be in it. What the scripts answer has a bound as well. So a
 #: call holds a node up for less than a millisecond (measured: 0.07 ms for 32 small values, 0.7 ms for 32 of 15 KB).
 MOST, LARGE = 32, 16_384
-#: Of a script's command: the words before its keys, the keys and arguments that all members share (guard and CP state;
-#: the guard as it is believed to be), and the fields that it answers for each register.
-_HEAD, _KEYS, _ARGS, _FIELDS = 3, 2, 6, 3
-_KEY = _HEAD + _KEYS
-_OWN = _KEY + 1 + _ARGS
+#: New requests gather until a majority has answered the previous call, but no longer than this.
+GATHER_SEC = 0.003
 
 
-def grouped(commands: Iterable[Command], again: Callable[[Command], None]) -> list[Command]:
-    """The same requests in fewer commands. Those that are alone, or may not be grouped, are as they were.
+@dataclass(slots=True)
+class Member:
+    """A request for the Redis key ``key``, with its own ``args``, to some of the ``voters``. ``size``: in bytes.
 
-    ``again`` is given a member that the node left for later.
+    For each node, either ``answered`` gets this register's fields of the reply, or ``failed`` the call's outcome.
     """
-    calls: list[tuple[Script | None, list[Command]]] = []
-    filling: dict[tuple[object, ...], list[Command]] = {}
-    for command in commands:
-        script = command.script
-        if script is None or not script.each or command.size > LARGE or command.alone:
-            calls.append((None, [command]))
-            continue
-        alike = _alike(command)
-        members = filling.get(alike)
-        if members is None or len(members) == MOST:
-            members = filling[alike] = []
-            calls.append((script, members))
-        members.append(command)
-    return [
-        members[0] if script is None or len(members) == 1 else _call(script, members, again)
-        for script, members in calls
-    ]
+
+    script: Script
+    key: str
+    args: tuple[str | bytes, ...]
+    size: int
+    to: tuple[str, ...]
+    voters: Mapping[str, Guard]
+    deadline: float
+    answered: Callable[[str, Sequence[Any]], None]
+    failed: Callable[[str, Outcome], None]
 
 
-def _alike(command: Command) -> tuple[object, ...]:
-    """Equal for two that may be in one call: the script, and the guard as each of them believes it to be."""
-    return (command.args[1], *command.args[_KEY + 1 : _OWN])
+class Grouper:
+    """Thread-safe; ``start`` must be called after any fork. ``submit`` hands a command to a node's link."""
 
+    def __init__(self, submit: Callable[[str, Command], None]) -> None:
+        self._submit = submit
+        self._queue: queue.SimpleQueue[Member | None] = queue.SimpleQueue()
+        self._thread = threading.Thread(target=self._run, name="grouper", daemon=True)
 
-def _call(script: Script, members: list[Command], again: Callable[[Command], None]) -> Command:
-    first = members[0].args
-    keys = [member.args[_KEY] for member in members]
-    own = chain.from_iterable([member.args[_OWN:] for member in members])
-    args = ("EVALSHA", script.sha, _KEYS + len(keys), *first[_HEAD:_KEY], *keys, *first[_KEY + 1 : _OWN], *own)
-    deadline = min([member.deadline for member in members])
-    return Command(args, script, deadline, _told(members, again), 0, members=tuple(members), watcher=members[0].watcher)
+    def start(self) -> None:
+        self._thread.start()
 
+    def stop(self) -> None:
+        self._queue.put(None)
 
-def _told(members: list[Command], again: Callable[[Command], None]) -> Callable[[Outcome], None]:
-    """Each member hears what it would have heard alone."""
+    def send(self, member: Member) -> None:
+        """Never blocks."""
+        if member.size > LARGE:
+            self.send_alone(member)
+        else:
+            self._queue.put(member)
 
-    def done(outcome: Outcome) -> None:
+    def send_alone(self, member: Member) -> None:
+        self._call([member], member.to)
+
+    def _run(self) -> None:
+        going, until = True, 0.0
+        answered: queue.SimpleQueue[None] = queue.SimpleQueue()
+        while going:
+            waiting = [self._queue.get()]
+            if answered.empty() and (left := until - time.monotonic()) > 0:
+                with contextlib.suppress(queue.Empty):
+                    answered.get(timeout=left)
+            waiting += [self._queue.get_nowait() for _ in range(self._queue.qsize())]
+            going = all(waiting)
+            try:
+                answered, until = self._flush(list(filter(None, waiting))), time.monotonic() + GATHER_SEC
+            except Exception:  # every operation depends on this thread
+                LOG.exception("LINK_ERROR")
+
+    def _flush(self, waiting: list[Member]) -> queue.SimpleQueue[None]:
+        """Returns what signals that a majority has answered the last call, and so the earlier ones."""
+        groups: dict[object, list[Member]] = {}
+        for member in waiting:
+            groups.setdefault(_alike(member), []).append(member)
+        calls = [group[at : at + MOST] for group in groups.values() for at in range(0, len(group), MOST)]
+        answered: queue.SimpleQueue[None] = queue.SimpleQueue()
+        for members in calls:
+            self._call(members, members[0].to, answered if members is calls[-1] else None)
+        return answered
+
+    def _call(self, members: list[Member], to: tuple[str, ...], signal: queue.SimpleQueue[None] | None = None) -> None:
+        script, voters, count = members[0].script, members[0].voters, len(members)
+        head = ("EVALSHA", script.sha, 2 + count, GUARD, CP_STATE, *[member.key for member in members])
+        own = [word for member in members for word in member.args]
+        size, deadlines = sum([member.size for member in members]), sorted([member.deadline for member in members])
+        missing = len(to) // 2 + 1
+
+        def done(node: str, outcome: Outcome) -> None:
+            nonlocal missing
+            self._distribute(members, node, outcome)
+            missing -= 1
+            if missing == 0 and signal is not None:
+                signal.put(None)
+
+        for node in to:
+            command = Command(
+                (*head, *voters[node].expectation(), *own), script, deadlines[0], partial(done, node), size
+            )
+            if count > 1:
+                command.requests, command.last_deadline = count, deadlines[-1]
+                command.split = partial(self._split, members, node)
+            self._submit(node, command)
+
+    def _split(self, members: list[Member], node: str) -> None:
+        for member in members:
+            self._call([member], (node,))
+
+    def _distribute(self, members: list[Member], node: str, outcome: Outcome) -> None:
+        """Each member gets what it would have got alone."""
         if not isinstance(outcome, Answer) or outcome.value[0] != b"OK":
             for member in members:
-                member.done(outcome)
+                member.failed(node, outcome)
             return
-        ok, *fields = outcome.value
-        for at, member in zip(range(0, len(fields), _FIELDS), members, strict=True):
-            if fields[at] == b"LATER":
-                member.alone = True
-                again(member)
+        reply = outcome.value
+        width = (len(reply) - 1) // len(members)
+        for at, member in zip(range(1, len(reply), width), members, strict=True):
+            if reply[at] == b"LATER":
+                self._call([member], (node,))
             else:
-                member.done(Answer([ok, *fields[at : at + _FIELDS]]))
+                member.answered(node, reply[at : at + width])
 
-    return done
+
+def _alike(member: Member) -> object:
+    """Equal for two that may be in one call. ``GuardBook`` returns the same mapping until a guard changes."""
+    return member.script.sha, member.to, id(member.voters)

@@ -25,18 +25,19 @@ from redis.exceptions import ConnectionError as RedisConnectionError
 from redis.exceptions import TimeoutError as RedisTimeout
 from redis.retry import Retry
 
+from ..locks import BriefLock
 from ..settings import Address, RedisAccess
 from ..telemetry.logs import LOG
 from .command import Answer, Command, Failed, Outcome
-from .group import grouped
 from .scripts import Script
 from .tls import TlsSocket, client_context
 
+#: Requests that may wait for one node, whether in groups or not.
 MAX_QUEUE = 4096
 #: Bytes of large commands that may wait for one node; a node that hangs must not fill the process's memory.
 MAX_QUEUE_BYTES = 32 * 1024 * 1024
 LARGE_COMMAND = 65536
-MAX_BATCH_COMMANDS = 256
+MAX_BATCH_REQUESTS = 256
 MAX_BATCH_BYTES = 8 * 1024 * 1024
 #: Python allocates this much for every read. From 128 KiB on, malloc would map and unmap memory each time.
 RECEIVE_BYTES = 65536
@@ -67,6 +68,10 @@ def classify(problem: Exception) -> Failed:
     return Failed("script_error" if isinstance(problem, (ResponseError, hiredis.ReplyError)) else "protocol", False)
 
 
+def _large_bytes(command: Command) -> int:
+    return command.size if command.size > LARGE_COMMAND and command.requests == 1 else 0
+
+
 class TlsConnection(SSLConnection):
     """redis-py's TLS connection on a ``TlsSocket``. ``context`` verifies the node and presents our certificate."""
 
@@ -93,7 +98,7 @@ class NodeLink:
         self._address, self._access, self._timeout = address, access, timeout_sec
         self._on_connect = on_connect
         self._queue: queue.SimpleQueue[Command | None] = queue.SimpleQueue()
-        self._waiting, self._waiting_lock = 0, threading.Lock()
+        self._queued_requests, self._queued_bytes, self._queued_lock = 0, 0, BriefLock()
         self._stopped = False
         #: Grows with each new connection. A node that was restarted is on another connection: none outlives its
         #: process.
@@ -113,7 +118,7 @@ class NodeLink:
 
     def submit(self, command: Command) -> None:
         """Queue a command; never blocks. ``done`` is called exactly once, from this link's thread or from here."""
-        if self._stopped or self._queue.qsize() >= MAX_QUEUE or not self._has_room(command):
+        if self._stopped or not self._has_room(command):
             command.end(Failed("queue_full", True))
             return
         self._queue.put(command)
@@ -121,17 +126,18 @@ class NodeLink:
             self._refuse_queued()
 
     def _has_room(self, command: Command) -> bool:
-        if command.size > LARGE_COMMAND:
-            with self._waiting_lock:
-                if self._waiting + command.size > MAX_QUEUE_BYTES:
-                    return False
-                self._waiting += command.size
+        size = _large_bytes(command)
+        with self._queued_lock:
+            if self._queued_requests >= MAX_QUEUE or self._queued_bytes + size > MAX_QUEUE_BYTES:
+                return False
+            self._queued_requests += command.requests
+            self._queued_bytes += size
         return True
 
     def _leaves(self, command: Command) -> None:
-        if command.size > LARGE_COMMAND:
-            with self._waiting_lock:
-                self._waiting -= command.size
+        with self._queued_lock:
+            self._queued_requests -= command.requests
+            self._queued_bytes -= _large_bytes(command)
 
     def _run(self) -> None:
         going = True
@@ -155,18 +161,18 @@ class NodeLink:
     def _take(self) -> tuple[list[Command], bool]:
         """Wait for a command; take what else is queued within the bounds of a batch. False: the end was reached."""
         batch: list[Command] = []
-        size = 0
+        size = requests = 0
         try:
             command = self._queue.get()
             now = time.monotonic()
             while command is not None:
                 self._leaves(command)
                 if command.deadline <= now:
-                    command.end(Failed("timeout", True))
+                    command.reject("timeout")
                 else:
                     batch.append(command)
-                    size += command.size
-                if len(batch) >= MAX_BATCH_COMMANDS or size >= MAX_BATCH_BYTES:
+                    size, requests = size + command.size, requests + command.requests
+                if requests >= MAX_BATCH_REQUESTS or size >= MAX_BATCH_BYTES:
                     break
                 command = self._queue.get_nowait()
         except queue.Empty:
@@ -179,11 +185,8 @@ class NodeLink:
             try:
                 yield command, hiredis.pack_command(command.args)
             except Exception:  # this thread must live on whatever happens
-                if command.members:
-                    yield from self._packed(command.members)
-                    continue
                 LOG.exception("LINK_ERROR", extra={"fields": {"node": self.name}})
-                command.end(Failed("protocol", True))
+                command.reject("protocol")
 
     def _exchange(self, batch: list[Command]) -> None:
         connection, failure = self._connected()
@@ -195,15 +198,16 @@ class NodeLink:
         live: list[Command] = []
         for command in batch:  # connecting took its time, or the connection is another one
             if command.deadline <= now:
-                command.end(Failed("timeout", True))
+                command.reject("timeout")
             elif command.generation not in (None, self.generation):
                 command.end(Failed("reconnected", True))
             else:
                 live.append(command)
-        sent = list(self._packed(grouped(live, self.submit)))
+        sent = list(self._packed(live))
         if not sent:
             return
-        latest = max([command.deadline for command in live])  # answers are read while anybody waits for one
+        # Answers are read while anybody waits for one.
+        latest = max([command.last_deadline or command.deadline for command in live])
         live = [command for command, _data in sent]
         answered = 0
         unknown: list[tuple[Command, Script]] = []
@@ -251,9 +255,8 @@ class NodeLink:
         return classify(reply) if isinstance(reply, Exception) else Answer(reply)
 
     def _load_and_repeat(self, connection: Connection, command: Command, script: Script, latest: float) -> None:
-        if command.members and command.deadline <= time.monotonic():  # those that still have time go on without it
-            for member in command.members:
-                self.submit(member)
+        if command.split and command.deadline <= time.monotonic():  # those that still have time go on without it
+            command.split()
             return
         load = hiredis.pack_command(("SCRIPT", "LOAD", script.source))
         connection.send_packed_command([load + hiredis.pack_command(command.args)], check_health=False)

@@ -18,6 +18,7 @@ from ..telemetry.metrics import Metrics
 from . import scripts
 from .breaker import Breaker, State
 from .command import Answer, Command, Done, Failed, plain_command, script_command
+from .group import Grouper
 from .guard import VOTING, Guard, GuardBook, recorded, replica_of_another
 from .links import TIMED_OUT, Call, Links, gather
 from .scripts import Script
@@ -79,6 +80,7 @@ class Nodes:
                 self._breaker_changed(name),
             )
         self._links = Links(settings.nodes, settings.redis, settings.network_timeout_sec, self._note_connect)
+        self.grouper = Grouper(self.submit)
         self._watchers = {name: partial(self._heard, name) for name in self.names}
         self._checked: dict[str, float] = {}
         self._due: dict[str, float] = {}
@@ -125,6 +127,7 @@ class Nodes:
     def start(self) -> None:
         """Start links and monitor, and wait (at most one network timeout) for the first look at every node."""
         self._links.start()
+        self.grouper.start()
         asked = [name for name in self.names if self.breakers[name].allows()]
         for name in asked:
             self._check(name, trial=False)
@@ -136,6 +139,7 @@ class Nodes:
     def stop(self) -> None:
         self._stop.set()
         self._wake.set()
+        self.grouper.stop()
         self._links.stop()
 
     def every_second(self, job: Callable[[], None], error_event: str = "MONITOR_ERROR") -> None:

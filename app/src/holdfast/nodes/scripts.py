@@ -14,12 +14,9 @@ _SHEBANG = re.compile(r"\A#!.*\n")
 
 @dataclass(frozen=True, slots=True)
 class Script:
-    """``each``: arguments of one register, where a call may ask for many (nodes/group.py); else 0."""
-
     name: str
     source: bytes
     sha: bytes
-    each: int = 0
 
 
 def _read(name: str, included: set[str]) -> str:
@@ -31,16 +28,16 @@ def _read(name: str, included: set[str]) -> str:
     return _INCLUDE.sub(lambda m: _SHEBANG.sub("", _read(m[1], included)), text)
 
 
-def load(name: str, each: int = 0) -> Script:
+def load(name: str) -> Script:
     """The script ``lua/<name>.lua`` with each line ``-- include x`` replaced by ``lua/x.lua``."""
     source = _read(name, set()).encode()
-    return Script(name, source, hashlib.sha1(source, usedforsecurity=False).hexdigest().encode(), each)
+    return Script(name, source, hashlib.sha1(source, usedforsecurity=False).hexdigest().encode())
 
 
 GUARD_READ = load("guard_read")
 GUARD_RECORD = load("guard_record")
-CP_QUERY = load("cp_query", each=1)
-CP_STORE = load("cp_store", each=4)
+CP_QUERY = load("cp_query")
+CP_STORE = load("cp_store")
 CP_STORE_RESERVE = load("cp_store_reserve")
 CP_PREPARE = load("cp_prepare")
 CP_LIST = load("cp_list")

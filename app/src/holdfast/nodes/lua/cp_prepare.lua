@@ -3,20 +3,34 @@
 -- include _clock
 -- include _index
 -- include _room
--- Phase 1 of a ballot (cp/ballot.py). KEYS: guard, CP state, register. ARGV[7]: the ballot, which becomes the register's promise
--- if it is above its tag, its promise and the node's floor. On a full node a promise gets the room of a tombstone, so that keys
--- still expire and conditional deletes work.
--- Returns {'OK', tag, kind, value, the largest of those three as they were, floor, clock in ms}; no value if it is refused.
+-- Phase 1 of one ballot or many (cp/ballot.py, nodes/group.py). KEYS: guard, CP state, registers. ARGV[7...]: for each register
+-- the ballot, which becomes its promise if it is above its tag, its promise and the node's floor. On a full node a promise gets
+-- the room of a tombstone, so that keys still expire and conditional deletes work.
+-- Returns {'OK', and for each register tag, kind, value, the largest of those three as they were, floor, clock in ms}; no value
+-- if it is refused. 'LATER' in place of a tag: nothing was promised, and the register is to be asked for by itself, because
+-- the values before it are large or the node has no room for it.
 local refusal = guard_refusal()
 if refusal then return refusal end
-local r = redis.call('HMGET', KEYS[3], 't', 'k', 'p')
-local floor = redis.call('HGET', KEYS[2], 'floor') or ''
-local top = r[1] or ''
-if r[3] and r[3] > top then top = r[3] end
-if floor > top then top = floor end
-if ARGV[7] > top then
-  if not r[3] and not room_for('d', KEYS[3]) then return out_of_memory() end
-  if not r[1] then index_add(KEYS[3]) end
-  redis.call('HSET', KEYS[3], 'p', ARGV[7])
+local floor, now = redis.call('HGET', KEYS[2], 'floor') or '', now_ms()
+local out, n, bytes = {'OK'}, 1, 0
+for i = 3, #KEYS do
+  local key, ballot = KEYS[i], ARGV[i + 4]
+  local r = redis.call('HMGET', key, 't', 'k', 'p')
+  local tag, value = r[1] or '', ''
+  local top = tag
+  if r[3] and r[3] > top then top = r[3] end
+  if floor > top then top = floor end
+  if bytes > 262144 or (ballot > top and not r[3] and not room_for('d', key)) then
+    if #KEYS == 3 then return out_of_memory() end
+    tag = 'LATER'
+  elseif ballot >= top then
+    if ballot > top then
+      if not r[1] then index_add(key) end
+      redis.call('HSET', key, 'p', ballot)
+    end
+    value = redis.call('HGET', key, 'v') or ''
+  end
+  out[n + 1], out[n + 2], out[n + 3], out[n + 4], out[n + 5], out[n + 6] = tag, r[2] or '', value, top, floor, now
+  n, bytes = n + 6, bytes + #value
 end
-return {'OK', r[1] or '', r[2] or '', ARGV[7] >= top and redis.call('HGET', KEYS[3], 'v') or '', top, floor, now_ms()}
+return out
