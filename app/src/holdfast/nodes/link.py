@@ -5,16 +5,24 @@ thus share round trips and (with ``appendfsync always``) disk flushes, and a dea
 only: callers wait for their quorum, not for it. The queue is bounded, each command has a deadline, a command whose
 deadline passed in the queue is never sent. redis-py's own retries are off: a command is sent at most once, except
 after NOSCRIPT, which says that it did not run.
+
+Waiting for one batch before sending the next would add half a round trip to each request to a distant node. With
+``overlap``, the link to such a node sends further batches while it waits.
 """
 
 from __future__ import annotations
 
+import contextlib
 import queue
+import select
 import socket
 import ssl
 import threading
 import time
+from collections import deque
 from collections.abc import Callable, Iterable, Iterator
+from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any
 
 import hiredis
@@ -28,7 +36,7 @@ from redis.retry import Retry
 from ..locks import BriefLock
 from ..settings import Address, RedisAccess
 from ..telemetry.logs import LOG
-from .command import Answer, Command, Failed, Outcome
+from .command import Answer, Command, Failed, Outcome, plain_command
 from .scripts import Script
 from .tls import TlsSocket, client_context
 
@@ -41,6 +49,10 @@ MAX_BATCH_REQUESTS = 256
 MAX_BATCH_BYTES = 8 * 1024 * 1024
 #: Python allocates this much for every read. From 128 KiB on, malloc would map and unmap memory each time.
 RECEIVE_BYTES = 65536
+#: A node is near for NEAR_FOR_SEC after a reply within NEAR_SEC. Waiting for it costs little, and saves CPU.
+NEAR_SEC, NEAR_FOR_SEC = 0.005, 2.0
+#: A node that has owed a reply for so long may be hanging, and is sent no further batch.
+OVERLAP_UNTIL_SEC = 0.25
 RECONNECT_MIN_SEC, RECONNECT_MAX_SEC = 0.05, 0.5
 #: Error replies that Redis gives before it runs anything: the command was surely not executed.
 _CERTAIN: tuple[str, ...] = ("LOADING", "MISCONF", "READONLY", "OOM", "NOPERM", "NOAUTH", "WRONGPASS", "MASTERDOWN")
@@ -72,6 +84,23 @@ def _large_bytes(command: Command) -> int:
     return command.size if command.size > LARGE_COMMAND and command.requests == 1 else 0
 
 
+def _with_scripts(unknown: list[tuple[Command, Script]]) -> list[Command]:
+    """One batch that loads the scripts and repeats the commands, once. If a load is refused, that is their outcome."""
+    refusals: list[Failed] = []
+
+    def loaded(outcome: Outcome) -> None:
+        if isinstance(outcome, Failed) and outcome.certain:
+            refusals.append(outcome)
+
+    def repeated(command: Command, outcome: Outcome) -> None:
+        command.end(refusals[0] if refusals and outcome == NO_SCRIPT else outcome)
+
+    deadline = max(command.deadline for command, _script in unknown)
+    sources = {script.source for _command, script in unknown}
+    loads = [plain_command(("SCRIPT", "LOAD", source), deadline, loaded) for source in sources]
+    return loads + [replace(one, script=None, watcher=None, done=partial(repeated, one)) for one, _script in unknown]
+
+
 class TlsConnection(SSLConnection):
     """redis-py's TLS connection on a ``TlsSocket``. ``context`` verifies the node and presents our certificate."""
 
@@ -81,6 +110,15 @@ class TlsConnection(SSLConnection):
 
     def _wrap_socket_with_ssl(self, sock: socket.socket) -> TlsSocket:
         return TlsSocket(sock, self._context, self.host)
+
+
+@dataclass(slots=True)
+class _Sent:
+    """A command whose reply is due by ``until``, the latest deadline of its batch. None once it has timed out."""
+
+    command: Command | None
+    at: float
+    until: float
 
 
 class NodeLink:
@@ -93,6 +131,7 @@ class NodeLink:
         access: RedisAccess,
         timeout_sec: float,
         on_connect: Callable[[str | None], None] = lambda _failure: None,
+        overlap: bool = False,
     ) -> None:
         self.name = name
         self._address, self._access, self._timeout = address, access, timeout_sec
@@ -105,10 +144,17 @@ class NodeLink:
         self.generation = 0
         self._connection: Connection | None = None
         self._replies = hiredis.Reader()
+        self._sent: deque[_Sent] = deque()
+        self._overlap, self._near_until = overlap, 0.0
+        #: A socket pair, through which ``submit`` wakes the thread while that is ``_polling``.
+        self._wakeup: tuple[socket.socket, ...] = ()
+        self._polling = False
         self._retry_at, self._pause, self._last_failure = 0.0, RECONNECT_MIN_SEC, "connect"
         self._thread = threading.Thread(target=self._run, name=f"link-{name}", daemon=True)
 
     def start(self) -> None:
+        if self._overlap:
+            self._wakeup = socket.socketpair()
         self._thread.start()
 
     def stop(self) -> None:
@@ -122,6 +168,10 @@ class NodeLink:
             command.end(Failed("queue_full", True))
             return
         self._queue.put(command)
+        if self._polling:
+            self._polling = False
+            with contextlib.suppress(OSError):  # stopped meanwhile
+                self._wakeup[1].send(b".")
         if self._stopped and not self._thread.is_alive():
             self._refuse_queued()
 
@@ -147,6 +197,8 @@ class NodeLink:
                 self._exchange(batch)
         self._drop()
         self._refuse_queued()
+        for end in self._wakeup:
+            end.close()
 
     def _refuse_queued(self) -> None:
         while True:
@@ -194,40 +246,24 @@ class NodeLink:
             for command in batch:
                 command.end(failure)
             return
-        now = time.monotonic()
-        live: list[Command] = []
-        for command in batch:  # connecting took its time, or the connection is another one
-            if command.deadline <= now:
-                command.reject("timeout")
-            elif command.generation not in (None, self.generation):
-                command.end(Failed("reconnected", True))
-            else:
-                live.append(command)
-        sent = list(self._packed(live))
-        if not sent:
-            return
-        # Answers are read while anybody waits for one.
-        latest = max([command.last_deadline or command.deadline for command in live])
-        live = [command for command, _data in sent]
-        answered = 0
+        # redis-py's own reader costs more than the rest of the exchange; what it has read so far is the hello.
+        wire: Any = connection._sock
         unknown: list[tuple[Command, Script]] = []
         try:
-            # Before, the socket has what was left of the time of the batch before this one.
-            wire: Any = connection._sock
-            wire.settimeout(max(0.01, latest - time.monotonic()))
-            wire.sendall(b"".join([data for _command, data in sent]))
-            for command in live:
-                outcome = self._receive(connection, latest)
-                answered += 1
-                if isinstance(outcome, Failed) and outcome == NO_SCRIPT and command.script is not None:
-                    unknown.append((command, command.script))
-                else:
-                    command.end(outcome)
-            again, unknown = unknown, []
-            live, answered = [command for command, _script in again], 0
-            for command, script in again:
-                self._load_and_repeat(connection, command, script, latest)
-                answered += 1
+            self._send(wire, batch)
+            while self._sent:
+                outcome = self._receive(wire, self._overlap and not unknown)
+                sent = self._sent.popleft()
+                if (now := time.monotonic()) - sent.at < NEAR_SEC:
+                    self._near_until = now + NEAR_FOR_SEC
+                if answered := sent.command:
+                    if isinstance(outcome, Failed) and outcome == NO_SCRIPT and answered.script is not None:
+                        unknown.append((answered, answered.script))
+                    else:
+                        answered.end(outcome)
+                if unknown and not self._sent:
+                    again, unknown = _with_scripts(unknown), []
+                    self._send(wire, again)
         except Exception as problem:
             # Replies are lost, so the connection is out of step: drop it. What was sent may have been executed.
             self._drop()
@@ -237,32 +273,83 @@ class NodeLink:
                 LOG.exception("LINK_ERROR", extra={"fields": {"node": self.name}})
             for command, _script in unknown:
                 command.end(Failed(reason, True))
-            for command in live[answered:]:
-                command.end(Failed(reason, False))
+            while self._sent:
+                if lost := self._sent.popleft().command:
+                    lost.end(Failed(reason, False))
 
-    def _receive(self, connection: Connection, deadline: float) -> Outcome:
+    def _send(self, wire: Any, batch: list[Command]) -> None:
+        now = time.monotonic()
+        live: list[Command] = []
+        for command in batch:  # connecting took its time, or the connection is another one
+            if command.deadline <= now:
+                command.reject("timeout")
+            elif command.generation not in (None, self.generation):
+                command.end(Failed("reconnected", True))
+            else:
+                live.append(command)
+        if packed := list(self._packed(live)):
+            latest = max([command.last_deadline or command.deadline for command in live])
+            self._sent.extend([_Sent(command, now, latest) for command, _data in packed])
+            wire.settimeout(max(0.01, latest - now))
+            wire.sendall(b"".join([data for _command, data in packed]))
+
+    def _receive(self, wire: Any, overlap: bool) -> Outcome:
         """The next reply. An error reply leaves the connection in step; only lost replies make us drop it."""
-        reply = self._replies.gets()
-        while reply is False:  # not whole yet: no reply of RESP 2 is a boolean
-            # redis-py's own reader costs more than the rest of the exchange; what it has read so far is the hello.
-            wire: Any = connection._sock
-            wire.settimeout(max(0.01, deadline - time.monotonic()))
-            data = wire.recv(RECEIVE_BYTES)
-            if not data:
-                raise RedisConnectionError("the node closed the connection")
-            self._replies.feed(data)
-            reply = self._replies.gets()
+        while (reply := self._replies.gets()) is False:  # not whole yet: no reply of RESP 2 is a boolean
+            if overlap and self._sent[0].at > self._near_until and self._overlap_left() > 0:
+                self._read_or_send(wire)
+                continue
+            until = min([sent.until for sent in self._sent if sent.command], default=0.0)
+            if not self._read(wire, max(0.01, until - time.monotonic())):
+                self._time_out(until)
         return classify(reply) if isinstance(reply, Exception) else Answer(reply)
 
-    def _load_and_repeat(self, connection: Connection, command: Command, script: Script, latest: float) -> None:
-        if command.split and command.deadline <= time.monotonic():  # those that still have time go on without it
-            command.split()
-            return
-        load = hiredis.pack_command(("SCRIPT", "LOAD", script.source))
-        connection.send_packed_command([load + hiredis.pack_command(command.args)], check_health=False)
-        loaded = self._receive(connection, latest)
-        outcome = self._receive(connection, latest)
-        command.end(loaded if isinstance(loaded, Failed) and loaded.certain else outcome)
+    def _read(self, wire: Any, seconds: float) -> bool:
+        """False if nothing has arrived in time."""
+        wire.settimeout(seconds)
+        try:
+            data = wire.recv(RECEIVE_BYTES)
+        except BlockingIOError:
+            return False
+        except TimeoutError as problem:
+            if problem.errno:  # the kernel has given up on the connection
+                raise
+            return False
+        if not data:
+            raise RedisConnectionError("the node closed the connection")
+        self._replies.feed(data)
+        return True
+
+    def _time_out(self, until: float) -> None:
+        """Fail the batch that was due by ``until``. The connection is kept while another one has time left."""
+        if all(sent.until <= until for sent in self._sent if sent.command):
+            raise TimeoutError
+        for sent in self._sent:
+            if sent.command and sent.until <= until:
+                command, sent.command = sent.command, None
+                command.end(Failed("timeout", False))
+
+    def _overlap_left(self) -> float:
+        """Seconds in which another batch may be sent. Not a large command: no reply is read while it is written."""
+        if self._stopped or self._queued_bytes or len(self._sent) >= MAX_BATCH_REQUESTS:
+            return 0.0
+        return min(self._sent[0].at + OVERLAP_UNTIL_SEC, self._sent[0].until) - time.monotonic()
+
+    def _read_or_send(self, wire: Any) -> None:
+        if not self._queue.empty():
+            batch, going = self._take()
+            if not going:
+                self._queue.put(None)
+            self._send(wire, batch)
+        elif not self._read(wire, 0.0):  # first: poll does not see what TLS has buffered
+            self._polling = True  # before the queue is checked, so that no command is missed
+            if self._queue.empty():
+                poll = select.poll()
+                poll.register(wire.fileno(), select.POLLIN)
+                poll.register(self._wakeup[0].fileno(), select.POLLIN)
+                if self._wakeup[0].fileno() in dict(poll.poll(max(1.0, 1000 * self._overlap_left()))):
+                    self._wakeup[0].recv(4096)
+            self._polling = False
 
     def _connected(self) -> tuple[Connection | None, Failed]:
         if self._connection is not None:

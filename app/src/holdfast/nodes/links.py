@@ -32,8 +32,11 @@ class Links(dict[str, NodeLink]):
         access: RedisAccess,
         timeout_sec: float,
         on_connect: Callable[[str, str | None], None] = lambda _node, _failure: None,
+        overlap: bool = False,
     ) -> None:
-        super().__init__({n: NodeLink(n, a, access, timeout_sec, partial(on_connect, n)) for n, a in nodes.items()})
+        super().__init__(
+            {n: NodeLink(n, a, access, timeout_sec, partial(on_connect, n), overlap) for n, a in nodes.items()}
+        )
 
     def start(self) -> None:
         for link in self.values():

@@ -79,7 +79,9 @@ class Nodes:
                 now,
                 self._breaker_changed(name),
             )
-        self._links = Links(settings.nodes, settings.redis, settings.network_timeout_sec, self._note_connect)
+        # An AP write can fall back to another node only while it has not been sent, so it waits for a slow one.
+        overlap = settings.mode == "cp"
+        self._links = Links(settings.nodes, settings.redis, settings.network_timeout_sec, self._note_connect, overlap)
         self.grouper = Grouper(self.submit)
         self._watchers = {name: partial(self._heard, name) for name in self.names}
         self._checked: dict[str, float] = {}
