@@ -25,23 +25,23 @@ local function raise_hlc(state_key, hlc)
   if not held or held < hlc then redis.call('HSET', state_key, 'hlc', hlc) end
 end
 
--- Which of two contents under one version wins, on every node alike: the larger rank. A tombstone is above every value, so
--- that no delete comes undone; of two values the one with the larger SHA-1 stays. divergence.rank is the same.
+-- Tie-breaker for two contents with the same version: the larger rank wins on every node. A tombstone outranks any
+-- value, so no delete is undone; values are ordered by SHA-1. Must match divergence.rank.
 local function rank(kind, value)
   return (is_tombstone(kind) and '1' or '0') .. redis.sha1hex(kind .. '\n' .. value)
 end
 
--- The field rep of a value: the versions of the future (at most 32, the largest) that an origin has written anew, one after
--- the other with a blank between. They lose whatever their size and are not parked any more. A list of names and not a
--- range: the origin may have minted others in between since, which have not been replaced.
-local MOST_REPLACED = 32
+-- A value's field rep lists the future-dated versions that their origin has restamped (space-separated, the largest
+-- 32). A listed version always loses and is never parked again. It is a list, not a range, because the origin may since
+-- have minted valid versions in between.
+local MAX_REPLACED = 32
 
 local function names(list, version)
   return list ~= '' and string.find(' ' .. list .. ' ', ' ' .. version .. ' ', 1, true) ~= nil
 end
 
--- Note on the value of key that the versions in more (a list as above) have been replaced; held: the field as it is.
--- Removes them where they are parked. Returns the list now.
+-- Add the versions in `more` to the key's rep field, currently `held`, and delete their parked entries. Returns the new
+-- list.
 local function note_replaced(key, held, more, parked_key)
   local all, known = {}, {}
   for version in string.gmatch(held .. ' ' .. more, '%S+') do
@@ -49,7 +49,7 @@ local function note_replaced(key, held, more, parked_key)
     known[version] = true
   end
   table.sort(all, function(a, b) return older(b, a) end)
-  for i = #all, MOST_REPLACED + 1, -1 do all[i] = nil end
+  for i = #all, MAX_REPLACED + 1, -1 do all[i] = nil end
   local list = table.concat(all, ' ')
   if list ~= held then redis.call('HSET', key, 'rep', list) end
   for version in string.gmatch(more, '%S+') do
@@ -58,10 +58,10 @@ local function note_replaced(key, held, more, parked_key)
   return list
 end
 
--- Last writer wins. Returns 'applied', 'same', 'lost' or 'twin' (the version was held with another content, which lost or
--- won by its rank: must never happen), and whether two writes met that did not know of each other as far as can be told
--- (prev: the version the write replaced at its origin; '' if none or not known), and what was held.
--- replaces: versions of the future that the entry replaced, a list as above, '' for none.
+-- Merge one entry by last-writer-wins. prev: the version that it overwrote at its origin, '' if none or unknown.
+-- replaces: the future-dated versions that it supersedes, in the format of rep.
+-- Returns the outcome, whether the two writes appear concurrent, and the version held before. The outcome is 'applied',
+-- 'same', 'lost' or 'twin' (same version, different content: should never happen, and is resolved by rank).
 local function merge(key, version, kind, value, prev, replaces, parked_key)
   local h = redis.call('HMGET', key, 'ver', 'rep')
   local held, replaced = h[1], h[2] or ''

@@ -3,16 +3,16 @@
 local applied, lost, parked, losers, top, twins = 0, 0, 0, {}, '', {}
 local skipped = false
 
--- An entry that is not newer than what is held takes no room.
+-- Whether there is memory for the entry. One that is not newer than the stored version needs none.
 local function fits(key, version, kind)
   if has_room(0) or room_for(kind, key) then return true end
   local held = redis.call('HGET', key, 'ver')
   return held and not older(held, version)
 end
 
--- Merge one entry by last-writer-wins, or park it when its version is beyond the limit (12 hex digits of milliseconds).
--- replaces ('' for none): versions too far in the future that the origin wrote anew (see _ap.lua), with this entry or with
--- what was there before. They are removed where they are parked, and replaced where they are held although they are larger.
+-- Merge one entry by last-writer-wins, or park it if its time is after `limit` (ms, 12 hex digits).
+-- replaces: future-dated versions that this entry or a predecessor superseded in a restamp (see _ap.lua), or ''. They
+-- are deleted if parked, and overwritten if stored, even though they are larger.
 local function take(key, version, kind, value, prev, replaces, limit, parked_key, name_losers)
   if not fits('ap:' .. key, version, kind) then
     skipped = true

@@ -2,9 +2,9 @@
 
 local hashed = 0
 
--- What is there under a key with its prefix: version ('' if never written), kind, replaced versions ('' for none).
--- contents '1': the version is followed by a blank and the rank of the content (see _ap), which tells two contents under one
--- version apart. The bytes of values that took are added to hashed.
+-- Read a Redis key's version ('' if never written), kind and replaced versions ('' for none).
+-- If contents is '1', a space and the content's rank (see _ap.lua) follow the version, to reveal different contents
+-- under one version. The value's size is then added to `hashed`.
 local function found(key, contents)
   local field = string.sub(key, 1, 3) == 'cp:' and 't' or 'ver'
   if contents ~= '1' then

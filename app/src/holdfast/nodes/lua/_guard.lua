@@ -1,9 +1,8 @@
 -- Prepended to every guarded script (after its shebang line).
--- KEYS[1] is the guard. ARGV[1..6]: the region, node, region epoch, membership epoch and incarnation the caller
--- believes, and the states it accepts ("member" or "member,recovering").
--- Returns nil if the node is what the caller believes, otherwise the refusal to return: {'GUARD', <the real guard>, <the
--- region's nodes as it has them recorded>}.
--- Scripts are declared as writing ones (no flag no-writes), so a replica, a full disk and a failing AOF refuse them.
+-- KEYS[1]: the guard. ARGV[1..6]: the expected region, node, region epoch, membership epoch and incarnation, and the
+-- accepted states (such as "member,recovering").
+-- Returns nil if the guard matches, else the script's reply: {'GUARD', <actual guard>, <recorded membership>}.
+-- Guarded scripts omit the no-writes flag, so Redis rejects them on a replica, a full disk or a failing AOF.
 local function guard_refusal()
   local g = redis.call('HMGET', KEYS[1], 'state', 'region', 'node', 'region_epoch', 'membership_epoch', 'incarnation')
   if g[1] and string.find(',' .. ARGV[6] .. ',', ',' .. g[1] .. ',', 1, true)

@@ -1,4 +1,4 @@
--- The key index for listings: one sorted set of key names per face. Keys are accessed by name (one server, no cluster).
+-- The key index for listings: one sorted set of key names per mode. Keys are accessed by name (one server, no cluster).
 -- The field index of holdfast:cp says whether this node keeps one: absent in data format 1, a cursor while index_build
 -- runs, then 'complete'. The node decides and not the caller, so instances still on format 1 keep the index complete.
 
@@ -19,8 +19,8 @@ local function index_remove(key)
   if index_state() then redis.call('ZREM', 'holdfast:index:' .. string.sub(key, 1, 2), string.sub(key, 4)) end
 end
 
--- Up to count names of a face ('cp' or 'ap') in byte order, between the bounds of listing.py. nil until the index is complete.
-local function index_range(face, from, to, count)
+-- Up to count names of a mode ('cp' or 'ap') in byte order, between the bounds of listing.py. nil until the index is complete.
+local function index_range(mode, from, to, count)
   if index_state() ~= 'complete' then return nil end
-  return redis.call('ZRANGE', 'holdfast:index:' .. face, from, to, 'BYLEX', 'LIMIT', 0, count)
+  return redis.call('ZRANGE', 'holdfast:index:' .. mode, from, to, 'BYLEX', 'LIMIT', 0, count)
 end

@@ -1,13 +1,13 @@
 -- Prepended to the scripts that run on a full node (flag allow-oom) and limit their own growth instead.
--- Shares of maxmemory that may be used above it. Values that another node already has get the smaller one, so that they
--- cannot use up the room for deletes. A tombstone that replaces a value needs no room.
+-- The fractions by which maxmemory may be exceeded. Values that another node already has get the smaller reserve, so
+-- that they cannot use up the room for deletes. A tombstone that replaces a value needs no room.
 -- include _kind
 local VALUE_RESERVE, TOMBSTONE_RESERVE = 0.05, 0.10
 
 local used_memory, max_memory
 
--- Measured once in a call, as Redis itself counts, but without this request. That is held as arguments and in the query
--- buffer, and a large batch would keep itself out for good.
+-- Memory is measured once per call, as Redis does, but minus this request's arguments and query buffer. Otherwise a
+-- large batch would always be rejected because of its own size.
 local function has_room(reserve)
   if not used_memory then
     local info = redis.call('INFO', 'memory')
@@ -27,7 +27,7 @@ local function room_for(kind, key)
   return is_value(redis.call('HGET', key, 'k')) or has_room(TOMBSTONE_RESERVE)
 end
 
--- Callers take it for Redis's own refusal.
+-- Callers treat this like Redis's own OOM error.
 local function out_of_memory()
   return redis.error_reply('OOM the reserve above maxmemory is used up')
 end

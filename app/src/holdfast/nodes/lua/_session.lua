@@ -1,9 +1,10 @@
--- Prepended to the scripts that touch a session's record: a hash on its home node. Fields: 'w:<origin>' =
--- '<incarnation> <sequence>' the last write there; 'hlc' the largest clock; 'dead' = origins, separated by spaces,
--- where it wrote under an incarnation that has ended ('?': a record was lost), told until 'dead_until' (ms).
+-- Helpers for a session record, a hash on the session's home node. Its fields:
+-- 'w:<origin>': '<incarnation> <sequence>' of the session's last write at that origin.
+-- 'hlc': the largest HLC of its writes.
+-- 'dead': space-separated origins where it wrote under an incarnation that has ended, or '?' if the record was lost.
+-- Reported to the client until 'dead_until' (ms).
 
--- Keep the record for ttl ms more once less than half of that is left: not every read shall cost a disk flush.
--- Returns 1 if it was prolonged.
+-- Renew the TTL only when less than half remains, so that most reads need no fsync. Returns 1 if renewed.
 local function prolong_session(key, ttl)
   local left = redis.call('PTTL', key)
   if left == -2 or left >= tonumber(ttl) / 2 then return 0 end
@@ -19,8 +20,8 @@ local function session_died(key, origin, until_ms)
   redis.call('HSET', key, 'dead', dead, 'dead_until', until_ms)
 end
 
--- Note a write. begun: 'new' if this id was made for this write, 'kept' if the client showed it: then a record that is
--- not there was lost, and the client is told so. carried: fields of the record on another node. Returns 1 if prolonged.
+-- Record a write. begun: 'new' for a session created by this write, or 'kept' if the client sent its id; a missing
+-- record is then marked as lost. carried: fields copied from another node's record. Returns 1 if the TTL was renewed.
 local function note_session(key, ttl, begun, carried, now, origin, incarnation, seq, hlc)
   local until_ms = string.format('%d', now + tonumber(ttl))
   if begun == 'kept' and redis.call('EXISTS', key) == 0 then session_died(key, '?', until_ms) end

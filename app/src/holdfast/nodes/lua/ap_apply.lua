@@ -3,18 +3,20 @@
 -- include _ap
 -- include _room
 -- include _apply
--- On the reader: apply entries that were copied from another node, or only move a cursor, in one step.
--- KEYS: guard, peers, AP state, parked; touches ap:* keys by name (one server, no cluster).
--- ARGV[7..11]: origin; the record expected in peers ('' for none, '*' for a page of a copy: the record is neither
--- compared nor changed); the new record 'incarnation sequence caught-up-ms', for a page the mark this node had before the
--- page was read ('0' for none, see ap_marks); largest drift in ms; number of entries.
--- Then per entry: key, version, kind, value, replaces (the field rep of the value it was copied from, see _ap.lua).
--- Or all of these in one argument: a page as ap_scan packed it.
--- A version beyond the drift is parked: kept and counted, neither applied nor dropped.
--- Returns {'OK', applied, lost, parked, clock in ms, {loser's key, loser's version, ...}, {key, version, ...} of those that
--- were held under this version with another content}, or {'CURSOR', the record held}, or {'MARK', the mark held}:
--- tombstones were collected since the page was read.
--- A full node applies what it has room for. If that is not all, the cursor stays and the reply is the error OOM.
+-- On the receiving node: atomically apply entries copied from another node, or just advance a cursor.
+-- KEYS: guard, peers, AP state, parked. Also accesses ap:* keys by name (one server, no cluster).
+-- ARGV[7]: the origin.
+-- ARGV[8]: its expected record in peers ('' for none), or '*' for a merge page, which neither checks nor changes it.
+-- ARGV[9]: the new record, 'incarnation sequence caught-up-ms'. For a merge page: this node's mark from before the page
+-- was read ('0' for none, see ap_marks).
+-- ARGV[10..11]: maximum clock drift in ms; number of entries.
+-- Then per entry: key, version, kind, value, replaces (the source's rep field, see _ap.lua). Alternatively, a single
+-- page as packed by ap_scan.
+-- An entry dated beyond the drift is parked: kept and counted, but not applied.
+-- Returns {'OK', applied, lost, parked, clock in ms, {key, version, ...} of conflict losers, {key, version, ...} of
+-- version collisions}, or {'CURSOR', actual record}, or {'MARK', actual mark} if tombstones were collected since the
+-- page was read.
+-- A full node applies what fits. If anything is skipped, it keeps the cursor and returns an OOM error.
 local refusal = guard_refusal()
 if refusal then return refusal end
 if ARGV[8] ~= '*' then

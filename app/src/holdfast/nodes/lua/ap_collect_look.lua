@@ -1,11 +1,11 @@
 #!lua flags=allow-oom
 -- include _guard
 -- include _ap
--- AP collection: what this node holds, has written and has applied, in one step. KEYS: guard, AP state, peers, parked,
--- then the value's key of each entry. Changes nothing.
+-- AP collection: an atomic, read-only snapshot of this node's entries and replication progress.
+-- KEYS: guard, AP state, peers, parked, then each entry's key.
 -- Returns {'OK', clock in ms, last sequence minted here, mark, mark of the last batch that removed something here,
--- {origin, 'incarnation sequence caught-up-ms', ...}, {version, kind, ...} of each key ('' if nothing), {parked key, ...},
--- 1 if more is parked than is named}.
+-- {origin, 'incarnation sequence caught-up-ms', ...}, {version, kind, ...} per key ('' if missing), {parked key, ...},
+-- 1 if there are too many parked entries to list}.
 local refusal = guard_refusal()
 if refusal then return refusal end
 local st = redis.call('HMGET', KEYS[2], 'seq', 'mark', 'done')
@@ -16,7 +16,7 @@ for i = 5, #KEYS do
   held[#held + 1] = r[2] or ''
 end
 if #KEYS > 4 then
-  -- Parked entries are rare; what is not named holds up every key.
+  -- Parked entries are rare. If there are too many to list, they block the collection of every key.
   if redis.call('HLEN', KEYS[4]) > 100 then
     more = 1
   else

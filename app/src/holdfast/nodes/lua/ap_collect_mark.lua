@@ -1,9 +1,10 @@
 #!lua flags=allow-oom
 -- include _guard
 -- include _ap
--- AP collection: raise this node's mark, so that pages of a copy that were read before are refused here (ap_apply), and its
--- floor and clock, so that what is written here from now on is above what goes. KEYS: guard, AP state. ARGV[7..8]: the
--- mark, the floor (a version, '' for none: repair only ends copies). Returns {'OK'}, or {'LATE', mark} if the mark is not above the one held.
+-- AP collection: raise this node's mark, so that ap_apply rejects merge pages read earlier. Also raise its floor and
+-- HLC, so that new writes are newer than the collected entries.
+-- KEYS: guard, AP state. ARGV[7..8]: the mark; the floor (a version, or '' when repair only invalidates merge pages).
+-- Returns {'OK'}, or {'LATE', mark} if the given mark is not above the current one.
 local refusal = guard_refusal()
 if refusal then return refusal end
 local st = redis.call('HMGET', KEYS[2], 'mark', 'floor')

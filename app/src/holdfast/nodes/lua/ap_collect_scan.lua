@@ -3,7 +3,7 @@
 -- include _ap
 -- AP collection, on any node: one page of old tombstones and expired values. KEYS: guard, AP state.
 -- ARGV[7..10]: SCAN cursor, COUNT, the grace in ms, and the HLC up to which expired values need not wait for it ('' for none).
--- Returns {'OK', next cursor, how many this page has, {key, version, kind, ...} the old ones}.
+-- Returns {'OK', next cursor, tombstones and expired values seen, {key, version, kind, ...} of the collectable ones}.
 local refusal = guard_refusal()
 if refusal then return refusal end
 local now, grace = now_ms(), tonumber(ARGV[9])

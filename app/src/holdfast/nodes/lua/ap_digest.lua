@@ -1,14 +1,14 @@
 #!lua flags=allow-oom
 -- include _ap
--- Divergence, on any node: one page of hashes of AP entries. KEYS: guard. ARGV: SCAN cursor, COUNT, the youngest
--- version wanted (12 hex digits of milliseconds), buckets wanted: '' for hashes only, otherwise one character '0' or '1'
--- for each bucket; versions of tombstones up to the one in ARGV[5] (the same form) are left out: they are collected.
--- So are values that have expired by ARGV[6], in ms, with versions up to ARGV[7].
--- A hash is the first 16 hex digits of SHA-1 over key, version, kind and value; its last three digits
--- modulo the number of buckets are the bucket (ap/divergence.py). Changes nothing; not guarded: the caller judges.
--- Returns {'OK', {guard's seven fields}, next cursor, the hashes in one string, or {key, version, rank, hash, ...} of the
--- entries in the buckets wanted (rank: see _ap.lua), the server's run id (a cursor means nothing to another process), the
--- bytes of values that were hashed, by which the caller makes the next page larger or smaller}.
+-- Divergence check: hash one page of AP entries. Read-only and unguarded; the caller checks the returned guard.
+-- KEYS: guard. ARGV[1..3]: SCAN cursor, COUNT, the newest version time to cover (ms, 12 hex digits).
+-- ARGV[4]: '' for hashes only, or a '0' or '1' per bucket to select the buckets to list.
+-- ARGV[5..7]: omit entries that may be collected: tombstones with version times up to ARGV[5], and values that expired
+-- by ARGV[6] (ms) with version times up to ARGV[7].
+-- A hash is the first 16 hex digits of the SHA-1 of key, version, kind and value. Its last three digits, modulo the
+-- number of buckets, select the bucket (ap/divergence.py).
+-- Returns {'OK', {guard's seven fields}, next cursor, the concatenated hashes or {key, version, rank, hash, ...}, run
+-- id (a cursor is valid for one process only), value bytes hashed (for sizing the next page)}. For rank, see _ap.lua.
 local g = redis.call('HMGET', KEYS[1], 'state', 'region', 'node', 'region_epoch', 'membership_epoch', 'incarnation', 'nodes')
 for i = 1, 7 do
   if not g[i] then g[i] = '' end

@@ -1,6 +1,6 @@
 #!lua flags=allow-oom
--- Parked entries, on any node: one page of the AP entries held here whose version is beyond a limit. KEYS: guard.
--- ARGV: SCAN cursor, COUNT, limit (12 hex digits of milliseconds). Changes nothing; not guarded: the caller judges.
+-- Read one page of the stored AP entries dated after a limit. Unguarded; the caller checks the returned guard.
+-- KEYS: guard. ARGV: SCAN cursor, COUNT, limit (ms, 12 hex digits).
 -- Returns what ap_parked returns: {'OK', {guard's seven fields}, next cursor, {key, version, kind, value, rep, ...}, run id}.
 local g = redis.call('HMGET', KEYS[1], 'state', 'region', 'node', 'region_epoch', 'membership_epoch', 'incarnation', 'nodes')
 for i = 1, 7 do

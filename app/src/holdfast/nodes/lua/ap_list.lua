@@ -4,19 +4,19 @@
 -- include _kind
 -- include _index
 -- AP listing: one page of this node's live keys. KEYS: guard, peers; reads ap:* keys by name (one server, no cluster).
--- ARGV[7..10]: the two bounds (listing.py), most keys, bytes of values at which the page ends (0: without values).
+-- ARGV[7..10]: the two bounds (listing.py), maximum keys, value bytes at which the page ends (0: omit values).
 -- Returns {'OK', {key, version, kind, value, ...}, the last key examined ('' at the end), this node's clock in ms,
 -- {origin, 'incarnation sequence caught-up-ms', ...}}, or {'OK'} alone while the node has no complete index.
 -- Deleted and expired keys stay in the index until they are collected, so a page examines more keys than it returns.
-local MOST_EXAMINED = 500
+local MAX_EXAMINED = 500
 local refusal = guard_refusal()
 if refusal then return refusal end
-local names = index_range('ap', ARGV[7], ARGV[8], MOST_EXAMINED + 1)
+local names = index_range('ap', ARGV[7], ARGV[8], MAX_EXAMINED + 1)
 if not names then return {'OK'} end
 local now, most, budget = now_ms(), tonumber(ARGV[9]), tonumber(ARGV[10])
 local rows, n, bytes, last = {}, 0, 0, ''
 for i, name in ipairs(names) do
-  if i > MOST_EXAMINED or n == 4 * most or (budget > 0 and bytes >= budget) then
+  if i > MAX_EXAMINED or n == 4 * most or (budget > 0 and bytes >= budget) then
     last = names[i - 1]
     break
   end

@@ -1,7 +1,7 @@
 #!lua flags=allow-oom
--- The marks of AP collection on any node (ap/collect.py). KEYS: guard, AP state. Changes nothing; not guarded: the caller
--- judges. Returns {'OK', {guard's seven fields}, mark, mark of the last batch that removed something here, floor}; '0' and ''
--- for none.
+-- Read a node's AP collection marks (ap/collect.py). Unguarded; the caller checks the returned guard.
+-- KEYS: guard, AP state. Returns {'OK', {guard's seven fields}, mark, mark of the last batch that removed something
+-- here, floor}. A missing mark is '0', and a missing floor ''.
 local g = redis.call('HMGET', KEYS[1], 'state', 'region', 'node', 'region_epoch', 'membership_epoch', 'incarnation', 'nodes')
 for i = 1, 7 do
   if not g[i] then g[i] = '' end

@@ -1,10 +1,9 @@
 #!lua flags=allow-oom
--- Replication, on the origin: the outbox after a position. KEYS: guard, outbox, AP state, peers.
--- ARGV: the position (sequence number), most entries, most bytes of keys and values, name of the reading node.
--- Returns {'OK', {guard's seven fields}, last sequence minted here, the reader's record on THIS node's own outbox as this
--- node's peers hash has it ('' if none), number of entries, sequence of the first and of the last ('' if none), the
--- batch}. The batch goes to ap_replay as it is: MessagePack of key, version, kind, value, prev, replaces of each entry in
--- one flat array. Not guarded: the reader judges the guard.
+-- Replication, on the origin: read the outbox after a position. Unguarded; the caller checks the returned guard.
+-- KEYS: guard, outbox, AP state, peers. ARGV: sequence number, maximum entries, maximum bytes, the reading node's name.
+-- Returns {'OK', {guard's seven fields}, last sequence minted here, this node's position in the reader's outbox ('' if
+-- none), number of entries, first and last sequence ('' if none), batch}.
+-- The batch is passed unchanged to ap_replay: a flat MessagePack array of key, version, kind, value, prev and replaces.
 local g = redis.call('HMGET', KEYS[1], 'state', 'region', 'node', 'region_epoch', 'membership_epoch', 'incarnation', 'nodes')
 for i = 1, 7 do
   if not g[i] then g[i] = '' end

@@ -1,13 +1,15 @@
 #!lua
 -- include _guard
 -- include _ap
--- Write entries with a version of the future anew, at their origin, under its corrected clock.
--- KEYS: guard, outbox, AP state, parked; touches ap:* keys by name (one server, no cluster). ARGV[7..8]: largest drift in
--- ms, number of rows. Then per row: key, the version of the future, kind and value that came with it.
--- What the origin holds for the key now is what is written; the row's value only if it holds nothing. The node's own HLC
--- is taken down to its clock plus the drift first. That is above every version a node with a good clock has applied, so
--- the new versions win over those, and no version is minted twice. The outbox entry says which version it replaces,
--- and so does the value's field rep, for zones that copy it instead (_ap.lua). Each row is minted anew however often it comes. Returns {'OK', {new version, replaced by it, ...}}.
+-- On their origin, give future-dated entries new versions from its corrected clock.
+-- KEYS: guard, outbox, AP state, parked. Also accesses ap:* keys by name (one server, no cluster).
+-- ARGV[7..8]: maximum clock drift in ms; number of rows. Then per row: key, future-dated version, kind, value.
+-- Returns {'OK', {new version, overwritten version, ...}}.
+--
+-- It rewrites the origin's current content, and uses the row's only if the key is missing. The HLC is first lowered to
+-- the clock plus the drift. That still exceeds every version applied by a node with a correct clock, so the new
+-- versions win, and none is minted twice. The replaced version is named in the outbox entry and, for zones that do a
+-- full merge, in the rep field (_ap.lua). A repeated row gets another new version.
 local refusal = guard_refusal()
 if refusal then return refusal end
 local t = redis.call('TIME')
@@ -29,7 +31,7 @@ for i = 1, tonumber(ARGV[8]) do
     if counter > 65535 then ms, counter = ms + 1, 0 end
     version = string.format('%08x.%012x%04x.%s', tonumber(ARGV[3]), ms, counter, ARGV[2])
   until version ~= future and not names(held[4] or '', version)
-  -- What is held may be a later version of the future, written since the caller looked: that one is replaced as well.
+  -- The key may have been given a later future-dated version since the caller read it. Replace that one too.
   local gone = future
   if held[1] and held[1] ~= future and older(version, held[1]) then gone = future .. ' ' .. held[1] end
   seq = seq + 1

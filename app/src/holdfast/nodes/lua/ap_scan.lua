@@ -1,8 +1,8 @@
 #!lua flags=allow-oom
 -- Full merge, on the origin: one page of its AP entries. KEYS: guard, parked. ARGV: cursor, 'parked' or 'values'.
--- Returns {'OK', {guard's seven fields}, next cursor, number of entries, the page, the server's run id (a cursor means
--- nothing to another process)}. The page goes to ap_apply as it is: MessagePack of key, version, kind, value, replaces of
--- each entry in one flat array. Not guarded: the reader judges.
+-- Returns {'OK', {guard's seven fields}, next cursor, number of entries, page, run id (a cursor is valid for one
+-- process only)}. The page is passed unchanged to ap_apply: a flat MessagePack array of key, version, kind, value and
+-- replaces. Unguarded; the caller checks the returned guard.
 -- A page ends after 500 keys or 256 KiB of values. It is scanned in small steps, because one value may be a megabyte.
 local STEPS, STEP_KEYS, PAGE_BYTES = 50, '10', 262144
 local g = redis.call('HMGET', KEYS[1], 'state', 'region', 'node', 'region_epoch', 'membership_epoch', 'incarnation', 'nodes')

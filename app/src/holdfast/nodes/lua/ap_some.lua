@@ -1,8 +1,8 @@
 #!lua flags=allow-oom
 -- include _ap
--- Some AP entries by key. KEYS: guard, then the values' keys. ARGV[1]: '1' with kind and value, '0' without.
--- Changes nothing; not guarded: the caller judges. Returns {'OK', {guard's seven fields}, {version, rank, ...}} ('' if never
--- written; the rank orders contents of one version, see _ap.lua), or {version, kind, value, rep, ...}.
+-- Read AP entries by key. Unguarded; the caller checks the returned guard. KEYS: guard, then the entries' keys.
+-- Returns {'OK', {guard's seven fields}, rows}. If ARGV[1] is '1', rows is {version, kind, value, rep, ...}; if '0',
+-- {version, rank, ...} (see _ap.lua). The fields of a missing key are ''.
 local g = redis.call('HMGET', KEYS[1], 'state', 'region', 'node', 'region_epoch', 'membership_epoch', 'incarnation', 'nodes')
 for i = 1, 7 do
   if not g[i] then g[i] = '' end

@@ -1,7 +1,7 @@
 #!lua flags=allow-oom
--- What a zone knows of its peers. KEYS: guard, AP state, peers, parked, outbox. Changes nothing; not guarded: the
--- caller looks at the guard itself. Returns {'OK', {guard's seven fields}, clock in ms, last sequence, number of parked
--- entries, length of the outbox, {origin, 'incarnation sequence caught-up-ms', ...}}.
+-- Read a node's AP replication status. Unguarded; the caller checks the returned guard.
+-- KEYS: guard, AP state, peers, parked, outbox. Returns {'OK', {guard's seven fields}, clock in ms, last sequence,
+-- number of parked entries, outbox length, {origin, 'incarnation sequence caught-up-ms', ...}}.
 local g = redis.call('HMGET', KEYS[1], 'state', 'region', 'node', 'region_epoch', 'membership_epoch', 'incarnation', 'nodes')
 for i = 1, 7 do
   if not g[i] then g[i] = '' end

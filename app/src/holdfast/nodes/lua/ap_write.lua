@@ -2,14 +2,15 @@
 -- include _guard
 -- include _ap
 -- include _session
--- AP: value, version, dense sequence number and outbox entry in one step, minted on this node.
--- KEYS: guard, value, outbox, AP state. ARGV[7..11]: kind, value, key, floor (the largest HLC the caller knows,
--- 16 hex), largest accepted drift of the floor in ms, latest ms of this node's clock at which to write ('' for any):
--- who asked has given up then and may have written elsewhere; a version minted later would win over what came between.
--- For a value that expires, the kind is replaced by its time to live in ms: this node's clock sets the deadline.
--- HLC = max(this node's last, its clock, the floor) + 1; a floor beyond the drift is cut, or a bad clock would spread.
--- With a session KEYS[5] is its record and ARGV[13..]: its time to live in ms, 'new' or 'kept', fields carried along.
--- Returns {'OK', version, sequence, incarnation, 1 if the session was prolonged, the deadline if there is one} or {'LATE'}.
+-- AP write: atomically mint a version and the next sequence number, store the value and append it to the outbox.
+-- KEYS: guard, value, outbox, AP state.
+-- ARGV[7..9]: kind, value, key. For an expiring value, the TTL in ms replaces the kind; this node sets the deadline.
+-- ARGV[10..11]: floor (the largest HLC that the caller knows, 16 hex digits); its maximum drift in ms.
+-- ARGV[12]: the latest time to write, in ms on this node's clock ('' for no limit). After that the caller has given up
+-- and may have written elsewhere, and a late version would overwrite newer writes.
+-- With a session, KEYS[5] is its record, and ARGV[13..] its TTL in ms, 'new' or 'kept', and fields to carry over.
+-- HLC = max(this node's HLC, its clock, floor) + 1. The floor is capped at the drift, so a bad clock cannot spread.
+-- Returns {'OK', version, sequence, incarnation, 1 if the session was renewed, expiry deadline if any} or {'LATE'}.
 local refusal = guard_refusal()
 if refusal then return refusal end
 local now = now_ms()
@@ -35,9 +36,9 @@ repeat
   hlc = string.format('%012x%04x', ms, counter)
   version = epoch .. '.' .. hlc .. '.' .. ARGV[2]
   counter = counter + 1
-  -- After a restamp this node's clock passes the time of the future once more: never a version again that was replaced.
+  -- The clock eventually reaches the versions that a restamp replaced. Never mint one of those again.
 until not names(replaced, version)
--- A value of a higher region epoch than this node's guard: this node is from the past, refuse like a wrong guard.
+-- The stored value has a higher region epoch than this node's guard, so the node is outdated. Refuse as a guard would.
 if prev ~= '' and older(version, prev) then return {'GUARD', 'member', ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]} end
 local seq = string.format('%d', (tonumber(st[2]) or 0) + 1)
 local kind, deadline = ARGV[7], nil
@@ -45,7 +46,7 @@ if tonumber(kind) then
   deadline = string.format('%d', now + tonumber(kind))
   kind = 'v e=' .. deadline
 end
--- First what can fail (an id that is not above the stream's last one), so that an error leaves nothing half done.
+-- XADD can fail (if the id is not above the stream's last), so run it first to avoid a partial write.
 redis.call('XADD', KEYS[3], seq .. '-0', 'key', ARGV[9], 'ver', version, 'k', kind, 'v', ARGV[8], 'prev', prev)
 redis.call('HSET', KEYS[2], 'ver', version, 'k', kind, 'v', ARGV[8])
 redis.call('HSET', KEYS[4], 'hlc', hlc, 'seq', seq)

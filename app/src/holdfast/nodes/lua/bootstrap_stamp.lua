@@ -1,8 +1,9 @@
 #!lua
--- Stamp a blank node, once. KEYS[1] guard. ARGV: state, region, node, region epoch, membership epoch, incarnation,
--- run id of the server that was seen blank ('' to skip), latest clock in ms at which the stamp may happen,
--- the region's nodes ('' for no record of them). The run id and the clock keep a slow bootstrap from making a member of a node that was a member, lost its disk and restarted
--- in between. Returns {'OK'}, {'EXISTS'}, {'DATA'} or {'CHANGED'}.
+-- Create the guard on an empty node. KEYS[1]: guard.
+-- ARGV: state, region, node, region epoch, membership epoch, incarnation, run id of the server that was seen empty (''
+-- to skip the check), deadline in ms, membership ('' to record none).
+-- The run id and the deadline stop a delayed bootstrap from admitting a node that has meanwhile been a member, lost its
+-- disk and restarted. Returns {'OK'}, {'EXISTS'}, {'DATA'} or {'CHANGED'}.
 if redis.call('EXISTS', KEYS[1]) == 1 then return {'EXISTS'} end
 if redis.call('DBSIZE') > 0 then return {'DATA'} end
 if ARGV[7] ~= '' and string.match(redis.call('INFO', 'server'), 'run_id:(%x+)') ~= ARGV[7] then return {'CHANGED'} end

@@ -1,7 +1,7 @@
 #!lua flags=allow-oom
 -- include _guard
--- Collection: what this node holds. KEYS: guard, CP state, registers. ARGV[7]: the batch whose lock must still be there
--- ('' to look without a lock). Returns {'OK', {tag, kind, ...}} in the order of the registers, '' for none, or {'BUSY', batch}.
+-- Collection: read registers' tags and kinds. KEYS: guard, CP state, registers. ARGV[7]: the batch that must still hold
+-- the lock, or '' to skip that check. Returns {'OK', {tag, kind, ...}} ('' if missing) or {'BUSY', batch}.
 local refusal = guard_refusal()
 if refusal then return refusal end
 if ARGV[7] ~= '' then

@@ -6,9 +6,9 @@
 -- Phase 1 of one ballot or many (cp/ballot.py, nodes/group.py). KEYS: guard, CP state, registers. ARGV[7...]: for each register
 -- the ballot, which becomes its promise if it is above its tag, its promise and the node's floor. On a full node a promise gets
 -- the room of a tombstone, so that keys still expire and conditional deletes work.
--- Returns {'OK', and for each register tag, kind, value, the largest of those three as they were, floor, clock in ms}; no value
--- if it is refused. 'LATER' in place of a tag: nothing was promised, and the register is to be asked for by itself, because
--- the values before it are large or the node has no room for it.
+-- Returns {'OK', then per register: tag, kind, value, the previous maximum of tag, promise and floor, the floor, clock
+-- in ms}. A refused ballot gets no value. The tag 'LATER' means that nothing was promised, because the reply is already
+-- large or the node is full; request that register separately.
 local refusal = guard_refusal()
 if refusal then return refusal end
 local floor, now = redis.call('HGET', KEYS[2], 'floor') or '', now_ms()

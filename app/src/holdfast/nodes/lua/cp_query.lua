@@ -7,7 +7,7 @@
 -- Returns {'OK', and for each register tag, kind, value}; the tag is '' if there is no such register. For 'tag' and 'clock' it
 -- is the largest of the register's, its promise and the node's floor (a new write must be above all); for 'held' the register's alone.
 -- For 'clock', and for a value that expires or is below its promise, the tag is followed by ' <promise> <clock in ms>'.
--- 'LATER' in place of a tag: the values before it are so large that this one is to be asked for by itself.
+-- The tag 'LATER' means that the reply is already too large; request that register separately.
 local refusal = guard_refusal()
 if refusal then return refusal end
 local out, n, bytes, floor = {'OK'}, 1, 0, nil

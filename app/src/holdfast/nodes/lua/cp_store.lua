@@ -29,7 +29,7 @@ for i = 3, #KEYS do
   else
     if not held then index_add(KEYS[i]) end
     redis.call('HSET', KEYS[i], 't', tag, 'k', ARGV[at + 1], 'v', ARGV[at + 2])
-    -- A promise below every tag takes the memory now that expiry will need later, when the node may be full.
+    -- Store a placeholder promise, below every tag, to reserve the memory that expiry will need on a full node.
     if not r[2] and expires_ms(ARGV[at + 1]) then redis.call('HSET', KEYS[i], 'p', (string.gsub(tag, '%x', '0'))) end
     out[n + 1], out[n + 2], out[n + 3] = tag, promise, ''
   end

@@ -1,7 +1,7 @@
 #!lua
 -- include _guard
--- Record the region's nodes in a guard of an older release, which has no record of them. KEYS[1] guard. ARGV[7]: their
--- names. Returns {'OK', what is recorded now}.
+-- Add the membership to a guard from an older release, which lacks it. KEYS[1]: guard. ARGV[7]: the node names.
+-- Returns {'OK', the membership now recorded}.
 local refusal = guard_refusal()
 if refusal then return refusal end
 local held = redis.call('HGET', KEYS[1], 'nodes')

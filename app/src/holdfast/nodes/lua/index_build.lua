@@ -2,9 +2,9 @@
 -- include _guard
 -- include _index
 -- include _room
--- Data format 2: add the next page of this node's keys, of both faces, to the key index (see _index). KEYS: guard, CP state.
+-- Data format 2: add the next page of this node's keys, of both modes, to the key index (see _index). KEYS: guard, CP state.
 -- ARGV[7]: COUNT of the SCAN. From the first call on, the other scripts index the keys that they create and remove.
--- The cursor is kept in the mark. It means nothing to another process or in other data, so it names the run id and incarnation.
+-- The cursor is stored in the index field with the run id and incarnation, since it is valid for only those.
 -- Returns {'OK', 'more'}, {'OK', 'built'} after the last page, {'OK', 'complete'} ever after, or {'OK', 'full'}.
 local refusal = guard_refusal()
 if refusal then return refusal end
@@ -18,7 +18,7 @@ index_mark = page[1] == '0' and 'complete' or pass .. page[1]
 for _, key in ipairs(page[2]) do
   if string.sub(key, 1, 2) == 'cp' or redis.call('HGET', key, 'ver') then index_add(key) end
 end
--- Fails under an ACL without the index. A mark would then make every script fail that creates a key.
+-- Fail here if the ACL does not cover the index. Enabling it anyway would break every script that creates a key.
 redis.call('ZRANGE', 'holdfast:index:cp', 0, 0)
 redis.call('HSET', KEYS[2], 'index', index_mark)
 return {'OK', page[1] == '0' and 'built' or 'more'}

@@ -1,9 +1,9 @@
 #!lua
 -- include _guard
--- Rate limits: this process's own counts in, the counts of the others out. KEYS: guard, then one counter a key.
--- ARGV[7], three for each counter: the field of this process, its count, time to live in ms. A count only grows, so the
--- larger one stays: sending twice counts once. Guarded as a write: on a node that is no member nothing is stored, a blank
--- node stays blank. Returns {'OK', the sum of all other fields, ... for each counter}.
+-- Rate limits: store this process's counts and return the other processes'. KEYS: guard, then one key per counter.
+-- ARGV[7...], per counter: this process's field, its count, TTL in ms. The larger count is kept, so resending is
+-- idempotent. The guard check keeps counters off non-members, so an empty node stays empty.
+-- Returns {'OK', then per counter the sum of all other fields}.
 local refusal = guard_refusal()
 if refusal then return refusal end
 local out = {'OK'}

@@ -3,13 +3,13 @@
 -- include _compare
 -- One page of all registers and AP values: for `holdfast region compare` on a node of the region that came back, for
 -- `holdfast compare` on any node. No keys. ARGV: SCAN cursor, COUNT, '1' for versions with contents (see _compare).
--- Declared as reading, so that it runs whatever the guard, the disk or the memory are like.
+-- Declared read-only, so that it runs regardless of the guard, a full disk or full memory.
 -- Returns {next cursor, {key with its prefix, version, kind, replaced versions ('' for none), ...}, bytes of values hashed}.
 local page = redis.call('SCAN', ARGV[1], 'COUNT', ARGV[2])
 local out, n = {}, 0
 for _, key in ipairs(page[2]) do
-  local face = string.sub(key, 1, 3)
-  if face == 'cp:' or face == 'ap:' then
+  local mode = string.sub(key, 1, 3)
+  if mode == 'cp:' or mode == 'ap:' then
     local version, kind, replaced = found(key, ARGV[3])
     if version ~= '' then
       out[n + 1], out[n + 2], out[n + 3], out[n + 4] = key, version, kind, replaced

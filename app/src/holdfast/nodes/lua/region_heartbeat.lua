@@ -1,7 +1,7 @@
 #!lua flags=allow-oom
 -- include _guard
--- Note the node's clock, for judging how far its replica is behind. KEYS: guard, heartbeat. ARGV[7]: not if the last one is
--- younger than that many ms (several processes do this). Returns {'OK', ms since the epoch}.
+-- Store the node's clock as a heartbeat, to measure its replica's lag. KEYS: guard, heartbeat.
+-- ARGV[7]: the minimum interval in ms, since several processes call this. Returns {'OK', Unix time in ms}.
 local refusal = guard_refusal()
 if refusal then return refusal end
 local t = redis.call('TIME')

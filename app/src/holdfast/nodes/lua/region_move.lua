@@ -1,17 +1,22 @@
 #!lua flags=allow-oom
--- Replace the guard in one step, on behalf of `holdfast region`. KEYS: guard, peers, CP state, the zone's lease, the collector's, the heartbeat. ARGV[1..6] the guard expected,
--- ARGV[7..12] the new one: state, region, node, region epoch, membership epoch, incarnation; ARGV[13] the run id of the server
--- that was looked at, ARGV[14] '1': that process counts as confirmed from now on, ARGV[15] the reason, for people, ARGV[16] the epoch at which the region's
--- whole history was cut back ('' for no news of that; history_before keeps what it was until the node is *promoted*), ARGV[17] the latest ms of this
--- node's clock at which to move ('' for any): who was paused, or this node, must not act on what was seen long ago. ARGV[18] the region's nodes ('' leaves what the guard says of them). Declared as writing: a replica refuses, so whoever is moved is a primary.
--- A copy that becomes *recovering* forgets how far it had applied the others' AP writes, and a collection on it ends (as in
--- repair_move); the leases that came with the copy end. If it was a copy of the other region's, the last heartbeat that came
--- through stays in copied_ms (all that its primary had executed by then is in the copy) and the epoch in promoted_epoch; data of
--- this region's own that are adopted leave both, and have theirs in adopted_ms. One that is *fenced* keeps what it was in fenced_from and its epoch in
--- fenced_epoch, for `region unfence`. The latter stays when that is taken back: it tells whether the nodes left were behind.
--- The copy is marked until it is *promoted*: one that the others go on without was given up, and is not healed by merging.
--- ARGV[19], if given: the offer of a planned switchover (region/switchover.py).
--- Returns {'OK'}, {'CHANGED'} if it is another process, {'LATE'}, or the real guard in {'GUARD', ...}.
+-- Compare and swap the guard, for `holdfast region`. Declared as writing, so it runs only on a primary.
+-- KEYS: guard, peers, CP state, the replicator's lease, the collector's lease, heartbeat.
+-- ARGV[1..6], ARGV[7..12]: the expected and new state, region, node, region epoch, membership epoch and incarnation.
+-- ARGV[13]: the expected run id. ARGV[14]: '1' to mark that process as confirmed. ARGV[15]: a reason, for operators.
+-- ARGV[16]: the epoch at which the whole region's data was rolled back, or '' for no change. history_before keeps the
+-- old value until the node is *promoted*.
+-- ARGV[17]: a deadline in ms on this node's clock, or ''. It stops a paused caller or node from acting on stale state.
+-- ARGV[18]: the membership, or '' for no change. ARGV[19], optional: a switchover offer (region/switchover.py).
+-- Returns {'OK'}, {'CHANGED'} for a different run id, {'LATE'}, or {'GUARD', <actual guard>}.
+--
+-- Becoming *recovering* resets the AP replication positions, aborts any collection (as in repair_move) and expires the
+-- inherited leases. For the other region's data, it saves the last replicated heartbeat in copied_ms (every earlier
+-- write of the primary is present) and the epoch in promoted_epoch. Adopting this region's own data leaves those two
+-- alone, and saves the heartbeat in adopted_ms. The node stays `marked` until it is *promoted*. If the others proceed
+-- without it, its data is abandoned and must not be merged by a repair.
+--
+-- Becoming *fenced* saves the previous state and epoch in fenced_from and fenced_epoch, for `region unfence`.
+-- fenced_epoch survives an unfence, because it shows whether the remaining nodes were behind.
 local g = redis.call('HMGET', KEYS[1], 'state', 'region', 'node', 'region_epoch', 'membership_epoch', 'incarnation')
 local same = true
 for i = 1, 6 do

@@ -1,7 +1,7 @@
 #!lua
 -- include _guard
 -- include _ap
--- Repair, on the node that is healed: its marks of AP collection, floor and clock are not below those of the others.
+-- Repair, on the target: raise its AP collection marks, floor and HLC to at least those of the other nodes.
 -- KEYS: guard, AP state. ARGV[7..9]: mark, mark of the last batch that removed something, floor ('' for none).
 -- Returns {'OK'}.
 local refusal = guard_refusal()

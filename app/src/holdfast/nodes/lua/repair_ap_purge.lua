@@ -2,11 +2,12 @@
 -- include _guard
 -- include _ap
 -- include _index
--- Repair, on a node that is healed and whose AP data is from before a collection: remove one page of the entries at or
--- below the floor, parked ones too; the sources have them, or collected them. KEYS: guard, parked, peers. ARGV[7..10]:
--- SCAN cursor, COUNT, floor (a version), a record for peers; then the origins. With the cursor '0' parked entries are looked
--- at, all at once, and each origin gets the record: a full merge that the zone's replicator began before this cannot end as
--- a complete one. Touches ap:* keys by name (one server, no cluster). Returns {'OK', next cursor, number removed, the server's run id}.
+-- Repair, on a target whose AP data predates a collection: remove one page of entries at or below the floor. The
+-- sources either have those entries or have collected them.
+-- KEYS: guard, parked, peers. Also accesses ap:* keys by name (one server, no cluster).
+-- ARGV[7..10]: SCAN cursor, COUNT, floor (a version), a record for peers; then the origins.
+-- The first call (cursor '0') also purges parked entries and sets each origin's record, so that a full merge already in
+-- progress cannot be counted as complete. Returns {'OK', next cursor, number removed, run id}.
 local refusal = guard_refusal()
 if refusal then return refusal end
 local removed = 0

@@ -1,5 +1,5 @@
 #!lua flags=allow-oom
--- What `holdfast repair` looks at. KEYS: guard, lease, CP state. Changes nothing; declared as writing so that a replica refuses.
+-- Read a node's state for `holdfast repair`. KEYS: guard, lease, CP state. Declared as writing, so replicas refuse.
 -- Returns {'OK', {guard's seven fields}, number of keys other than these two, the server's run id, the
 -- floor of CP collection ('' for none), the guard's history ('' for none), '1' if it was marked for a promotion and never
 -- promoted (region_move), the last batch of CP collection}.

@@ -1,12 +1,15 @@
 #!lua
--- Replace the guard in one step. KEYS: guard, peers, CP state. ARGV[1..6] the guard expected (state '' for none: then the node
--- must hold nothing at all), ARGV[7..12] the new one: state, region, node, region epoch, membership epoch, incarnation.
--- A node that becomes *recovering* forgets how far it had applied the others' AP writes: they are merged in full again.
--- A collection that had begun on it ends; the fresh incarnation is the batch under which the repair itself vouches.
--- ARGV[13]: the region epoch from which on the data's history was cut back (region/adoption.py), 0 for none; it only grows.
--- ARGV[14]: the region's nodes, as the others have them recorded; '' leaves what the guard says of that.
--- ARGV[15], if given: only while this is still the last batch of CP collection. Its lock ends.
--- Whatever a backup had said of its data is over. Returns {'OK'}, or the real guard in {'GUARD', ...}.
+-- Compare and swap the guard, for repair. KEYS: guard, peers, CP state.
+-- ARGV[1..6], ARGV[7..12]: the expected and new state, region, node, region epoch, membership epoch and incarnation. An
+-- expected state of '' requires a completely empty node.
+-- ARGV[13]: the region epoch at which the data was rolled back (region/adoption.py), or 0. It only grows.
+-- ARGV[14]: the membership as the other nodes record it, or '' for no change.
+-- ARGV[15], optional: require that this is still the last CP collection batch, and release its lock.
+-- Returns {'OK'} or {'GUARD', <actual guard>}.
+--
+-- Every swap clears the restore markers. Becoming *recovering* resets the AP replication positions, which forces a full
+-- merge, and aborts any collection. The new incarnation becomes the batch under which the repair vouches for its
+-- stores.
 local g = redis.call('HMGET', KEYS[1], 'state', 'region', 'node', 'region_epoch', 'membership_epoch', 'incarnation')
 local same = true
 for i = 1, 6 do

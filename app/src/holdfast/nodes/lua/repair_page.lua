@@ -1,7 +1,7 @@
 #!lua flags=allow-oom
 -- include _guard
 -- Repair: one page of all CP registers. KEYS[1] guard. ARGV[7..8]: SCAN cursor, COUNT.
--- Returns {'OK', the server's run id (a cursor means nothing to another process), next cursor, number of registers, the
+-- Returns {'OK', the server's run id (a cursor is valid for one process only), next cursor, number of registers, the
 -- page, its promises or ''}. The page goes to repair_older as it is: MessagePack of each register's Redis key and tag, in one
 -- flat array. The promises go to repair_promises in the same form; they include those of keys without a register.
 local refusal = guard_refusal()
