@@ -1,4 +1,4 @@
-"""Where nodes are: ``name=host:port`` lists of the settings. Problems are SettingsErrors of one line."""
+"""Parses the ``name=host:port`` node lists in the settings. Invalid input raises a one-line SettingsError."""
 
 from __future__ import annotations
 

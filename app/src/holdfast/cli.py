@@ -1,4 +1,4 @@
-"""The command `holdfast`. Exit codes: 0 fine, 2 wrong settings or usage, others as each command says."""
+"""The `holdfast` command. Exit codes: 0 success, 2 usage or settings error; subcommands define others."""
 
 from __future__ import annotations
 
@@ -29,8 +29,8 @@ def main(argv: list[str] | None = None) -> int:
     arguments = arguments_parser().parse_args(argv)
     try:
         return _COMMANDS[arguments.command](arguments)
-    except SettingsError as problem:
-        print(f"holdfast: {problem}", file=sys.stderr)
+    except SettingsError as error:
+        print(f"holdfast: {error}", file=sys.stderr)
         return 2
 
 
@@ -82,7 +82,7 @@ def _serve(_arguments: argparse.Namespace) -> int:
     refused = _check_nodes(loaded)
     if refused:
         return refused
-    from .server.worker import run  # late: the server is heavy and the other commands do not need it
+    from .server.worker import run  # imported late: it is slow to load, and only `serve` needs it
 
     run(loaded)
     return 0
@@ -117,8 +117,11 @@ def _switchover(arguments: argparse.Namespace) -> int:
 
 
 def _check_nodes(loaded: settings.Settings) -> int:
-    """0, or the exit code of a start that was refused. In a process of its own: nothing that talks to nodes may be
-    imported, and no thread have run, before the server forks and its workers set themselves up."""
+    """Run the startup checks, and return 0 or their exit code.
+
+    They run in a child process, because the server must not import networking code or start threads before it forks and
+    monkey-patches its workers.
+    """
     pid = os.fork()
     if pid:
         return os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
@@ -130,8 +133,8 @@ def _check_nodes(loaded: settings.Settings) -> int:
         logs.configure(loaded.log_level, {"mode": loaded.mode, "zone": loaded.zone})
         check_nodes(loaded)
         code = 0
-    except SettingsError as problem:
-        print(f"holdfast: {problem}", file=sys.stderr)
+    except SettingsError as error:
+        print(f"holdfast: {error}", file=sys.stderr)
         code = 2
     except Exception:
         traceback.print_exc()
@@ -141,16 +144,16 @@ def _check_nodes(loaded: settings.Settings) -> int:
         os._exit(code)
 
 
-def _counted_nodes() -> settings.NodeSettings:
-    from .nodes.look import as_counted
+def _member_settings() -> settings.NodeSettings:
+    from .nodes.look import with_current_members
 
-    return as_counted(settings.load_nodes(os.environ))
+    return with_current_members(settings.load_nodes(os.environ))
 
 
 def _bootstrap(arguments: argparse.Namespace) -> int:
     """Exit codes: 3 a node is unreachable, 4 data without a guard, 5 NODES and the servers do not fit together,
     6 the other region serves or did."""
-    loaded = _counted_nodes()
+    loaded = _member_settings()
     from .repair.bootstrap import Bootstrap
 
     report = Bootstrap(loaded).run(check=arguments.check)
@@ -162,7 +165,7 @@ def _bootstrap(arguments: argparse.Namespace) -> int:
 
 def _repair(arguments: argparse.Namespace) -> int:
     """Exit codes: 2 usage, others in Code of repair/plan.py."""
-    loaded = _counted_nodes()
+    loaded = _member_settings()
     unknown = [n for n in arguments.nodes if n not in loaded.nodes]
     if unknown or bool(arguments.nodes) == arguments.all or (arguments.suspect and arguments.all):
         raise SettingsError(
@@ -190,7 +193,7 @@ def _members(arguments: argparse.Namespace) -> int:
 
 def _parked(arguments: argparse.Namespace) -> int:
     """Exit codes: Code in repair/parked.py."""
-    loaded = _counted_nodes()
+    loaded = _member_settings()
     if arguments.action == "restamp" and arguments.node not in loaded.nodes:
         raise SettingsError(f"parked: {arguments.node} is not in NODES: use one of {', '.join(loaded.nodes)}")
     from .repair.parked import ParkedCommand
@@ -204,11 +207,11 @@ def _parked(arguments: argparse.Namespace) -> int:
 
 def _region(arguments: argparse.Namespace) -> int:
     """Exit codes: Exit in region/command.py, region/compare_command.py and region/replay.py."""
-    if arguments.action == "replay":  # on the control machine, as a client: no settings, no nodes
+    if arguments.action == "replay":  # runs on the control machine, without service settings
         from .region.replay import execute
 
         return execute(arguments)
-    loaded = _counted_nodes()
+    loaded = _member_settings()
     from .region.command import RegionCommand
     from .telemetry import logs
     from .telemetry.audit import Audit
@@ -272,9 +275,9 @@ def _evidence(arguments: argparse.Namespace) -> int:
 def _backup(arguments: argparse.Namespace) -> int:
     """Exit codes: Code in backup/refusals.py."""
     if arguments.action == "beside":
-        from .backup.beside import execute as beside
+        from .backup.beside import execute as compare_keys
 
-        return beside(arguments)
+        return compare_keys(arguments)
     from .backup.command import execute
 
     return execute(arguments)

@@ -10,9 +10,9 @@ from typing import Any
 
 
 class ServiceError(Exception):
-    """An answer that is not a success. ``retry_after`` is in seconds; None sends no Retry-After header.
+    """An error response. ``retry_after`` is in seconds; None omits the Retry-After header.
 
-    ``details`` are further fields of the answer's body, and ``headers`` further headers.
+    ``details`` adds fields to the body, and ``headers`` adds headers.
     """
 
     code = "internal"
@@ -58,7 +58,7 @@ class Fenced(ServiceError):
     code, status, retry_after = "fenced", 503, 5
 
 
-#: What ``GuardBook.withheld`` says, for people; and why a region is closed whose guards say nothing against it.
+#: Messages for the reasons from ``GuardBook.withheld``, and for an expired lease.
 WITHHELD = {
     "fenced": "this region is fenced: a higher region epoch exists",
     "two_regions": "split brain: both regions served at the same epoch; an operator must choose the active one",
@@ -174,4 +174,4 @@ class NoRoom(Exception):
 
 
 class SettingsError(Exception):
-    """A bad or missing setting. The text is one line: the setting's name, what is wrong, and the cure."""
+    """A bad or missing setting. The one-line message names the setting, the problem and the fix."""

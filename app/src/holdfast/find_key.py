@@ -14,7 +14,7 @@ from .region.walk import PAGE_KEYS, Reads, Unread
 from .telemetry import logs
 from .telemetry.audit import Audit
 
-UNREAD, NOT_FOUND = 3, 4
+READ_FAILED, NOT_FOUND = 3, 4
 
 
 def execute(pseudonyms: list[str], from_stdin: bool) -> int:
@@ -47,7 +47,7 @@ def execute(pseudonyms: list[str], from_stdin: bool) -> int:
                     search(_stored_keys(reads, node))
                 except Unread as error:
                     sys.stderr.write(f"holdfast find-key: cannot read {error}. Run holdfast health\n")
-                    code = UNREAD
+                    code = READ_FAILED
                 if not missing:
                     break
     for pseudonym in sorted(missing):
@@ -75,7 +75,7 @@ def _audits(loaded: settings.Settings) -> list[Audit]:
 
 
 def _stored_keys(reads: Reads, node: str) -> Iterator[bytes]:
-    """Of both modes, including tombstones. Raises Unread."""
+    """Yield the keys of both modes, including tombstones. Raises ReadFailed."""
     cursor = b"0"
     while True:
         cursor, names = reads.plain(node, "SCAN", cursor, "MATCH", "[ac]p:*", "COUNT", PAGE_KEYS).result()

@@ -1,4 +1,4 @@
-"""Text files that people write by hand: secrets, tokens, lists."""
+"""Reads hand-edited text files, such as secrets, tokens and lists."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from pathlib import Path
 
 
 def decode(raw: bytes) -> str:
-    """As its byte-order mark says, which editors on Windows put first, else as UTF-8; without white space around it.
+    """Decode by the byte-order mark that Windows editors add, else as UTF-8, and strip surrounding whitespace.
 
     Raises UnicodeDecodeError, a ValueError.
     """

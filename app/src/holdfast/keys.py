@@ -1,4 +1,4 @@
-"""What a key and a value may be, and how they come out of a request's raw path.
+"""Validates keys and values, and decodes them from a request's raw path.
 
 The path is split *before* it is percent-decoded, so that an encoded slash stays inside its segment:
 ``/write/a%2Fb`` is the key "a/b", ``/write/a/b`` is the key "a" with the value "b".

@@ -1,4 +1,4 @@
-"""The stored field ``k`` of both faces: a letter for value or tombstone, and in data format 2 optional attributes.
+"""The stored field ``k`` of both modes: a letter for value or tombstone, and in data format 2 optional attributes.
 
     v
     v e=1767225600000

@@ -1,10 +1,10 @@
-"""A page of a listing by prefix, on either face."""
+"""One page of a prefix listing, in either mode."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 
-#: A page holds at most so many keys, and ends with the value that brings it to so many bytes.
+#: A page ends at PAGE_KEYS keys, or with the value that takes it to PAGE_BYTES.
 PAGE_KEYS, PAGE_BYTES = 200, 1024 * 1024
 
 

@@ -1,7 +1,7 @@
-"""A lock for what each request passes, and where nobody waits for anything while holding it.
+"""A cheap lock for hot critical sections. Never block while holding it.
 
-In the server's workers threads are greenlets, and gevent's lock costs more than such a section. The interpreter's own
-keeps real threads apart. Greenlets need nothing: they change only where one waits.
+In the server's workers, threads are greenlets, and gevent's lock would cost more than the section itself. This is the
+interpreter's native lock, which excludes real threads. Greenlets need no lock, as they switch only when blocking.
 """
 
 from _thread import RLock as BriefLock

@@ -1,4 +1,4 @@
-"""Timestamps as people and tools write them (2026-05-01T10:14:59Z) and as seconds since the Unix epoch."""
+"""Converts between Unix time and the timestamp formats that people and tools use, such as 2026-05-01T10:14:59Z."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ _EPOCH = re.compile(r"@?(\d{10})(?:\.\d+|(?:\d{3}){0,3})")
 _RUN = re.compile(r"(\d{8}T\d{6}Z)-\w+")
 _WEEKDAY = re.compile(r"^(?:MON|TUE|WED|THU|FRI|SAT|SUN),? ")
 _FRACTION = re.compile(r"(\d\d:\d\d:\d\d|T\d{6})[.,]\d+")
-#: After the time, or before the year as date(1) has it. Go prints both an offset and a name: +0200 CEST.
+#: The time zone follows the time or, in date(1) output, precedes the year. Go prints offset and name: +0200 CEST.
 _ZONE = re.compile(r" ?(?:(?:UTC|GMT)?([+-]\d\d)(?::?(\d\d))?(?: [A-Z]{3,5})?|Z|UTC|GMT)(?=(?: \d{4})?$)")
 _ABBREVIATION = re.compile(r" [A-Z]{3,5}(?=(?: \d{4})?$)")
 _LAYOUTS = (
@@ -23,7 +23,7 @@ _LAYOUTS = (
     "%b %d %H:%M:%S %Y",  # date(1), git log
     "%b %d %I:%M:%S %p %Y",
 )
-#: What to say to somebody whose text is no moment.
+#: The advice to show when a timestamp cannot be parsed.
 CURE = "give a date, time and time zone, such as 2026-05-01T10:14:59Z or 2026-05-01T12:14:59+02:00"
 
 
@@ -58,11 +58,11 @@ def shown(seconds: float) -> str:
 
 
 def stamp(seconds: float) -> str:
-    """For names of files: sorts by time, to the millisecond."""
-    moment = datetime.fromtimestamp(seconds, UTC)
-    return moment.strftime("%Y%m%dT%H%M%S.") + f"{moment.microsecond // 1000:03d}Z"
+    """A sortable timestamp for file names, with millisecond precision."""
+    at = datetime.fromtimestamp(seconds, UTC)
+    return at.strftime("%Y%m%dT%H%M%S.") + f"{at.microsecond // 1000:03d}Z"
 
 
 def from_stamp(name: str) -> float:
-    """The moment of a name that begins with a ``stamp``."""
+    """The Unix time in a name that starts with a ``stamp``."""
     return datetime.strptime(name[:20], "%Y%m%dT%H%M%S.%fZ").replace(tzinfo=UTC).timestamp()

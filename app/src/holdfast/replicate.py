@@ -1,7 +1,7 @@
-"""`holdfast replicate`: pulls the other zones' outboxes and applies them to the zone's own node.
+"""`holdfast replicate`: pulls the other zones' outboxes and applies them to this zone's node, one thread per origin.
 
-One active per zone by a lease, which only saves work: each apply compares the cursor it expects. One thread per origin.
-Beside it /metrics and /health/live, and an orderly end on SIGTERM.
+A lease keeps one replicator active per zone, but only to save work: every apply checks the expected cursor. The process
+also serves /metrics and /health/live, and shuts down gracefully on SIGTERM.
 """
 
 from __future__ import annotations
@@ -39,11 +39,11 @@ from .telemetry.audit import Audit
 from .telemetry.logs import LOG, event
 from .telemetry.metrics import CONTENT_TYPE, Metrics
 
-#: The rest after a round that has fetched all there was: what is written meanwhile comes as one batch.
+#: The pause after catching up, which lets new writes accumulate into one batch.
 POLL_SEC = 0.05
 LEASE_MS = 5000
 INDEX_PAGE_KEYS = 500
-#: Is given a script's reply, or None if there was none.
+#: A callback for a script's reply, which is None on failure.
 OnReply = Callable[[list[Any] | None], None]
 
 
@@ -80,7 +80,7 @@ class Replicator:
             outbox.start()
         for thread in self._threads:
             thread.start()
-        self._nodes.every_second(self._keep_house)
+        self._nodes.every_second(self._housekeeping)
 
     def stop(self) -> None:
         """Finish the running rounds and give the lease back."""
@@ -96,29 +96,29 @@ class Replicator:
         released.wait(self._settings.network_timeout_sec)
 
     def _pull(self, puller: Puller) -> None:
-        complaint, outbox = "", self._outboxes[puller.origin]
+        last_error, outbox = "", self._outboxes[puller.origin]
         while self._held.wait() and not self._stop.is_set():
             try:
                 more = puller.step(self._held)
-            except Skip as why:
+            except Skip as error:
                 self._counters.errors.labels(puller.origin).inc()
-                if str(why) != complaint:
-                    complaint = str(why)
-                    event(LOG, 30, "REPLICATION_PAUSED", origin=puller.origin, why=complaint)
+                if str(error) != last_error:
+                    last_error = str(error)
+                    event(LOG, 30, "REPLICATION_PAUSED", origin=puller.origin, why=last_error)
                 self._stop.wait(POLL_SEC * 6)
             except Exception:
                 self._counters.errors.labels(puller.origin).inc()
                 LOG.exception("REPLICATION_ERROR", extra={"fields": {"origin": puller.origin}})
                 self._stop.wait(1.0)
             else:
-                complaint = ""
+                last_error = ""
                 if not more and not (puller.idle and outbox.blocked):
                     self._stop.wait(POLL_SEC)
                 if puller.idle is not None:
                     outbox.wait(*puller.idle)
 
-    def _keep_house(self) -> None:
-        """Each second: the lease, parked entries whose time has come, the trimming of our own outbox, the key index."""
+    def _housekeeping(self) -> None:
+        """Every second: renew the lease, apply due parked entries, trim the outbox and build the key index."""
         if self._stop.is_set():
             return
         self._take_lease(LEASE_MS, partial(self._renewed, time.monotonic()))
@@ -129,9 +129,9 @@ class Replicator:
             if self._settings.data_format > 1 and not self._indexing:
                 self._index()
 
-    def _renewed(self, asked: float, reply: list[Any] | None) -> None:
+    def _renewed(self, sent_at: float, reply: list[Any] | None) -> None:
         if reply is not None and reply[0] == 1:
-            self._expires = asked + LEASE_MS / 1000 * 0.8
+            self._expires = sent_at + LEASE_MS / 1000 * 0.8
             self._check_lease()
 
     def _check_lease(self) -> bool:
@@ -169,7 +169,7 @@ class Replicator:
         self._send(scripts.LEASE, [scripts.LEASE_KEY], [self._owner, length_ms], done)
 
     def _unpark(self, cursor: bytes) -> None:
-        """One page; its reply sends for the next."""
+        """Process one page of parked entries. Its reply triggers the next."""
 
         def next_page(reply: list[Any] | None) -> None:
             if reply is None or reply[0] == b"0":
@@ -182,7 +182,7 @@ class Replicator:
         self._send(scripts.AP_UNPARK, [scripts.AP_STATE, scripts.PARKED], args, next_page)
 
     def _index(self) -> None:
-        """One page, unless the node's key index is complete; its reply sends for the next."""
+        """Index one page of keys, unless the index is complete. Its reply triggers the next."""
 
         def next_page(reply: list[Any] | None) -> None:
             if reply == [b"more"] and not self._stop.is_set():
@@ -229,7 +229,7 @@ def handler(metrics: Metrics, settings: NodeSettings) -> type[BaseHTTPRequestHan
             self.wfile.write(body)
 
         def log_message(self, *_args: Any) -> None:
-            """Scrapes are not worth a line."""
+            """Do not log scrapes."""
 
     return Handler
 
@@ -239,7 +239,7 @@ class _Server(ThreadingHTTPServer):
     request_queue_size = 64
 
     def handle_error(self, _request: Any, _client_address: Any) -> None:
-        """A client that went away, such as a health check that has read enough, is not worth a trace in the log."""
+        """Log no traceback when a client disconnects early, as health checks do."""
         event(LOG, 10, "CLIENT_GONE")
 
 
@@ -266,15 +266,15 @@ def run(settings: Settings) -> int:
     nodes.every_second(watch.look)
     replicator = Replicator(settings, nodes, metrics, audit)
     region = RegionWatch(settings, nodes, metrics, lambda name, fields: audit.record(name, **fields))
-    # Blocked before any thread starts and waited for below: no handler runs, so none can meet a lock that is held.
-    endings = {signal.SIGTERM, signal.SIGINT}
-    signal.pthread_sigmask(signal.SIG_BLOCK, endings)
+    # Block the signals before any thread starts, and wait for them below. A handler could deadlock on a held lock.
+    stop_signals = {signal.SIGTERM, signal.SIGINT}
+    signal.pthread_sigmask(signal.SIG_BLOCK, stop_signals)
     nodes.start()
     region.start()
     replicator.start()
     serve_metrics(settings, metrics)
     event(LOG, 20, "REPLICATE_STARTED", local_node=settings.local_node)
-    signal.sigwait(endings)
+    signal.sigwait(stop_signals)
     event(LOG, 20, "REPLICATE_STOPPING")
     replicator.stop()
     region.stop()

@@ -1,6 +1,6 @@
 """All settings, read once from the environment and from secret files into frozen dataclasses.
 
-Every bad or missing one stops the start with one line that names it and the cure (``SettingsError``).
+A bad or missing setting aborts startup with a one-line ``SettingsError`` that names it and gives the fix.
 """
 
 from __future__ import annotations
@@ -64,7 +64,7 @@ class RedisAccess:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class NodeSettings:
-    """What every command needs that talks to the nodes. Times end in their unit."""
+    """Settings for any command that connects to the nodes."""
 
     region: str
     nodes: Mapping[str, Address]
@@ -88,7 +88,7 @@ class NodeSettings:
         return {"data_format": self.data_format, "max_data_format": MAX_DATA_FORMAT}
 
     def only(self, names: Collection[str]) -> NodeSettings:
-        """With these nodes and their copies alone."""
+        """A copy restricted to these nodes and their counterparts in the other region."""
         nodes, peers = ({n: at for n, at in each.items() if n in names} for each in (self.nodes, self.peers))
         return replace(self, nodes=nodes, peers=peers)
 
@@ -100,7 +100,7 @@ class NodeSettings:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Settings(NodeSettings):
-    """What the service needs besides. ``local_node`` is empty for CP when not given."""
+    """Additional settings for `serve` and `replicate`. ``local_node`` is optional in CP mode."""
 
     mode: str
     listen: Address
@@ -126,18 +126,18 @@ class Settings(NodeSettings):
     secret_key_previous: str = ""
     session_ttl_sec: int = 3600
     release: str = ""
-    #: 0: the container's own.
+    #: 0 means the container's limit.
     memory_limit_bytes: int = 0
     tfstate: bool = False
 
     @property
     def secret_keys(self) -> tuple[str, ...]:
-        """The one that signs first, then one whose signatures are still accepted."""
+        """The signing key, followed by the previous key if its signatures are still accepted."""
         return (self.secret_key, self.secret_key_previous) if self.secret_key_previous else (self.secret_key,)
 
     @property
     def version(self) -> str:
-        """Of the package, and what the deployment calls image and settings."""
+        """The package version, plus the deployment's release name for the image and settings."""
         return "-".join(filter(None, (__version__, self.release)))
 
     @property
@@ -155,7 +155,7 @@ class HostSettings(NodeSettings):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class AgentSettings(HostSettings):
-    """What the failover agent needs besides."""
+    """Additional settings for the failover agent."""
 
     listen: Address
     zone: str
@@ -171,12 +171,12 @@ class _Env:
     def __init__(self, env: Mapping[str, str]) -> None:
         self._env = env
 
-    def text(self, name: str, default: str | None = None, cure: str = "") -> str:
+    def text(self, name: str, default: str | None = None, fix: str = "") -> str:
         value = self._env.get(name, "").strip()
         if value:
             return value
         if default is None:
-            raise SettingsError(f"{name} is not set: {cure}")
+            raise SettingsError(f"{name} is not set: {fix}")
         return default
 
     def choice(self, name: str, choices: tuple[str, ...], default: str | None = None) -> str:
@@ -214,24 +214,24 @@ class _Env:
         return parse_address(name, self.text(name, default))
 
 
-def read_secret(directory: str, name: str, min_length: int, cure: str) -> str:
+def read_secret(directory: str, name: str, min_length: int, fix: str) -> str:
     """The text of a secret file, without white space around it. Never shows it in an error."""
     path = Path(directory) / name
     try:
         value = read_given(path)
     except FileNotFoundError:
-        raise SettingsError(f"secret {name} is missing: create {path}; {cure}") from None
-    except (OSError, UnicodeDecodeError) as problem:
+        raise SettingsError(f"secret {name} is missing: create {path}; {fix}") from None
+    except (OSError, UnicodeDecodeError) as error:
         raise SettingsError(
-            f"secret {name} cannot be read ({type(problem).__name__}): {path} must be a text file that this process's "
+            f"secret {name} cannot be read ({type(error).__name__}): {path} must be a text file that this process's "
             "user can read"
         ) from None
     if not value:
-        raise SettingsError(f"secret {name} is empty: {cure}")
+        raise SettingsError(f"secret {name} is empty: {fix}")
     if _PLACEHOLDER.fullmatch(value):
-        raise SettingsError(f"secret {name} is a placeholder: {cure}")
+        raise SettingsError(f"secret {name} is a placeholder: {fix}")
     if len(value) < min_length:
-        raise SettingsError(f"secret {name} is shorter than {min_length} characters: {cure}")
+        raise SettingsError(f"secret {name} is shorter than {min_length} characters: {fix}")
     return value
 
 
@@ -243,22 +243,22 @@ def read_previous_key(directory: str) -> str:
 
 
 def parse_tokens(text: str) -> tuple[Token, ...]:
-    cure = "write a JSON list of {name, role, sha256}; `holdfast hash-token` prints the sha256"
+    fix = "write a JSON list of {name, role, sha256}; `holdfast hash-token` prints the sha256"
     try:
         items: Any = json.loads(text)
-    except ValueError as problem:
-        where = f" (line {problem.lineno}: {problem.msg})" if isinstance(problem, json.JSONDecodeError) else ""
-        raise SettingsError(f"secret api_tokens is not valid JSON{where}: {cure}") from None
+    except ValueError as error:
+        where = f" (line {error.lineno}: {error.msg})" if isinstance(error, json.JSONDecodeError) else ""
+        raise SettingsError(f"secret api_tokens is not valid JSON{where}: {fix}") from None
     if not isinstance(items, list) or not items:
-        raise SettingsError(f"secret api_tokens contains no tokens: {cure}")
+        raise SettingsError(f"secret api_tokens contains no tokens: {fix}")
     tokens: list[Token] = []
     for number, item in enumerate(items, 1):
         where = f"secret api_tokens, entry {number}"
         if not isinstance(item, dict):
-            raise SettingsError(f"{where} is not an object: {cure}")
+            raise SettingsError(f"{where} is not an object: {fix}")
         unknown = set(item) - {"name", "role", "sha256", "rate_limit", "prefixes"}
         if unknown:
-            raise SettingsError(f"{where} has an unknown field {sorted(unknown)[0]!r}: {cure}")
+            raise SettingsError(f"{where} has an unknown field {sorted(unknown)[0]!r}: {fix}")
         name, role, digest = item.get("name"), item.get("role"), item.get("sha256")
         rate = item.get("rate_limit")
         if not isinstance(name, str) or not _NAME.fullmatch(name):
@@ -277,14 +277,14 @@ def parse_tokens(text: str) -> tuple[Token, ...]:
 
 
 def _prefixes(where: str, given: object) -> tuple[str, ...]:
-    """Null is refused too: YAML makes it of a list whose items were all removed, and that must not allow every key."""
+    """Also rejects null, which YAML yields for a list whose items were all removed. It must not allow every key."""
     hint = 'write a list such as ["billing/"], or omit the field to allow every key'
     if not isinstance(given, list) or not given or not all(isinstance(prefix, str) for prefix in given):
         raise SettingsError(f"{where} has invalid prefixes: {hint}")
     try:
         return tuple(check_key(prefix, what="a prefix") for prefix in given)
-    except (BadKey, UnicodeEncodeError) as problem:
-        raise SettingsError(f"{where} has invalid prefixes ({problem}): {hint}") from None
+    except (BadKey, UnicodeEncodeError) as error:
+        raise SettingsError(f"{where} has invalid prefixes ({error}): {hint}") from None
 
 
 def check_rate_limits(where: str, text: object) -> str:
@@ -301,9 +301,9 @@ def _readable_file(env: _Env, name: str) -> str:
     path = env.text(name, None, "set it to the PEM file, or set REDIS_TLS=off on a single machine's private network")
     try:
         Path(path).read_bytes()
-    except OSError as problem:
+    except OSError as error:
         raise SettingsError(
-            f"{name} points to {path}, which cannot be read ({type(problem).__name__}): mount the file so that this "
+            f"{name} points to {path}, which cannot be read ({type(error).__name__}): mount the file so that this "
             "process's user can read it"
         ) from None
     return path
@@ -348,19 +348,17 @@ def load(environ: Mapping[str, str]) -> Settings:
     """Everything `serve` and `replicate` need. Raises SettingsError."""
     env = _Env(environ)
     mode = env.choice("APP_MODE", ("cp", "ap"))
-    of_nodes = load_nodes(environ)
+    base = load_nodes(environ)
     local = env.text("LOCAL_NODE", "" if mode == "cp" else None, "AP mode needs the name of this zone's node")
-    if local and local not in of_nodes.nodes:
-        raise SettingsError(
-            f"LOCAL_NODE is {local!r}, which NODES does not list: use one of {', '.join(of_nodes.nodes)}"
-        )
-    if of_nodes.witness and not of_nodes.peers:
+    if local and local not in base.nodes:
+        raise SettingsError(f"LOCAL_NODE is {local!r}, which NODES does not list: use one of {', '.join(base.nodes)}")
+    if base.witness and not base.peers:
         raise SettingsError("WITNESS is set, but PEER_NODES is empty: automatic failover needs a standby region")
-    if of_nodes.witness and of_nodes.network_timeout_sec > MAX_LEASED_TIMEOUT_SEC:
+    if base.witness and base.network_timeout_sec > MAX_LEASED_TIMEOUT_SEC:
         raise SettingsError(f"NETWORK_TIMEOUT_SEC is too long to renew a lease: use {MAX_LEASED_TIMEOUT_SEC} or less")
     secrets_dir = env.text("SECRETS_DIR", "/run/secrets")
     return Settings(
-        **{each.name: getattr(of_nodes, each.name) for each in fields(of_nodes)},
+        **{each.name: getattr(base, each.name) for each in fields(base)},
         mode=mode,
         listen=env.address("LISTEN", DEFAULT_LISTEN),
         zone=env.name("ZONE"),
@@ -392,13 +390,13 @@ def load(environ: Mapping[str, str]) -> Settings:
 
 def load_host(environ: Mapping[str, str]) -> HostSettings:
     """Raises SettingsError."""
-    env, of_nodes = _Env(environ), load_nodes(environ)
+    env, base = _Env(environ), load_nodes(environ)
     for name in ("PEER_NODES", "PEER_REGION"):
         env.text(name, None, "this command needs a second region")
     local = tuple(env.text("LOCAL_NODES", None, "list the nodes on this host").split(","))
-    of_nodes.refuse_unknown("LOCAL_NODES", local)
+    base.refuse_unknown("LOCAL_NODES", local)
     return HostSettings(
-        **{each.name: getattr(of_nodes, each.name) for each in fields(of_nodes)},
+        **{each.name: getattr(base, each.name) for each in fields(base)},
         local_nodes=local,
         host_directory=Path(env.text("HOST_DIR", "/host")),
     )
@@ -408,7 +406,7 @@ def load_agent(environ: Mapping[str, str]) -> AgentSettings:
     """Raises SettingsError."""
     env = _Env(environ)
     env.text("WITNESS", None, "the failover agent needs a witness")
-    of_host = load_host(environ)
+    base = load_host(environ)
     detection = env.number("FAILOVER_DETECTION_SEC", 6, 4, 3600)
     rpo = env.number("FAILOVER_RPO_SEC", 300, 0, 31_536_000)
     if rpo < detection + TAKEOVER_LOSS_SEC:
@@ -417,7 +415,7 @@ def load_agent(environ: Mapping[str, str]) -> AgentSettings:
             f"{detection + TAKEOVER_LOSS_SEC:g}, or a shorter detection time"
         )
     return AgentSettings(
-        **{each.name: getattr(of_host, each.name) for each in fields(of_host)},
+        **{each.name: getattr(base, each.name) for each in fields(base)},
         listen=env.address("LISTEN", DEFAULT_LISTEN),
         zone=env.name("ZONE"),
         detection_sec=detection,
@@ -430,17 +428,17 @@ def load_agent(environ: Mapping[str, str]) -> AgentSettings:
 
 
 def load_listen(environ: Mapping[str, str]) -> Address:
-    """Where the instance of the same container listens."""
+    """The listen address of the app instance in this container."""
     return _Env(environ).address("LISTEN", DEFAULT_LISTEN)
 
 
 def load_pseudonymise(environ: Mapping[str, str]) -> bool:
-    """Whether a command that writes no audit log shows pseudonyms of keys all the same."""
+    """Whether to show pseudonyms instead of keys, for commands that write no audit log."""
     return _Env(environ).switch("AUDIT_PSEUDONYMISE", "off")
 
 
 def load_audit(environ: Mapping[str, str]) -> tuple[str, bool]:
     """(secret key, whether to pseudonymise) for a command that writes the audit log."""
     env = _Env(environ)
-    directory, cure = env.text("SECRETS_DIR", "/run/secrets"), "generate one with: openssl rand -hex 32"
-    return read_secret(directory, "secret_key", MIN_SECRET_KEY, cure), env.switch("AUDIT_PSEUDONYMISE", "off")
+    directory, fix = env.text("SECRETS_DIR", "/run/secrets"), "generate one with: openssl rand -hex 32"
+    return read_secret(directory, "secret_key", MIN_SECRET_KEY, fix), env.switch("AUDIT_PSEUDONYMISE", "off")

@@ -12,14 +12,14 @@ import time
 PERIOD_SEC = 1.0
 #: Work that starts this shortly before a tick counts for that tick.
 SLACK_SEC = 0.01
-#: Instances tick at different moments, so that they do not all poll a node at once.
+#: A random phase, so that instances do not all poll a node at once.
 _PHASE_SEC = random.random()  # noqa: S311
 
 
-def after(moment: float, period: float = PERIOD_SEC) -> float:
-    """The first tick after ``moment``. Both are monotonic seconds."""
-    moment += SLACK_SEC
-    return moment + period - (moment - _PHASE_SEC) % period
+def after(at: float, period: float = PERIOD_SEC) -> float:
+    """The first tick after ``at``. Both are monotonic seconds."""
+    at += SLACK_SEC
+    return at + period - (at - _PHASE_SEC) % period
 
 
 def boottime() -> float:

@@ -1,10 +1,11 @@
-"""What a version is, on each face, and which kinds of things are stored under one.
+"""The version formats of CP and AP, and the kinds of stored entries.
 
 **CP: a tag**, (epoch, counter, writer) as fixed-width lower-case hexadecimal text.
 
-The counter is hybrid: the larger of (largest seen + 1) and the writer's clock in milliseconds. So a tag tells about
-when it was made, and fresh tags are above those of tombstones collected after a grace time (cp/collect.py). Only that
-rests on clocks: a wrong one makes a tag unusually large, or a write refused, and never breaks the order.
+The counter is hybrid: the larger of (largest seen + 1) and the writer's clock in milliseconds. A tag therefore
+approximates its creation time, and new tags exceed those of tombstones collected after the grace period
+(cp/collect.py). Nothing else depends on clocks: a wrong one can inflate a tag or get a write refused, but never breaks
+the order.
 
 Fixed width makes the text order equal to the order of the triple, in Python and in Lua, whatever the
 locale (Lua compares strings with strcoll; digits and a-f keep their order everywhere).
@@ -31,13 +32,13 @@ from .locks import BriefLock
 TAG = re.compile(r"[0-9a-f]{8}\.[0-9a-f]{16}\.[0-9a-f]{28}")
 _VERSION = re.compile(r"([0-9a-f]{8})\.([0-9a-f]{12})([0-9a-f]{4})\.([A-Za-z0-9_-]{1,64})")
 
-#: Kinds of a stored thing, one letter each on disk.
+#: The kinds of stored entries, one letter each on disk.
 VALUE = "v"
 TOMBSTONE = "d"
 
 #: Smaller than every tag that was ever minted; the tag of a register that was never written.
 NO_TAG = ""
-#: Not above the clock of any AP version.
+#: The smallest HLC.
 ZERO = "0" * 16
 
 

@@ -3,7 +3,7 @@
 from holdfast.cli import main
 from holdfast.region import replay
 
-replay.judge = lambda _line, _present, _epoch: None
+replay.classify = lambda _line, _present, _epoch: None
 
 if __name__ == "__main__":
     raise SystemExit(main())

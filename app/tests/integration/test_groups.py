@@ -66,9 +66,9 @@ def old(believed: Guard) -> Guard:
     return Guard(believed.state, believed.region, believed.node, 1, believed.membership_epoch + 1, "another")
 
 
-@pytest.mark.parametrize("most", [1, 4, group.MOST])
+@pytest.mark.parametrize("most", [1, 4, group.MAX_MEMBERS])
 def test_each_has_its_own_answer_and_its_own_refusal(asker: Asker, most: int, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(group, "MOST", most)
+    monkeypatch.setattr(group, "MAX_MEMBERS", most)
     stores = [(asker.ours, f"{most}-{n}", (ABOVE, "v", f"value {n}", "")) for n in range(20)]
     stores[7] = (old(asker.ours), f"{most}-7", (ABOVE, "v", "stale", ""))
     stores[9] = (asker.ours, f"{most}-9", (FLOOR, "v", "collected", ""))
@@ -90,7 +90,7 @@ def test_each_has_its_own_answer_and_its_own_refusal(asker: Asker, most: int, mo
 
 
 def test_control_guards_that_are_mixed_let_an_old_store_through(asker: Asker, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(group, "_alike", lambda member: member.script)
+    monkeypatch.setattr(group, "_group_key", lambda member: member.script)
     stores = [(asker.ours, "new", (ABOVE, "v", "", "")), (old(asker.ours), "old", (ABOVE, "v", "stale", ""))]
     asker.ask(scripts.CP_STORE, stores)
     assert asker.node.hget("cp:old", "v") == b"stale"

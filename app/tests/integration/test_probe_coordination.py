@@ -75,5 +75,5 @@ def test_only_an_unplanned_failover_excuses_a_loss(
     planned = drill_files.record(runbook="dr_failback", fault={"kind": "none", "at": drill_files.at(10)})
     for record, passes in ((planned, planned_passes), (drill_files.record(), unplanned_passes)):
         run = drill.load(drill_files.write(tmp_path, record, log))
-        verdict = judge.judge(run, measure.measure(tmp_path / drill.PROBE, run))
+        verdict = judge.evaluate(run, measure.measure(tmp_path / drill.PROBE, run))
         assert (verdict.measured, verdict.verdict == "passed") == (True, passes), verdict.reasons

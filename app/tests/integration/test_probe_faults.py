@@ -20,7 +20,7 @@ from cluster import SRC, wait_for
 from fakes import FakeService
 from test_process import authority, certificate
 
-from holdfast.probe.client import Client, NoAnswer, Refused, Url
+from holdfast.probe.client import Client, NoResponse, Refused, Url
 
 COMMAND = [sys.executable, "-m", "holdfast", "probe"]
 ENV = {"PATH": os.environ["PATH"], "PYTHONPATH": str(SRC)}
@@ -331,7 +331,7 @@ def test_a_name_that_moves_is_followed_though_connections_are_kept(serve: Callab
         await client.write("k", "v", None, 30)
         assert (old.requests, new.requests) == (5, 1)
         new.hang = True
-        with pytest.raises(NoAnswer, match="timeout"):
+        with pytest.raises(NoResponse, match="timeout"):
             await client.write("k", "v", None, 0.2)
         new.hang = False
         where[0] = "127.0.0.3"

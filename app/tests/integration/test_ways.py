@@ -16,7 +16,7 @@ from werkzeug.test import create_environ, run_wsgi_app
 from holdfast import settings
 from holdfast.server.api import create_app
 from holdfast.server.connection import Connection
-from holdfast.server.fast_path import answers, simple
+from holdfast.server.fast_path import make_handler, simple
 from holdfast.server.operations import Operations
 from holdfast.server.rate_counts import LimitCounts
 from holdfast.server.runtime import Runtime
@@ -86,7 +86,7 @@ class Ways:
         self.flask = create_app(runtime, self._operations())
         operations = self._operations()
         self.beside = create_app(runtime, operations)
-        self.fast = answers(runtime, operations)
+        self.fast = make_handler(runtime, operations)
 
     def _operations(self) -> Operations:
         """With counters of its own, which stay in memory: otherwise each way would see what the other has used up."""

@@ -10,7 +10,7 @@ from conditional_world import ConditionalWorld
 from cp_world import REGION
 
 from holdfast.cp.collect import collect
-from holdfast.cp.contract import Ask, Prepare, Query, Range, Store
+from holdfast.cp.contract import GuardedRequest, Prepare, Query, Range, Store
 from holdfast.nodes.guard import recorded
 from holdfast.nodes.links import drive
 from holdfast.repair.heal import heal, readmit
@@ -46,7 +46,7 @@ class Scene(ConditionalWorld):
         return None
 
     def _carry(self, _process, node, action, *args) -> None:
-        request = args[0].request if isinstance(args[0], Ask) else None
+        request = args[0].request if isinstance(args[0], GuardedRequest) else None
         if request is None or isinstance(request, Range) or node[1] in self.reach[type(request)]:
             self.events.at(0.01, action, *args)
         elif isinstance(request, Store):

@@ -12,7 +12,7 @@ from functools import partial
 from events import Events, Network
 from nodes import Group, SimNode
 
-from holdfast.cp.contract import Ask, Differs, NotDone, Query, Reply, Store
+from holdfast.cp.contract import GuardedRequest, GuardMismatch, NotDone, Query, Reply, Store
 from holdfast.cp.registers import Read, Send, Verdict, Write
 from holdfast.nodes.guard import RECOVERING, Guard, GuardBook, unsettled
 from holdfast.repair.plan import Look, Seen, Step, Told
@@ -59,7 +59,7 @@ class Instance:
         self.boot += 1
         self.book = GuardBook(self.region, self.names, self.changing)
         self.writers = WriterIds(f"{self.events.random.getrandbits(64):016x}")
-        self._leaving: dict[str, list[tuple[Ask, Callable[[Told], None]]]] = {}
+        self._leaving: dict[str, list[tuple[GuardedRequest, Callable[[Told], None]]]] = {}
         #: By key: its proposer, and the requests in that one's queue.
         self.queues: dict[str, tuple] = {}
         self._look(self.boot)
@@ -89,7 +89,7 @@ class Instance:
         return "0" * 28 if "repeated tags" in self.controls else self.writers.next()
 
     def ask(self, node: str, request: Step, answer: Callable[[Told], None]) -> None:
-        if not self.groups or not isinstance(request, Ask):
+        if not self.groups or not isinstance(request, GuardedRequest):
             self._send(node, request, answer)
             return
         waiting = self._leaving.setdefault(node, [])
@@ -101,7 +101,7 @@ class Instance:
         """One call for all that ask for the same under the same guard."""
         if boot != self.boot:
             return
-        calls: dict[tuple[Guard, bool], list[tuple[Ask, Callable[[Told], None]]]] = {}
+        calls: dict[tuple[Guard, bool], list[tuple[GuardedRequest, Callable[[Told], None]]]] = {}
         for ask, answer in self._leaving.pop(node):
             calls.setdefault((ask.guard, isinstance(ask.request, Query)), []).append((ask, answer))
         for (guard, _queries), members in calls.items():
@@ -122,7 +122,7 @@ class Instance:
                 self.events.hit("instance pauses", self.name)
                 self.events.at(self.paused_until - self.events.now, heard, told)
                 return
-            if isinstance(told, Differs):
+            if isinstance(told, GuardMismatch):
                 self.book.learn(node, told.guard)
             answer(told)
 
@@ -212,16 +212,16 @@ class Operation:
             guard = voters.get(node)
             if guard is not None:
                 request = send.request_to(node)
-                self.instance.ask(node, Ask(guard, self.key, request), self._hear(inner, node, send.phase))
+                self.instance.ask(node, GuardedRequest(guard, self.key, request), self._hear(inner, node, send.phase))
                 continue
             healing = self.instance.book.healing(node) if isinstance(send.request, Store) else None
             if healing is not None and healing.state == RECOVERING:
-                self.instance.ask(node, Ask(healing, self.key, send.request), lambda _told: None)
+                self.instance.ask(node, GuardedRequest(healing, self.key, send.request), lambda _told: None)
             self._deliver(inner, node, send.phase, NotDone("not voting", healing is None))
 
     def _hear(self, inner: Read | Write, node: str, phase: int) -> Callable[[Told], None]:
         def heard(told: Told) -> None:
-            reply = NotDone("guard", True) if isinstance(told, Differs) else told
+            reply = NotDone("guard", True) if isinstance(told, GuardMismatch) else told
             self._deliver(inner, node, phase, reply)
 
         return heard

@@ -19,7 +19,7 @@ from holdfast.ap import divergence
 from holdfast.ap.positions import Position
 from holdfast.cp import collect as cp
 from holdfast.cp.ballot import Proposal
-from holdfast.cp.contract import Ask, NotDone, Register
+from holdfast.cp.contract import GuardedRequest, NotDone, Register
 from holdfast.cp.proposer import Proposer
 from holdfast.cp.registers import Decision, Operation, Write
 from holdfast.nodes.guard import MEMBER, PROMOTED, Guard
@@ -103,7 +103,7 @@ class Region:
         sends = [operation.start()]
         for send in sends:
             for node in (n for n in reached if n in send.to):
-                reply = self.cp[node].execute(Ask(self.cp[node].guard, key, send.request_to(node)), "")
+                reply = self.cp[node].execute(GuardedRequest(self.cp[node].guard, key, send.request_to(node)), "")
                 sends += filter(None, [operation.on_reply(node, send.phase, reply)])
         operation.on_deadline()
         return operation.decision

@@ -17,7 +17,7 @@ from greenlet import getcurrent, greenlet
 from nodes import SimNode
 
 from holdfast.cp import queues, service
-from holdfast.cp.contract import Ask, Condition, Prepare, Query
+from holdfast.cp.contract import Condition, GuardedRequest, Prepare, Query
 from holdfast.errors import NoQuorum, NotFound, OutcomeUnknown, PreconditionFailed
 from holdfast.nodes.guard import MEMBER, Guard, GuardBook
 
@@ -92,7 +92,7 @@ class HotKeyWorld:
             Mailbox(self.events).get(seconds)
 
     def execute(self, name, key, request):
-        return self.nodes[name].execute(Ask(self.nodes[name].guard, key, request), "")
+        return self.nodes[name].execute(GuardedRequest(self.nodes[name].guard, key, request), "")
 
     def _send(self, zone, to, request, receiver, phase) -> None:
         def done(name, reply) -> None:

@@ -13,7 +13,18 @@ from random import Random
 from events import Events
 
 from holdfast.cp.collect import Busy, Drop, Dropped, Held, Hold, Lock, Locked
-from holdfast.cp.contract import Ask, Differs, Floored, Listed, NotDone, Prepare, Query, Range, Reply, Store
+from holdfast.cp.contract import (
+    Floored,
+    GuardedRequest,
+    GuardMismatch,
+    Listed,
+    NotDone,
+    Prepare,
+    Query,
+    Range,
+    Reply,
+    Store,
+)
 from holdfast.cp.registers import EMPTY
 from holdfast.kinds import parse
 from holdfast.nodes.guard import RECOVERING, Guard
@@ -47,7 +58,7 @@ class Group:
     """Many requests in one atomic step; the guard is looked at once."""
 
     guard: Guard
-    asks: tuple[Ask, ...]
+    asks: tuple[GuardedRequest, ...]
 
 
 class SimNode:
@@ -152,7 +163,7 @@ class SimNode:
         if isinstance(request, Move):
             return self._move(request)
         if not self._believed(request.guard, process):
-            return Differs(self.guard)
+            return GuardMismatch(self.guard)
         if isinstance(request, Page):
             return self._page(request)
         if isinstance(request, Compare):
@@ -162,7 +173,9 @@ class SimNode:
             return Fetched(len(keys), [(k, self.registers[k]) for k in keys if k in self.registers])
         if isinstance(request, Merge):
             guard = request.guard
-            told = [self._register(Ask(guard, k, Store(new, guard.incarnation))) for k, new in request.registers]
+            told = [
+                self._register(GuardedRequest(guard, k, Store(new, guard.incarnation))) for k, new in request.registers
+            ]
             return next((t for t in told if isinstance(t, Floored)), Moved())
         if isinstance(request, Promise):
             self._events.count("promises copied")
@@ -170,7 +183,7 @@ class SimNode:
                 for key, promise in request.promises:
                     self._promise(key, max(promise, self.promises.get(key, "")))
             return Moved()
-        if isinstance(request, Ask):
+        if isinstance(request, GuardedRequest):
             return self._register(request)
         if isinstance(request, Group):
             return tuple(self._register(ask) for ask in request.asks)
@@ -222,7 +235,7 @@ class SimNode:
                 self._connected.add(link)
         return guard == self.guard
 
-    def _register(self, ask: Ask) -> Told:
+    def _register(self, ask: GuardedRequest) -> Told:
         held, promise = self.registers.get(ask.key, EMPTY), self.promises.get(ask.key, "")
         floor, batch, locked = self.collection
         top = max(held.tag, promise, "" if "no floor" in self._controls else floor)
@@ -270,10 +283,10 @@ class SimNode:
 
     def _move(self, move: Move) -> Told:
         if move.expected != self.guard or (move.expected is None and self.registers):
-            return Differs(self.guard)
+            return GuardMismatch(self.guard)
         if move.batch not in (None, self.collection[1]) and "collected beside a new node" not in self._controls:
             self._events.count("switch refused after a collection")
-            return Differs(self.guard)
+            return GuardMismatch(self.guard)
         before, collection = self.guard, self.collection
 
         def undo() -> None:

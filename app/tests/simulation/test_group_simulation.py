@@ -8,7 +8,7 @@ import pytest
 from events import Events
 from nodes import Group, SimNode
 
-from holdfast.cp.contract import Ask, Differs, NotDone, Query, Reply, Request
+from holdfast.cp.contract import GuardedRequest, GuardMismatch, NotDone, Query, Reply, Request
 from holdfast.cp.registers import Read, Verdict, Write
 from holdfast.nodes.guard import MEMBER, Guard
 from holdfast.repair.plan import Told
@@ -39,23 +39,25 @@ class World:
             node.guard = guard(name, 2)
 
     def ask(self, name: str, membership: int, request: Request) -> Reply | NotDone:
-        return self.call(name, Ask(guard(name, membership), "x", request))
+        return self.call(name, GuardedRequest(guard(name, membership), "x", request))
 
-    def call(self, name: str, step: Ask | Group) -> Reply | NotDone:
+    def call(self, name: str, step: GuardedRequest | Group) -> Reply | NotDone:
         """The last answer, once it is on disk."""
         told: list[Told | tuple[Told, ...]] = []
         self.nodes[name].receive(step, "i0", told.append)
         self.events.run(self.events.now + 10)
         [one] = told
         last = one[-1] if isinstance(one, tuple) else one
-        return NotDone("guard", True) if isinstance(last, Differs) else last
+        return NotDone("guard", True) if isinstance(last, GuardMismatch) else last
 
     def late(self, mixed: bool) -> None:
         """The store for ``b`` leaves together with somebody's query of now."""
-        asked = Ask(guard("b", 1), "x", self.store.request)
+        asked = GuardedRequest(guard("b", 1), "x", self.store.request)
         if mixed:
             now = guard("b", 2)
-            reply = self.call("b", Group(now, (Ask(now, "y", Query(want_value=True)), replace(asked, guard=now))))
+            reply = self.call(
+                "b", Group(now, (GuardedRequest(now, "y", Query(want_value=True)), replace(asked, guard=now)))
+            )
         else:
             reply = self.call("b", asked)
         self.write.on_reply("b", self.store.phase, reply)

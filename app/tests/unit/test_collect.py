@@ -10,8 +10,8 @@ import pytest
 from holdfast.cp.collect import (
     Busy,
     Collected,
+    CollectReply,
     CollectStep,
-    CollectTold,
     Drop,
     Dropped,
     Held,
@@ -119,7 +119,7 @@ class Fake:
             result: Collected = end.value
             return result
 
-    def answer(self, node: str, step: CollectStep) -> CollectTold:
+    def answer(self, node: str, step: CollectStep) -> CollectReply:
         held, batch = self.registers.setdefault(node, {}), self.batch[node]
         if isinstance(step, Lock):
             if batch not in ("", step.over):

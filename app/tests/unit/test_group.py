@@ -10,7 +10,7 @@ import pytest
 from holdfast.nodes import scripts
 from holdfast.nodes.breaker import Breaker
 from holdfast.nodes.command import Answer, Command, Failed
-from holdfast.nodes.group import LARGE, MOST, Grouper, Member
+from holdfast.nodes.group import MAX_MEMBER_BYTES, MAX_MEMBERS, Grouper, Member
 from holdfast.nodes.guard import Guard
 
 OURS, OLD = ({node: Guard("member", "r", node, epoch, 1, "first") for node in "ab"} for epoch in (2, 1))
@@ -72,13 +72,15 @@ def test_what_befalls_the_call_befalls_all_and_nothing_is_sent_again(outcome) ->
     assert (heard, len(calls)) == ([("1", "a", outcome), ("2", "a", outcome)], 1)
 
 
-@pytest.mark.parametrize("other", [{"voters": OLD}, {"script": scripts.CP_STORE}, {"size": LARGE + 1}, {"to": ("b",)}])
+@pytest.mark.parametrize(
+    "other", [{"voters": OLD}, {"script": scripts.CP_STORE}, {"size": MAX_MEMBER_BYTES + 1}, {"to": ("b",)}]
+)
 def test_who_goes_alone(other) -> None:
     assert sorted(sizes(sent(query("1"), query("2", **other), query("3")))) == [1, 2]
 
 
 def test_a_group_has_a_bound() -> None:
-    assert sizes(sent(*(query(str(n)) for n in range(2 * MOST + 1)))) == [MOST, MOST, 1]
+    assert sizes(sent(*(query(str(n)) for n in range(2 * MAX_MEMBERS + 1)))) == [MAX_MEMBERS, MAX_MEMBERS, 1]
 
 
 def test_an_unanswered_call_does_not_hold_back_the_next() -> None:

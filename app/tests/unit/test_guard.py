@@ -9,7 +9,7 @@ from holdfast.nodes.guard import (
     RECOVERING,
     Guard,
     GuardBook,
-    differing,
+    membership_mismatch,
     recorded,
     recorded_by,
     replica_of_another,
@@ -224,6 +224,6 @@ def test_a_new_record_is_news() -> None:
 def test_the_latest_record_is_the_one_that_is_compared() -> None:
     old, new = listing("a", *NODES), listing("b", *NODES, "d", epoch=2)
     assert recorded_by([old, None, new, guard("c", 9)]) == "a,b,c,d"
-    assert differing([old, new], ("d", "c", "b", "a")) == ""
-    assert "NODES adds e and omits d" in differing([old, new], ("a", "b", "c", "e"))
-    assert differing([guard("a"), None], NODES) == ""
+    assert membership_mismatch([old, new], ("d", "c", "b", "a")) == ""
+    assert "NODES adds e and omits d" in membership_mismatch([old, new], ("a", "b", "c", "e"))
+    assert membership_mismatch([guard("a"), None], NODES) == ""

@@ -9,7 +9,7 @@ import pytest
 from probe_lines import Lines
 
 from holdfast.cli import main
-from holdfast.probe.judge import Verdict, faces, judge
+from holdfast.probe.judge import Verdict, evaluate, stats_by_mode
 from holdfast.probe.report import NoRun
 
 
@@ -37,8 +37,8 @@ class Zones(Lines):
 
 
 def verdict(now: Zones, zones: tuple[str, ...] = ("a",), before: Zones | None = None) -> Verdict:
-    earlier = {} if before is None else faces(before.records, None)
-    return judge(faces(now.records, zones), faces(now.records, zones, but=True), earlier)
+    earlier = {} if before is None else stats_by_mode(before.records, None)
+    return evaluate(stats_by_mode(now.records, zones), stats_by_mode(now.records, zones, exclude=True), earlier)
 
 
 @pytest.mark.parametrize(
@@ -99,7 +99,7 @@ def test_a_zone_that_nobody_reached_is_not_as_good() -> None:
 
 def test_a_file_without_a_run_is_refused() -> None:
     with pytest.raises(NoRun):
-        faces([None], None)
+        stats_by_mode([None], None)
 
 
 def test_the_command_says_it_by_exit_code_and_figures(tmp_path: Any, capsys: pytest.CaptureFixture[str]) -> None:

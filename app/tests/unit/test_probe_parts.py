@@ -17,12 +17,12 @@ from holdfast.errors import NotFound, SettingsError
 from holdfast.probe.acks import Acks, WriterLog
 from holdfast.probe.answers import outcome, parse, seen_fields
 from holdfast.probe.client import Url
-from holdfast.probe.http1 import BadAnswer, Parser
+from holdfast.probe.http1 import BadResponse, Parser
 from holdfast.probe.ledger import Reader, Written
 from holdfast.probe.options import parse_target, read_targets
 from holdfast.probe.reads import ReadCheck
 from holdfast.probe.records import Layout, decode, encode, parse_time, stamp
-from holdfast.probe.series import Covered, Latencies, longest_gap
+from holdfast.probe.series import Intervals, Latencies, longest_gap
 from holdfast.server.responses import Found, as_json, failed
 
 
@@ -57,12 +57,12 @@ def test_percentiles_against_the_exact_ones() -> None:
 
 
 def test_covered_time() -> None:
-    covered = Covered()
+    covered = Intervals()
     for start, end in ((5, 6), (0, 2), (1, 3)):
         covered.add(start, end)
     assert covered.seconds() == 4
     assert covered.seconds(2.5, 5.5) == 1.0
-    other = Covered()
+    other = Intervals()
     for start, end in ((2, 2.1), (3.5, 4), (4, 5), (7, 8)):
         other.add(start, end)
     assert other.overlapping(covered) == 2
@@ -161,7 +161,7 @@ def test_http_answers(step: int) -> None:
     "data", [b"SSH-2.0\r\n\r\n", b"HTTP/1.1 x\r\n\r\n", b"y" * 70000, b"HTTP/1.1 200 OK\r\nContent-Length: x\r\n\r\n"]
 )
 def test_bytes_that_are_no_http(data: bytes) -> None:
-    with pytest.raises(BadAnswer):
+    with pytest.raises(BadResponse):
         Parser().feed(data)
 
 

@@ -17,7 +17,7 @@ from holdfast.region.compare import SLACK_MS, Held, Serving, judge, plan
 from holdfast.region.edge_store import Reply
 from holdfast.region.lost_writes import Content, LostFile, read_lines, read_summary
 from holdfast.region.replay import Replay
-from holdfast.region.replay import judge as judge_replay
+from holdfast.region.replay import classify as judge_replay
 from holdfast.region.serving import RegionRefused
 
 NAMES = ("a", "b", "c")

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from holdfast.cp.contract import Differs, NotDone, Register, Reply
+from holdfast.cp.contract import GuardMismatch, NotDone, Register, Reply
 from holdfast.nodes.guard import FENCED, MEMBER, RECOVERING, Guard
 from holdfast.repair.heal import WINDOW, copy_all, heal, readmit
 from holdfast.repair.last_resort import heal_all, readmit_all, usable
@@ -79,12 +79,12 @@ class Nodes:
             return Seen(held, not data, f"run-{node}", self.floors[node], self.histories[node])
         if isinstance(step, Move):
             if step.expected != held:
-                return Differs(held)
+                return GuardMismatch(held)
             self.guards[node] = step.new
             self.histories[node] = max(self.histories[node], step.history)
             return Moved()
         if step.guard != held:
-            return Differs(held)
+            return GuardMismatch(held)
         if isinstance(step, Floor):
             self.floors[node] = max(self.floors[node], step.floor)
             return Moved()

@@ -8,10 +8,10 @@ from typing import Any
 import pytest
 
 from holdfast.slow import readings
-from holdfast.slow.figures import HERE, READY, RUNS, STOPPED, VOTES, Look, times
-from holdfast.slow.judge import judge
+from holdfast.slow.figures import HERE, READY, RUNS, STOPPED, VOTES, HostSample, summarize_times
+from holdfast.slow.judge import diagnose
 from holdfast.slow.parts import parts
-from holdfast.slow.plan import Refused, take_back, take_out
+from holdfast.slow.plan import Refused, return_to_service, take_out
 from holdfast.slow.report import text
 
 NODES = {"a1": "db_g1", "b1": "db_g2", "c1": "db_g3"}
@@ -22,9 +22,9 @@ def took(average: float) -> dict[str, float]:
     return {"average": average, "median": average, "worst": 2 * average, "tried": 20, "lost": 0}
 
 
-def host(name: str) -> Look:
+def host(name: str) -> HostSample:
     """One on which nothing is wrong."""
-    return Look(
+    return HostSample(
         "east",
         True,
         {NODES[name]: VOTES, "app_replicate": RUNS, "edge": RUNS} | dict.fromkeys(REPLICAS, READY),
@@ -37,7 +37,7 @@ def host(name: str) -> Look:
     )
 
 
-def region(**changed: dict[str, Any]) -> dict[str, Look | None]:
+def region(**changed: dict[str, Any]) -> dict[str, HostSample | None]:
     """Three hosts, of which some have measured something else."""
     return {name: replace(host(name), **changed.get(name, {})) for name in NODES}
 
@@ -77,7 +77,7 @@ FAR = {"ways": {"db_g1": took(0.1), "db_g2": took(120), "db_g3": took(130)}}
     ],
 )
 def test_the_part_that_others_wait_for_is_named(changed: dict[str, Any], out: str, said: str) -> None:
-    verdict = judge(parts(region(**changed), answers(400)))
+    verdict = diagnose(parts(region(**changed), answers(400)))
     assert (verdict.out, said in verdict.what) == (out, True), verdict
     assert f"runbooks/find_slow.yml -i inventories/<env> -e out={out} -e '{{reason: " in verdict.next
 
@@ -85,10 +85,10 @@ def test_the_part_that_others_wait_for_is_named(changed: dict[str, Any], out: st
 def test_a_zone_is_named_if_all_ways_to_it_are_slow() -> None:
     """One end that is busy does not make a way slow."""
     there = {n: {"ways": host(n).ways | {"db_g1": took(125)}} for n in ("b1", "c1")}
-    verdict = judge(parts(region(a1=FAR, **there)))
+    verdict = diagnose(parts(region(a1=FAR, **there)))
     assert verdict.out == "a1"
     assert "The network a1 - " in verdict.what
-    assert judge(parts(region(a1=FAR))).slow is None
+    assert diagnose(parts(region(a1=FAR))).slow is None
 
 
 @pytest.mark.parametrize(
@@ -108,14 +108,14 @@ def test_a_zone_is_named_if_all_ways_to_it_are_slow() -> None:
     ],
 )
 def test_nothing_is_named_where_all_are_alike(changed: dict[str, Any], client: dict[str, Any], said: str) -> None:
-    verdict = judge(parts(region(**changed), client))
+    verdict = diagnose(parts(region(**changed), client))
     assert verdict.slow is None
     assert said in verdict.what
 
 
 def test_a_second_slow_part_hides_none() -> None:
     both = {"reads": {"db_g1": took(200), "db_g2": took(210), "db_g3": took(0.9)}}
-    assert judge(parts(region(**dict.fromkeys(NODES, both)))).out == "b1/db_g2"
+    assert diagnose(parts(region(**dict.fromkeys(NODES, both)))).out == "b1/db_g2"
 
 
 def test_the_table_says_what_could_not_be_had() -> None:
@@ -131,10 +131,10 @@ def test_the_table_says_what_could_not_be_had() -> None:
 
 
 def test_of_one_host_alone_the_next_command_asks_all() -> None:
-    verdict = judge(parts({HERE: replace(host("a1"), **SLOW_READS)}))
+    verdict = diagnose(parts({HERE: replace(host("a1"), **SLOW_READS)}))
     assert "The node db_g2 is slow" in verdict.what
     assert "out=" not in verdict.next
-    verdict = judge(parts({HERE: host("a1")}))
+    verdict = diagnose(parts({HERE: host("a1")}))
     assert ("from this host" in verdict.what, "find_slow.yml" in verdict.next) == (True, True)
 
 
@@ -150,7 +150,7 @@ def test_a_part_may_go_while_others_do_its_work() -> None:
     assert take_out("a1/db_g1", region()).nodes == ("db_g1",)
     zone = take_out("a1", region())
     assert (zone.host, zone.nodes, zone.replicas) == ("a1", ("db_g1",), ZONE)
-    assert take_back("a1", region(a1=stopped("a1", "app_cp_1"))) == zone
+    assert return_to_service("a1", region(a1=stopped("a1", "app_cp_1"))) == zone
 
 
 @pytest.mark.parametrize(
@@ -168,7 +168,7 @@ def test_a_part_may_go_while_others_do_its_work() -> None:
         ("a1", region(a1={"serves": False}), "east is not the active"),
     ],
 )
-def test_a_part_that_is_needed_or_unknown_stays(part: str, looks: dict[str, Look | None], said: str) -> None:
+def test_a_part_that_is_needed_or_unknown_stays(part: str, looks: dict[str, HostSample | None], said: str) -> None:
     with pytest.raises(Refused) as why:
         take_out(part, looks)
     assert said in str(why.value)
@@ -176,12 +176,12 @@ def test_a_part_that_is_needed_or_unknown_stays(part: str, looks: dict[str, Look
 
 def test_what_is_not_out_does_not_come_back() -> None:
     with pytest.raises(Refused, match="a1 is not out"):
-        take_back("a1", region())
+        return_to_service("a1", region())
 
 
 def test_tries_without_an_answer_count_with_their_time() -> None:
-    assert times([1, 1, 2500, 1], 1) == {"average": 625.75, "median": 1, "worst": 2500, "tried": 4, "lost": 1}
-    assert times([2500, 2500], 2) == {"unanswered": 2}
+    assert summarize_times([1, 1, 2500, 1], 1) == {"average": 625.75, "median": 1, "worst": 2500, "tried": 4, "lost": 1}
+    assert summarize_times([2500, 2500], 2) == {"unanswered": 2}
 
 
 METRICS = """\
@@ -235,8 +235,8 @@ def test_latency_that_the_distance_explains_is_not_slow() -> None:
         far = {"ways": dict.fromkeys(NODES.values(), took(far_ms))} | slow_replica(cp_ms)
         return parts(region(a1=far, b1=near, c1=near), answers(700))
 
-    assert judge(sites(80, 6)).out == "a1"
-    assert judge(sites(80, 250)).out == "a1/app_cp_1"
-    assert judge(sites(80, 250), 80).next == judge(parts(region(), answers(10))).next
-    assert judge(sites(200, 250), 80).out == "a1"
-    assert judge(sites(80, 900), 80).out == "a1/app_cp_1"
+    assert diagnose(sites(80, 6)).out == "a1"
+    assert diagnose(sites(80, 250)).out == "a1/app_cp_1"
+    assert diagnose(sites(80, 250), 80).next == diagnose(parts(region(), answers(10))).next
+    assert diagnose(sites(200, 250), 80).out == "a1"
+    assert diagnose(sites(80, 900), 80).out == "a1/app_cp_1"

@@ -19,7 +19,7 @@ from typing import Any
 
 from .. import ticks
 from ..nodes.guard import MEMBER
-from ..nodes.look import Asked, RegionNodes
+from ..nodes.look import PendingPoll, RegionNodes
 from ..nodes.status import Status, Statuses, majority, serving_epoch, with_last_heartbeat
 from ..region import auto, lease, status_json
 from ..region.auto import BLOCKED, PAUSED, REFUSED, Report, View
@@ -53,7 +53,7 @@ class Agent:
         self._witness = Witness(settings, TIMEOUT_SEC)
         self._host = Host(settings, TIMEOUT_SEC)
         self._detector, self._observed = Detector(settings.peer_region, settings.detection_sec), time.monotonic()
-        self._peer_poll: Asked | None = None
+        self._peer_poll: PendingPoll | None = None
         self._report = Report(self._region, list(settings.local_nodes), BLOCKED, "the agent is starting")
         self.state = lease.OFF
 

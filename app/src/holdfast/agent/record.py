@@ -9,7 +9,7 @@ from typing import Any
 
 from ..evidence import drill, files
 from ..evidence.drill_page import drill_page
-from ..evidence.judge import judge, updated
+from ..evidence.judge import evaluate, updated
 from ..probe.records import stamp
 from ..region.detection import NO_LEASE
 from ..region.lease import DRILL, Record
@@ -44,7 +44,7 @@ def write(root: Path, claim: Record, now: float) -> None:
         **dict.fromkeys(("rto_seconds", "rpo_seconds", "loss_window_seconds", "lost_acked_total", "lost_acked_writes")),
     }
     run = drill.parse(record, directory.name)
-    judgement = judge(run, None)
+    judgement = evaluate(run, None)
     directory.mkdir(parents=True, exist_ok=True)
     files.replace(directory / drill.PAGE, drill_page(run, None, judgement))
     files.replace(directory / drill.RECORD, json.dumps(updated(run, None, judgement), indent=1) + "\n")

@@ -303,12 +303,12 @@ def _compare(arguments: argparse.Namespace) -> int:
 
 
 def _extract(arguments: argparse.Namespace) -> int:
-    wanted = extract.Wanted(arguments.face, arguments.key, arguments.prefix, arguments.max_keys)
+    wanted = extract.Selection(arguments.face, arguments.key, arguments.prefix, arguments.max_keys)
     with _restored_node(arguments) as restored:
         moment, rows = extract.restored_to(restored), extract.extract(restored, wanted)
     for row in rows:
         sys.stdout.write(json.dumps(row) + "\n")
-    _emit("BACKUP_EXTRACTED", face=wanted.face, moment=moment, keys=len(rows))
+    _emit("BACKUP_EXTRACTED", face=wanted.mode, moment=moment, keys=len(rows))
     return Code.OK
 
 

@@ -1,9 +1,8 @@
-"""`holdfast backup extract`: keys as they were at a moment, out of a restored directory with a private Redis on it.
+"""`holdfast backup extract`: reads keys from a point-in-time restore, through a temporary Redis.
 
-A row is ``{"face", "key", "kind", "value", "version"}``, kind "value" or "tombstone", as `region compare` has them,
-with ``value_base64`` and ``expires`` where they apply, and ``tag`` if a CP ballot stored the write under a newer one.
-One node need not hold what a majority acknowledged: extracts of all nodes are put together by their versions
-(backup/beside.py).
+A row is ``{"face", "key", "kind", "value", "version"}``, as in `region compare`; kind is "value" or "tombstone". It
+adds ``value_base64`` and ``expires`` where they apply, and ``tag`` if a CP ballot stored the write under a newer one. A
+single node may lack acknowledged writes, so backup/beside.py merges the extracts of all nodes by version.
 """
 
 from __future__ import annotations
@@ -20,63 +19,63 @@ from .census import PREFIXES, Answers
 from .compare import pages
 from .refusals import Refused
 
-#: Values at once: 16 MiB at the most.
+#: Values per batch, for at most 16 MiB.
 VALUES = 16
 
 
 @dataclass(frozen=True, slots=True)
-class Wanted:
-    """``key`` or ``prefix``, as a client names them; the other one is None."""
+class Selection:
+    """The keys to extract. Exactly one of ``key`` and ``prefix`` is set, without the Redis prefix."""
 
-    face: str
+    mode: str
     key: str | None
     prefix: str | None
-    most: int
+    limit: int
 
 
-def extract(node: Answers, wanted: Wanted) -> list[dict[str, Any]]:
-    """Sorted by key. Raises Refused if there are more than ``wanted.most``, or none."""
-    found = sorted(_keys(node, wanted))
+def extract(node: Answers, selection: Selection) -> list[dict[str, Any]]:
+    """The selected rows, sorted by key. Raises Refused if there are more than ``selection.limit``."""
+    found = sorted(_keys(node, selection))
     rows = []
-    field = dict(PREFIXES)[f"{wanted.face}:".encode()]
+    field = dict(PREFIXES)[f"{selection.mode}:".encode()]
     for at in range(0, len(found), VALUES):
-        some = found[at : at + VALUES]
-        answers = node.ask(tuple(("HMGET", key, field, "k", "v") for key in some))
-        rows += [_row(wanted.face, key, *answer) for key, answer in zip(some, answers, strict=True) if answer[0]]
+        batch = found[at : at + VALUES]
+        replies = node.ask(tuple(("HMGET", key, field, "k", "v") for key in batch))
+        rows += [_row(selection.mode, key, *reply) for key, reply in zip(batch, replies, strict=True) if reply[0]]
     return rows
 
 
 def restored_to(node: Answers, name: str = "") -> str:
-    """The moment its data was restored to. Raises Refused if it was not, or is not of ``name``."""
-    moment, owner = node.ask((("HMGET", scripts.GUARD, "restored_to", "node"),))[0]
-    if not moment:
+    """The time to which the data was restored. Raises Refused if it is not a restore of node ``name``."""
+    restore_time, owner = node.ask((("HMGET", scripts.GUARD, "restored_to", "node"),))[0]
+    if not restore_time:
         raise Refused("this data does not come from a point-in-time restore", "run `holdfast backup restore` first")
     if name and owner and owner.decode() != name:
         raise Refused(f"the restored data belongs to {owner.decode()}, not to {name}", "restore this node's backup")
-    said: str = moment.decode()
-    return said
+    text: str = restore_time.decode()
+    return text
 
 
-def _keys(node: Answers, wanted: Wanted) -> Iterator[bytes]:
-    if wanted.key is not None:
-        yield f"{wanted.face}:{wanted.key}".encode("utf-8", "surrogateescape")
+def _keys(node: Answers, selection: Selection) -> Iterator[bytes]:
+    if selection.key is not None:
+        yield f"{selection.mode}:{selection.key}".encode("utf-8", "surrogateescape")
         return
-    start = f"{wanted.face}:{wanted.prefix}"
+    start = f"{selection.mode}:{selection.prefix}"
     found: set[bytes] = set()
     for keys in pages(node, re.sub(r"([\\*?\[\]^-])", r"\\\1", start) + "*"):
         for key in keys:
             if key not in found:
                 found.add(key)
                 yield key
-            if len(found) > wanted.most:
+            if len(found) > selection.limit:
                 raise Refused(
-                    f"more than {wanted.most} {wanted.face} keys start with {wanted.prefix!r}",
+                    f"more than {selection.limit} {selection.mode} keys start with {selection.prefix!r}",
                     "give a longer prefix, or raise the key limit",
                 )
 
 
-def _row(face: str, key: bytes, version: bytes, kind: bytes | None, value: bytes | None) -> dict[str, Any]:
+def _row(mode: str, key: bytes, version: bytes, kind: bytes | None, value: bytes | None) -> dict[str, Any]:
     tag, content = version.decode("latin-1"), Content.stored(kind or b"", value)
-    row = {"face": face, "key": key[3:].decode("utf-8", "surrogateescape"), **content.fields()}
+    row = {"face": mode, "key": key[3:].decode("utf-8", "surrogateescape"), **content.fields()}
     row["version"] = kinds.parse_leniently(kind or b"").version(tag)
     return row if row["version"] == tag else row | {"tag": tag}

@@ -1,6 +1,6 @@
-"""A private redis-server on a restored directory, to look into it: no network, only a socket in a directory of its own.
+"""A temporary redis-server for inspecting a restored directory. It listens only on a private Unix socket.
 
-It follows nobody, rewrites nothing, and loads the files as a node would: with AOF on, and a cut tail is an error.
+It neither replicates nor rewrites the AOF. It loads the AOF as a node would, and treats a truncated one as an error.
 """
 
 from __future__ import annotations
@@ -24,26 +24,26 @@ _OPTIONS = (
 START_SEC, STOP_SEC = 600.0, 60.0
 
 
-class PrivateTalk:
-    """A connection to a Redis that listens on a socket in the file system only. Raises Refused."""
+class UnixConnection:
+    """A minimal Redis client for a Unix socket. Raises Refused."""
 
     def __init__(self) -> None:
         self._socket: socket.socket | None = None
         self._file: BinaryIO
 
-    def _answers(self, path: Path) -> bool:
-        made = socket.socket(socket.AF_UNIX)
+    def _try_connect(self, path: Path) -> bool:
+        sock = socket.socket(socket.AF_UNIX)
         try:
-            made.settimeout(STOP_SEC)
-            made.connect(str(path))
-            self._socket, self._file = made, made.makefile("rb")
+            sock.settimeout(STOP_SEC)
+            sock.connect(str(path))
+            self._socket, self._file = sock, sock.makefile("rb")
             return bool(self.ask((("PING",),)) == [b"PONG"])
         except (OSError, Refused):
-            made.close()
+            sock.close()
             return False
 
     def ask(self, commands: tuple[tuple[Any, ...], ...]) -> list[Any]:
-        """The answers in order. Raises Refused on an error reply."""
+        """Pipeline the commands and return their replies in order. Raises Refused on an error reply."""
         out = bytearray()
         for command in commands:
             words = [w if isinstance(w, bytes) else str(w).encode() for w in command]
@@ -67,8 +67,8 @@ class PrivateTalk:
         return int(rest) if kind == b":" else rest
 
 
-class ScratchNode(PrivateTalk):
-    """Use it with ``with``; it is stopped at the end. ``load_sec``: what the start took. Raises Refused."""
+class ScratchNode(UnixConnection):
+    """A context manager that starts and stops the server. ``load_sec`` is its startup time. Raises Refused."""
 
     def __init__(self, directory: Path) -> None:
         super().__init__()
@@ -81,29 +81,29 @@ class ScratchNode(PrivateTalk):
     def __enter__(self) -> ScratchNode:
         self._private = Path(tempfile.mkdtemp(prefix="holdfast-scratch-"))
         path, log = self._private / "redis.sock", self._private / "log"
-        began = time.monotonic()
+        started = time.monotonic()
         with log.open("wb") as out:
             command = [self._program, "--dir", str(self._directory.resolve()), "--unixsocket", str(path), *_OPTIONS]
-            self._process = subprocess.Popen(command, stdout=out, stderr=out)  # noqa: S603 - no shell, our own words
-        with contextlib.suppress(OSError):  # if memory runs out, this one goes and no node
+            self._process = subprocess.Popen(command, stdout=out, stderr=out)  # noqa: S603 - no shell, trusted arguments
+        with contextlib.suppress(OSError):  # make the OOM killer choose this process over a real node
             Path(f"/proc/{self._process.pid}/oom_score_adj").write_text("1000", encoding="ascii")
         try:
             while True:
                 if self._process.poll() is not None:
-                    said = log.read_text(errors="replace").strip().splitlines()[-3:]
+                    log_tail = log.read_text(errors="replace").strip().splitlines()[-3:]
                     raise Refused(
-                        f"Redis cannot load {self._directory}: {' / '.join(said)}",
+                        f"Redis cannot load {self._directory}: {' / '.join(log_tail)}",
                         "restore again, to an earlier time",
                     )
-                if time.monotonic() - began > START_SEC:
+                if time.monotonic() - started > START_SEC:
                     raise Refused(f"Redis did not load {self._directory} within {START_SEC:.0f} s", "check the disk")
-                if self._answers(path):
+                if self._try_connect(path):
                     break
                 time.sleep(0.02)
         except BaseException:
             self._stop()
             raise
-        self.load_sec = time.monotonic() - began
+        self.load_sec = time.monotonic() - started
         return self
 
     def __exit__(self, *_exception: object) -> None:
@@ -121,15 +121,15 @@ class ScratchNode(PrivateTalk):
         shutil.rmtree(self._private, ignore_errors=True)
 
 
-class AttachedNode(PrivateTalk):
-    """A private Redis that somebody else has started, and stops: on a host whose images hold only one of the two."""
+class AttachedNode(UnixConnection):
+    """Connects to a temporary Redis that the caller manages, for hosts where Redis is in a separate image."""
 
     def __init__(self, path: Path) -> None:
         super().__init__()
         self._path = path
 
     def __enter__(self) -> AttachedNode:
-        if not self._answers(self._path):
+        if not self._try_connect(self._path):
             raise Refused(f"no Redis is listening at {self._path}", "start one on the restored directory first")
         return self
 

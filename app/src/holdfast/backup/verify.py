@@ -1,9 +1,9 @@
-"""`holdfast backup verify`: does Redis load what was restored, again and again, and is every key what it was?
+"""`holdfast backup verify`: checks that restored data loads, survives restarts and has the expected keys.
 
-Compared with the newest census that ended before the moment, of the same line. A key passes if it has the same version
-and content, or a younger version: it was written between the census and the moment, of which an AP version's clock must
-be before the moment. One that lacks a version which the census saw, or has another content under the same version,
-fails, unless it was deleted or had expired and was collected. Keys that came after the census are not looked at.
+The reference is the latest census in the same backup chain that ended before the restore time. A key passes if its
+version and content match, or if its version is newer (for AP, still dated before the restore time). It fails if it is
+older, has different content under the same version, or is missing without having been deleted or expired and then
+collected. Keys created after the census are not checked.
 
 A missing key that the census expects to be live passes only if the AOF shows its collection (backup/history.py).
 """
@@ -35,9 +35,9 @@ STARTS = 3  # loaded, and then restarted twice
 SHOWN = 20
 #: Missing keys that are looked up in one pass over the AOF. This bounds the memory.
 MISSING_PER_PASS = 50_000
-#: A write may carry a clock that is ahead of the node's by so much (MAX_CLOCK_DRIFT_MS is 500 unless it is set).
+#: How far a write's timestamp may be ahead of the node's clock (MAX_CLOCK_DRIFT_MS defaults to 500).
 AHEAD_SEC = 1
-#: A tombstone may be collected a day after the delete: an older census can no longer say what must be there.
+#: Tombstones may be collected after a day, so an older census cannot tell which keys must exist.
 CENSUS_MAX_AGE_SEC = 86_400
 
 
@@ -53,32 +53,34 @@ class Verdict:
     sizes: list[int] = field(default_factory=list)
     census: str = ""
 
-    def reject(self, key: bytes, why: str) -> None:
+    def reject(self, key: bytes, reason: str) -> None:
         self.wrong_count += 1
         if len(self.wrong) < SHOWN:
-            self.wrong.append((key.decode("utf-8", "replace"), why))
+            self.wrong.append((key.decode("utf-8", "replace"), reason))
 
 
-def pick(sets: Sequence[Set], line: str, moment: float) -> Census:
-    """Of the same line: what was there before the node was restored in place need not be there after it. Raises Refused
-    if there is none to compare with."""
-    found = [c for c in (Census.of(s) for s in sets if s.listing[0] == line) if c and c.ended <= moment]
+def pick(sets: Sequence[Set], chain: str, at: float) -> Census:
+    """The latest census before the restore time. Raises Refused if there is none, or it is too old.
+
+    It must be from the same chain, because keys from before an in-place restore need not exist after it.
+    """
+    found = [c for c in (Census.of(s) for s in sets if s.listing[0] == chain) if c and c.ended <= at]
     if not found:
         raise Refused(
-            f"no census of this data directory finished before {moments.shown(moment)}",
+            f"no census of this data directory finished before {moments.shown(at)}",
             "run `holdfast backup collect --census` daily, and restore to a time after a census",
         )
     newest = max(found, key=lambda c: c.ended)
-    if moment - newest.ended > CENSUS_MAX_AGE_SEC:
+    if at - newest.ended > CENSUS_MAX_AGE_SEC:
         raise Refused(
-            f"the last census before {moments.shown(moment)} is too old: it finished at {moments.shown(newest.ended)}",
+            f"the last census before {moments.shown(at)} is too old: it finished at {moments.shown(newest.ended)}",
             "take a census every day, and choose a time within a day after one",
         )
     return newest
 
 
 def verify(store: Path, sets: Sequence[Set], plan: Plan, directory: Path) -> Verdict:
-    """Starts Redis ``STARTS`` times on ``directory``; the first and the last time every key is looked at."""
+    """Start Redis ``STARTS`` times on ``directory``, and check every key on the first and last start."""
     census = pick(sets, plan.line, plan.moment)
     seen_beats = [s.facts["sentinel"] for s in sets if s.moment <= plan.moment and s.listing[0] == plan.line]
     ended_ms = (math.floor(plan.moment) + AHEAD_SEC) * 1000
@@ -90,12 +92,12 @@ def verify(store: Path, sets: Sequence[Set], plan: Plan, directory: Path) -> Ver
     for number in range(STARTS):
         with ScratchNode(directory) as node:
             verdict.load_sec.append(round(node.load_sec, 3))
-            verdict.sizes.append(_lasting(node.ask((("INFO", "keyspace"),))[0]))
+            verdict.sizes.append(_persistent_keys(node.ask((("INFO", "keyspace"),))[0]))
             if number in (0, STARTS - 1):
                 seen = Verdict()
                 missing = _compare(node, censuses.rows(store, census), before, ended_ms, seen)
                 _check_missing(missing, collected, history.has_gap, seen)
-                _guard(node, plan, seen_beats[-1] if seen_beats else None, seen)
+                _check_guard(node, plan, seen_beats[-1] if seen_beats else None, seen)
                 verdict.keys, verdict.same, verdict.younger = seen.keys, seen.same, seen.younger
                 verdict.collected = seen.collected
                 verdict.wrong += [w for w in seen.wrong if w not in verdict.wrong]
@@ -105,8 +107,8 @@ def verify(store: Path, sets: Sequence[Set], plan: Plan, directory: Path) -> Ver
     return verdict
 
 
-def _lasting(keyspace: bytes) -> int:
-    """How many keys there are that do not expire: sessions and rate limits go by themselves."""
+def _persistent_keys(keyspace: bytes) -> int:
+    """The number of keys without a Redis TTL. This excludes sessions and rate limit counters."""
     found = re.search(rb"db0:keys=(\d+),expires=(\d+)", keyspace)
     return int(found[1]) - int(found[2]) if found else 0
 
@@ -114,9 +116,9 @@ def _lasting(keyspace: bytes) -> int:
 def _check_missing(
     missing: Iterator[Row], collected: Callable[[tuple[Row, ...]], set[bytes]], has_gap: bool, verdict: Verdict
 ) -> None:
-    why = "is missing"
+    reason = "is missing"
     if has_gap:
-        why += ", and a gap in the backups hides whether it was collected: run `holdfast backup collect --census`"
+        reason += ", and a gap in the backups hides whether it was collected: run `holdfast backup collect --census`"
     while rows := tuple(islice(missing, MISSING_PER_PASS)):
         # After a massive loss, further passes would take hours only to refine the count.
         found = collected(rows) if verdict.wrong_count < MISSING_PER_PASS else set()
@@ -124,7 +126,7 @@ def _check_missing(
             if row.key in found:
                 verdict.collected += 1
             else:
-                verdict.reject(row.key, why)
+                verdict.reject(row.key, reason)
 
 
 def _compare(
@@ -135,10 +137,12 @@ def _compare(
     ``before``: milliseconds that no AP version may have reached.
     """
     while batch := list(islice(expected, BATCH)):
-        yield from _judge(node, batch, before, ended_ms, verdict)
+        yield from _compare_batch(node, batch, before, ended_ms, verdict)
 
 
-def _judge(node: ScratchNode, batch: list[Row], before: float, ended_ms: int, verdict: Verdict) -> Iterator[Row]:
+def _compare_batch(
+    node: ScratchNode, batch: list[Row], before: float, ended_ms: int, verdict: Verdict
+) -> Iterator[Row]:
     for was, now in zip(batch, censuses.look(node, [r.key for r in batch]), strict=True):
         verdict.keys += 1
         if now == was:
@@ -148,7 +152,7 @@ def _judge(node: ScratchNode, batch: list[Row], before: float, ended_ms: int, ve
                 verdict.collected += 1
             else:
                 yield was
-        elif now.version > was.version:  # fixed width: the order of the text is the order of versions
+        elif now.version > was.version:  # versions have a fixed width, so text order is version order
             written = _milliseconds(now)
             if written >= before:
                 verdict.reject(was.key, f"was written at {moments.shown(written / 1000)}, after the restore point")
@@ -161,7 +165,7 @@ def _judge(node: ScratchNode, batch: list[Row], before: float, ended_ms: int, ve
 
 
 def _milliseconds(row: Row) -> float:
-    """When an AP value was written, by its origin's clock. CP versions count, they tell no time."""
+    """When an AP value was written, on its origin's clock. -inf for CP, whose tags are not reliable times."""
     if not row.key.startswith(b"ap:"):
         return -math.inf
     try:
@@ -170,8 +174,8 @@ def _milliseconds(row: Row) -> float:
         return -math.inf
 
 
-def _guard(node: ScratchNode, plan: Plan, sentinel: str | None, verdict: Verdict) -> None:
-    """``sentinel``: the heartbeat that the last backup before the moment saw on the node."""
+def _check_guard(node: ScratchNode, plan: Plan, sentinel: str | None, verdict: Verdict) -> None:
+    """Check the guard and heartbeat. ``sentinel``: the heartbeat in the last backup before the restore time."""
     state, beat = node.ask((("HGET", scripts.GUARD, "state"), ("GET", scripts.HEARTBEAT)))
     if state != RECOVERING.encode():
         verdict.reject(b"", f"the guard state is {_text(state)}: the restored node would vote")

@@ -14,8 +14,8 @@ from typing import Any
 
 from .. import settings
 from ..errors import SettingsError
-from ..nodes.guard import differing
-from ..nodes.look import RegionNodes, as_counted
+from ..nodes.guard import membership_mismatch
+from ..nodes.look import RegionNodes, with_current_members
 from ..nodes.status import Statuses
 from ..region.walk import Reads
 from ..settings import NodeSettings
@@ -41,7 +41,7 @@ def execute(arguments: Namespace) -> int:
     """Run the command and return its exit code. Raises SettingsError."""
     if (arguments.key is None) != (arguments.face is None):
         raise SettingsError("compare: --key and --mode must be given together, because each mode has its own keyspace")
-    config = as_counted(settings.load_nodes(os.environ))
+    config = with_current_members(settings.load_nodes(os.environ))
     hide = Audit(*settings.load_audit(os.environ)).hide
     logs.configure("ERROR", {"mode": "compare"}, sys.stderr)
     key = None if arguments.key is None else f"{arguments.face}:{arguments.key}".encode("utf-8", "surrogateescape")
@@ -87,7 +87,7 @@ class Command:
             Reads(config.nodes, config.redis, timeout, contents=True) as reads,
         ):
             before = poller.ask().wait()
-            if reason := differing((s.guard for s in before.values()), names):
+            if reason := membership_mismatch((s.guard for s in before.values()), names):
                 raise SettingsError(reason)
             nodes, unread = readable(before, config.region)
             scan = Differences(reads, names, nodes, unread, config.max_clock_drift_ms, self._progress)

@@ -1,1 +1,1 @@
-"""The CP face: linearizable registers on a majority of the region's nodes."""
+"""CP mode: linearizable registers on a majority of the region's nodes."""

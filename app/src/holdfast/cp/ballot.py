@@ -1,4 +1,4 @@
-"""Conditional writes and expiry: CASPaxos (Rystsov, 2018) with tags as ballots, beside cp/registers.py.
+"""Conditional writes and expiry: CASPaxos (Rystsov, 2018) with tags as ballots, on top of cp/registers.py.
 
 Pure state machines. A ballot b asks a majority for its promise, takes the register h with the largest tag among them,
 and stores under b either a new value or h itself. Nodes store as they always do and only report their promise. The
@@ -35,8 +35,8 @@ from ..versions import NO_TAG, TOMBSTONE, VALUE, epoch_of
 from .contract import Condition, Floored, NotDone, Prepare, Register, Reply
 from .registers import EMPTY, Decision, Operation, Send, Verdict
 
-#: A lineage keeps at most so many versions, and only one that is older than any running request. A shorter one can
-#: only turn a definite answer into an unknown one.
+#: A lineage holds at most LINEAGE versions, only one of them older than LINEAGE_MS (longer than any request runs).
+#: Truncation is safe: it can only turn a definite outcome into an unknown one.
 LINEAGE, LINEAGE_MS = 16, 5000
 #: How far the time of a seal may be behind the nodes' clocks.
 SEAL_SKEW_MS = 60_000
@@ -57,17 +57,17 @@ class Change:
 
 
 class Proposal:
-    """One request over all its rounds: a conditional write, or a plain read or write of a contended key.
+    """One request across all its rounds: a conditional write, or a plain read or write of a contended key.
 
-    ``change`` None is a read. ``promise``: one that a ballot is to close, without reading first. With ``seal`` it is
-    instead a tag that every node holds, and the first ballot seals that register (cp/collect.py).
+    ``change`` is None for a read. ``promise``: an open promise to supersede with a ballot, without reading first. With
+    ``seal`` it is instead a tag that every node holds, and the first ballot seals that register (cp/collect.py).
     """
 
     def __init__(self, change: Change | None, promise: str = NO_TAG, seal: bool = False) -> None:
         self.change, self.promise, self.seal = change, promise, seal
-        #: By the tag of each store that has carried this change: what the request has written if that was applied.
+        #: The tag of each store that carried this change -> the register written if that store was applied.
         self.sent: dict[str, Register] = {}
-        #: Whether it shares no round with other requests.
+        #: If set, the request gets its own rounds instead of being batched.
         self.alone = bool(promise)
         self.result: Decision | None = None
 
@@ -77,7 +77,7 @@ class Proposal:
         return self
 
     def earlier_outcome(self, lineage: tuple[str, ...], epoch: int) -> Decision | None:
-        """What became of the stores that were sent. None if the register with this lineage includes none of them."""
+        """The outcome of this request's earlier stores, or None if the lineage proves that none was applied."""
         for tag, written in self.sent.items():
             if tag in lineage:
                 return Decision(Verdict.SUCCESS, written, ())
@@ -96,7 +96,7 @@ class Proposal:
         return Decision(Verdict.REJECTED, EMPTY, ())
 
     def _sent_above(self, register: Register) -> bool:
-        """Then the write may have been applied, deleted and collected. Only a ballot sees the floor that shows it."""
+        """If so, the write may have been applied, deleted and collected. Only a ballot sees the floor that tells."""
         return max(self.sent, default=NO_TAG) > register.tag
 
 
@@ -118,7 +118,7 @@ class Ballot(Operation):
         super().__init__(nodes, unsettled_epoch)
         self._tags, self._tag, self._members, self._expected = tags, tags[-1], members, expected
         self._floor = NO_TAG
-        #: They hold only once the ballot has succeeded.
+        #: Valid only once the ballot has succeeded.
         self.outcomes: dict[Proposal, Decision] = {}
 
     def start(self) -> Send:

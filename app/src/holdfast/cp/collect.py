@@ -1,4 +1,4 @@
-"""Collecting tombstones of the CP face: the pure part. No I/O, no clock; driven like repair/heal.py, by the same means.
+"""Garbage collection of CP tombstones. Pure: no I/O, no clock; a generator of steps, like repair/heal.py.
 
 A tombstone with tag t of a key may go only when no node can ever again hold an older tag of that key: then "nothing
 there" means the same as the tombstone. One batch of tombstones, on *all* N configured nodes, each step under the
@@ -6,7 +6,7 @@ guards of one membership epoch, each complete before the next:
 
 1. Lock: every node raises its floor to the batch's largest tag, and takes no vouched store until the lock ends.
 2. Hold: every node, still locked by this batch, holds exactly t, or nothing. Other keys leave the batch.
-3. Hold, once more: the locks were there all the time while step 2 looked.
+3. Hold again: this proves that all locks were held throughout step 2.
 4. Drop: every node removes the registers that still hold exactly t, and promises up to t, and ends its lock.
 
 Invariant: after step 3 no member ever holds a tag s < t of the key. At step 2 none does. Afterwards a node that has the
@@ -14,13 +14,13 @@ key holds t or more and keeps the larger tag; a node that has nothing refuses s,
 vouched store. Take the first vouched store of s that a node X takes after X's step 2. X named its batch at a time f, a
 member Y held s at e > f, and X was not locked at f or since (a lock changes the batch). X was locked from step 1 to 3,
 so f, and e, are after X's step 3 and so after Y's step 2. Y did not hold s then, so it took s in a vouched store after
-its step 2: that one was earlier. Contradiction. One look (without step 3) is not enough: X's lock could be broken by
-another collector after X was looked at and before Y was, while Y still held s.
+its step 2: that one was earlier. Contradiction. One pass (without step 3) is not enough: X's lock could be broken by
+another collector after X was checked and before Y was, while Y still held s.
 
 A collector may therefore die anywhere. Tombstones dropped on some nodes only come back by a read's write-back and are
 collected later; a lock that is left is taken over by the next batch. A delayed drop removes exactly t, which is still
 right. A node that lost its data is no member, so no batch passes step 3 without it, and its repair gets the floor
-(repair/heal.py). The clock in tags and the grace decide only *when* a tombstone is looked at: with a grace of zero,
+(repair/heal.py). The clock in tags and the grace decide only *when* a tombstone is examined: with a grace of zero,
 delayed stores and lagging nodes are refused more often, and nothing else happens.
 
 An expired key may go sooner, once every node has been without older values of it for the expiry grace
@@ -38,12 +38,12 @@ from ..kinds import is_tombstone, is_value
 from ..nodes.guard import Guard
 from ..versions import NO_TAG
 from .ballot import Proposal
-from .contract import Ask, Differs, NotDone, Register, Reply, Store
+from .contract import GuardedRequest, GuardMismatch, NotDone, Register, Reply, Store
 
 
 @dataclass(frozen=True, slots=True)
 class Lock:
-    """Step 1. ``over``: a batch whose lock may be taken over."""
+    """Step 1. ``over``: a stale batch whose lock may be taken over."""
 
     guard: Guard
     batch: str
@@ -53,7 +53,7 @@ class Lock:
 
 @dataclass(frozen=True, slots=True)
 class Hold:
-    """Show what the node holds of ``keys``; only under the lock of ``batch``, or '': without one."""
+    """Read the tag and kind of ``keys``. Requires the lock of ``batch``, unless that is ''."""
 
     guard: Guard
     batch: str
@@ -83,7 +83,7 @@ class Busy:
 
 @dataclass(frozen=True, slots=True)
 class Held:
-    """(tag, kind) of each key, in the order asked; empty texts for nothing."""
+    """(tag, kind) for each key in request order; ("", "") for a missing key."""
 
     registers: tuple[tuple[str, str], ...]
 
@@ -93,14 +93,14 @@ class Dropped:
     count: int
 
 
-CollectStep = Lock | Hold | Drop | Ask
-CollectTold = Locked | Busy | Held | Dropped | Reply | Differs | NotDone
-Collecting = Generator[list[tuple[str, CollectStep]], list[CollectTold], "Collected"]
+CollectStep = Lock | Hold | Drop | GuardedRequest
+CollectReply = Locked | Busy | Held | Dropped | Reply | GuardMismatch | NotDone
+Collecting = Generator[list[tuple[str, CollectStep]], list[CollectReply], "Collected"]
 
 
 @dataclass(frozen=True, slots=True)
 class Collected:
-    """How many tombstones went from all nodes; the batch that was in the way, if one was; what could not be done."""
+    """``count``: tombstones removed from all nodes. ``busy``: a batch that held the lock. ``why``: any failure."""
 
     count: int = 0
     busy: str = ""
@@ -128,16 +128,16 @@ def collect(
     if not rows:
         return Collected(why="some nodes do not have these tombstones yet")
     top = max(tag for _, tag in rows)
-    told = yield [(n, Lock(g, batch, top, over)) for n, g in members.items()]
-    if sum(isinstance(t, Locked) for t in told) < enough:
-        yield from _end(members, batch)
-        busy = next((t.batch for t in told if isinstance(t, Busy)), "")
+    replies = yield [(n, Lock(g, batch, top, over)) for n, g in members.items()]
+    if sum(isinstance(t, Locked) for t in replies) < enough:
+        yield from _unlock(members, batch)
+        busy = next((t.batch for t in replies if isinstance(t, Busy)), "")
         return Collected(busy=busy, why="not all nodes could be locked")
-    for _look in range(2):
-        told = yield [(n, Hold(g, batch, tuple(k for k, _ in rows))) for n, g in members.items()]
-        holds = [t.registers for t in told if isinstance(t, Held)]
+    for _pass in range(2):
+        replies = yield [(n, Hold(g, batch, tuple(k for k, _ in rows))) for n, g in members.items()]
+        holds = [t.registers for t in replies if isinstance(t, Held)]
         if len(holds) < enough:
-            yield from _end(members, batch)
+            yield from _unlock(members, batch)
             return Collected(why="a node became unavailable or lost its lock")
         rows = tuple((key, tag) for i, (key, tag) in enumerate(rows) if all(_agrees(h[i], tag) for h in holds))
     yield [(n, Drop(g, batch, rows)) for n, g in members.items()]
@@ -146,7 +146,7 @@ def collect(
 
 def expire(
     rows: tuple[tuple[str, str], ...], members: dict[str, Guard], names: tuple[str, ...]
-) -> Generator[list[tuple[str, CollectStep]], list[CollectTold], dict[str, Proposal]]:
+) -> Generator[list[tuple[str, CollectStep]], list[CollectReply], dict[str, Proposal]]:
     """The proposals to run for ``rows``: (key, tag) of one node's expired values and their unsealed tombstones."""
     replies = yield [(n, Hold(g, "", tuple(k for k, _ in rows))) for n, g in members.items()]
     held = [reply.registers for reply in replies if isinstance(reply, Held)]
@@ -163,11 +163,11 @@ def expire(
 
 def _ready(
     rows: tuple[tuple[str, str], ...], members: dict[str, Guard], enough: int
-) -> Generator[list[tuple[str, CollectStep]], list[CollectTold], tuple[tuple[str, str], ...]]:
-    """A look without locks: the keys that may be collected. Nodes that missed a delete are sent the tombstone."""
+) -> Generator[list[tuple[str, CollectStep]], list[CollectReply], tuple[tuple[str, str], ...]]:
+    """A check without locks that returns the collectable rows. Also sends tombstones to nodes that missed them."""
     keys = tuple(k for k, _ in rows)
-    told = yield [(n, Hold(g, "", keys)) for n, g in members.items()]
-    held = {n: t.registers for n, t in zip(members, told, strict=True) if isinstance(t, Held)}
+    replies = yield [(n, Hold(g, "", keys)) for n, g in members.items()]
+    held = {n: t.registers for n, t in zip(members, replies, strict=True) if isinstance(t, Held)}
     if len(held) < enough:
         return ()
     ready: list[tuple[str, str]] = []
@@ -176,7 +176,7 @@ def _ready(
         behind = [n for n, h in held.items() if NO_TAG < h[i][0] < tag]
         kind = next((h[i][1] for h in held.values() if h[i][0] == tag), "")  # with its lineage
         if is_tombstone(kind):
-            stores += [(n, Ask(members[n], key, Store(Register(tag, kind, None)))) for n in behind]
+            stores += [(n, GuardedRequest(members[n], key, Store(Register(tag, kind, None)))) for n in behind]
         if all(_agrees(h[i], tag) for h in held.values()):
             ready.append((key, tag))
     if stores:
@@ -189,5 +189,7 @@ def _agrees(held: tuple[str, str], tag: str) -> bool:
     return held[0] == NO_TAG or (held[0] == tag and is_tombstone(held[1]))
 
 
-def _end(members: dict[str, Guard], batch: str) -> Generator[list[tuple[str, CollectStep]], list[CollectTold], None]:
+def _unlock(
+    members: dict[str, Guard], batch: str
+) -> Generator[list[tuple[str, CollectStep]], list[CollectReply], None]:
     yield [(n, Drop(g, batch, ())) for n, g in members.items()]

@@ -1,7 +1,7 @@
 """Drives cp/collect.py in `holdfast replicate`: scans the zone's own node for old CP tombstones, a page at a time.
 
-One active per zone by the replicator's lease, which only saves work: collectors of several zones keep apart by the lock
-of a batch, and a lock that stays for ``STALE_SEC`` is taken over. Nothing is collected unless every node votes.
+The replicator's lease keeps one collector active per zone, but only to save work. Batch locks exclude collectors from
+each other, and a lock older than ``STALE_SEC`` is taken over. Nothing is collected unless every node votes.
 
 The same scan expires values that nobody reads and closes dead proposers' promises, for which a majority will do. It
 also seals the tombstones of expired keys.
@@ -29,8 +29,8 @@ from .ballot import Proposal
 from .collect import (
     Busy,
     Collected,
+    CollectReply,
     CollectStep,
-    CollectTold,
     Drop,
     Dropped,
     Held,
@@ -40,21 +40,21 @@ from .collect import (
     collect,
     expire,
 )
-from .contract import Differs, NotDone
+from .contract import GuardMismatch, NotDone
 from .service import CpService
 from .storage import stored
 
 PAGE_KEYS = 200
-#: Between two pages, and the longest time between two scans.
+#: The pause between pages, and the maximum pause between scans.
 PAGE_PAUSE_SEC, SCAN_PAUSE_SEC = 0.05, 60.0
-#: After that time another batch's lock is one that was left behind.
+#: Another batch's lock counts as abandoned after this time.
 STALE_SEC = 5.0
 #: Ballots that run at the same time, so that they share the nodes' fsyncs.
 BALLOTS_AT_ONCE = 16
 
 
 class TombstoneCollector:
-    """A thread; works while ``held`` is set and until ``stop`` is."""
+    """A thread that collects while ``held`` (the lease) is set, until ``stop`` is set."""
 
     def __init__(
         self,
@@ -74,8 +74,8 @@ class TombstoneCollector:
             "tombstones_collected_total", "Tombstones removed from all nodes.", {"mode": ("cp", "ap")}
         )
         self._waiting = metrics.gauge("tombstones_waiting", "CP tombstones on this zone's node at the last scan.")
-        self._in_the_way, self._since, self._seen = "", 0.0, float("-inf")
-        self._why = ""
+        self._lock_holder, self._since, self._seen = "", 0.0, float("-inf")
+        self._last_reason = ""
         self.thread = threading.Thread(target=self._run, name="collect", daemon=True)
 
     def _run(self) -> None:
@@ -85,9 +85,9 @@ class TombstoneCollector:
                     self._scan()
                 except Exception:
                     LOG.exception("TOMBSTONES_ERROR")
-            # A lock that was left behind keeps reads below the floor from being completed: look again soon.
-            in_the_way = time.monotonic() - self._seen < 2 * STALE_SEC
-            self._stop.wait(min(self._pause, 1.0) if in_the_way else self._pause)
+            # An abandoned lock blocks reads of keys below the floor, so scan again soon.
+            blocked = time.monotonic() - self._seen < 2 * STALE_SEC
+            self._stop.wait(min(self._pause, 1.0) if blocked else self._pause)
 
     def _scan(self) -> None:
         cursor, seen, gone = b"0", 0, 0
@@ -126,15 +126,15 @@ class TombstoneCollector:
         pool = ThreadPoolExecutor(BALLOTS_AT_ONCE)
         try:
             list(pool.map(self._registers.resolve, proposals, proposals.values()))
-        except ServiceError as why:
-            event(LOG, 20, "TOMBSTONES_WAIT", mode="cp", count=len(proposals), why=str(why))
+        except ServiceError as error:
+            event(LOG, 20, "TOMBSTONES_WAIT", mode="cp", count=len(proposals), why=str(error))
         finally:
             pool.shutdown(cancel_futures=True)
 
     def _batch(self, rows: tuple[tuple[str, str], ...], members: dict[str, Guard], locked: str) -> Collected:
         over = self._stale(locked)
         if not rows:
-            if over and locked:  # nobody is there to end it
+            if over and locked:  # release the abandoned lock
                 self._round([(n, Drop(g, over, ())) for n, g in members.items()])
             return Collected(busy=locked)
         result = drive(collect(rows, members, self._nodes.names, secrets.token_hex(8), over), self._round)
@@ -143,22 +143,22 @@ class TombstoneCollector:
         if result.count:
             self.collected.labels("cp").inc(result.count)
             event(LOG, 20, "TOMBSTONES_COLLECTED", mode="cp", count=result.count)
-        if result.why and result.why != self._why:
+        if result.why and result.why != self._last_reason:
             event(LOG, 20, "TOMBSTONES_WAIT", mode="cp", count=len(rows), why=result.why)
-        self._why = result.why
+        self._last_reason = result.why
         return result
 
     def _stale(self, batch: str) -> str:
-        """``batch`` if it has been in the way for long, otherwise ''."""
+        """Track ``batch`` as the lock holder. Returns the last known holder once its lock is stale, else ''."""
         now = time.monotonic()
         self._seen = now if batch else self._seen
-        if batch and batch != self._in_the_way:
-            self._in_the_way, self._since = batch, now
-        return self._in_the_way if self._in_the_way and now - self._since >= STALE_SEC else ""
+        if batch and batch != self._lock_holder:
+            self._lock_holder, self._since = batch, now
+        return self._lock_holder if self._lock_holder and now - self._since >= STALE_SEC else ""
 
-    def _round(self, wanted: list[tuple[str, CollectStep]]) -> list[CollectTold]:
-        results = self._nodes.run([(node, *_command(step)) for node, step in wanted], self._timeout)
-        return [_told(step, result) for (_, step), result in zip(wanted, results, strict=True)]
+    def _round(self, steps: list[tuple[str, CollectStep]]) -> list[CollectReply]:
+        results = self._nodes.run([(node, *_command(step)) for node, step in steps], self._timeout)
+        return [_parse_reply(step, result) for (_, step), result in zip(steps, results, strict=True)]
 
 
 def _pairs(flat: list[bytes]) -> tuple[tuple[str, str], ...]:
@@ -167,22 +167,22 @@ def _pairs(flat: list[bytes]) -> tuple[tuple[str, str], ...]:
 
 
 def _command(step: CollectStep) -> tuple[scripts.Script, list[Any], list[Any]]:
-    believed = step.guard.expectation()
+    expected = step.guard.expectation()
     keys = [scripts.GUARD, scripts.CP_STATE]
     if isinstance(step, Lock):
-        return scripts.CP_COLLECT_LOCK, keys, [*believed, step.batch, step.floor, step.over]
+        return scripts.CP_COLLECT_LOCK, keys, [*expected, step.batch, step.floor, step.over]
     if isinstance(step, Hold):
-        return scripts.CP_COLLECT_HELD, [*keys, *map(scripts.cp_key, step.keys)], [*believed, step.batch]
+        return scripts.CP_COLLECT_HELD, [*keys, *map(scripts.cp_key, step.keys)], [*expected, step.batch]
     if isinstance(step, Drop):
         named = [scripts.cp_key(key) for key, _ in step.rows]
-        return scripts.CP_COLLECT_DROP, [*keys, *named], [*believed, step.batch, *(tag for _, tag in step.rows)]
+        return scripts.CP_COLLECT_DROP, [*keys, *named], [*expected, step.batch, *(tag for _, tag in step.rows)]
     register = step.request.register  # type: ignore[union-attr]
-    return scripts.CP_STORE_RESERVE, scripts.cp_keys(step.key), [*believed, register.tag, register.kind, "", ""]
+    return scripts.CP_STORE_RESERVE, scripts.cp_keys(step.key), [*expected, register.tag, register.kind, "", ""]
 
 
-def _told(step: CollectStep, result: Result) -> CollectTold:
+def _parse_reply(step: CollectStep, result: Result) -> CollectReply:
     if isinstance(result, Refused):
-        return Differs(result.guard)
+        return GuardMismatch(result.guard)
     if not isinstance(result, Answer):
         return NotDone(result.reason, result.certain)
     value = result.value

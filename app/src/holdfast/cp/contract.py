@@ -1,6 +1,6 @@
-"""The contract between the algorithms and whatever stores registers (Redis in production, a simulator in tests).
+"""The interface between the CP algorithms and register storage (Redis in production, a simulator in tests).
 
-Nothing here is changed once it is made. What each request makes is not frozen all the same, which takes thrice as long.
+Treat all these objects as immutable. The per-request ones are not frozen only because that triples their creation time.
 """
 
 from __future__ import annotations
@@ -34,10 +34,10 @@ class Condition:
 
 @dataclass(frozen=True, slots=True)
 class Query:
-    """Return the register, or (``want_value`` False) only a tag: the largest of its tag, its promise and the floor.
+    """Fetch the register or, without ``want_value``, only the maximum of its tag, its promise and the floor.
 
-    ``bare``: the register's own tag. For those who compare contents; a writer must see the other two.
-    ``clock``: with the node's clock, for a write that expires.
+    ``bare``: fetch the register's own tag instead. This is for comparing contents; writers need the maximum. ``clock``:
+    include the node's clock, for a write with a TTL.
     """
 
     want_value: bool
@@ -81,11 +81,11 @@ Request = Query | Store | Prepare | Range
 
 @dataclass(slots=True)
 class Reply:
-    """A voter's answer: its guard matched in the same atomic step, and what it says is on its disk.
+    """A voter's reply. Its guard was checked atomically with the request, and the reported state is on disk.
 
-    ``promise``: the largest ballot that it has seen for the key; a query may omit one that is not above the tag.
-    ``floor``: after a store, only if the node holds a larger tag. It stands in for promises that were collected.
-    ``clock_ms``: after a query, at least if it was asked for or the value expires; else 0.
+    ``promise``: the largest ballot seen for the key; a query may omit one that is not above the tag.
+    ``floor``: set after a store if the node holds a larger tag. It stands in for promises that were collected.
+    ``clock_ms``: set after a query if it was requested or the value has a TTL; otherwise it may be 0.
     """
 
     register: Register
@@ -128,8 +128,8 @@ class Floored(NotDone):
 
 
 @dataclass(frozen=True, slots=True)
-class Ask:
-    """A register's request, executed only under exactly this guard (also when it says *recovering*)."""
+class GuardedRequest:
+    """A request for one register that runs only under exactly this guard, which may be *recovering*."""
 
     guard: Guard
     key: str
@@ -137,8 +137,8 @@ class Ask:
 
 
 @dataclass(frozen=True, slots=True)
-class Differs:
-    """Refused: the guard is another one (None: there is none)."""
+class GuardMismatch:
+    """Refused because the node has a different guard (None: no guard)."""
 
     guard: Guard | None
 

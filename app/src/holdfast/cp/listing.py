@@ -1,6 +1,6 @@
 """One page of a CP listing, from the key indexes of a majority. Pure, and driven like a read (cp/registers.py).
 
-A key that exists is on a majority, so the pages of any majority name it. While promoted copies are unsettled it may be
+A key that exists is on a majority, so the pages of any majority name it. While promoted nodes are unsettled it may be
 on one node only, and all are asked. Each node's page is complete up to its last key, and no further.
 """
 

@@ -22,11 +22,11 @@ from ..versions import NO_TAG, epoch_of, next_tag, sealed
 from .ballot import Ballot, Proposal
 from .registers import EMPTY, Decision, Operation, Read, Verdict
 
-#: At least so many rereads give way to one promise, whose proposer may be dead, and to a succession of promises.
+#: The minimum number of rereads before pre-empting one promise (whose proposer may be dead), or a series of promises.
 REREADS, REREADS_IN_ALL = 3, 8
-#: The longest pause, in durations of a read.
+#: The longest pause, as a multiple of a read's duration.
 BACKOFF = 7
-#: What one more read and then a ballot take, in durations of a read.
+#: The duration of one more read plus a ballot, in the same unit.
 REREAD_AND_BALLOT = 3
 _QUEUED = Decision(Verdict.BLOCKED, EMPTY, (), ("timed out behind other requests for the key",))
 
@@ -41,14 +41,14 @@ class Proposer:
     def __init__(self, patience: float = 0.0) -> None:
         self._patience = patience
         self.queue: list[Proposal] = []
-        #: Of the running round. They must not give up, as their values may be sent at any moment.
+        #: The requests in the running round. They must not give up, because their values may be sent at any time.
         self.members: list[Proposal] = []
         #: The largest tag or promise seen.
         self._top = NO_TAG
         self._last, self._epoch = _QUEUED, 0
         self._reading = True
         self._ballot: Ballot | None = None
-        #: Consecutive rounds that were blocked: by the latest promise, and by any; and when the first of each ended.
+        #: Consecutive rounds blocked by the same promise (stalls) or by any (conflicts), and when each streak started.
         self._stalls = self._conflicts = 0
         self._stalled_at = self._blocked_at = 0.0
 
@@ -128,5 +128,5 @@ class Proposer:
                 self.give_up(members[0])
 
     def give_up(self, proposal: Proposal) -> None:
-        """For a request that is in no running round."""
+        """Fail a request that is not part of a running round."""
         proposal.result = replace(self._last, verdict=Verdict.UNKNOWN if proposal.sent else Verdict.NO_QUORUM)

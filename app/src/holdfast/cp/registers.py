@@ -21,12 +21,11 @@ store only if no collection has touched it since its refusal. Taking the refusal
 acknowledgement ("it is gone there anyway") would be wrong: the node may have missed the key altogether while a third
 still holds the value.
 
-After a promotion the nodes are copies of another region's, each behind by its own time: a write that a majority had
-acknowledged there may be on one of them only. So until the copies are settled (region/settle.py) a read counts no
-majority but all nodes: the largest tag of all is the newest that is left. A majority is enough when its largest tag
-carries the present region epoch: such a tag is above every tag of before, and what is newer than it was stored on a
-majority of these very nodes, which the one that answered meets. A write needs a majority only: its tag carries the
-present region epoch. A read that does not hear all nodes when it must is refused; it never answers what may be old.
+After a promotion the nodes are former replicas, each with its own lag, so a write that the old region acknowledged may
+exist on only one of them. Until they are settled (region/settle.py), a read therefore needs replies from all nodes, and
+takes the largest tag. A majority suffices if its largest tag has the current region epoch: that tag exceeds every
+earlier epoch's, and any newer write reached a majority of these same nodes. A write needs only a majority, because its
+tag has the current epoch. A read that needs all nodes and cannot reach them fails rather than risk a stale value.
 
 Promises (cp/ballot.py): an answer counts for a tag only if the node's promise is not above it. At the first one that
 is, or at an expired value, the operation ends as ``BLOCKED`` and a ballot takes over. A node that holds a larger tag
@@ -53,7 +52,7 @@ EMPTY = Register(NO_TAG, VALUE, None)
 TAGS, CLOCKS, VALUES = Query(want_value=False), Query(want_value=False, clock=True), Query(want_value=True)
 _OVERTAKEN = NotDone("floor: the key was written again, and may have been collected in between", False)
 _TAG_OF = attrgetter("tag")
-#: A read looks for somebody to vouch so often, and starts over so often when the key was collected meanwhile.
+#: Limits per read on vouching rounds, and on restarts after the key was rewritten or collected.
 VOUCHES, RESTARTS = 10, 5
 
 
@@ -74,7 +73,7 @@ class Decision:
     register: Register
     acks: tuple[str, ...]
     reasons: tuple[str, ...] = ()
-    #: What has BLOCKED it; empty if that was an expired value.
+    #: The promise that caused BLOCKED; empty if the cause was an expired value.
     promise: str = NO_TAG
 
 
@@ -85,7 +84,7 @@ class Send:
     phase: int
     to: tuple[str, ...]
     request: Request
-    #: Requests of single nodes that differ from ``request``.
+    #: Per-node overrides of ``request``.
     apart: tuple[tuple[str, Request], ...] = ()
 
     def request_to(self, node: str) -> Request:
@@ -93,12 +92,12 @@ class Send:
 
 
 class Operation(ABC):
-    """The part all operations share: one phase at a time, each counted to a majority of *all* nodes.
+    """Base class of operations. Runs one phase at a time, each needing a majority of *all* nodes.
 
-    ``unsettled_epoch``: the region epoch of promoted copies that are not settled yet, otherwise 0.
+    ``unsettled_epoch``: the region epoch while promoted replicas have not settled, otherwise 0.
     """
 
-    #: Of the replies to the query: the largest promise, and the clocks.
+    #: The largest promise, and the node clocks, from the query phase.
     _promise = NO_TAG
     _clocks: tuple[int, ...] = ()
 
@@ -168,7 +167,7 @@ class Operation(ABC):
             self._fail()
 
     def _hopeless(self) -> bool:
-        """While querying also when nobody is left to hear and that was not enough."""
+        """Whether the phase cannot succeed: too many nodes failed, or all have replied and the query needs more."""
         left = len(self._nodes) - len(self._failed)
         return left < self.majority or (self._querying and left == len(self._replies))
 
@@ -182,11 +181,11 @@ class Operation(ABC):
         return len(self._failed) == len(self._nodes) and all(f.certain for f in self._failed.values())
 
     def _storing_is_decided(self) -> bool:
-        """As long as all refusals are certain, every node is heard out: if *all* refuse, nothing is stored."""
+        """While every reply is a definite refusal, wait for the rest: if *all* refuse, nothing was stored."""
         return bool(self._acks) or not all(f.certain for f in self._failed.values()) or self._refused_by_all()
 
     def _expiry(self, ttl_ms: int | None) -> int | None:
-        """From the latest clock of a majority, so that a minority of slow ones cannot shorten a key's life."""
+        """Use the latest clock in the majority, so that a minority of slow clocks cannot shorten the TTL."""
         return max(self._clocks) + ttl_ms if ttl_ms else None
 
     def _largest(self) -> Register:
@@ -249,10 +248,10 @@ class Write(Operation):
         return self._begin_store(Register(tag, kind, self._value), self._nodes, ())
 
     def again(self, nodes: tuple[str, ...] = ()) -> Send | None:
-        """After UNKNOWN: the same tag and value once more, for callers that learned of a raised membership epoch.
+        """After UNKNOWN, store the same tag and value again. Used when the membership epoch has been raised.
 
-        Safe at any later time: the tag was chosen from a majority while the operation was running, and it still is.
-        ``nodes``: the region's, if they have changed with the epoch.
+        This is safe at any time, because the tag came from a majority during this operation, which is still running.
+        ``nodes``: the new membership, if it changed.
         """
         if self.decision is None or self.decision.verdict is not Verdict.UNKNOWN:
             return None
@@ -337,7 +336,7 @@ class Read(Operation):
         return send
 
     def _vouch(self, stores: list[tuple[str, Request]]) -> Send | None:
-        """Send ``stores``, and ask the members that hold the target for the nodes that have refused since."""
+        """Send ``stores``, and ask the target's holders to vouch for it to the nodes that have refused since."""
         asks: list[tuple[str, Request]] = []
         if self._floored and self._rounds == VOUCHES:
             self._give_up(self._floored)

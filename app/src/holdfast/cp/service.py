@@ -1,4 +1,4 @@
-"""The CP face: drives the pure operations (registers.py, ballot.py, listing.py) on the nodes, within one deadline."""
+"""CP mode: runs the pure operations (registers.py, ballot.py, listing.py) against the nodes, under one deadline."""
 
 from __future__ import annotations
 
@@ -37,12 +37,12 @@ from .queues import KeyQueues
 from .registers import Decision, Operation, Read, Send, Verdict, Write
 from .storage import UNINDEXED, RedisRegisters
 
-#: Tries of one operation within its deadline, and the pause between them, while guards are being moved.
+#: Attempts per operation while guards are changing, and the pause between them.
 ATTEMPTS, RAISE_PAUSE_SEC = 6, 0.01
-#: How often a write is stored once more because guards were moved while it was being stored.
+#: How many times a write's store is repeated when guards change during it.
 CONFIRMS = 3
-#: The last share of a request's time, in which it begins no further ballot or read. One that is cut off by the deadline
-#: would cost the connections to healthy nodes.
+#: No new ballot or read starts in this final fraction of the timeout. One cut off by the deadline would drop the
+#: connections to healthy nodes.
 CLOSING_SHARE = 0.2
 
 
@@ -71,7 +71,7 @@ class CpService:
     ) -> CpAnswer:
         """Returns when a majority has the value on disk. Raises NoQuorum, OutcomeUnknown, PreconditionFailed, Fenced;
         NoRoom if ``admit`` refuses the old value, and then nothing was written."""
-        # Before any store: a value on a minority of the nodes would be a write whose outcome is unknown.
+        # Refuse before storing anything: a value on only a minority would make the outcome unknown.
         if self._nodes.full and self.lacks_room(self._nodes.full):
             raise NoQuorum(f"nothing was written; {STORE_FULL_MESSAGE}").because(STORE_FULL)
         return self._write(key, value, ttl_ms, condition, admit)
@@ -120,10 +120,10 @@ class CpService:
         """A read that ends only when each of ``nodes``, a majority or more, holds what it found. Raises NoQuorum,
         Fenced."""
 
-        def begin(names: tuple[str, ...], _epoch: int, copies: int) -> Read:
+        def begin(names: tuple[str, ...], _epoch: int, unsettled_epoch: int) -> Read:
             if len(nodes) < majority(len(names)):
                 raise NoQuorum(f"{', '.join(nodes) or 'no node'}: not a quorum of {', '.join(names)}")
-            return Read(names if copies else nodes, unsettled_epoch=copies, everywhere=True)
+            return Read(names if unsettled_epoch else nodes, unsettled_epoch=unsettled_epoch, everywhere=True)
 
         decision = self._decide(key, begin, self._deadline())
         if decision.verdict is not Verdict.SUCCESS:
@@ -156,10 +156,10 @@ class CpService:
         return deadline - self._timeout * CLOSING_SHARE - time.monotonic()
 
     def _read(self, key: str, deadline: float, admit: Admit | None) -> Decision:
-        began = time.monotonic()
+        started = time.monotonic()
         decision = self._decide(key, _new_read, deadline, admit)
         if decision.verdict is Verdict.BLOCKED:
-            decision = self._propose(key, Proposal(None), decision, deadline, admit, time.monotonic() - began)
+            decision = self._propose(key, Proposal(None), decision, deadline, admit, time.monotonic() - started)
             # The round may have run within another request's budget.
             if admit and not admit(len(decision.register.value or b"")):
                 raise NoRoom
@@ -170,20 +170,20 @@ class CpService:
     def _page(self, prefix: str, wanted: Range, deadline: float, admit: Admit | None) -> ListPage:
         pages = []
 
-        def begin(names: tuple[str, ...], _epoch: int, copies: int) -> ListPage:
-            pages.append(ListPage(names, wanted, copies))
+        def begin(names: tuple[str, ...], _epoch: int, unsettled_epoch: int) -> ListPage:
+            pages.append(ListPage(names, wanted, unsettled_epoch))
             return pages[-1]
 
         decision = self._decide(prefix, begin, deadline, admit)
         if decision.verdict is Verdict.SUCCESS:
             return pages[-1]
         error = NoQuorum(_explain("no quorum; the listing failed", decision))
-        raise error.because(INDEXING) if any(why.endswith(UNINDEXED) for why in decision.reasons) else error
+        raise error.because(INDEXING) if any(reason.endswith(UNINDEXED) for reason in decision.reasons) else error
 
     def _write(
         self, key: str, value: bytes | None, ttl_ms: int | None, condition: Condition | None, admit: Admit | None
     ) -> CpAnswer:
-        def begin(names: tuple[str, ...], epoch: int, _copies: int) -> Write:
+        def begin(names: tuple[str, ...], epoch: int, _unsettled_epoch: int) -> Write:
             kind = TOMBSTONE if value is None else VALUE
             return Write(names, epoch, self._writers.next(), kind, value, _clock_ms(), ttl_ms)
 
@@ -219,8 +219,8 @@ class CpService:
         """
 
         def run(proposer: Proposer, until: float) -> Decision:
-            def begin(names: tuple[str, ...], epoch: int, copies: int) -> Operation:
-                return proposer.begin(names, epoch, copies, self._writers.next, _clock_ms())
+            def begin(names: tuple[str, ...], epoch: int, unsettled_epoch: int) -> Operation:
+                return proposer.begin(names, epoch, unsettled_epoch, self._writers.next, _clock_ms())
 
             return self._decide(key, begin, until, admit, not any(member.change for member in proposer.members))
 
@@ -234,8 +234,10 @@ class CpService:
         admit: Admit | None = None,
         reading: bool = False,
     ) -> Decision:
-        """Run one operation. If it found no quorum because guards had changed, begin anew: a write has stored nothing,
-        and a ballot's proposal remembers what it has sent."""
+        """Run one operation, and retry it if a guard change cost it the quorum.
+
+        That is safe: a write has stored nothing, and a ballot's proposal remembers what it has sent.
+        """
         decision = None
         for attempt in range(ATTEMPTS):
             book = self._nodes.guards
@@ -255,12 +257,13 @@ class CpService:
             remaining = deadline - time.monotonic()
             if decision.verdict is not Verdict.NO_QUORUM or remaining <= 0:
                 break
-            # In this order: the end of a raise is news. More than once: settling moves every guard twice in a row.
+            # Check ``raising`` first, because the end of a raise bumps the version. One retry is not enough, because
+            # settling changes every guard twice.
             if not (book.raising(self._nodes.answering) or book.version != version):
                 break
             if attempt:
                 time.sleep(min(RAISE_PAUSE_SEC, remaining))
-            if not self._guards_are_level(deadline):
+            if not self._await_stable_guards(deadline):
                 break
         if decision is None:  # the loop runs at least once
             raise NoQuorum("no attempt was made")
@@ -269,11 +272,11 @@ class CpService:
         return decision
 
     def _confirm(self, key: str, write: Write, decision: Decision, epoch: int, deadline: float) -> Decision:
-        """The membership epoch was raised between two stores of ``write``: store the same tag under the new one.
+        """Store the same tag again, after the membership epoch was raised during the store phase of ``write``.
 
-        Some nodes may not have it yet. It is waited for: whether the write counts cannot be said before.
+        Waits for the raise to finish, because the write's outcome cannot be known before then.
         """
-        if not self._guards_are_level(deadline):
+        if not self._await_stable_guards(deadline):
             return decision
         names, voters = self._nodes.guards.quorum()
         if not voters or next(iter(voters.values())).region_epoch != epoch:
@@ -281,8 +284,8 @@ class CpService:
         send = write.again(names)
         return _Run(key, write, RedisRegisters(self._nodes, voters), deadline).decide(send) if send else decision
 
-    def _guards_are_level(self, deadline: float) -> bool:
-        """Look at the guards until no raise is under way. False if that leaves no time."""
+    def _await_stable_guards(self, deadline: float) -> bool:
+        """Poll the guards until no epoch raise is in progress. Returns False if the deadline passes."""
         while (remaining := deadline - time.monotonic()) > 0:
             self._nodes.refresh(remaining / 4)
             if not self._nodes.guards.raising(self._nodes.answering):
@@ -292,8 +295,11 @@ class CpService:
 
 
 class _Run:
-    """One operation on its way. Replies are fed to it on whatever thread brings them, so that the next phase is sent
-    at once and the waiting request wakes up for the decision only."""
+    """One operation in flight.
+
+    Replies are processed on the thread that receives them, so the next phase starts immediately and the waiting request
+    wakes only for the decision.
+    """
 
     def __init__(
         self, key: str, operation: Operation, storage: Storage, deadline: float, admit: Admit | None = None
@@ -346,8 +352,8 @@ class _Run:
                 return
             try:
                 following = operation.on_reply(node, phase, reply)
-            except Exception as problem:
-                self._ended.put(problem)
+            except Exception as error:
+                self._ended.put(error)
                 return
             ended = operation.decision is not None
         if ended:
@@ -356,12 +362,12 @@ class _Run:
             self._send(following)
 
 
-def _new_read(names: tuple[str, ...], _epoch: int, copies: int) -> Read:
-    return Read(names, unsettled_epoch=copies)
+def _new_read(names: tuple[str, ...], _epoch: int, unsettled_epoch: int) -> Read:
+    return Read(names, unsettled_epoch=unsettled_epoch)
 
 
 def _clock_ms() -> int:
-    """It makes tags comparable with time; nothing but the speed of collection rests on it."""
+    """The wall clock for tags. It affects how soon tombstones are collected, never correctness."""
     return time.time_ns() // 1_000_000
 
 
@@ -370,9 +376,9 @@ def _answer(decision: Decision, value: bytes | None) -> CpAnswer:
     return CpAnswer(kind.version(decision.register.tag), decision.acks, value, kind.expires_ms)
 
 
-def _refuse_if_withheld(why: str | None) -> None:
-    if why is not None:
-        raise Fenced(WITHHELD[why])
+def _refuse_if_withheld(reason: str | None) -> None:
+    if reason is not None:
+        raise Fenced(WITHHELD[reason])
 
 
 def _explain(what: str, decision: Decision) -> str:

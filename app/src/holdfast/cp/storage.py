@@ -1,4 +1,4 @@
-"""CP registers on Redis: what the cp_*.lua scripts of requests are sent, and what their replies mean."""
+"""CP registers on Redis: encodes requests for the cp_*.lua scripts and parses their replies."""
 
 from __future__ import annotations
 
@@ -22,9 +22,9 @@ UNINDEXED = "its key index is not built yet"
 
 
 class RedisRegisters:
-    """``contract.Storage`` on Redis, under the guards believed when it was made (one instance per operation).
+    """``contract.Storage`` on Redis for one operation, under the guards known when it was created.
 
-    A full node is asked again, to use its reserve, for tombstones and for the stores of a read (``reading``).
+    If a node is full, tombstones and a read's write-backs (``reading``) are retried using its memory reserve.
     """
 
     def __init__(self, nodes: Nodes, voters: Mapping[str, Guard], reading: bool = False) -> None:
@@ -81,8 +81,10 @@ class RedisRegisters:
             self._nodes.submit(node, script_command(scripts.CP_LIST, [scripts.GUARD], args, receiver.deadline, done))
 
     def _send_to_recovering(self, node: str, key: str, request: Request, deadline: float) -> NotDone:
-        """A node that is being healed gets stores, so that it comes back fresh. Its answer never counts; as it may keep
-        the value, it is not a certain refusal either."""
+        """Send stores to a node under repair, to keep it current.
+
+        Its reply never counts, but it may keep the value, so the failure is not certain.
+        """
         reason = f"not voting ({self._nodes.guard_state(node)})"
         guard = self._nodes.guards.healing(node)
         if guard is None or not isinstance(request, Store):
@@ -95,12 +97,12 @@ class RedisRegisters:
 
 
 def query_word(query: Query) -> str:
-    """What cp_query.lua is asked for."""
+    """The query type argument of cp_query.lua."""
     return "held" if query.bare else "value" if query.want_value else "clock" if query.clock else "tag"
 
 
 def queried(head: bytes, kind: bytes, value: bytes) -> Reply:
-    """What cp_query.lua answers for one register."""
+    """Parse cp_query.lua's reply for one register."""
     tag = head.decode()
     if " " not in tag:
         return Reply(_register(tag, kind, value))
@@ -131,14 +133,14 @@ def _listed(done: Callable[[Reply | NotDone], None], outcome: Outcome) -> None:
 
 
 def stored(register: Register, held: bytes, first: bytes, second: bytes) -> Reply | Floored:
-    """What cp_store.lua answers for one register: its tag, promise and floor, or 'FLOOR', floor and batch."""
+    """Parse cp_store.lua's reply for one register: (tag, promise, floor) or ('FLOOR', floor, batch)."""
     if held == b"FLOOR":
         return Floored("floor: the key may have been deleted and collected", True, first.decode(), second.decode())
     return Reply(register, first.decode(), second.decode())
 
 
 def _not_done(outcome: Outcome) -> NotDone:
-    """The scripts answer nothing but OK and the refusal of their guard."""
+    """Convert a failure. Any script reply other than OK is a guard refusal."""
     if isinstance(outcome, Answer):
         return NotDone("not voting (guard)", True)
     return NotDone(outcome.reason, outcome.certain)

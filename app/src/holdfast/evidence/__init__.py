@@ -1,1 +1,1 @@
-"""What a drill leaves behind: numbers and verdict from the probe alone, a page for people, an index, metrics."""
+"""Drill evidence: results and verdicts computed from the probe's log, HTML reports, an index and metrics."""

@@ -1,4 +1,4 @@
-"""The arguments of `holdfast evidence`. Light: every command of `holdfast` imports this."""
+"""Arguments of `holdfast evidence`. Every command imports this module, so keep its imports cheap."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`holdfast evidence`: files and exit codes of its commands."""
+"""The subcommands of `holdfast evidence`: file handling and exit codes."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from .drill_page import drill_page
 from .files import replace
 from .history import Run, cross_checked, runs
 from .index_page import index_page
-from .judge import judge, updated
+from .judge import evaluate, updated
 from .measure import measure
 from .period import has_findings, summarize, utc_day
 from .period_page import findings, period_page
@@ -29,25 +29,25 @@ def execute(arguments: argparse.Namespace) -> int:
 
 
 def _report(arguments: argparse.Namespace) -> int:
-    """Exit codes: judge.PASSED, FAILED, NOT_MEASURED."""
+    """Return the exit code PASSED, FAILED or NOT_MEASURED."""
     directory: Path = arguments.directory
     try:
         drill = load(directory)
-    except BrokenRecord as problem:
-        raise SettingsError(f"{directory}: {problem}") from None
+    except BrokenRecord as error:
+        raise SettingsError(f"{directory}: {error}") from None
     probe = directory / PROBE
     measurement = measure(probe, drill) if drill.drill or probe.exists() else None
     if arguments.running:
         drill = dataclasses.replace(drill, run_verdict="passed")
-    judgement = judge(drill, measurement)
-    said = {"verdict": judgement.verdict, "measured": judgement.measured, "reasons": judgement.reasons}
-    said |= {} if measurement is None else measurement.numbers()
+    evaluation = evaluate(drill, measurement)
+    summary = {"verdict": evaluation.verdict, "measured": evaluation.measured, "reasons": evaluation.reasons}
+    summary |= {} if measurement is None else measurement.numbers()
     if not arguments.running:
-        _write(directory / RECORD, json.dumps(updated(drill, measurement, judgement), indent=1) + "\n")
-        _write(directory / PAGE, drill_page(drill, measurement, judgement))
-        said["report"] = str(directory / PAGE)
-    sys.stdout.write(json.dumps(said) + "\n")
-    return judgement.exit_code
+        _write(directory / RECORD, json.dumps(updated(drill, measurement, evaluation), indent=1) + "\n")
+        _write(directory / PAGE, drill_page(drill, measurement, evaluation))
+        summary["report"] = str(directory / PAGE)
+    sys.stdout.write(json.dumps(summary) + "\n")
+    return evaluation.exit_code
 
 
 def _index(arguments: argparse.Namespace) -> int:
@@ -86,12 +86,12 @@ def _period(arguments: argparse.Namespace) -> int:
 def _runs(root: Path) -> list[Run]:
     try:
         return runs(root)
-    except OSError as problem:
-        raise SettingsError(f"{root}: cannot be listed ({problem.strerror})") from None
+    except OSError as error:
+        raise SettingsError(f"{root}: cannot be listed ({error.strerror})") from None
 
 
 def _write(path: Path, text: str) -> None:
     try:
         replace(path, text)
-    except OSError as problem:
-        raise SettingsError(f"{path}: cannot be written ({problem.strerror})") from None
+    except OSError as error:
+        raise SettingsError(f"{path}: cannot be written ({error.strerror})") from None

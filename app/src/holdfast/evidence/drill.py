@@ -1,5 +1,7 @@
-"""One run of a runbook as its record.json tells it. Whatever is missing or odd in what only is shown is left out;
-what verdict, times or numbers rest on must be right, or the record is broken."""
+"""Parses record.json, the record of one runbook run.
+
+Invalid display-only fields are ignored. An invalid field that the verdict or the results depend on raises BrokenRecord.
+"""
 
 from __future__ import annotations
 
@@ -28,12 +30,12 @@ MAX_BYTES = 8 << 20
 
 
 class BrokenRecord(Exception):
-    """The text says what is wrong with record.json."""
+    """record.json is missing or invalid; the message says how."""
 
 
 @dataclass(frozen=True, slots=True)
 class Phase:
-    """Times are seconds since 1970, None where there was none."""
+    """One phase of the runbook. ``started`` and ``ended`` are Unix times, or None if not recorded."""
 
     number: int
     title: str
@@ -48,7 +50,7 @@ class Phase:
 
 @dataclass(frozen=True, slots=True)
 class Drill:
-    """``run_verdict`` is the runbook's own; ``verdict`` counts the measurement in once ``judged``."""
+    """A run. ``run_verdict`` is the runbook's result; once ``evaluated``, ``verdict`` includes the measurement."""
 
     raw: dict[str, Any]
     name: str
@@ -66,8 +68,8 @@ class Drill:
     measured: bool
 
     @property
-    def judged(self) -> bool:
-        """`holdfast evidence report` has looked at it."""
+    def evaluated(self) -> bool:
+        """Whether `holdfast evidence report` has processed this record."""
         return isinstance(self.raw.get("measured"), bool)
 
     @property
@@ -116,7 +118,7 @@ class Drill:
 
     @property
     def switch(self) -> tuple[float | None, float | None]:
-        """Begin and end of the phase Switch, which may be several plays."""
+        """Start and end of the Switch phase, which may span several plays."""
         parts = [p for p in self.phases if p.title.split(" ")[0].lower() == "switch" and p.result != "skipped"]
         starts = [p.started for p in parts if p.started is not None]
         ends = [p.ended for p in parts if p.ended is not None]
@@ -136,8 +138,8 @@ def load(directory: Path) -> Drill:
         raw = json.loads(path.read_text(encoding="utf-8", errors="replace"))
     except FileNotFoundError:
         raise BrokenRecord(f"{RECORD} is missing: it was deleted, or the run has not written it") from None
-    except OSError as problem:
-        raise BrokenRecord(f"{RECORD} cannot be read ({problem.strerror})") from None
+    except OSError as error:
+        raise BrokenRecord(f"{RECORD} cannot be read ({error.strerror})") from None
     except (ValueError, RecursionError):
         raise BrokenRecord(f"{RECORD} is not valid JSON: it may be truncated") from None
     return parse(raw, directory.resolve().name)

@@ -1,16 +1,16 @@
-"""report.html: one run for people. Verdict first, then what clients saw, then what was done. Pure."""
+"""Renders report.html for one run: the verdict, the impact on clients, then the runbook's steps. Pure."""
 
 from __future__ import annotations
 
 from typing import Any
 
 from .drill import LIMITS, Drill
-from .drill_tables import about, clients, faces, facts, instrument, lock_and_counter, phases, repeat
-from .judge import NAMES, Judgement, met
+from .drill_tables import about, clients, facts, lock_and_counter, modes, phases, probe_details, repeat
+from .judge import NAMES, Evaluation, met
 from .markup import Child, Html, join, page, tag
 from .measure import Measurement
 from .style import STYLE
-from .timeline import pictures
+from .timeline import graphs
 from .words import count, day, duration
 
 MEANING = {
@@ -29,33 +29,33 @@ VERDICTS = {
 }
 
 
-def drill_page(drill: Drill, measurement: Measurement | None, judgement: Judgement) -> str:
+def drill_page(drill: Drill, measurement: Measurement | None, evaluation: Evaluation) -> str:
     kind = "Drill" if drill.drill else "Run"
     head = f"{drill.runbook} {kind.lower()}, {day(drill.started)}"
     body: list[Child] = [
         tag("p", tag("a", "All runs", href="../index.html"), class_="soft"),
         tag("h1", head),
         tag("p", drill.text("reason"), class_="soft") if drill.text("reason") else None,
-        _verdict(drill, measurement, judgement),
+        _verdict(drill, measurement, evaluation),
     ]
     if measurement is not None:
-        body += [_cards(drill, measurement), _timeline(drill, measurement), faces(measurement), clients(measurement)]
+        body += [_cards(drill, measurement), _timeline(drill, measurement), modes(measurement), clients(measurement)]
         body.append(lock_and_counter(measurement))
     body += [phases(drill), facts(drill), about(drill), repeat(drill)]
     if measurement is not None:
-        body += [instrument(measurement), _definitions()]
+        body += [probe_details(measurement), _definitions()]
     return page(head, STYLE, *body)
 
 
-def _verdict(drill: Drill, measurement: Measurement | None, judgement: Judgement) -> Html:
-    shown = judgement.verdict
-    if shown == "failed" and measurement is not None and not judgement.measured and drill.run_verdict == "passed":
+def _verdict(drill: Drill, measurement: Measurement | None, evaluation: Evaluation) -> Html:
+    shown = evaluation.verdict
+    if shown == "failed" and measurement is not None and not evaluation.measured and drill.run_verdict == "passed":
         shown = "unmeasured"
     class_, words = VERDICTS[shown]
     return tag(
         "section",
         tag("strong", words, id="verdict"),
-        tag("ul", [tag("li", reason) for reason in judgement.reasons]) if judgement.reasons else None,
+        tag("ul", [tag("li", reason) for reason in evaluation.reasons]) if evaluation.reasons else None,
         tag("p", _summary(measurement)),
         _link_note(drill, measurement),
         _zone_note(measurement),
@@ -71,13 +71,13 @@ def _summary(measurement: Measurement | None) -> str:
     if not measurement.measured:
         return "The probe's data is missing or unreliable. A drill cannot pass without measurements."
     numbers = measurement.numbers()
-    said = f"Writes recovered in {duration(numbers['rto_seconds'])}"
-    if not all(face.recovered for face in measurement.faces):
-        said = f"Writes were unavailable for at least {duration(numbers['rto_seconds'])}"
+    sentence = f"Writes recovered in {duration(numbers['rto_seconds'])}"
+    if not all(mode.recovered for mode in measurement.modes):
+        sentence = f"Writes were unavailable for at least {duration(numbers['rto_seconds'])}"
     lost = int(numbers["lost_acked_total"] or 0)
-    written = sum(face.acknowledged for face in measurement.faces)
+    written = sum(mode.acknowledged for mode in measurement.modes)
     loss = "none were lost" if not lost else f"{count(lost)} {'was' if lost == 1 else 'were'} lost"
-    return f"{said}. Of {count(written)} acknowledged writes, {loss}."
+    return f"{sentence}. Of {count(written)} acknowledged writes, {loss}."
 
 
 def _link_note(drill: Drill, measurement: Measurement | None) -> Html | None:
@@ -95,7 +95,7 @@ def _link_note(drill: Drill, measurement: Measurement | None) -> Html | None:
 def _zone_note(measurement: Measurement | None) -> Html | None:
     if not (measurement and measurement.measured and measurement.zone_loss):
         return None
-    return tag("p", measurement.zone_loss.note({face.mode: face.lost for face in measurement.faces}), id="zone")
+    return tag("p", measurement.zone_loss.note({mode.mode: mode.lost for mode in measurement.modes}), id="zone")
 
 
 def _recovered(drill: Drill) -> Html | None:
@@ -130,7 +130,7 @@ def _card(drill: Drill, measurement: Measurement, key: str, value: float | None)
 
     name = NAMES[key]
     target, aim = drill.targets.get(key), drill.aims.get(key)
-    open_ = key == "rto_seconds" and not all(face.recovered for face in measurement.faces)
+    open_ = key == "rto_seconds" and not all(mode.recovered for mode in measurement.modes)
     return tag(
         "article",
         tag("h3", name[0].upper() + name[1:]),
@@ -152,7 +152,7 @@ def _limit(name: str, words: str, value: float | None, limit: float | None) -> H
 
 
 def _bar(value: float, target: float | None, aim: float | None) -> Html | None:
-    """How much of the target was used; decoration, the numbers stand beside it."""
+    """A bar that shows the value relative to its target. Decorative: the card also gives the numbers."""
     if not target:
         return None
     full = max(target, value)
@@ -171,20 +171,23 @@ def _bar(value: float, target: float | None, aim: float | None) -> Html | None:
 
 
 def _timeline(drill: Drill, measurement: Measurement) -> Html | None:
-    if not any(face.seconds for face in measurement.faces):
+    if not any(mode.seconds for mode in measurement.modes):
         return None
-    drawn = pictures(drill, measurement)
+    elements = graphs(drill, measurement)
     return tag(
         "section",
         tag("h2", "Client timeline"),
-        [tag("div", tag("h3", title) if len(drawn) > 1 else None, picture, class_="panel") for title, picture in drawn],
+        [
+            tag("div", tag("h3", title) if len(elements) > 1 else None, graph, class_="panel")
+            for title, graph in elements
+        ],
         _legend(measurement),
     )
 
 
 def _legend(measurement: Measurement) -> Html:
-    def swatch(words: str, *drawn: Html) -> Html:
-        return tag("li", tag("svg", *drawn, viewBox="0 0 14 14", aria_hidden="true"), words)
+    def swatch(words: str, *elements: Html) -> Html:
+        return tag("li", tag("svg", *elements, viewBox="0 0 14 14", aria_hidden="true"), words)
 
     def box(class_: str, **more: Any) -> Html:
         return tag("rect", x="1", y="1", width="12", height="12", class_=class_, **more)

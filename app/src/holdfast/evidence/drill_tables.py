@@ -1,4 +1,4 @@
-"""The tables of report.html: faces, phases, facts, the run itself. Pure."""
+"""The tables of report.html: modes, clients, phases, findings and run details. Pure."""
 
 from __future__ import annotations
 
@@ -9,18 +9,18 @@ from typing import Any
 
 from .drill import PROBE, Drill
 from .markup import Child, Html, join, table, tag
-from .measure import Face, Measurement
-from .words import clock, count, duration, moment, percent
+from .measure import Measurement, ModeResult
+from .words import clock, count, duration, percent, timestamp
 
 MAX_FACTS = 500
 MAX_TEXT = 4000
 
 
-def faces(measurement: Measurement) -> Html | None:
-    shown = [face for face in measurement.faces if face.seconds]
+def modes(measurement: Measurement) -> Html | None:
+    shown = [result for result in measurement.modes if result.seconds]
     if not shown:
         return None
-    head = ["", *(face.mode.upper() for face in shown)]
+    head = ["", *(result.mode.upper() for result in shown)]
     rows: list[list[Child]] = []
     if measurement.measured:
         rows += [
@@ -53,8 +53,8 @@ def clients(measurement: Measurement) -> Html | None:
             "keep-alive, like an application" if client.keep_alive else "reconnects when DNS changes",
             duration(client.rto_seconds) + ("" if client.recovered else ", not recovered"),
         ]
-        for face in measurement.faces
-        for client in face.clients
+        for result in measurement.modes
+        for client in result.clients
     ]
     listed = table(["Client", "Connection", "RTO"], rows)
     return join(tag("h2", "Results by client"), tag("div", listed, class_="panel pad"))
@@ -85,29 +85,29 @@ def lock_and_counter(measurement: Measurement) -> Html | None:
     )
 
 
-def _rto(face: Face) -> str:
-    words = duration(face.rto_seconds)
-    if not face.recovered:
+def _rto(result: ModeResult) -> str:
+    words = duration(result.rto_seconds)
+    if not result.recovered:
         words = f"at least {words}, not recovered"
-    return f"{words} ({face.rto_client})" if face.rto_client else words
+    return f"{words} ({result.rto_client})" if result.rto_client else words
 
 
-def _latency(face: Face) -> str:
+def _latency(result: ModeResult) -> str:
     def shown(key: str) -> str:
-        value = face.latency.get(key)
+        value = result.latency.get(key)
         return "–" if value is None else f"{value:.3g}" if value < 1000 else f"{value:.0f}"
 
     return " / ".join(shown(key) for key in ("p50", "p99", "max")) + " ms"
 
 
-def _violations(face: Face) -> str:
-    explained = face.violations - face.unexplained_violations
-    unexplained = str(face.unexplained_violations or "none")
+def _violations(result: ModeResult) -> str:
+    explained = result.violations - result.unexplained_violations
+    unexplained = str(result.unexplained_violations or "none")
     return unexplained + (f", besides {explained} due to lost writes" if explained else "")
 
 
-def _outcomes(face: Face) -> str:
-    others = {k: v for k, v in face.outcomes.items() if k not in ("ok", "unsent")}
+def _outcomes(result: ModeResult) -> str:
+    others = {k: v for k, v in result.outcomes.items() if k not in ("ok", "unsent")}
     return ", ".join(f"{name} {number}" for name, number in sorted(others.items(), key=lambda o: -o[1])) or "none"
 
 
@@ -153,7 +153,7 @@ def phases(drill: Drill) -> Html | None:
 
 
 def facts(drill: Drill) -> Html | None:
-    rows = [[name, value] for name, value in flat(drill.raw.get("facts"))]
+    rows = [[name, value] for name, value in flatten(drill.raw.get("facts"))]
     if not rows:
         return None
     left = len(rows) - MAX_FACTS
@@ -170,14 +170,14 @@ def about(drill: Drill) -> Html:
         ["Operator", f"{drill.operator} {drill.text('operator_key')}".strip() or "–"],
         ["Commit", drill.text("git_commit") or "–"],
         ["Inventory", drill.text("inventory") or "–"],
-        ["Started", moment(drill.started)],
-        ["Ended", moment(drill.ended)],
-        ["Fault", f"{drill.fault_kind or 'none'}" + (f", {moment(drill.fault_at)}" if drill.fault_at else "")],
+        ["Started", timestamp(drill.started)],
+        ["Ended", timestamp(drill.ended)],
+        ["Fault", f"{drill.fault_kind or 'none'}" + (f", {timestamp(drill.fault_at)}" if drill.fault_at else "")],
         ["Runbook result", drill.run_verdict],
     ]
     if drill.text("failed_task"):
         rows.append(["Failed task", drill.text("failed_task")])
-    for name, value in list(flat(raw.get("arguments")))[:MAX_FACTS]:
+    for name, value in list(flatten(raw.get("arguments")))[:MAX_FACTS]:
         rows.append([f"Argument {name}", value])
     return join(tag("h2", "Run details"), tag("div", table(["", ""], rows, "facts"), class_="panel pad"))
 
@@ -200,20 +200,20 @@ def repeat(drill: Drill) -> Html:
     )
 
 
-def instrument(measurement: Measurement) -> Html | None:
-    of = measurement.probe
-    if not of:
+def probe_details(measurement: Measurement) -> Html | None:
+    probe = measurement.probe
+    if not probe:
         return None
-    unsent = ", ".join(f"{name} {number}" for name, number in of["unsent"].items()) or "none"
+    unsent = ", ".join(f"{name} {number}" for name, number in probe["unsent"].items()) or "none"
     rows: list[list[Child]] = [
-        ["Started", f"{moment(measurement.began)}, ran for {duration(measurement.length)}"],
-        ["Probe stalls", f"{of['stalls']}, total {duration(of['stalled_seconds'])}, "
-                           f"longest {duration(of['longest_stall_seconds'])}"],
-        ["Clock jumps", count(of["clock_jumps"])],
+        ["Started", f"{timestamp(measurement.began)}, ran for {duration(measurement.length)}"],
+        ["Probe stalls", f"{probe['stalls']}, total {duration(probe['stalled_seconds'])}, "
+                           f"longest {duration(probe['longest_stall_seconds'])}"],
+        ["Clock jumps", count(probe["clock_jumps"])],
         ["Skipped requests", unsent],
     ]  # fmt: skip
-    if of["cpu_share"] is not None:
-        rows.append(["CPU", f"{of['cpu_share'] * 100:.1f} % of a core"])
+    if probe["cpu_share"] is not None:
+        rows.append(["CPU", f"{probe['cpu_share'] * 100:.1f} % of a core"])
     return join(
         tag("h2", "Probe (measuring client)"),
         tag("div", table(["", ""], rows, "facts"), class_="panel pad"),
@@ -221,14 +221,14 @@ def instrument(measurement: Measurement) -> Html | None:
     )
 
 
-def flat(value: Any, name: str = "", depth: int = 0) -> Iterator[tuple[str, str]]:
-    """Nested objects as lines: `lag.db_g1` -> `0.2`. Lists of plain values stand in one line."""
+def flatten(value: Any, name: str = "", depth: int = 0) -> Iterator[tuple[str, str]]:
+    """Flatten nested data into (dotted name, text) pairs. A list of scalars becomes one pair."""
     if isinstance(value, dict) and depth < 6:
         for key, part in value.items():
-            yield from flat(part, f"{name}.{key}" if name else str(key), depth + 1)
+            yield from flatten(part, f"{name}.{key}" if name else str(key), depth + 1)
     elif isinstance(value, list) and depth < 6 and any(isinstance(part, (dict, list)) for part in value):
         for number, part in enumerate(value, start=1):
-            yield from flat(part, f"{name}.{number}", depth + 1)
+            yield from flatten(part, f"{name}.{number}", depth + 1)
     elif isinstance(value, list):
         yield name, ", ".join(_plain(part) for part in value) or "none"
     elif value is not None or name:

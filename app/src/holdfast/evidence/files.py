@@ -1,4 +1,4 @@
-"""Files that are whole or not there: a page or a record is replaced at once, never seen half written."""
+"""Atomic file replacement, so that readers never see a partly written page or record."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from pathlib import Path
 
 
 def replace(path: Path, text: str) -> None:
-    """Writes ``text`` to ``path``, keeping the mode of what was there (0644 if nothing was). Raises OSError."""
+    """Write ``text`` to ``path``, preserving its mode (0644 for a new file). Raises OSError."""
     mode = path.stat().st_mode & 0o777 if path.exists() else 0o644
     handle, name = tempfile.mkstemp(prefix=f".{path.name}.", suffix=".new", dir=path.parent)
     try:

@@ -1,4 +1,4 @@
-"""All runs under one directory, newest first; what cannot be read is listed, not fatal."""
+"""Lists the runs in a directory, newest first. An unreadable record is listed as broken instead of raising."""
 
 from __future__ import annotations
 
@@ -16,7 +16,11 @@ _STAMP = re.compile(r"(\d{4})-?(\d\d)-?(\d\d)T(\d\d):?(\d\d):?(\d\d)")
 
 @dataclass(frozen=True, slots=True)
 class Run:
-    """``drill`` or, of a broken one, ``problem``. ``at``: seconds since 1970, of a broken one by its name."""
+    """A run directory.
+
+    ``at`` is its Unix start time. If the record is broken, ``drill`` is None, ``problem`` says why, and ``at`` comes
+    from the directory's name.
+    """
 
     name: str
     at: float
@@ -49,8 +53,8 @@ def _run(path: Path) -> Run:
     page = os.access(path / PAGE, os.R_OK)
     try:
         drill = load(path)
-    except BrokenRecord as problem:
-        return Run(path.name, _named_time(path.name), page, None, str(problem))
+    except BrokenRecord as error:
+        return Run(path.name, _named_time(path.name), page, None, str(error))
     return Run(path.name, drill.started, page, drill, sha256=hashlib.sha256((path / RECORD).read_bytes()).hexdigest())
 
 

@@ -1,4 +1,4 @@
-"""index.html: all runs, newest first, and how the numbers of each runbook's drills went. Pure."""
+"""Renders index.html: all runs, newest first, and each runbook's RTO and RPO trends. Pure."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from .history import Run
 from .markup import Child, Html, join, page, table, tag
 from .style import STYLE
 from .trend import Point, trend
-from .words import count, day, duration, moment
+from .words import count, day, duration, timestamp
 
 HEAD = ["Run", "Started", "Verdict", "RTO", "RPO", "Lost writes", "Note"]
 TITLE = "Drill and runbook history"
@@ -27,7 +27,7 @@ def index_page(runs: list[Run], now: float) -> str:
         tag("div", table(HEAD, [_row(run) for run in runs], "runs"), class_="panel pad")
         if runs
         else tag("p", "No runs yet."),
-        tag("footer", f"Generated {moment(now)} by holdfast evidence index."),
+        tag("footer", f"Generated {timestamp(now)} by holdfast evidence index."),
     ]
     return page(TITLE, STYLE, *body)
 
@@ -35,10 +35,10 @@ def index_page(runs: list[Run], now: float) -> str:
 def _summary(runs: list[Run], drills: list[Drill]) -> str:
     broken = sum(run.drill is None for run in runs)
     passed = sum(drill.shown_verdict == "passed" for drill in drills)
-    said = f"Drills: {len(drills)}, passed: {passed}."
+    sentence = f"Drills: {len(drills)}, passed: {passed}."
     if len(runs) - broken - len(drills):
-        said += f" Other runs: {len(runs) - broken - len(drills)}."
-    return said + (f" Unreadable records: {broken}." if broken else "")
+        sentence += f" Other runs: {len(runs) - broken - len(drills)}."
+    return sentence + (f" Unreadable records: {broken}." if broken else "")
 
 
 def _row(run: Run) -> list[Child]:
@@ -51,7 +51,7 @@ def _row(run: Run) -> list[Child]:
     verdict = drill.shown_verdict
     status = badge(verdict, SIGNS[verdict])
     if drill.drill and not drill.measured:
-        status = badge("unmeasured", "? not measured" if drill.judged else "? not evaluated")
+        status = badge("unmeasured", "? not measured" if drill.evaluated else "? not evaluated")
     return [
         name,
         day(drill.started),
@@ -74,15 +74,15 @@ def badge(class_: str, words: str) -> Html:
 
 
 def trends(drills: list[Drill], to_scale: bool = False) -> Html | None:
-    """Of each runbook with a measured drill: the latest ones evenly spaced or, ``to_scale``, all on a time axis."""
+    """Trend graphs per runbook: the latest measured drills evenly spaced or, with ``to_scale``, all by date."""
     by_name: dict[str, list[Drill]] = {}
     for drill in reversed(drills):
         if drill.measured and drill.number("rto_seconds") is not None:
             by_name.setdefault(drill.runbook, []).append(drill)
     drawn = []
-    for name, of in sorted(by_name.items()):
-        pictures = [_trend(of, "rto_seconds", "RTO", to_scale), _trend(of, "rpo_seconds", "RPO", to_scale)]
-        drawn.append(join(tag("h3", name), tag("div", pictures, class_="trends")))
+    for name, series in sorted(by_name.items()):
+        graphs = [_trend(series, "rto_seconds", "RTO", to_scale), _trend(series, "rpo_seconds", "RPO", to_scale)]
+        drawn.append(join(tag("h3", name), tag("div", graphs, class_="trends")))
     if not drawn:
         return None
     note = "Dots are passed drills, crosses failed ones. The scale is logarithmic; targets are the latest drill's."
@@ -91,7 +91,9 @@ def trends(drills: list[Drill], to_scale: bool = False) -> Html | None:
 
 def _trend(drills: list[Drill], key: str, name: str, to_scale: bool) -> Html:
     points = [
-        Point(d.started, d.number(LIMITS[key]) or d.number(key) or 0.0, d.shown_verdict == "passed", moment(d.started))
+        Point(
+            d.started, d.number(LIMITS[key]) or d.number(key) or 0.0, d.shown_verdict == "passed", timestamp(d.started)
+        )
         for d in (drills if to_scale else drills[-MAX_POINTS:])
     ]
     return tag(

@@ -1,4 +1,4 @@
-"""The verdict of a run: its own, and of a drill what was measured against the targets. Pure."""
+"""Derives a run's verdict from the runbook's result and from the measurements against their targets. Pure."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import Any
 from ..probe.records import stamp
 from .clients import Client
 from .drill import LIMITS, Drill
-from .measure import Face, Measurement
+from .measure import Measurement, ModeResult
 from .words import duration
 
 PASSED, FAILED, NOT_MEASURED = 0, 3, 4
@@ -23,8 +23,8 @@ NAMES = {
 
 
 @dataclass(frozen=True, slots=True)
-class Judgement:
-    """``reasons``: why it did not pass, most important first. ``measured`` is False of a run without a probe."""
+class Evaluation:
+    """``reasons``: why the run did not pass, most important first. ``measured`` is False without valid probe data."""
 
     verdict: str
     measured: bool
@@ -32,8 +32,8 @@ class Judgement:
     exit_code: int
 
 
-def judge(drill: Drill, measurement: Measurement | None) -> Judgement:
-    """``measurement`` None: a run that is no drill and has no probe; its own verdict stands."""
+def evaluate(drill: Drill, measurement: Measurement | None) -> Evaluation:
+    """``measurement`` is None for a non-drill run without a probe; the runbook's result is then the verdict."""
     reasons = []
     if drill.run_verdict == "failed":
         task = drill.text("failed_task")
@@ -41,36 +41,38 @@ def judge(drill: Drill, measurement: Measurement | None) -> Judgement:
     elif drill.run_verdict == "interrupted":
         reasons.append("the runbook was interrupted")
     if measurement is None:
-        return Judgement(drill.run_verdict, False, reasons, FAILED if reasons else PASSED)
+        return Evaluation(drill.run_verdict, False, reasons, FAILED if reasons else PASSED)
     if not measurement.measured:
         reasons += [f"not measured: {problem}" for problem in measurement.problems or ["the probe has no target"]]
-        return Judgement(_not_passed(drill), False, reasons, NOT_MEASURED)
+        return Evaluation(_not_passed(drill), False, reasons, NOT_MEASURED)
     reasons += _missed(drill, measurement) + _coordination(drill, measurement.lock_and_counter)
     if measurement.zone_loss:
-        reasons += measurement.zone_loss.reasons(sum(face.lost for face in measurement.faces if face.mode == "cp"))
+        reasons += measurement.zone_loss.reasons(
+            sum(result.lost for result in measurement.modes if result.mode == "cp")
+        )
     verdict = _not_passed(drill) if reasons else "passed"
-    return Judgement(verdict, True, reasons, FAILED if reasons else PASSED)
+    return Evaluation(verdict, True, reasons, FAILED if reasons else PASSED)
 
 
-def updated(drill: Drill, measurement: Measurement | None, judgement: Judgement) -> dict[str, Any]:
-    """record.json with the numbers in it. The runbook's own verdict is kept as ``run_verdict``."""
+def updated(drill: Drill, measurement: Measurement | None, evaluation: Evaluation) -> dict[str, Any]:
+    """The contents of record.json with the results added. The runbook's result is kept as ``run_verdict``."""
     record = dict(drill.raw)
     record |= {
         "run_verdict": drill.run_verdict,
-        "verdict": judgement.verdict,
-        "measured": judgement.measured,
-        "reasons": judgement.reasons,
+        "verdict": evaluation.verdict,
+        "measured": evaluation.measured,
+        "reasons": evaluation.reasons,
         "targets": dict(drill.raw.get("targets") or {}) | drill.targets,
     }
     if measurement is None:
         return record
     record |= measurement.numbers()
     record["measurement"] = None
-    if measurement.measured and measurement.moment is not None:
+    if measurement.measured and measurement.reference is not None:
         record["measurement"] = {
-            "moment": stamp(measurement.began + measurement.moment),
-            "moment_is": measurement.moment_is,
-            "faces": {face.mode: _face(face) for face in measurement.faces},
+            "moment": stamp(measurement.began + measurement.reference),
+            "moment_is": measurement.reference_kind,
+            "faces": {result.mode: _mode_json(result) for result in measurement.modes},
             "lock_and_counter": measurement.lock_and_counter,
         }
         if measurement.zone_loss:
@@ -82,22 +84,22 @@ def met(value: float, limit: float) -> bool:
     return value <= limit
 
 
-def _face(face: Face) -> dict[str, Any]:
+def _mode_json(result: ModeResult) -> dict[str, Any]:
     return {
-        "rto_seconds": face.rto_seconds,
-        "rto_client": face.rto_client,
-        "recovered": face.recovered,
-        "rpo_seconds": face.rpo_seconds,
-        "loss_window_seconds": face.loss_window_seconds,
-        "lost_acked_total": face.lost,
-        "lost_acked_writes": face.lost_before,
-        "lost_acked_after_fault": face.lost_after,
-        "refused_seconds": face.refused_seconds,
-        "acknowledged": face.acknowledged,
-        "outcome_unknown": face.outcome_unknown,
-        "availability": face.availability,
-        "violations": face.violations,
-        "clients": {client.name: _client(client) for client in face.clients},
+        "rto_seconds": result.rto_seconds,
+        "rto_client": result.rto_client,
+        "recovered": result.recovered,
+        "rpo_seconds": result.rpo_seconds,
+        "loss_window_seconds": result.loss_window_seconds,
+        "lost_acked_total": result.lost,
+        "lost_acked_writes": result.lost_before,
+        "lost_acked_after_fault": result.lost_after,
+        "refused_seconds": result.refused_seconds,
+        "acknowledged": result.acknowledged,
+        "outcome_unknown": result.outcome_unknown,
+        "availability": result.availability,
+        "violations": result.violations,
+        "clients": {client.name: _client(client) for client in result.clients},
     }
 
 
@@ -110,8 +112,8 @@ def _client(client: Client) -> dict[str, Any]:
     }
 
 
-def _not_recovered(face: Face) -> str:
-    waiting = [client for client in face.clients if not client.recovered]
+def _not_recovered(result: ModeResult) -> str:
+    waiting = [client for client in result.clients if not client.recovered]
     if not all(client.keep_alive for client in waiting):
         return "some clients had not recovered when the probe ended"
     if stuck := waiting[0].stuck:
@@ -125,12 +127,12 @@ def _not_recovered(face: Face) -> str:
 
 def _missed(drill: Drill, measurement: Measurement) -> list[str]:
     reasons = []
-    for face in measurement.faces:
-        name = face.mode.upper()
-        if not face.recovered:
-            reasons.append(f"{name}: {_not_recovered(face)}")
-        if face.unexplained_violations:
-            reasons.append(f"{name}: {face.unexplained_violations} responses violated the consistency guarantee")
+    for result in measurement.modes:
+        name = result.mode.upper()
+        if not result.recovered:
+            reasons.append(f"{name}: {_not_recovered(result)}")
+        if result.unexplained_violations:
+            reasons.append(f"{name}: {result.unexplained_violations} responses violated the consistency guarantee")
     numbers = measurement.numbers()
     for key, figure in LIMITS.items():
         value, limit = numbers[figure], drill.targets.get(key)

@@ -1,6 +1,6 @@
-"""HTML and SVG in which every text is escaped unless it was made here. Pure.
+"""Builds HTML and SVG with automatic escaping. Pure.
 
-``tag`` is the only way to markup: a plain ``str`` among its children or attributes is text, whatever it holds.
+Create all markup with ``tag``. It always escapes a plain ``str``, whether child or attribute.
 """
 
 from __future__ import annotations
@@ -9,13 +9,13 @@ import html
 import re
 from collections.abc import Iterable
 
-#: Control characters, lone surrogates, and marks that turn the direction of text and so can make it say another thing.
+#: Control characters, lone surrogates, and bidirectional marks, which could disguise text.
 _HIDDEN = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\u200e\u200f\u202a-\u202e\u2066-\u2069\ud800-\udfff]")
 _VOID = frozenset({"meta", "link", "br", "path", "rect", "line", "circle"})
 
 
 class Html(str):
-    """Text that is markup already."""
+    """Markup that must not be escaped again."""
 
     __slots__ = ()
 
@@ -61,7 +61,7 @@ def _attribute(key: str, value: str | float | bool | None) -> str:
 
 
 def table(head: list[str], rows: list[list[Child]], class_: str = "", caption: str = "") -> Html:
-    """On a narrow screen each row becomes a card, its cells labelled by the heads; the roles keep it a table."""
+    """On narrow screens each row becomes a labelled card. The ARIA roles keep it a table for screen readers."""
     return tag(
         "table",
         tag("caption", caption) if caption else None,
@@ -80,7 +80,7 @@ def _row(head: list[str], row: list[Child]) -> Html:
 
 
 def page(title: str, style: str, *body: Child) -> str:
-    """A whole document that can load nothing: it holds no script, and its policy forbids both."""
+    """A self-contained document. Its content security policy forbids scripts and external resources."""
     policy = "default-src 'none'; style-src 'unsafe-inline'; img-src data:; base-uri 'none'; form-action 'none'"
     head = tag(
         "head",

@@ -1,10 +1,9 @@
-"""What the probe of a drill shows, from its file alone. Definitions are those of `probe/report.py`; on top of them:
+"""Computes a drill's results from the probe's log. Adds these terms to those of probe/report.py:
 
-- *moment*: the fault; of a run without one the begin of the phase Switch, or else of the run.
-- *RTO* of a face is that of its worst client: the last one to be served again, not the first. That of a drill is the
-  worst face's.
-- *refused*: the longest time between two acknowledged writes of one client in which a write of it was refused.
-- What could not be measured for sure is a *problem*. A run with a problem has a picture but no numbers.
+- *reference time*: the fault; without one, the start of the Switch phase, or else of the run.
+- *RTO*: for a mode, that of the last client to recover. For a drill, that of the worst mode.
+- *refused*: the longest gap between one client's acknowledged writes that contains a failed write.
+- *problem*: anything that makes the measurement unreliable. Such a run gets a timeline but no results.
 """
 
 from __future__ import annotations
@@ -23,17 +22,20 @@ from .clients import Client, Failures, measure_client, refused_seconds
 from .drill import FIGURES, Drill
 from .zone_loss import ZoneLog, ZoneLoss
 
-#: A probe that itself did not run for so long, or for this share of the time, has not measured the service.
+#: The measurement is invalid if the probe itself stalled or skipped requests beyond these limits.
 MAX_STALL_SEC = 5.0
 MAX_STALLED_SHARE = 0.1
 MAX_UNSENT_SHARE = 0.1
-#: Wall-clock times (fault, phases) are placed on the probe's clock; a step larger than this puts them elsewhere.
+#: The fault and the phases are mapped from wall-clock time to the probe's clock. A larger step would misplace them.
 MAX_CLOCK_STEP_SEC = 1.0
 
 
 @dataclass(frozen=True, slots=True)
-class Face:
-    """Times are seconds since the probe's begin. ``seconds``: [second, offered, accepted, unsent] writes."""
+class ModeResult:
+    """Results for CP or AP.
+
+    Times are seconds since the probe started. ``seconds`` has the write counts as [second, offered, accepted, unsent].
+    """
 
     mode: str
     seconds: list[list[int]]
@@ -73,40 +75,40 @@ class Face:
 
 @dataclass(frozen=True, slots=True)
 class Measurement:
-    """``began`` is wall clock, ``moment`` seconds after it."""
+    """``began`` is the probe's Unix start time; ``reference`` is the reference time in seconds after that."""
 
     problems: list[str]
-    faces: list[Face]
+    modes: list[ModeResult]
     began: float = 0.0
     length: float = 0.0
-    moment: float | None = None
-    moment_is: str = ""
+    reference: float | None = None
+    reference_kind: str = ""
     probe: dict[str, Any] = field(default_factory=dict)
     lock_and_counter: dict[str, int] | None = None
     zone_loss: ZoneLoss | None = None
 
     @property
     def measured(self) -> bool:
-        return not self.problems and bool(self.faces)
+        return not self.problems and bool(self.modes)
 
     def numbers(self) -> dict[str, float | int | None]:
-        """The worst face counts for times; losses and the loss window cover all faces. None: not measured."""
+        """The headline results, None if not measured. Times are the worst mode's; losses cover all modes."""
         if not self.measured:
             return dict.fromkeys(FIGURES)
-        span_ends = [at for face in self.faces for at in face.loss_span or ()]
+        span_ends = [at for mode in self.modes for at in mode.loss_span or ()]
         return {
-            "rto_seconds": max(f.rto_seconds for f in self.faces),
-            "rpo_seconds": max(f.rpo_seconds for f in self.faces),
-            "loss_window_seconds": loss_window(span_ends, self.moment or 0.0),
-            "lost_acked_total": sum(f.lost for f in self.faces),
-            "lost_acked_writes": sum(f.lost_before for f in self.faces),
-            "lost_acked_after_fault": sum(f.lost_after for f in self.faces),
-            "refused_seconds": max(f.refused_seconds for f in self.faces),
+            "rto_seconds": max(f.rto_seconds for f in self.modes),
+            "rpo_seconds": max(f.rpo_seconds for f in self.modes),
+            "loss_window_seconds": loss_window(span_ends, self.reference or 0.0),
+            "lost_acked_total": sum(f.lost for f in self.modes),
+            "lost_acked_writes": sum(f.lost_before for f in self.modes),
+            "lost_acked_after_fault": sum(f.lost_after for f in self.modes),
+            "refused_seconds": max(f.refused_seconds for f in self.modes),
         }
 
 
 def measure(path: Path, drill: Drill) -> Measurement:
-    """Memory: some 30 bytes a write. Never raises for what is in the file."""
+    """Uses about 30 bytes per write. An invalid log is reported in ``problems`` and never raises."""
     failures: dict[str, Failures] = defaultdict(Failures)
     report, zone, number = Report(), ZoneLog(), 0
     try:
@@ -122,10 +124,10 @@ def measure(path: Path, drill: Drill) -> Measurement:
         return _measure(report, failures, zone, drill)
     except FileNotFoundError:
         return Measurement(["probe.jsonl is missing: no probe measured this run"], [])
-    except OSError as problem:
-        return Measurement([f"probe.jsonl cannot be read ({problem.strerror})"], [])
-    except NoRun as problem:
-        return Measurement([str(problem)], [])
+    except OSError as error:
+        return Measurement([f"probe.jsonl cannot be read ({error.strerror})"], [])
+    except NoRun as error:
+        return Measurement([str(error)], [])
     except (LookupError, TypeError, ValueError, AttributeError, OverflowError, MemoryError):
         return Measurement([f"probe.jsonl is corrupt at line {number}"], [])
 
@@ -133,24 +135,26 @@ def measure(path: Path, drill: Drill) -> Measurement:
 def _measure(report: Report, failures: dict[str, Failures], zone: ZoneLog, drill: Drill) -> Measurement:
     result = report.result()
     wall = parse_time(result["start"])
-    at, kind = _moment(drill)
-    moment = at - wall
-    inside = 0 <= moment <= result["seconds"]
-    mono = report.began + moment
-    faces = [
-        _face(mode, of, report, failures, mono if inside and result["verified"] else None, zone.pinned)
-        for mode, of in sorted(result["modes"].items(), reverse=True)  # CP first
+    at, kind = _reference_time(drill)
+    reference = at - wall
+    inside = 0 <= reference <= result["seconds"]
+    mono = report.began + reference
+    modes = [
+        _mode_result(mode, stats, report, failures, mono if inside and result["verified"] else None, zone.pinned)
+        for mode, stats in sorted(result["modes"].items(), reverse=True)  # CP first
     ]
     problems = _problems(result, report)
     if not inside:
         problems.append(f"the {kind} is outside the probe's run ({result['start']} to {result['end']})")
     else:
         problems += _coverage(report, drill, mono, wall, kind) + zone.problems(report, mono)
-    seconds, probe, both = result["seconds"], result["probe"], result["lock_and_counter"]
-    return Measurement(problems, faces, wall, seconds, moment if inside else None, kind, probe, both, zone.result(mono))
+    seconds, probe, coordination = result["seconds"], result["probe"], result["lock_and_counter"]
+    return Measurement(
+        problems, modes, wall, seconds, reference if inside else None, kind, probe, coordination, zone.result(mono)
+    )
 
 
-def _moment(drill: Drill) -> tuple[float, str]:
+def _reference_time(drill: Drill) -> tuple[float, str]:
     if drill.fault_at is not None:
         return drill.fault_at, "fault"
     started, _ = drill.switch
@@ -160,7 +164,7 @@ def _moment(drill: Drill) -> tuple[float, str]:
 
 
 def _problems(result: dict[str, Any], report: Report) -> list[str]:
-    """Why the file as a whole proves nothing."""
+    """Reasons why the whole log is unreliable."""
     problems, probe = [], result["probe"]
     if not result["modes"]:
         problems.append("the probe had no target")
@@ -170,13 +174,13 @@ def _problems(result: dict[str, Any], report: Report) -> list[str]:
         problems.append(f"the probe made {report.ended['requests']} requests, but its log contains {report.requests}")
     if not result["verified"]:
         problems.append("writes were not read back: run `holdfast probe verify`, then regenerate the report")
-    for mode, of in result["modes"].items():
-        never, holes = of["recovery"].get(NEVER_READ, 0), of["recovery"]["unrecorded"]
+    for mode, stats in result["modes"].items():
+        never, holes = stats["recovery"].get(NEVER_READ, 0), stats["recovery"]["unrecorded"]
         if never:
             problems.append(f"{mode.upper()}: {never} acknowledged writes were not read back: run verify again")
         if holes:
             problems.append(f"{mode.upper()}: {holes} writes are missing from the log")
-        write = of["operations"].get("write")
+        write = stats["operations"].get("write")
         if write is None or not write["offered"]:
             problems.append(f"{mode.upper()}: nothing was written")
         elif write["unsent"] > MAX_UNSENT_SHARE * (write["offered"] + write["unsent"]):
@@ -193,63 +197,63 @@ def _problems(result: dict[str, Any], report: Report) -> list[str]:
     return problems
 
 
-def _coverage(report: Report, drill: Drill, moment: float, wall: float, kind: str) -> list[str]:
-    """The probe must have been served right before the moment, and gone on until the switch was done."""
+def _coverage(report: Report, drill: Drill, reference: float, wall: float, kind: str) -> list[str]:
+    """Check that every client was served just before the reference time, and that the probe outlasted the switch."""
     problems = []
     for writer, log in report.acks.writers.items():
         patience = report.patience * (RESPONSE_TIMEOUTS if log.keep_alive else 1)
-        if not any(moment - patience <= log.acked_at[seq] <= moment for seq in log.acked()):
+        if not any(reference - patience <= log.acked_at[seq] <= reference for seq in log.acked()):
             problems.append(f"{writer}: no write was acknowledged in the {patience:.1f} s before the {kind}")
     _, ended = drill.switch
-    needed = moment + report.patience if ended is None else max(moment, ended - wall + report.began)
+    needed = reference + report.patience if ended is None else max(reference, ended - wall + report.began)
     if report.written_until < needed:
         problems.append(f"the probe ended {needed - report.written_until:.1f} s too early to observe the outcome")
     return problems
 
 
-def _face(
+def _mode_result(
     mode: str,
-    of: dict[str, Any],
+    stats: dict[str, Any],
     report: Report,
     failures: dict[str, Failures],
-    moment: float | None,
+    reference: float | None,
     pinned: list[str],
-) -> Face:
-    """``moment``: on the probe's clock; None: there are no RTO and RPO."""
+) -> ModeResult:
+    """``reference`` is on the probe's clock. If it is None, RTO and RPO are not computed."""
     logs = {w: log for w, log in report.acks.writers.items() if log.mode == mode}
     served = [writer for writer in logs if writer not in pinned]
-    write = of["operations"].get("write", {})
-    unexplained = of["violations"] - of["reads"]["stale_of_lost_writes"]
-    if mode == "ap" and of["recovery"].get(LOST):
-        unexplained = 0  # which of AP's promises a lost write broke cannot be told
-    face: dict[str, Any] = {
+    write = stats["operations"].get("write", {})
+    unexplained = stats["violations"] - stats["reads"]["stale_of_lost_writes"]
+    if mode == "ap" and stats["recovery"].get(LOST):
+        unexplained = 0  # AP violations cannot be separated from the effects of lost writes
+    fields: dict[str, Any] = {
         "mode": mode,
         "seconds": write.get("per_second", []),
         "availability": write.get("availability"),
         "latency": write.get("latency_ms", {}),
         "outcomes": write.get("outcomes", {}),
-        "acknowledged": of["recovery"]["acknowledged"],
-        "outcome_unknown": of["recovery"]["outcome_unknown"],
+        "acknowledged": stats["recovery"]["acknowledged"],
+        "outcome_unknown": stats["recovery"]["outcome_unknown"],
         "refused_seconds": max((refused_seconds(logs[w], failures[w], report) for w in served), default=0.0),
-        "violations": of["violations"],
+        "violations": stats["violations"],
         "unexplained_violations": max(0, unexplained),
     }
-    if moment is None:
-        return Face(**face)
+    if reference is None:
+        return ModeResult(**fields)
     lost = sorted(at for log in logs.values() for at in log.ack_times(LOST))
-    before = bisect_right(lost, moment)
+    before = bisect_right(lost, reference)
     seconds: dict[int, int] = {}
     for at in (at for log in logs.values() for at in log.lost_times()):
         second = int(at - report.began)
         seconds[second] = seconds.get(second, 0) + 1
-    return Face(
-        **face,
-        clients=[measure_client(writer, failures[writer], report, moment) for writer in served],
-        rpo_seconds=round(moment - lost[0], 3) if before else 0.0,
-        loss_window_seconds=loss_window(lost, moment),
+    return ModeResult(
+        **fields,
+        clients=[measure_client(writer, failures[writer], report, reference) for writer in served],
+        rpo_seconds=round(reference - lost[0], 3) if before else 0.0,
+        loss_window_seconds=loss_window(lost, reference),
         lost=sum(seconds.values()),
         lost_before=before,
         lost_after=len(lost) - before,
         lost_at=seconds,
-        loss_span=(lost[0] - report.began, max(moment, lost[-1]) - report.began) if lost else None,
+        loss_span=(lost[0] - report.began, max(reference, lost[-1]) - report.began) if lost else None,
     )

@@ -35,8 +35,8 @@ def textfile(runs: list[Run]) -> str:
         "holdfast_drill_last_run_timestamp_seconds": {n: d.last_at for n, d in newest.items()},
     }
     lines = []
-    for metric, words in _METRICS.items():
-        lines += [f"# HELP {metric} {words}", f"# TYPE {metric} gauge"]
+    for metric, help_text in _METRICS.items():
+        lines += [f"# HELP {metric} {help_text}", f"# TYPE {metric} gauge"]
         for name, value in sorted(values[metric].items()):
             if value is not None:
                 lines.append(f'{metric}{{runbook="{_label(name)}"}} {_value(value)}')
@@ -47,7 +47,7 @@ def textfile(runs: list[Run]) -> str:
 
 
 def _label(text: str) -> str:
-    """A newline in a name must not begin a line of its own."""
+    """Escape a label value, so that a newline or quote in it cannot break the format."""
     clean = text.encode("utf-8", "replace").decode()
     return clean.replace("\\", "\\\\").replace('"', '\\"').replace("\n", "\\n")
 

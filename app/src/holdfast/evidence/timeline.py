@@ -1,6 +1,6 @@
-"""The picture of a run: accepted and refused writes per second, the runbook's phases, the fault, what was lost. Pure.
+"""The SVG timeline of a run: accepted and failed writes per second, phases, the fault and lost writes. Pure.
 
-Nothing is told by colour alone: refused bars are hatched, gaps and losses carry words, phases their numbers.
+Nothing relies on colour alone: failures are hatched, gaps and losses are labelled, and phases are numbered.
 """
 
 from __future__ import annotations
@@ -10,17 +10,17 @@ from dataclasses import dataclass
 
 from .drill import Drill
 from .markup import Html, join, tag
-from .measure import Face, Measurement
+from .measure import Measurement, ModeResult
 from .words import clock, count, duration
 
 STEPS = (1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 14400, 43200, 86400)
 BAND, FLAG, PLOT, STRIP, AXIS = 24.0, 20.0, 112.0, 14.0, 36.0
-LETTER = 6.7
+CHAR_WIDTH = 6.7
 
 
 @dataclass(frozen=True, slots=True)
 class Scale:
-    """Seconds since the probe's begin to x."""
+    """Maps seconds since the probe started to x coordinates."""
 
     start: float
     end: float
@@ -35,54 +35,60 @@ class Scale:
         return self.start <= at <= self.end
 
 
-def pictures(drill: Drill, measurement: Measurement) -> list[tuple[str, Html]]:
-    """(heading, markup): the whole run and, when the outage is a small part of it, a closer look. Each is drawn twice,
-    for wide and for narrow screens; the style sheet shows one."""
+def graphs(drill: Drill, measurement: Measurement) -> list[tuple[str, Html]]:
+    """(heading, SVG) for the full run, plus a detail view if the outage is a small part of it.
+
+    Each has a wide and a narrow variant, and the style sheet shows one.
+    """
     whole = (0.0, max(measurement.length, 1.0))
     ranges = [("Full run", whole)]
-    near = _near(measurement)
+    near = _detail_range(measurement)
     if near is not None and near[1] - near[0] < 0.5 * (whole[1] - whole[0]):
         ranges.append(("Detail", near))
-    return [(title, _both(drill, measurement, part, f"p{i}")) for i, (title, part) in enumerate(ranges)]
+    return [(title, _wide_and_narrow(drill, measurement, part, f"p{i}")) for i, (title, part) in enumerate(ranges)]
 
 
 def summary(drill: Drill, measurement: Measurement) -> str:
-    """The picture in words."""
-    said = [f"Accepted and failed writes per second over {duration(measurement.length)}."]
-    if measurement.moment is not None:
-        said.append(f"The {measurement.moment_is} was at {clock(measurement.began + measurement.moment)} UTC.")
-    for face in measurement.faces:
+    """The graph's text alternative for screen readers."""
+    sentences = [f"Accepted and failed writes per second over {duration(measurement.length)}."]
+    if measurement.reference is not None:
+        sentences.append(
+            f"The {measurement.reference_kind} was at {clock(measurement.began + measurement.reference)} UTC."
+        )
+    for result in measurement.modes:
         if measurement.measured:
-            said.append(f"{face.mode.upper()}: RTO {duration(face.rto_seconds)}, {face.lost} acknowledged writes lost.")
+            sentences.append(
+                f"{result.mode.upper()}: RTO {duration(result.rto_seconds)}, {result.lost} acknowledged writes lost."
+            )
     phases = ", ".join(f"{p.number} {p.title} {duration(p.seconds)}" for p in drill.phases if p.seconds is not None)
-    return " ".join(said) + (f" Phases: {phases}." if phases else "")
+    return " ".join(sentences) + (f" Phases: {phases}." if phases else "")
 
 
-def _near(measurement: Measurement) -> tuple[float, float] | None:
-    if measurement.moment is None:
+def _detail_range(measurement: Measurement) -> tuple[float, float] | None:
+    if measurement.reference is None:
         return None
-    ends = [f.rto.end for f in measurement.faces if f.rto] or [measurement.moment + 10]
-    starts = [measurement.moment, *(f.loss_span[0] for f in measurement.faces if f.loss_span)]
+    ends = [f.rto.end for f in measurement.modes if f.rto] or [measurement.reference + 10]
+    starts = [measurement.reference, *(f.loss_span[0] for f in measurement.modes if f.loss_span)]
     margin = max(8.0, 0.4 * (max(ends) - min(starts)))
     return float(max(0, math.floor(min(starts) - margin))), float(
         math.ceil(min(measurement.length, max(ends) + margin))
     )
 
 
-def _both(drill: Drill, measurement: Measurement, part: tuple[float, float], name: str) -> Html:
+def _wide_and_narrow(drill: Drill, measurement: Measurement, part: tuple[float, float], name: str) -> Html:
     return join(
-        _picture(drill, measurement, part, 1000.0, f"{name}w", "wide"),
-        _picture(drill, measurement, part, 358.0, f"{name}n", "narrow"),
+        _graph(drill, measurement, part, 1000.0, f"{name}w", "wide"),
+        _graph(drill, measurement, part, 358.0, f"{name}n", "narrow"),
     )
 
 
-def _picture(
+def _graph(
     drill: Drill, measurement: Measurement, part: tuple[float, float], width: float, name: str, class_: str
 ) -> Html:
     scale = Scale(part[0], part[1], 34.0, width - 6.0)
     top, body = BAND + FLAG, []
-    for face in measurement.faces:
-        body.append(_plot(face, measurement, scale, top, name))
+    for result in measurement.modes:
+        body.append(_plot(result, measurement, scale, top, name))
         top += 22 + PLOT + STRIP + 8
     return tag(
         "svg",
@@ -117,7 +123,7 @@ def _hatch(name: str) -> Html:
 def _phases(drill: Drill, measurement: Measurement, scale: Scale) -> Html:
     drawn = []
     for phase in drill.phases:
-        over = drill.ended if phase.ended is None else phase.ended  # a run that was cut off did not end its last one
+        over = drill.ended if phase.ended is None else phase.ended  # an interrupted phase has no end time
         if phase.started is None or over is None:
             continue
         start, end = phase.started - measurement.began, over - measurement.began
@@ -125,7 +131,7 @@ def _phases(drill: Drill, measurement: Measurement, scale: Scale) -> Html:
             continue
         x, wide = scale.x(start), max(scale.x(end) - scale.x(start), 1.0)
         full, short = f"{phase.number} {phase.title.split(' ')[0]}", str(phase.number)
-        label = full if len(full) * LETTER < wide - 6 else short if len(short) * LETTER < wide - 2 else ""
+        label = full if len(full) * CHAR_WIDTH < wide - 6 else short if len(short) * CHAR_WIDTH < wide - 2 else ""
         drawn.append(
             tag(
                 "g",
@@ -141,8 +147,8 @@ def _phase_class(result: str) -> str:
     return result if result in ("ok", "failed", "skipped") else "other"
 
 
-def _plot(face: Face, measurement: Measurement, scale: Scale, top: float, name: str) -> Html:
-    bins, size = _bins(face, scale)
+def _plot(result: ModeResult, measurement: Measurement, scale: Scale, top: float, name: str) -> Html:
+    bins, size = _bins(result, scale)
     most = max([n / size for n, *_ in bins.values()] or [1.0])
     high = _nice(most)
     base = top + 22 + PLOT
@@ -160,26 +166,26 @@ def _plot(face: Face, measurement: Measurement, scale: Scale, top: float, name: 
             lost.append(_box(x, base + 3, max(bar, 2.0), STRIP - 5))
     lines = [tag("line", x1=scale.left, x2=scale.right, y1=y, y2=y, class_="grid") for y in (base - PLOT, base)]
     return join(
-        tag("text", _heading(face, measurement), x=scale.left, y=top + 14, class_="face-name"),
+        tag("text", _heading(result, measurement), x=scale.left, y=top + 14, class_="face-name"),
         lines,
         tag("text", f"{high:g}/s", x=scale.left - 4, y=base - PLOT + 9, class_="tick end"),
         tag("text", "0", x=scale.left - 4, y=base, class_="tick end"),
         tag("path", d="".join(accepted), class_="accepted"),
         tag("path", d="".join(refused), fill=f"url(#{name}h)", class_="refused"),
-        _gap(face, measurement, scale, base),
-        _gap_words(face, measurement, scale, base),
+        _gap(result, measurement, scale, base),
+        _gap_labels(result, measurement, scale, base),
         tag("path", d="".join(lost), class_="lost"),
     )
 
 
-def _heading(face: Face, measurement: Measurement) -> str:
+def _heading(result: ModeResult, measurement: Measurement) -> str:
     if not measurement.measured:
-        return face.mode.upper()
-    return f"{face.mode.upper()} · " + (f"lost writes: {count(face.lost)}" if face.lost else "no writes lost")
+        return result.mode.upper()
+    return f"{result.mode.upper()} · " + (f"lost writes: {count(result.lost)}" if result.lost else "no writes lost")
 
 
-def _bins(face: Face, scale: Scale) -> tuple[dict[float, tuple[int, int, int]], int]:
-    """begin -> offered, accepted, lost; and the seconds in one bar. A bar is at least some 3 units wide."""
+def _bins(result: ModeResult, scale: Scale) -> tuple[dict[float, tuple[int, int, int]], int]:
+    """Return ({bin start: (offered, accepted, lost)}, seconds per bin). A bar is at least about 3 units wide."""
     most = (scale.right - scale.left) / 3
     size = max(1, math.ceil((scale.end - scale.start) / most))
     bins: dict[float, tuple[int, int, int]] = {}
@@ -191,9 +197,9 @@ def _bins(face: Face, scale: Scale) -> tuple[dict[float, tuple[int, int, int]], 
                 had = bins.get(at, (0, 0, 0))
                 bins[at] = (had[0] + offered, had[1] + good, had[2] + gone)
 
-    for second, offered, good, _unsent in face.seconds:
+    for second, offered, good, _unsent in result.seconds:
         put(second, offered, good, 0)
-    for second, gone in face.lost_at.items():
+    for second, gone in result.lost_at.items():
         put(second, 0, 0, gone)
     return bins, size
 
@@ -202,41 +208,43 @@ def _box(x: float, y: float, width: float, height: float) -> str:
     return f"M{x:.1f} {y:.1f}h{width:.1f}v{height:.1f}h-{width:.1f}z"
 
 
-def _gap(face: Face, measurement: Measurement, scale: Scale, base: float) -> Html:
-    """Shaded: the outage and the loss window."""
-    if not measurement.measured or measurement.moment is None:
+def _gap(result: ModeResult, measurement: Measurement, scale: Scale, base: float) -> Html:
+    """Shade the outage and the loss window."""
+    if not measurement.measured or measurement.reference is None:
         return Html("")
     drawn = []
-    if face.rto is not None:
-        x, wide = scale.x(face.rto.start), scale.x(face.rto.end) - scale.x(face.rto.start)
+    if result.rto is not None:
+        x, wide = scale.x(result.rto.start), scale.x(result.rto.end) - scale.x(result.rto.start)
         drawn.append(tag("rect", x=x, y=base - PLOT - 5, width=max(wide, 0.5), height=PLOT + 5, class_="gap"))
-    if face.loss_span is not None:
-        x = scale.x(face.loss_span[0])
-        wide = max(scale.x(face.loss_span[1]) - x, 0.5)
+    if result.loss_span is not None:
+        x = scale.x(result.loss_span[0])
+        wide = max(scale.x(result.loss_span[1]) - x, 0.5)
         drawn.append(tag("rect", x=x, y=base - PLOT, width=wide, height=PLOT + STRIP - 2, class_="behind"))
     return join(*drawn)
 
 
-def _gap_words(face: Face, measurement: Measurement, scale: Scale, base: float) -> Html:
-    """Brackets with the numbers."""
-    if not measurement.measured or measurement.moment is None:
+def _gap_labels(result: ModeResult, measurement: Measurement, scale: Scale, base: float) -> Html:
+    """Labelled brackets for RTO and RPO."""
+    if not measurement.measured or measurement.reference is None:
         return Html("")
     drawn = []
-    if face.rto is not None:
-        more = "" if not face.rto.open else " at least"
+    if result.rto is not None:
+        more = "" if not result.rto.open else " at least"
         drawn.append(
-            _bracket(scale, face.rto.start, face.rto.end, base - PLOT + 6, f"RTO{more} {duration(face.rto_seconds)}", 1)
+            _bracket(
+                scale, result.rto.start, result.rto.end, base - PLOT + 6, f"RTO{more} {duration(result.rto_seconds)}", 1
+            )
         )
-    if face.loss_span is not None:
-        words = f"RPO {duration(face.loss_window_seconds)}"
-        drawn.append(_bracket(scale, *face.loss_span, base - PLOT + 30, words, -1))
+    if result.loss_span is not None:
+        label = f"RPO {duration(result.loss_window_seconds)}"
+        drawn.append(_bracket(scale, *result.loss_span, base - PLOT + 30, label, -1))
     return join(*drawn)
 
 
-def _bracket(scale: Scale, start: float, end: float, y: float, words: str, side: int) -> Html:
-    """The words stand under the bracket, or beside it (1 right, -1 left) if it is narrower than they are."""
+def _bracket(scale: Scale, start: float, end: float, y: float, label: str, side: int) -> Html:
+    """The label goes below the bracket or, if it does not fit, on the given ``side`` (1 right, -1 left)."""
     left, right = scale.x(start), scale.x(end)
-    half = len(words) * LETTER / 2 + 6
+    half = len(label) * CHAR_WIDTH / 2 + 6
     middle, drop = (left + right) / 2, 4.0
     if right - left < 2 * half:
         middle, drop = (right + half + 4 if side > 0 else left - half - 4), -8.0
@@ -245,29 +253,29 @@ def _bracket(scale: Scale, start: float, end: float, y: float, words: str, side:
     return join(
         tag("path", d=path, class_="bracket"),
         tag("rect", x=middle - half, y=y + drop, width=2 * half, height=17.0, rx="3", class_="label-back"),
-        tag("text", words, x=middle, y=y + drop + 12.5, class_="gap-words"),
+        tag("text", label, x=middle, y=y + drop + 12.5, class_="gap-words"),
     )
 
 
 def _flag(measurement: Measurement, scale: Scale, bottom: float) -> Html:
-    if measurement.moment is None or not scale.holds(measurement.moment):
+    if measurement.reference is None or not scale.holds(measurement.reference):
         return Html("")
-    x = scale.x(measurement.moment)
-    words = f"{measurement.moment_is} {clock(measurement.began + measurement.moment)}"
-    wide = len(words) * LETTER + 14
+    x = scale.x(measurement.reference)
+    label = f"{measurement.reference_kind} {clock(measurement.began + measurement.reference)}"
+    wide = len(label) * CHAR_WIDTH + 14
     right = x + wide <= scale.right
     flag = x if right else x - wide
     return tag(
         "g",
         tag("line", x1=x, x2=x, y1=BAND, y2=bottom, class_="moment"),
         tag("rect", x=flag, y=BAND, width=wide, height=FLAG - 2, rx="2", class_="flag"),
-        tag("text", words, x=flag + wide / 2, y=BAND + 13, class_="flag-words"),
+        tag("text", label, x=flag + wide / 2, y=BAND + 13, class_="flag-words"),
     )
 
 
 def _axis(measurement: Measurement, scale: Scale, top: float) -> Html:
-    """Ticks count from the moment, or from the begin of the probe."""
-    zero = measurement.moment or 0.0
+    """Ticks count from the reference time or, without one, from the probe's start."""
+    zero = measurement.reference or 0.0
     room = max(2.0, (scale.right - scale.left) / 62)
     step = next((s for s in STEPS if (scale.end - scale.start) / s <= room), STEPS[-1])
     ticks = []
@@ -279,7 +287,7 @@ def _axis(measurement: Measurement, scale: Scale, top: float) -> Html:
             tag("line", x1=x, x2=x, y1=top, y2=top + 4, class_="axis"),
             tag("text", f"{sign}{duration(abs(number * step))}", x=x, y=top + 17, class_=f"tick {place}"),
         ]
-    since = measurement.moment_is if measurement.moment is not None else "start of the probe"
+    since = measurement.reference_kind if measurement.reference is not None else "start of the probe"
     return join(
         tag("line", x1=scale.left, x2=scale.right, y1=top, y2=top, class_="axis"),
         ticks,
@@ -288,7 +296,7 @@ def _axis(measurement: Measurement, scale: Scale, top: float) -> Html:
 
 
 def _nice(most: float) -> float:
-    """The smallest round number that is not below."""
+    """Round up to a convenient axis maximum."""
     if most <= 0:
         return 1.0
     power = 10.0 ** math.floor(math.log10(most))

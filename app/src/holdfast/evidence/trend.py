@@ -1,4 +1,4 @@
-"""How one number went over the drills of a runbook: a small picture on a logarithmic scale, with its target. Pure."""
+"""A small log-scale graph of one result across a runbook's drills, with its target. Pure."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from .markup import Html, join, tag
 from .words import date, duration
 
 WIDTH, HEIGHT, LEFT, RIGHT, TOP, BOTTOM = 340.0, 132.0, 48.0, 10.0, 22.0, 20.0
-FLOOR = 0.1  # seconds; 0 is drawn there
+FLOOR = 0.1  # seconds; a log scale has no 0, so smaller values are drawn here
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,12 +40,12 @@ def trend(name: str, points: list[Point], target: float | None, aim: float | Non
         return LEFT + 8 + (room / 2 if len(points) == 1 else room * number / (len(points) - 1))
 
     last = points[-1]
-    said = f"{name} over {len(points)} drill(s), latest {duration(last.value)}"
-    said += f", target {duration(target)}" if target is not None else ""
+    title = f"{name} over {len(points)} drill(s), latest {duration(last.value)}"
+    title += f", target {duration(target)}" if target is not None else ""
     places = [(x(i), y(p.value), p) for i, p in enumerate(points)]
     return tag(
         "svg",
-        tag("title", said),
+        tag("title", title),
         tag("desc", "; ".join(f"{p.label}: {duration(p.value)}" for p in points)),
         tag("text", f"{name} (latest: {duration(last.value)})", x=LEFT, y=13.0, class_="face-name"),
         _axis(y, high),
@@ -65,10 +65,10 @@ def _axis(y: Callable[[float], float], high: float) -> Html:
     for power in range(-1, math.floor(high) + 1):
         value = 10.0**power
         at = y(value)
-        words = "0" if power == -1 else f"{value:g} s"
+        label = "0" if power == -1 else f"{value:g} s"
         ticks += [
             tag("line", x1=LEFT, x2=WIDTH - RIGHT, y1=at, y2=at, class_="grid"),
-            tag("text", words, x=LEFT - 5, y=at + 4, class_="tick end"),
+            tag("text", label, x=LEFT - 5, y=at + 4, class_="tick end"),
         ]
     return join(*ticks)
 
@@ -91,7 +91,7 @@ def _limit(name: str, label: str, limit: float | None, y: Callable[[float], floa
 
 
 def _dot(x: float, y: float, point: Point) -> Html:
-    """A filled circle passed; a cross did not."""
+    """A dot for a passed drill, a cross for a failed one."""
     title = tag("title", f"{point.label}: {duration(point.value)}, {'passed' if point.passed else 'failed'}")
     if point.passed:
         return tag("circle", title, cx=x, cy=y, r="3.6", class_="dot-passed")

@@ -1,4 +1,4 @@
-"""Numbers and times as people read them. Pure."""
+"""Formats numbers and times for display. Pure."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def _two(large: int, unit: str, small: int, part: str) -> str:
     return f"{large} {unit}" + (f" {small} {part}" if small else "")
 
 
-def moment(at: float | None) -> str:
+def timestamp(at: float | None) -> str:
     """`2026-03-01 10:00:05 UTC`."""
     return "–" if at is None else f"{datetime.fromtimestamp(at, UTC):%Y-%m-%d %H:%M:%S} UTC"
 

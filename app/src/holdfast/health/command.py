@@ -95,12 +95,12 @@ def _merge_host_reports() -> Report:
 
 def _check_deployment(environ: Mapping[str, str]) -> Report:
     # Imported late: these need the Redis client, which a control machine that runs --of-hosts does not have.
-    from ..nodes.look import RegionNodes, as_counted
+    from ..nodes.look import RegionNodes, with_current_members
     from ..region.auto import assess
     from ..region.command import POLL_TIMEOUT_SEC, instance_observations
     from ..region.witness import Witness
 
-    config = as_counted(settings.load_nodes(environ))
+    config = with_current_members(settings.load_nodes(environ))
     port = settings.load_listen(environ).port
     timeout = max(POLL_TIMEOUT_SEC, config.network_timeout_sec)
     monitoring = monitors.load(environ.get("SECRETS_DIR", "/run/secrets"), config.redis.ca_file)

@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime
 from typing import Any
 
-from ..nodes.guard import differing
+from ..nodes.guard import membership_mismatch
 from ..nodes.status import Status
 from ..settings import NodeSettings
 from .findings import Finding, detected
@@ -26,7 +26,7 @@ def instance(
     if breakers is None:
         yield detected("ZoneNotReady", "No app instance is responding on this host.", START, region=region)
         return
-    reason = differing((status.guard for status in nodes.values()), config.nodes)
+    reason = membership_mismatch((status.guard for status in nodes.values()), config.nodes)
     if reason:
         yield detected("ZoneNotReady", f"This host's app instances are not ready: {reason}.", ZONES, region=region)
     if config.changing:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from ..escaping import printable
 from ..evidence.markup import Child, Html, page, tag
 from ..evidence.style import STYLE
-from ..evidence.words import moment
+from ..evidence.words import timestamp
 from .findings import CRITICAL, Finding
 from .report import EXIT_CRITICAL, EXIT_HEALTHY, EXIT_WARNING, Report, age, instruction
 
@@ -21,7 +21,7 @@ def health_page(report: Report, now: float) -> str:
         class_=f"verdict {worst}",
     )
     body: list[Child] = [tag("h1", "Health report"), verdict, *(_finding(finding, now) for finding in report.findings)]
-    return page("Holdfast health report", STYLE, *body, tag("footer", f"As of {moment(now)}."))
+    return page("Holdfast health report", STYLE, *body, tag("footer", f"As of {timestamp(now)}."))
 
 
 def _finding(finding: Finding, now: float) -> Html:

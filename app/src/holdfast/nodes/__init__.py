@@ -1,1 +1,1 @@
-"""What lies on a Redis node, and the only way to talk to one."""
+"""The Redis data layout, and all access to the nodes."""

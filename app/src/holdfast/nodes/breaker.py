@@ -4,8 +4,8 @@ CLOSED lets calls through and counts all of them in a sliding window. It opens w
 *and* at least half of all calls in the last ``window_sec`` failed (a count of consecutive failures would never trip
 on a node that fails every second call). OPEN lets nothing through; the owner's probe, not traffic, tries one call
 after ``probe_sec`` (HALF_OPEN); its success closes the breaker, its failure opens it again.
-An operator can force it OPEN (no call is sent, no trial either) or CLOSED (calls are let through although they fail)
-until a moment. What it would be of its own accord goes on underneath and holds again afterwards.
+An operator can temporarily force it OPEN (no calls, not even trials) or CLOSED (calls pass despite failures). The
+automatic state is still tracked, and applies again when the override ends.
 The lock is held for state changes only, never during a call.
 """
 
@@ -18,7 +18,7 @@ from enum import IntEnum
 
 from ..locks import BriefLock
 
-#: So many failures are remembered with their reasons.
+#: How many recent failure reasons are kept.
 LAST_FAILURES = 50
 
 
@@ -35,9 +35,9 @@ _CLOSED = State.CLOSED
 
 @dataclass(frozen=True, slots=True)
 class Status:
-    """What GET /circuit-breaker shows. Times are of the clock handed in.
+    """The data for GET /circuit-breaker. Times are on the caller's clock.
 
-    ``reasons``: why how many of the last failures were, trials too, since it was last closed.
+    ``reasons`` counts the recent failures by reason, including trials, since the breaker last closed.
     """
 
     state: State
@@ -76,7 +76,7 @@ class Breaker:
 
     @property
     def state(self) -> State:
-        """The forced state while there is one, otherwise its own."""
+        """The forced state if there is one, otherwise the automatic state."""
         forced = self._forced
         return self._state if forced is None else forced
 
@@ -89,7 +89,7 @@ class Breaker:
         return self.state is _CLOSED
 
     def force(self, state: State, now: float, until: float) -> None:
-        """OPEN or CLOSED until ``until``; again: the newer one holds. ``expire`` must be called to end it."""
+        """Force OPEN or CLOSED until ``until``, replacing any earlier override. The owner must call ``expire``."""
         if state is State.HALF_OPEN:
             raise ValueError("a breaker is forced OPEN or CLOSED")
         with self._lock:
@@ -98,21 +98,21 @@ class Breaker:
             self._forced, self._forced_until = state, until
 
     def release(self, now: float) -> None:
-        """Back to its own state, at once. Nothing was sent while it was forced open, so a trial is due at once."""
+        """End the override. Nothing was sent while forced open, so a trial is due immediately."""
         with self._lock:
             if self._forced is State.OPEN and self._state is State.OPEN:
                 self._next_probe = now
             self._forced = None
 
     def expire(self, now: float) -> None:
-        """Release it if its time is over."""
+        """End the override if it has expired."""
         if self._forced is not None and now >= self._forced_until:
             self.release(now)
 
     def record(self, ok: bool, now: float, reason: str | None = None, calls: int = 1) -> None:
-        """The outcome of so many ordinary ``calls`` that were sent while CLOSED.
+        """Record the outcome of ``calls`` ordinary calls that were sent while CLOSED.
 
-        ``ok`` with a ``reason``: the node is well but refused this one call, which says nothing against the next.
+        ``ok`` with a ``reason`` means that a healthy node rejected this particular call.
         """
         with self._lock:
             if reason is not None:

@@ -1,4 +1,4 @@
-"""What is asked of a node, and what comes of it."""
+"""A command for a node, and its possible outcomes."""
 
 from __future__ import annotations
 
@@ -29,26 +29,27 @@ FULL = Failed("oom", True)
 
 Outcome = Answer | Failed
 Done = Callable[[Outcome], None]
-#: Asked as soon as a value arrives, with its length: may it be kept? A batch of replies could fill the memory.
+#: Called with each arriving value's length; returns whether to keep it. Stops a batch of replies from exhausting
+#: memory.
 Admit = Callable[[int], bool]
 
 
 @dataclass(slots=True)
 class Command:
-    """``size``: of its words, in bytes or characters."""
+    """``size``: the total length of its arguments, in bytes or characters."""
 
     args: tuple[Any, ...]
     script: Script | None
     deadline: float
     done: Done
     size: int
-    #: Only on this connection (``NodeLink.generation``), on no later one. None: on any.
+    #: If set, the command may be sent only on this connection (``NodeLink.generation``), not after a reconnect.
     generation: int | None = None
-    #: Of a group (nodes/group.py): its number of requests, the latest of their deadlines, and what sends them singly.
+    #: For a group (nodes/group.py): its size, its latest deadline, and a callback that resends its requests singly.
     requests: int = 1
     last_deadline: float = 0.0
     split: Callable[[], None] | None = None
-    #: Is told before ``done`` what came of how many requests: once for a call, whatever it asks for.
+    #: Called once per command, before ``done``, with the outcome and the number of requests.
     watcher: Callable[[Outcome, int], None] | None = None
 
     def end(self, outcome: Outcome) -> None:
@@ -71,12 +72,12 @@ def script_command(script: Script, keys: list[str], args: list[Any], deadline: f
 
 
 def plain_command(args: tuple[Any, ...], deadline: float, done: Done, script: Script | None = None) -> Command:
-    """``script``: what is loaded when the node does not know it."""
+    """``script`` is loaded if the node replies NOSCRIPT."""
     return Command(args, script, deadline, done, _size(args))
 
 
 def _size(words: Sequence[Any]) -> int:
-    """Most are text, and then this is quick."""
+    """Total length of the string arguments. The fast path assumes that all are strings."""
     try:
         return sum(map(len, words))
     except TypeError:

@@ -1,9 +1,9 @@
 """Groups the requests of concurrent CP operations before they fan out, so that a group costs one command per node.
 
-Only requests of the same script, to the same nodes and under the same guards share a call. The call is one atomic step.
-No operation relies on that; it is why a call has a bound: nobody else is served meanwhile. If its answer is lost, it is
-lost for all members, as it would be for those that wait on the connection behind a lost one. It is not sent after the
-deadline of its earliest member, so nothing is sent for an operation that has timed out.
+Requests share a call only if they use the same script, nodes and guards. The call is atomic. No operation relies on
+that, but it blocks the node, so its size is bounded. A lost reply fails all members, just as it would fail commands
+pipelined behind it. A call is not sent after its earliest member's deadline, so nothing is sent for an operation that
+has timed out.
 """
 
 from __future__ import annotations
@@ -22,9 +22,9 @@ from .command import Answer, Command, Outcome
 from .guard import Guard
 from .scripts import CP_STATE, GUARD, Script
 
-#: Registers of one call, and the size of one that may be in it. What the scripts answer has a bound as well. So a
-#: call holds a node up for less than a millisecond (measured: 0.07 ms for 32 small values, 0.7 ms for 32 of 15 KB).
-MOST, LARGE = 32, 16_384
+#: Limits on the registers per call and on the size of each; the scripts also limit their replies. A call therefore
+#: blocks a node for under a millisecond (measured: 0.07 ms for 32 small values, 0.7 ms for 32 of 15 KB).
+MAX_MEMBERS, MAX_MEMBER_BYTES = 32, 16_384
 #: New requests gather until a majority has answered the previous call, but no longer than this.
 GATHER_SEC = 0.003
 
@@ -63,7 +63,7 @@ class Grouper:
 
     def send(self, member: Member) -> None:
         """Never blocks."""
-        if member.size > LARGE:
+        if member.size > MAX_MEMBER_BYTES:
             self.send_alone(member)
         else:
             self._queue.put(member)
@@ -72,26 +72,26 @@ class Grouper:
         self._call([member], member.to)
 
     def _run(self) -> None:
-        going, until = True, 0.0
+        running, until = True, 0.0
         answered: queue.SimpleQueue[None] = queue.SimpleQueue()
-        while going:
+        while running:
             waiting = [self._queue.get()]
             if answered.empty() and (left := until - time.monotonic()) > 0:
                 with contextlib.suppress(queue.Empty):
                     answered.get(timeout=left)
             waiting += [self._queue.get_nowait() for _ in range(self._queue.qsize())]
-            going = all(waiting)
+            running = all(waiting)
             try:
                 answered, until = self._flush(list(filter(None, waiting))), time.monotonic() + GATHER_SEC
             except Exception:  # every operation depends on this thread
                 LOG.exception("LINK_ERROR")
 
     def _flush(self, waiting: list[Member]) -> queue.SimpleQueue[None]:
-        """Returns what signals that a majority has answered the last call, and so the earlier ones."""
+        """Send the groups. The returned queue signals when a majority has answered the last call, and hence all."""
         groups: dict[object, list[Member]] = {}
         for member in waiting:
-            groups.setdefault(_alike(member), []).append(member)
-        calls = [group[at : at + MOST] for group in groups.values() for at in range(0, len(group), MOST)]
+            groups.setdefault(_group_key(member), []).append(member)
+        calls = [group[at : at + MAX_MEMBERS] for group in groups.values() for at in range(0, len(group), MAX_MEMBERS)]
         answered: queue.SimpleQueue[None] = queue.SimpleQueue()
         for members in calls:
             self._call(members, members[0].to, answered if members is calls[-1] else None)
@@ -125,7 +125,7 @@ class Grouper:
             self._call([member], (node,))
 
     def _distribute(self, members: list[Member], node: str, outcome: Outcome) -> None:
-        """Each member gets what it would have got alone."""
+        """Split the reply, so that each member gets the same result as from a call of its own."""
         if not isinstance(outcome, Answer) or outcome.value[0] != b"OK":
             for member in members:
                 member.failed(node, outcome)
@@ -139,6 +139,6 @@ class Grouper:
                 member.answered(node, reply[at : at + width])
 
 
-def _alike(member: Member) -> object:
-    """Equal for two that may be in one call. ``GuardBook`` returns the same mapping until a guard changes."""
+def _group_key(member: Member) -> object:
+    """Members with equal keys may share a call. ``GuardBook`` returns the same mapping until a guard changes."""
     return member.script.sha, member.to, id(member.voters)

@@ -1,21 +1,21 @@
-"""The guard: the record on each node that says whose history this is and whether it may vote.
+"""The guard: a record on each node that identifies its data and says whether it may vote. Pure: no I/O, no clock.
 
-Invariant: an answer counts only if the node's guard, compared by the script that produced the answer in the same
-atomic step, equals what the caller believes. This module is the caller's side: what it believes, and from what.
+Invariant: a reply counts only if the node's guard equals the one that the caller expects. The script that produces the
+reply checks this atomically. This module is the caller's side: it tracks which guards to expect.
 
-Belief rule for CP: the pair (region epoch, membership epoch) on which a majority of all configured nodes agree, as
-members. Epochs only grow, so a majority at one pair and a later majority at another intersect in a node that moved
-from the first to the second; a store from before the move is refused by it. Pure: no I/O, no clock.
+CP uses the (region epoch, membership epoch) on which a majority of the configured nodes agree as members. Epochs only
+grow, so majorities at an older and a newer pair intersect in a node that has advanced, and that node rejects stores
+from the older pair.
 
-After a promotion of copies (region/serving.py) the nodes are *promoted*: they vote like members, but what was
-acknowledged before may be on one of them only, so reads hear all nodes (cp/registers.py) until the copies are settled
-(region/settle.py). One voter that is a plain *member* is enough to know that they are: no node becomes a member before
-every node holds everything.
+After a promotion (region/serving.py) the former replicas are *promoted*. They vote like members, but an acknowledged
+write may exist on only one of them, so reads query all nodes (cp/registers.py) until they are settled
+(region/settle.py). One voter in state *member* proves that they are, because no node becomes a member before every node
+has all the data.
 
-A majority is one of some set of nodes, so that set is part of the data: each guard has it recorded (``nodes``). A node
-whose record is not what this process is configured with does not count, or two majorities might not meet. The set can
-only be changed together with the membership epoch (repair/membership.py). Meanwhile a process is told which of its
-nodes are *changing*: it counts with or without each of them, as the records say, and each operation among one set.
+Majorities of different node sets need not intersect, so each guard records the membership (``nodes``), and a node whose
+record differs from this process's configuration does not count. The membership changes only together with the
+membership epoch (repair/membership.py). During a change, the process is configured with the *changing* nodes and
+includes or excludes each according to the records. Every operation uses a single set.
 """
 
 from __future__ import annotations
@@ -30,9 +30,9 @@ MEMBER = "member"
 RECOVERING = "recovering"
 FENCED = "fenced"
 PROMOTED = "promoted"
-#: It is no longer one of the region's nodes. Its history is whole, and has ended.
+#: Removed from the region. Its data is intact but no longer updated.
 LEFT = "left"
-#: Not on any disk: what a node is taken for that refuses as a replica does. Its guard is a copy of another node's.
+#: Never stored. Assumed for a node that rejects writes as a replica; its stored guard is its primary's.
 REPLICA = "replica"
 #: The states whose answers count.
 VOTING = (MEMBER, PROMOTED)
@@ -40,10 +40,10 @@ VOTING = (MEMBER, PROMOTED)
 
 @dataclass(frozen=True, slots=True)
 class Guard:
-    """A node's guard as read. Epochs are whole numbers >= 1; ``incarnation`` is random text.
+    """A node's guard. Epochs are integers >= 1; ``incarnation`` is a random string.
 
-    ``nodes``: the region's nodes as this one has them recorded (``recorded``); '' if an older release made the guard.
-    No part of what scripts compare: it changes only with an epoch or an incarnation, which they do compare.
+    ``nodes``: the recorded membership (see ``recorded``), or '' if an older release created the guard. Scripts need not
+    compare it, because it changes only with an epoch or the incarnation.
     """
 
     state: str
@@ -53,7 +53,7 @@ class Guard:
     membership_epoch: int
     incarnation: str
     nodes: str = field(default="", compare=False)
-    #: What a voter's scripts begin with: each request of each operation asks for it.
+    #: The cached default of ``expectation``, which every request needs.
     _expected: tuple[str, ...] = field(init=False, repr=False, compare=False)
 
     def __post_init__(self) -> None:
@@ -61,14 +61,14 @@ class Guard:
 
     @staticmethod
     def from_fields(fields: list[bytes] | list[str]) -> Guard | None:
-        """From the fields of a script's answer, in the order of the attributes. None: there is no (valid) guard."""
+        """Parse a script's reply, whose fields are in attribute order. Returns None for a missing or invalid guard."""
         text = [f.decode("utf-8", "replace") if isinstance(f, bytes) else f for f in fields]
         if len(text) not in (6, 7) or not text[0] or not text[3].isdigit() or not text[4].isdigit():
             return None
         return Guard(text[0], text[1], text[2], int(text[3]), int(text[4]), *text[5:])
 
     def expectation(self, *states: str) -> tuple[str, ...]:
-        """The six arguments every guarded script begins with. ``states``: those accepted; none given: a voter's own."""
+        """The first six arguments of every guarded script. ``states``: those to accept (default: the voter's own)."""
         return self._expectation(",".join(states)) if states else self._expected
 
     def _expectation(self, allowed: str) -> tuple[str, ...]:
@@ -87,12 +87,12 @@ Quorum = tuple[tuple[str, ...], Mapping[str, Guard]]
 
 
 def recorded(names: Iterable[str]) -> str:
-    """How a guard has the region's nodes recorded: their order and addresses do not matter."""
+    """Encode a membership as guards store it, independent of order and addresses."""
     return ",".join(sorted(names))
 
 
 def recorded_by(guards: Iterable[Guard | None]) -> str:
-    """The region's nodes: those that a majority of themselves have recorded, else the latest record; '' for none."""
+    """The membership that a majority of its own nodes have recorded, else the latest one recorded, else ''."""
     held = [g for g in guards if g is not None and g.nodes]
     votes = Counter((g.region_epoch, g.nodes) for g in held if g.state not in (RECOVERING, LEFT))
 
@@ -103,35 +103,38 @@ def recorded_by(guards: Iterable[Guard | None]) -> str:
     return max(held, key=weight).nodes if held else ""
 
 
-def fits(record: str, names: Iterable[str], changing: frozenset[str]) -> bool:
-    """Whether ``record`` is of ``names``, with or without each of ``changing``."""
+def membership_matches(record: str, names: Iterable[str], changing: frozenset[str]) -> bool:
+    """Whether the recorded membership equals ``names``, allowing any of ``changing`` to be absent."""
     given = set(names)
     return given - changing <= set(record.split(",")) <= given
 
 
 def counted(guards: Iterable[Guard | None], names: tuple[str, ...], changing: frozenset[str]) -> tuple[str, ...]:
-    """Those of ``names`` of which majorities are counted now; all where the records do not fit, or there are none."""
+    """The subset of ``names`` that currently forms quorums. All of them if the records are missing or do not match."""
     held = recorded_by(guards)
-    return tuple(n for n in names if n in held.split(",")) if fits(held, names, changing) else names
+    return tuple(n for n in names if n in held.split(",")) if membership_matches(held, names, changing) else names
 
 
-def differing(guards: Iterable[Guard | None], names: Iterable[str], changing: frozenset[str] = frozenset()) -> str:
-    """'' or how ``names``, those of NODES, differ from what the nodes have recorded; and the cure."""
+def membership_mismatch(
+    guards: Iterable[Guard | None], names: Iterable[str], changing: frozenset[str] = frozenset()
+) -> str:
+    """An error message if ``names`` (from NODES) differ from the recorded membership, else ''."""
     held, given = recorded_by(guards), set(names)
-    if not held or fits(held, given, changing):
+    if not held or membership_matches(held, given, changing):
         return ""
     more, less = sorted(given - set(held.split(","))), sorted(set(held.split(",")) - given)
-    said = [f"adds {', '.join(more)}"] if more else []
-    said += [f"omits {', '.join(less)}"] if less else []
+    differences = [f"adds {', '.join(more)}"] if more else []
+    differences += [f"omits {', '.join(less)}"] if less else []
     return (
-        f"NODES {' and '.join(said)}: the membership recorded on the nodes is {held.replace(',', ', ')}. A quorum "
+        f"NODES {' and '.join(differences)}: "
+        f"the membership recorded on the nodes is {held.replace(',', ', ')}. A quorum "
         "of a different set could miss acknowledged writes, so membership cannot be changed by editing the list. "
         "Revert NODES (regions in the inventory), or use runbooks/change_zones.yml"
     )
 
 
 def unsettled(voters: Mapping[str, Guard]) -> int:
-    """The region epoch of ``voters`` if all are promoted copies; 0 if one is a member, or there are none."""
+    """The voters' region epoch if all are in state promoted; 0 if one is a member or there are none."""
     epoch = 0
     for guard in voters.values():
         if guard.state != PROMOTED:
@@ -141,15 +144,15 @@ def unsettled(voters: Mapping[str, Guard]) -> int:
 
 
 def replica_of_another(node: str) -> Guard:
-    """What is believed of a node that refuses to write because it is a replica."""
+    """The placeholder guard for a node that rejects writes because it is a replica."""
     return Guard(REPLICA, "", node, 0, 0, "")
 
 
 class GuardBook:
-    """What one process knows of the guards of its region. Thread-safe.
+    """One process's view of its region's guards. Thread-safe.
 
-    ``learn`` is called with every guard that was seen: by the monitor and by each refusal. ``learn_peer_epoch`` is told
-    of the other region (region/watch.py); ``hold_back`` of nodes that have not been confirmed since they started.
+    The node monitor and every guard refusal call ``learn``. region/watch.py reports the other region through
+    ``learn_peer_epoch``. ``hold_back`` marks nodes that have not been confirmed since they started.
     """
 
     def __init__(self, region: str, nodes: tuple[str, ...], changing: frozenset[str] = frozenset()) -> None:
@@ -165,11 +168,11 @@ class GuardBook:
 
     @property
     def version(self) -> int:
-        """Grows whenever a belief changed; a caller that was refused uses it to see if asking again makes sense."""
+        """Increases with every change, so that a refused caller can tell whether a retry may succeed."""
         return self._version
 
     def learn(self, node: str, guard: Guard | None) -> bool:
-        """Remember ``guard`` (None: the node answered that it has none). Returns True if that was news."""
+        """Record ``guard`` (None: the node has none). Returns whether anything changed."""
         with self._lock:
             held = self._known.get(node)
             if node in self._known and held == guard and (held is None or guard is None or held.nodes == guard.nodes):
@@ -188,7 +191,7 @@ class GuardBook:
             return True
 
     def learn_shared_epoch(self, epoch: int) -> bool:
-        """Both regions served at ``epoch``: neither may go on there. Returns True if that was news."""
+        """Record a split brain at ``epoch``, at which neither region may now serve. Returns whether this is new."""
         with self._lock:
             if epoch <= self._shared_epoch:
                 return False
@@ -213,7 +216,7 @@ class GuardBook:
         return max((g.region_epoch for n, g in known.items() if g and self._is_named(n, g, VOTING)), default=0)
 
     def hold_back(self, node: str, unconfirmed: bool) -> bool:
-        """Whether ``node`` waits to be confirmed after its start. Returns True if that was news."""
+        """Record whether ``node`` awaits confirmation after a restart. Returns whether that changed."""
         with self._lock:
             if (node in self._unconfirmed) == unconfirmed:
                 return False
@@ -224,8 +227,8 @@ class GuardBook:
     def unconfirmed(self, node: str) -> bool:
         return node in self._unconfirmed
 
-    def _once(self, name: str, compute: Callable[[], Any]) -> Any:
-        """``compute()`` as of the present version: every request asks, and guards hardly ever change."""
+    def _cached(self, name: str, compute: Callable[[], Any]) -> Any:
+        """Cache ``compute()`` until the version changes. Every request needs it, and guards rarely change."""
         version = self._version
         held = self._derived.get(name)
         if held is None or held[0] != version:
@@ -236,36 +239,37 @@ class GuardBook:
         return self._known.get(node)
 
     def is_ours(self, node: str, guard: Guard | None) -> bool:
-        """The guard says member or promoted, of this region and these nodes, is really that node's, and the node does
-        not wait."""
+        """Whether ``node`` is confirmed and has a voting guard that matches its name, region and membership."""
         if guard is None or not self._is_named(node, guard, VOTING) or node in self._unconfirmed:
             return False
         if self._changing and guard.nodes:
-            return node in self.members() and fits(guard.nodes, self._nodes, self._changing)
-        # One without a record counts as it did, unless another node shows that this process has the wrong list.
+            return node in self.members() and membership_matches(guard.nodes, self._nodes, self._changing)
+        # A guard without a recorded membership counts, unless another node shows that NODES is wrong.
         return guard.nodes == self._recorded or (not guard.nodes and not self.differing())
 
     def differing(self) -> str:
-        """'' or how NODES differs from what this region's nodes have recorded."""
-        found: str = self._once("differing", self._differing)
+        """An error message if NODES differs from the recorded membership, else ''."""
+        found: str = self._cached("differing", self._differing)
         return found
 
     def _differing(self) -> str:
-        return differing(self._originals(), self._nodes, self._changing)
+        return membership_mismatch(self._own_guards(), self._nodes, self._changing)
 
     def members(self) -> tuple[str, ...]:
-        """The nodes of which majorities are counted: all, unless some are changing."""
+        """The nodes that form quorums: all configured nodes, except during a membership change."""
         if not self._changing:
             return self._nodes
-        found: tuple[str, ...] = self._once("members", lambda: counted(self._originals(), self._nodes, self._changing))
+        found: tuple[str, ...] = self._cached(
+            "members", lambda: counted(self._own_guards(), self._nodes, self._changing)
+        )
         return found
 
-    def _originals(self) -> list[Guard | None]:
+    def _own_guards(self) -> list[Guard | None]:
         with self._lock:
             return [g for n, g in self._known.items() if self._is_named(n, g, (*VOTING, RECOVERING, FENCED, LEFT))]
 
     def lacks_record(self, node: str) -> bool:
-        """``node`` votes and has not recorded the region's nodes, as another voter has: it may be given that record."""
+        """Whether ``node`` is a voter without a recorded membership, which it can get from another voter."""
         voters = self.voters()
         return node in voters and not voters[node].nodes and any(g.nodes for g in voters.values())
 
@@ -277,9 +281,9 @@ class GuardBook:
         return next(((g.region_epoch, g.membership_epoch) for g in self.quorum()[1].values()), None)
 
     def raising(self, answering: Callable[[str], bool]) -> bool:
-        """Too few voters answer, but enough members do, at two membership epochs: it is being raised just now.
+        """Whether the membership epoch is being raised: a majority responds, but is split between epochs.
 
-        A node that is gone is remembered at the old epoch, where it may make a majority that can do nothing.
+        An unreachable node is remembered at the old epoch, where it may complete a majority that cannot serve.
         """
         names, voters = self.quorum()
         if sum(map(answering, voters)) > len(names) // 2:
@@ -291,7 +295,7 @@ class GuardBook:
 
     def highest_region_epoch(self) -> int:
         """The highest region epoch seen in any guard whatever its state, or voting in the other region; or 0."""
-        found: int = self._once("highest_region_epoch", self._highest_region_epoch)
+        found: int = self._cached("highest_region_epoch", self._highest_region_epoch)
         return max(found, self._peer_epoch)
 
     def _highest_region_epoch(self) -> int:
@@ -299,19 +303,19 @@ class GuardBook:
             return max((g.region_epoch for g in self._known.values() if g is not None), default=0)
 
     def fenced(self) -> bool:
-        """This region must not serve: why, says ``withheld``."""
+        """Whether this region must not serve. ``withheld`` gives the reason."""
         return self.withheld() is not None
 
     def withheld(self) -> str | None:
-        """None, or why this region must not serve, whoever answers.
+        """The reason why this region must not serve, however many nodes respond, or None.
 
-        ``two_regions``: the other one served at the very epoch that this one's nodes are at. ``fenced``: some node, or
-        the other region, knows a higher region epoch than the one a majority votes at. ``standby``: no node votes, and
-        they are replicas or copies of another region's. ``unconfirmed``: no majority votes, as nodes that started
-        lately wait until somebody confirms that this region is still the one. ``other_nodes``: no majority votes, as
-        the nodes have another set of nodes recorded than this process was given.
+        - ``two_regions``: the other region has served at this region's current epoch.
+        - ``fenced``: a node or the other region has a higher region epoch than the voting majority.
+        - ``standby``: no node votes, and they are replicas or hold another region's data.
+        - ``unconfirmed``: no quorum, because restarted nodes await confirmation that this region is still active.
+        - ``other_nodes``: no quorum, because the recorded membership differs from NODES.
         """
-        found: str | None = self._once("withheld", self._withheld)
+        found: str | None = self._cached("withheld", self._withheld)
         return found
 
     def _withheld(self) -> str | None:
@@ -335,8 +339,8 @@ class GuardBook:
         return "unconfirmed" if any(n in self._unconfirmed for n in named) else None
 
     def unsettled_epoch(self) -> int:
-        """The region epoch at which voters are promoted copies that have not been settled; 0 if they are settled."""
-        found: int = self._once("unsettled", self._unsettled)
+        """The region epoch if the voters are promoted but not yet settled, else 0."""
+        found: int = self._cached("unsettled", self._unsettled)
         return found
 
     def _unsettled(self) -> int:
@@ -347,19 +351,19 @@ class GuardBook:
         return dict(self.quorum()[1])
 
     def quorum(self) -> Quorum:
-        """CP: ``members`` and ``voters`` of one moment, as an operation needs them."""
-        found: Quorum = self._once("quorum", self._quorum)
+        """CP: a consistent snapshot of ``members`` and ``voters`` for one operation."""
+        found: Quorum = self._cached("quorum", self._quorum)
         return found
 
     def _quorum(self) -> Quorum:
         members = self.members()
         with self._lock:
             known = dict(self._known)
-        alike: dict[tuple[int, int], dict[str, Guard]] = {}
+        by_epochs: dict[tuple[int, int], dict[str, Guard]] = {}
         for node, guard in known.items():
             if guard and node in members and self.is_ours(node, guard) and guard.nodes in ("", recorded(members)):
-                alike.setdefault((guard.region_epoch, guard.membership_epoch), {})[node] = guard
-        return members, next((voters for voters in alike.values() if len(voters) > len(members) // 2), {})
+                by_epochs.setdefault((guard.region_epoch, guard.membership_epoch), {})[node] = guard
+        return members, next((voters for voters in by_epochs.values() if len(voters) > len(members) // 2), {})
 
     def healing(self, node: str) -> Guard | None:
         """CP: the guard to expect of a node that is being healed. It is sent stores; its answers never count."""

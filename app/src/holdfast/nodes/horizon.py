@@ -40,8 +40,8 @@ class Blocker(Enum):
 
 
 class Blocked(Exception):
-    def __init__(self, blocker: Blocker, why: str) -> None:
-        super().__init__(why)
+    def __init__(self, blocker: Blocker, reason: str) -> None:
+        super().__init__(reason)
         self.blocker = blocker
 
 

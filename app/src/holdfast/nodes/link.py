@@ -40,28 +40,38 @@ from .command import Answer, Command, Failed, Outcome, plain_command
 from .scripts import Script
 from .tls import TlsSocket, client_context
 
-#: Requests that may wait for one node, whether in groups or not.
+#: Limit on the requests queued for one node, counting each member of a group.
 MAX_QUEUE = 4096
-#: Bytes of large commands that may wait for one node; a node that hangs must not fill the process's memory.
+#: Limit on the bytes of large commands queued for one node, so that a hung node cannot exhaust memory.
 MAX_QUEUE_BYTES = 32 * 1024 * 1024
 LARGE_COMMAND = 65536
 MAX_BATCH_REQUESTS = 256
 MAX_BATCH_BYTES = 8 * 1024 * 1024
 #: Python allocates this much for every read. From 128 KiB on, malloc would map and unmap memory each time.
 RECEIVE_BYTES = 65536
-#: A node is near for NEAR_FOR_SEC after a reply within NEAR_SEC. Waiting for it costs little, and saves CPU.
+#: A node counts as near for NEAR_FOR_SEC after a reply within NEAR_SEC. Batches to a near node do not overlap, which
+#: saves CPU and costs little latency.
 NEAR_SEC, NEAR_FOR_SEC = 0.005, 2.0
-#: A node that has owed a reply for so long may be hanging, and is sent no further batch.
+#: If a reply has been outstanding this long, the node may be hung, so no further batch is sent.
 OVERLAP_UNTIL_SEC = 0.25
 RECONNECT_MIN_SEC, RECONNECT_MAX_SEC = 0.05, 0.5
-#: Error replies that Redis gives before it runs anything: the command was surely not executed.
-_CERTAIN: tuple[str, ...] = ("LOADING", "MISCONF", "READONLY", "OOM", "NOPERM", "NOAUTH", "WRONGPASS", "MASTERDOWN")
-_CERTAIN += ("BUSY", "NOSCRIPT", "NOREPLICAS", "TRYAGAIN")
+#: Errors that Redis returns before executing anything, so the command definitely did not run.
+_NOT_EXECUTED: tuple[str, ...] = (
+    "LOADING",
+    "MISCONF",
+    "READONLY",
+    "OOM",
+    "NOPERM",
+    "NOAUTH",
+    "WRONGPASS",
+    "MASTERDOWN",
+)
+_NOT_EXECUTED += ("BUSY", "NOSCRIPT", "NOREPLICAS", "TRYAGAIN")
 NO_SCRIPT = Failed("noscript", True)
 
 
 def classify(problem: Exception) -> Failed:
-    """An error reply as (class, certainty)."""
+    """Convert an error reply to a stable reason, noting whether the command definitely did not run."""
     if isinstance(problem, AuthenticationError):
         return Failed("auth", True)
     # redis-py turns the code into a class for some errors and leaves it in the text for others.
@@ -75,7 +85,7 @@ def classify(problem: Exception) -> Failed:
         "TryAgainError": "TRYAGAIN",
     }.get(type(problem).__name__)
     code = name or str(problem).partition(" ")[0]
-    if code in _CERTAIN:
+    if code in _NOT_EXECUTED:
         return Failed(code.lower(), True)
     return Failed("script_error" if isinstance(problem, (ResponseError, hiredis.ReplyError)) else "protocol", False)
 
@@ -85,7 +95,7 @@ def _large_bytes(command: Command) -> int:
 
 
 def _with_scripts(unknown: list[tuple[Command, Script]]) -> list[Command]:
-    """One batch that loads the scripts and repeats the commands, once. If a load is refused, that is their outcome."""
+    """A batch that loads the scripts and retries each command once. If a load is refused, they fail with its error."""
     refusals: list[Failed] = []
 
     def loaded(outcome: Outcome) -> None:
@@ -139,8 +149,7 @@ class NodeLink:
         self._queue: queue.SimpleQueue[Command | None] = queue.SimpleQueue()
         self._queued_requests, self._queued_bytes, self._queued_lock = 0, 0, BriefLock()
         self._stopped = False
-        #: Grows with each new connection. A node that was restarted is on another connection: none outlives its
-        #: process.
+        #: Incremented on each reconnect, and therefore whenever the node has restarted.
         self.generation = 0
         self._connection: Connection | None = None
         self._replies = hiredis.Reader()
@@ -158,7 +167,7 @@ class NodeLink:
         self._thread.start()
 
     def stop(self) -> None:
-        """Ends the thread once what is queued now is through; what comes later fails."""
+        """Stop the thread after the commands already queued. Later commands fail."""
         self._stopped = True
         self._queue.put(None)
 
@@ -184,15 +193,15 @@ class NodeLink:
             self._queued_bytes += size
         return True
 
-    def _leaves(self, command: Command) -> None:
+    def _dequeued(self, command: Command) -> None:
         with self._queued_lock:
             self._queued_requests -= command.requests
             self._queued_bytes -= _large_bytes(command)
 
     def _run(self) -> None:
-        going = True
-        while going:
-            batch, going = self._take()
+        running = True
+        while running:
+            batch, running = self._take()
             if batch:
                 self._exchange(batch)
         self._drop()
@@ -207,18 +216,18 @@ class NodeLink:
             except queue.Empty:
                 return
             if command is not None:
-                self._leaves(command)
+                self._dequeued(command)
                 command.end(Failed("queue_full", True))
 
     def _take(self) -> tuple[list[Command], bool]:
-        """Wait for a command; take what else is queued within the bounds of a batch. False: the end was reached."""
+        """Wait for a command, then fill a batch from the queue. The flag is False once the link has been stopped."""
         batch: list[Command] = []
         size = requests = 0
         try:
             command = self._queue.get()
             now = time.monotonic()
             while command is not None:
-                self._leaves(command)
+                self._dequeued(command)
                 if command.deadline <= now:
                     command.reject("timeout")
                 else:
@@ -232,11 +241,11 @@ class NodeLink:
         return batch, command is not None
 
     def _packed(self, commands: Iterable[Command]) -> Iterator[tuple[Command, bytes]]:
-        """With what is sent. One that cannot be packed has failed, and no other with it."""
+        """Yield each command with its wire encoding. One that cannot be encoded fails without affecting the others."""
         for command in commands:
             try:
                 yield command, hiredis.pack_command(command.args)
-            except Exception:  # this thread must live on whatever happens
+            except Exception:  # this thread must survive any error
                 LOG.exception("LINK_ERROR", extra={"fields": {"node": self.name}})
                 command.reject("protocol")
 
@@ -246,7 +255,7 @@ class NodeLink:
             for command in batch:
                 command.end(failure)
             return
-        # redis-py's own reader costs more than the rest of the exchange; what it has read so far is the hello.
+        # Read the socket directly: redis-py's reader would dominate the cost. It has consumed only the handshake.
         wire: Any = connection._sock
         unknown: list[tuple[Command, Script]] = []
         try:
@@ -264,12 +273,12 @@ class NodeLink:
                 if unknown and not self._sent:
                     again, unknown = _with_scripts(unknown), []
                     self._send(wire, again)
-        except Exception as problem:
-            # Replies are lost, so the connection is out of step: drop it. What was sent may have been executed.
+        except Exception as error:
+            # Replies were lost, so the connection is out of sync. Commands already sent may have run.
             self._drop()
-            reason = "timeout" if isinstance(problem, (RedisTimeout, TimeoutError)) else "reset"
-            if not isinstance(problem, (RedisError, OSError)):
-                # This thread must live on whatever happens: without it the node is lost to the process.
+            reason = "timeout" if isinstance(error, (RedisTimeout, TimeoutError)) else "reset"
+            if not isinstance(error, (RedisError, OSError)):
+                # Log and continue. If this thread died, the process would lose the node for good.
                 LOG.exception("LINK_ERROR", extra={"fields": {"node": self.name}})
             for command, _script in unknown:
                 command.end(Failed(reason, True))
@@ -280,7 +289,7 @@ class NodeLink:
     def _send(self, wire: Any, batch: list[Command]) -> None:
         now = time.monotonic()
         live: list[Command] = []
-        for command in batch:  # connecting took its time, or the connection is another one
+        for command in batch:  # check again, since connecting takes time and changes the generation
             if command.deadline <= now:
                 command.reject("timeout")
             elif command.generation not in (None, self.generation):
@@ -294,8 +303,8 @@ class NodeLink:
             wire.sendall(b"".join([data for _command, data in packed]))
 
     def _receive(self, wire: Any, overlap: bool) -> Outcome:
-        """The next reply. An error reply leaves the connection in step; only lost replies make us drop it."""
-        while (reply := self._replies.gets()) is False:  # not whole yet: no reply of RESP 2 is a boolean
+        """The next reply. Error replies are returned as Failed and leave the connection usable."""
+        while (reply := self._replies.gets()) is False:  # False means incomplete; RESP2 has no booleans
             if overlap and self._sent[0].at > self._near_until and self._overlap_left() > 0:
                 self._read_or_send(wire)
                 continue
@@ -311,8 +320,8 @@ class NodeLink:
             data = wire.recv(RECEIVE_BYTES)
         except BlockingIOError:
             return False
-        except TimeoutError as problem:
-            if problem.errno:  # the kernel has given up on the connection
+        except TimeoutError as error:
+            if error.errno:  # the kernel has given up on the connection
                 raise
             return False
         if not data:
@@ -330,18 +339,18 @@ class NodeLink:
                 command.end(Failed("timeout", False))
 
     def _overlap_left(self) -> float:
-        """Seconds in which another batch may be sent. Not a large command: no reply is read while it is written."""
+        """Seconds left in which to send another batch. 0 if a large command is queued: writing it would block reads."""
         if self._stopped or self._queued_bytes or len(self._sent) >= MAX_BATCH_REQUESTS:
             return 0.0
         return min(self._sent[0].at + OVERLAP_UNTIL_SEC, self._sent[0].until) - time.monotonic()
 
     def _read_or_send(self, wire: Any) -> None:
         if not self._queue.empty():
-            batch, going = self._take()
-            if not going:
+            batch, running = self._take()
+            if not running:
                 self._queue.put(None)
             self._send(wire, batch)
-        elif not self._read(wire, 0.0):  # first: poll does not see what TLS has buffered
+        elif not self._read(wire, 0.0):  # read before polling: poll misses data buffered by TLS
             self._polling = True  # before the queue is checked, so that no command is missed
             if self._queue.empty():
                 poll = select.poll()
@@ -363,15 +372,15 @@ class NodeLink:
             if self._access.client_name:  # unlike CLIENT SETNAME, HELLO needs no permission
                 connection.send_command("HELLO", 2, "SETNAME", self._access.client_name)
                 connection.read_response()
-        except Exception as problem:  # whatever it is, the node is not reached and this thread goes on
+        except Exception as error:  # any error means unreachable, and must not kill this thread
             if connection is not None:
                 connection.disconnect()
-            known = classify(problem)
-            hung = isinstance(problem, (RedisTimeout, TimeoutError))
+            known = classify(error)
+            hung = isinstance(error, (RedisTimeout, TimeoutError))
             self._last_failure = known.reason if known.certain else "timeout" if hung else "connect"
             self._retry_at = time.monotonic() + self._pause
             self._pause = min(self._pause * 2, RECONNECT_MAX_SEC)
-            self._on_connect(f"{type(problem).__name__}: {problem}")
+            self._on_connect(f"{type(error).__name__}: {error}")
             return None, Failed(self._last_failure, True)
         self._connection, self._pause, self._replies = connection, RECONNECT_MIN_SEC, hiredis.Reader()
         self.generation += 1
@@ -393,7 +402,7 @@ class NodeLink:
         }
         if not self._access.tls:
             return Connection(**options)
-        # Read anew for each connection: certificates are renewed while we run.
+        # Reload for each connection, to pick up renewed certificates.
         context = client_context(self._access.ca_file, self._access.cert_file, self._access.key_file)
         return TlsConnection(context, **options)
 

@@ -1,4 +1,4 @@
-"""Several nodes at a time: a link to each, one round of questions, and procedures of many rounds."""
+"""Concurrent requests to several nodes, as a single round or as a multi-round procedure."""
 
 from __future__ import annotations
 
@@ -13,18 +13,18 @@ from .command import Done, Failed, Outcome, plain_command, script_command
 from .link import NodeLink
 from .scripts import Script
 
-#: How much longer than the deadline is waited: what ended just before it is on its way.
+#: Extra wait after the deadline, so that results completed just before it can still be delivered.
 MARGIN_SEC = 0.5
 TIMED_OUT = Failed("timeout", False)
 Q = TypeVar("Q")
 A = TypeVar("A")
 R = TypeVar("R")
-#: Of a script: node, script, keys and arguments.
+#: A script call: node, script, keys and arguments.
 Call = tuple[str, Script, list[Any], list[Any]]
 
 
 class Links(dict[str, NodeLink]):
-    """One of its own to each node. ``start`` after any fork; as a context manager it starts and stops them."""
+    """A dedicated link to each node. Call ``start`` after any fork, or use it as a context manager."""
 
     def __init__(
         self,
@@ -50,50 +50,50 @@ class Links(dict[str, NodeLink]):
         self.start()
         return self
 
-    def __exit__(self, *_why: object) -> None:
+    def __exit__(self, *_exception: object) -> None:
         self.stop()
 
     def plain(self, commands: Iterable[tuple[str, tuple[Any, ...]]], seconds: float) -> Gathering[Outcome]:
-        """Begin to ask for (node, command), all at once. A node runs its own in their order."""
+        """Send (node, command) pairs without waiting. Each node runs its commands in order."""
         deadline = time.monotonic() + seconds
 
-        def ask(one: tuple[str, tuple[Any, ...]], done: Done) -> None:
+        def send(one: tuple[str, tuple[Any, ...]], done: Done) -> None:
             node, command = one
             self[node].submit(plain_command(command, deadline, done))
 
-        return Gathering(ask, commands, deadline, TIMED_OUT)
+        return Gathering(send, commands, deadline, TIMED_OUT)
 
     def run(self, calls: Iterable[Call], seconds: float) -> list[Outcome]:
-        """Scripts, all at once; what each came to, in their order."""
+        """Run scripts concurrently and return their outcomes in call order."""
         deadline = time.monotonic() + seconds
 
-        def ask(call: Call, done: Done) -> None:
+        def send(call: Call, done: Done) -> None:
             node, script, keys, args = call
             self[node].submit(script_command(script, keys, args, deadline, done))
 
-        return gather(ask, calls, deadline, TIMED_OUT)
+        return gather(send, calls, deadline, TIMED_OUT)
 
 
 class Gathering(Generic[A]):
-    """Questions that were asked all at once. ``wait`` returns the answers, ``late`` for each that did not come."""
+    """Concurrent requests in flight. ``wait`` returns their results, with ``late`` for each that timed out."""
 
     def __init__(
-        self, ask: Callable[[Q, Callable[[A], None]], object], questions: Iterable[Q], deadline: float, late: A
+        self, send: Callable[[Q, Callable[[A], None]], object], requests: Iterable[Q], deadline: float, late: A
     ) -> None:
-        """``ask`` gets a question and what to call with its answer, from any thread."""
-        self._box: queue.SimpleQueue[tuple[int, A]] = queue.SimpleQueue()
+        """``send(request, callback)`` starts one request. The callback may run on any thread."""
+        self._results: queue.SimpleQueue[tuple[int, A]] = queue.SimpleQueue()
         self._deadline, self._answers = deadline, []
-        for number, question in enumerate(questions):
+        for number, request in enumerate(requests):
             self._answers.append(late)
-            ask(question, partial(self._put, number))
+            send(request, partial(self._put, number))
 
     def _put(self, number: int, answer: A) -> None:
-        self._box.put((number, answer))
+        self._results.put((number, answer))
 
     def wait(self) -> list[A]:
         for _ in self._answers:
             try:
-                number, answer = self._box.get(timeout=max(0.001, self._deadline + MARGIN_SEC - time.monotonic()))
+                number, answer = self._results.get(timeout=max(0.001, self._deadline + MARGIN_SEC - time.monotonic()))
             except queue.Empty:
                 break
             self._answers[number] = answer
@@ -101,18 +101,18 @@ class Gathering(Generic[A]):
 
 
 def gather(
-    ask: Callable[[Q, Callable[[A], None]], object], questions: Iterable[Q], deadline: float, late: A
+    send: Callable[[Q, Callable[[A], None]], object], requests: Iterable[Q], deadline: float, late: A
 ) -> list[A]:
-    """Ask all at once, and wait until ``deadline`` (seconds, monotonic) at the longest."""
-    return Gathering(ask, questions, deadline, late).wait()
+    """Send all requests concurrently and wait for them until ``deadline`` (monotonic seconds)."""
+    return Gathering(send, requests, deadline, late).wait()
 
 
-def drive(steps: Generator[Q, A, R], ask: Callable[[Q], A]) -> R:
-    """Run a procedure that yields what it asks and is sent the answers to its end. Raises what it raises."""
+def drive(steps: Generator[Q, A, R], send: Callable[[Q], A]) -> R:
+    """Run a generator to completion, executing each request that it yields and sending back the result."""
     try:
-        wanted = next(steps)
+        request = next(steps)
         while True:
-            wanted = steps.send(ask(wanted))
+            request = steps.send(send(request))
     except StopIteration as end:
         result: R = end.value
         return result

@@ -1,7 +1,6 @@
-"""Looks at the nodes of both regions, all at once and within one deadline, and moves guards for region/serving.py.
+"""Polls a region's nodes concurrently under one deadline, and replaces guards for region/serving.py.
 
-Replicas refuse scripts that are declared as writing, which all of Holdfast's are; so they are looked at with plain
-commands.
+Polls use plain commands, because replicas reject scripts that are declared as writing.
 """
 
 from __future__ import annotations
@@ -16,7 +15,7 @@ from .guard import Guard, counted
 from .links import Links
 from .status import Status
 
-#: Why a move was not done although the node answered: look again, and try again.
+#: Reasons why a reachable node rejected a guard change. The caller should poll again and retry.
 CHANGED, RESTARTED = "another process changed its guard", "it restarted during the operation"
 LATE = "its observed state is out of date"
 
@@ -43,7 +42,7 @@ _FIELDS = (
     "no_lease",
     "horizon_ms",
 )
-_LOOK: tuple[tuple[Any, ...], ...] = (
+_FULL: tuple[tuple[Any, ...], ...] = (
     ("INFO", "server", "replication", "persistence", "memory"),
     ("HMGET", scripts.GUARD, *_FIELDS),
     ("GET", scripts.HEARTBEAT),
@@ -51,12 +50,16 @@ _LOOK: tuple[tuple[Any, ...], ...] = (
     ("TIME",),
 )
 #: Enough to tell whether the other region serves. It must not end with HMGET: see ``detection.unreported_lease``.
-_BRIEF: tuple[tuple[Any, ...], ...] = (("INFO", "replication"), *_LOOK[1:3])
+_BRIEF: tuple[tuple[Any, ...], ...] = (("INFO", "replication"), *_FULL[1:3])
 _NOT_ASKED = Failed("not_asked", True)
 
 
 class RegionNodes:
-    """Links of their own to one region's nodes; ``start`` after any fork. ``patience_sec``: for who asks again."""
+    """Dedicated links to one region's nodes.
+
+    Call ``start`` after any fork. ``patience_sec`` extends the connection timeout, for callers that retry a poll with a
+    longer deadline.
+    """
 
     def __init__(
         self, nodes: Mapping[str, Address], access: RedisAccess, timeout_sec: float, patience_sec: float = 0
@@ -75,15 +78,15 @@ class RegionNodes:
         self.start()
         return self
 
-    def __exit__(self, *_why: object) -> None:
+    def __exit__(self, *_exception: object) -> None:
         self.stop()
 
-    def ask(self, seconds: float = 0, brief: bool = False) -> Asked:
-        """Start polling all nodes; ``Asked.wait`` collects the replies, so two regions can be polled in parallel.
+    def ask(self, seconds: float = 0, brief: bool = False) -> PendingPoll:
+        """Start polling all nodes without waiting, so that two regions can be polled in parallel.
 
         ``brief``: read only each node's role, guard and heartbeat.
         """
-        return Asked(self._links, seconds or self._timeout, _BRIEF if brief else _LOOK)
+        return PendingPoll(self._links, seconds or self._timeout, _BRIEF if brief else _FULL)
 
     def move(
         self,
@@ -97,11 +100,14 @@ class RegionNodes:
         latest_ms: int = 0,
         offer: str = "",
     ) -> str:
-        """Replace a guard in the very process that was looked at; not after ``latest_ms`` by its own clock, 0: at any
-        time. Returns '' or why it was not done."""
+        """Replace the guard, provided that the node is still the process ``run_id`` and its clock has not passed
+        ``latest_ms`` (0: no limit).
+
+        Returns '' on success, else the reason.
+        """
         keys = [scripts.GUARD, scripts.PEERS, scripts.CP_STATE, scripts.LEASE_KEY, scripts.COLLECTOR_KEY]
         keys.append(scripts.HEARTBEAT)
-        args = [*_six(expected), *_six(new), run_id, "1" if confirm else "", reason[:300], history or ""]
+        args = [*_guard_args(expected), *_guard_args(new), run_id, "1" if confirm else "", reason[:300], history or ""]
         args += [latest_ms or "", new.nodes, offer]
         [outcome] = self._links.run([(node, scripts.REGION_MOVE, keys, args)], self._timeout)
         if isinstance(outcome, Failed):
@@ -125,7 +131,7 @@ class RegionNodes:
         return list_clients(self._links, self._timeout)
 
     def leaseless_clients(self) -> dict[str, list[str] | None]:
-        """For each node, the addresses of the service's processes that know no witness; None if it did not say."""
+        """Per node, the addresses of service processes that have no witness configured; None if it is unreachable."""
         return {n: None if clients is None else self._leaseless(clients) for n, clients in self.clients().items()}
 
     def _leaseless(self, clients: list[dict[str, str]]) -> list[str]:
@@ -145,8 +151,8 @@ def list_clients(links: Links, seconds: float) -> dict[str, list[dict[str, str]]
     return {n: parse(o.value) if isinstance(o, Answer) else None for n, o in zip(links, outcomes, strict=True)}
 
 
-def as_counted(settings: NodeSettings) -> NodeSettings:
-    """For commands: without those of CHANGING_NODES that have not joined yet, or have left."""
+def with_current_members(settings: NodeSettings) -> NodeSettings:
+    """The settings without those CHANGING_NODES that have not joined yet or have already left."""
     if not settings.changing:
         return settings
     with RegionNodes(settings.nodes, settings.redis, max(2.0, settings.network_timeout_sec)) as nodes:
@@ -154,17 +160,17 @@ def as_counted(settings: NodeSettings) -> NodeSettings:
     return settings.only(counted(guards, nodes.names, settings.changing))
 
 
-class Asked:
+class PendingPoll:
     def __init__(self, links: Links, seconds: float, commands: tuple[tuple[Any, ...], ...]) -> None:
         self._names, self._commands = tuple(links), commands
-        self._told = links.plain([(name, command) for name in links for command in commands], seconds)
+        self._pending = links.plain([(name, command) for name in links for command in commands], seconds)
 
     def wait(self) -> dict[str, Status]:
-        told = iter(self._told.wait())
-        return {name: _status(*(next(told) for _ in self._commands)) for name in self._names}
+        replies = iter(self._pending.wait())
+        return {name: _status(*(next(replies) for _ in self._commands)) for name in self._names}
 
 
-def _six(guard: Guard) -> list[Any]:
+def _guard_args(guard: Guard) -> list[Any]:
     return [guard.state, guard.region, guard.node, guard.region_epoch, guard.membership_epoch, guard.incarnation]
 
 
@@ -177,8 +183,8 @@ def _status(
 ) -> Status:
     if isinstance(info, Failed):
         return Status(False, info.reason)
-    about = dict(ln.split(":", 1) for ln in info.value.decode("utf-8", "replace").splitlines() if ":" in ln)
-    replica = about.get("role") == "slave"
+    info_fields = dict(ln.split(":", 1) for ln in info.value.decode("utf-8", "replace").splitlines() if ":" in ln)
+    replica = info_fields.get("role") == "slave"
     fields = (
         [f.decode("utf-8", "replace") if f else "" for f in held.value]
         if isinstance(held, Answer)
@@ -191,18 +197,18 @@ def _status(
         True,
         reason,
         "replica" if replica else "primary",
-        about.get("master_link_status", "down") if replica else "-",
+        info_fields.get("master_link_status", "down") if replica else "-",
         Guard.from_fields([*fields[:6], fields[16]]),
-        about.get("run_id", ""),
+        info_fields.get("run_id", ""),
         fields[6],
         fields[7],
         size.value if isinstance(size, Answer) else None,
-        _number(about.get("slave_repl_offset" if replica else "master_repl_offset")),
-        _number(about.get("slave_read_repl_offset")) if replica else None,
-        _number(about.get("master_link_down_since_seconds")) if replica else None,
+        _number(info_fields.get("slave_repl_offset" if replica else "master_repl_offset")),
+        _number(info_fields.get("slave_read_repl_offset")) if replica else None,
+        _number(info_fields.get("master_link_down_since_seconds")) if replica else None,
         _number(heartbeat.value.decode()) if isinstance(heartbeat, Answer) and heartbeat.value else None,
         int(clock.value[0]) * 1000 + int(clock.value[1]) // 1000 if isinstance(clock, Answer) else None,
-        _trouble(about),
+        _fault(info_fields),
         fields[8],
         _number(fields[9]),
         _number(fields[10]),
@@ -214,7 +220,7 @@ def _status(
         horizon_ms=_number(fields[20]) or 0,
         failover=fields[17],
         switchover=fields[18],
-        replication_id=about.get("master_replid", ""),
+        replication_id=info_fields.get("master_replid", ""),
         no_lease=_period(fields[19]),
     )
 
@@ -224,15 +230,15 @@ def _period(text: str) -> tuple[int, int] | None:
     return (int(first), int(last)) if first.isdecimal() and last.isdecimal() else None
 
 
-def _trouble(about: Mapping[str, str]) -> str:
-    if about.get("loading", "0") != "0":
+def _fault(info_fields: Mapping[str, str]) -> str:
+    if info_fields.get("loading", "0") != "0":
         return "loading"
-    if about.get("master_sync_in_progress", "0") != "0":
+    if info_fields.get("master_sync_in_progress", "0") != "0":
         return "its initial sync is in progress"
-    if about.get("aof_last_write_status", "ok") != "ok":
+    if info_fields.get("aof_last_write_status", "ok") != "ok":
         return "its append-only file cannot be written (disk full?)"
-    limit = _number(about.get("maxmemory")) or 0
-    if limit and (_number(about.get("used_memory")) or 0) >= limit:
+    limit = _number(info_fields.get("maxmemory")) or 0
+    if limit and (_number(info_fields.get("used_memory")) or 0) >= limit:
         return "its memory is full (maxmemory)"
     return ""
 

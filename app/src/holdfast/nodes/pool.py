@@ -1,4 +1,4 @@
-"""All nodes of a region as one process sees them: links, breakers, guards, and the monitor that keeps both current."""
+"""One process's view of its region's nodes: links, breakers, guards, and the monitor that updates them."""
 
 from __future__ import annotations
 
@@ -25,20 +25,20 @@ from .scripts import Script
 
 #: How often the monitor wakes between polls while a breaker is open or forced, or another worker may force one.
 BUSY_SEC = 0.1
-#: For so long after it refused a write for lack of memory, a node is reported as full.
+#: How long a node is reported as full after it rejects a write for lack of memory.
 REFUSED_SEC = 3.0
-#: How a replica refuses: its link is up, or down.
+#: The errors with which a replica rejects scripts, when its replication link is up or down.
 _REPLICA = ("readonly", "masterdown")
 
 
 @dataclass(frozen=True, slots=True)
 class Refused:
-    """The node's guard is not what the caller believed; ``guard`` is what it is (None: there is none)."""
+    """The node's guard differs from the expected one. ``guard`` is the actual guard, if any."""
 
     guard: Guard | None
 
 
-#: What a guarded script ends in: its reply without the leading OK, a refusal, or no reply.
+#: The result of a guarded script: its reply without the leading OK, a guard refusal, or a failure.
 Result = Answer | Refused | Failed
 
 
@@ -83,11 +83,10 @@ class Nodes:
         overlap = settings.mode == "cp"
         self._links = Links(settings.nodes, settings.redis, settings.network_timeout_sec, self._note_connect, overlap)
         self.grouper = Grouper(self.submit)
-        self._watchers = {name: partial(self._heard, name) for name in self.names}
+        self._watchers = {name: partial(self._on_outcome, name) for name in self.names}
         self._checked: dict[str, float] = {}
         self._due: dict[str, float] = {}
-        #: With another region: the connection on which the node was last seen to be confirmed (see
-        #: ``_note_confirmed``).
+        #: With two regions: the connection generation on which each node was seen confirmed (``_note_confirmed``).
         self._confirmed: dict[str, int] = {}
         self._silent: set[str] = set()
         #: The nodes that were above their ``maxmemory`` at the monitor's last check.
@@ -103,11 +102,11 @@ class Nodes:
         self.on_wake: Callable[[float], None] = lambda _now: None
         #: Whether ``on_wake`` must be called every ``BUSY_SEC`` even while all breakers are closed.
         self.keep_awake = False
-        #: Called when a voting node shows automatic failover switched off, with the ``ticks.boottime`` of the question.
+        #: Called when a voter reports automatic failover as off, with the ``ticks.boottime`` when the poll was sent.
         self.on_switch_off: Callable[[float], None] = lambda _sent: None
 
     def expose(self, metrics: Metrics) -> None:
-        """Register the series of connections, breakers and guards. Before ``start``, so that each connection counts."""
+        """Register connection, breaker and guard metrics. Call before ``start``, so that every connection counts."""
 
         def connected(node: str, ok: bool) -> None:
             metrics.connect_attempts.labels(node).inc()
@@ -127,14 +126,14 @@ class Nodes:
         )
 
     def start(self) -> None:
-        """Start links and monitor, and wait (at most one network timeout) for the first look at every node."""
+        """Start the links and the monitor, and wait up to one network timeout for the first poll of every node."""
         self._links.start()
         self.grouper.start()
-        asked = [name for name in self.names if self.breakers[name].allows()]
-        for name in asked:
+        polled = [name for name in self.names if self.breakers[name].allows()]
+        for name in polled:
             self._check(name, trial=False)
         deadline = time.monotonic() + self._settings.network_timeout_sec
-        while len(self._checked) < len(asked) and time.monotonic() < deadline:
+        while len(self._checked) < len(polled) and time.monotonic() < deadline:
             time.sleep(0.005)
         self._monitor.start()
 
@@ -165,11 +164,11 @@ class Nodes:
         deadline: float,
         done: Callable[[Result], None],
     ) -> None:
-        """Ask one node. Never blocks; ``done`` is called once, at once if the node's breaker is not closed."""
+        """Run a script without blocking. ``done`` is called once, immediately if the node's breaker is not closed."""
         self.submit(node, script_command(script, keys, args, deadline, lambda outcome: done(interpret(outcome))))
 
     def submit(self, node: str, command: Command) -> None:
-        """As ``send``, for who reads the script's reply as it is."""
+        """Like ``send``, but passes on the raw reply."""
         if not self.breakers[node].allows():
             command.done(Failed("breaker_open", True))
             return
@@ -187,10 +186,10 @@ class Nodes:
         deadline = time.monotonic() + self._settings.network_timeout_sec
         self._links[node].submit(plain_command(("GET", key), deadline, done))
 
-    def _heard(self, node: str, outcome: Answer | Failed, calls: int) -> None:
-        """What an outcome says of the node itself: for its breaker, and of its guard."""
+    def _on_outcome(self, node: str, outcome: Answer | Failed, calls: int) -> None:
+        """Update the node's breaker and known guard from a command's outcome."""
         reason = outcome.reason if isinstance(outcome, Failed) else None
-        # A node without room for a write still answers reads, which its breaker must not keep away.
+        # A full node still serves reads, so OOM must not open its breaker.
         self.breakers[node].record(reason in (None, "oom", "reconnected", *_REPLICA), time.monotonic(), reason, calls)
         if reason == "oom":
             self._refused[node] = time.monotonic()
@@ -210,30 +209,32 @@ class Nodes:
     ) -> Result:
         """Ask one node and wait until ``deadline`` (seconds, monotonic). ``screen`` may replace the result as soon as
         it arrives."""
-        box: queue.SimpleQueue[Result] = queue.SimpleQueue()
-        self.send(node, script, keys, args, deadline, box.put if screen is None else lambda got: box.put(screen(got)))
+        results: queue.SimpleQueue[Result] = queue.SimpleQueue()
+        self.send(
+            node, script, keys, args, deadline, results.put if screen is None else lambda got: results.put(screen(got))
+        )
         try:
-            return box.get(timeout=max(0.001, deadline - time.monotonic()))
+            return results.get(timeout=max(0.001, deadline - time.monotonic()))
         except queue.Empty:
             return Failed("timeout", False)
 
     def run(self, calls: Iterable[Call], seconds: float) -> list[Result]:
-        """Scripts, all at once; what each came to, in their order."""
+        """Run scripts concurrently and return their results in call order."""
         deadline = time.monotonic() + seconds
 
-        def ask(call: Call, done: Callable[[Result], None]) -> None:
+        def send(call: Call, done: Callable[[Result], None]) -> None:
             self.send(*call, deadline, done)
 
-        return gather(ask, calls, deadline, TIMED_OUT)
+        return gather(send, calls, deadline, TIMED_OUT)
 
     def refresh(self, seconds: float) -> None:
-        """Look at the guard of every node whose breaker is closed; wait for all of them, at most ``seconds``."""
-        asked = [name for name in self.names if self.breakers[name].allows()]
+        """Poll the guard of every node whose breaker is closed, and wait up to ``seconds`` for the replies."""
+        polled = [name for name in self.names if self.breakers[name].allows()]
         seen: queue.SimpleQueue[str] = queue.SimpleQueue()
-        for name in asked:
+        for name in polled:
             self._check(name, trial=False, then=seen.put)
         until = time.monotonic() + seconds
-        for _name in asked:
+        for _name in polled:
             try:
                 seen.get(timeout=max(0.001, until - time.monotonic()))
             except queue.Empty:
@@ -271,7 +272,7 @@ class Nodes:
         return time.monotonic() - self._checked.get(node, float("-inf"))
 
     def answering(self, node: str) -> bool:
-        """Did the node answer the monitor's last look, lately, and does its breaker let calls through?"""
+        """Whether the node answered the monitor's latest poll, that poll is recent, and its breaker is closed."""
         fresh = 2 * ticks.PERIOD_SEC + self._settings.network_timeout_sec
         return self.breakers[node].allows() and node not in self._silent and self.checked_age(node) < fresh
 
@@ -294,7 +295,7 @@ class Nodes:
         return "unconfirmed" if ours else "foreign"
 
     def _watch(self) -> None:
-        """Each second look at each node's guard; while its breaker is open, make its one trial call when due."""
+        """Poll each node's guard every second. While a breaker is open, make only its trial calls."""
         while not self._stop.is_set():
             now = time.monotonic()
             reached = now + ticks.SLACK_SEC
@@ -335,7 +336,7 @@ class Nodes:
             else:
                 self._silent.discard(name)
                 self._checked[name] = done
-                if isinstance(outcome, Failed):  # an answer too: when it is promoted, that is seen at the next look
+                if isinstance(outcome, Failed):  # a replica; keep polling it to notice its promotion
                     self.learn(name, replica_of_another(name))
                 else:
                     self._note_confirmed(name, outcome.value[8], outcome.value[9])
@@ -343,7 +344,7 @@ class Nodes:
                     self.learn(name, guard)
                     if outcome.value[11] and self.guards.is_ours(name, guard):
                         self.on_switch_off(sent)
-                    self._record(name)
+                    self._record_membership(name)
                     (self.full.add if outcome.value[10] else self.full.discard)(name)
                     (self.no_lease.add if outcome.value[12] else self.no_lease.discard)(name)
                 record(True, done, None)
@@ -353,8 +354,8 @@ class Nodes:
             script_command(scripts.GUARD_READ, [scripts.GUARD], [], now + self._settings.network_timeout_sec, finish)
         )
 
-    def _record(self, node: str) -> None:
-        """A node that was away when the others were told of which nodes majorities are counted is told now."""
+    def _record_membership(self, node: str) -> None:
+        """Record the membership on a node that was unreachable when the others recorded it."""
         guard = self.guards.known(node)
         if guard is not None and not guard.nodes and self.guards.lacks_record(node):
             until = time.monotonic() + self._settings.network_timeout_sec
@@ -364,10 +365,10 @@ class Nodes:
             )
 
     def _note_confirmed(self, node: str, run_id: bytes, confirmed: bytes) -> None:
-        """Where there is another region, a node that was started counts only once its present process was confirmed.
+        """With two regions, a restarted node counts only once its new process has been confirmed.
 
-        No connection outlives a process, so what was seen holds for this connection, and ``send`` uses no other. Called
-        on the link's own thread. A guard of before there was another region was never confirmed, and counts as it did.
+        A restart breaks the connection, so a confirmation holds for the current connection, and ``send`` uses no other.
+        A guard that predates the second region has no confirmation and still counts. Runs on the link's thread.
         """
         if not self._settings.peers:
             return
@@ -381,8 +382,8 @@ class Nodes:
             event(LOG, logging.INFO if counts else logging.WARNING, "GUARD_CONFIRMED", node=node, confirmed=counts)
 
     def _breaker_changed(self, node: str) -> Callable[[State, State, str | None], None]:
-        def changed(old: State, new: State, why: str | None) -> None:
-            fields = {"node": node, "old": old.name, "new": new.name, "last_failure": why}
+        def changed(old: State, new: State, reason: str | None) -> None:
+            fields = {"node": node, "old": old.name, "new": new.name, "last_failure": reason}
             event(LOG, logging.WARNING if new is State.OPEN else logging.INFO, "BREAKER_CHANGE", **fields)
             self._notify("BREAKER_CHANGE", fields)
             self._wake.set()
@@ -394,6 +395,6 @@ class Nodes:
         if failure is None:
             event(LOG, logging.INFO, "DB_CONNECTED", node=node)
             if self._settings.peers and self.breakers[node].allows():
-                self._check(node, trial=False)  # nothing else is sent on this connection before
+                self._check(node, trial=False)  # the new connection is unusable until confirmed
         else:
             event(LOG, logging.WARNING, "DB_CONNECT_FAILURE", node=node, problem=failure[:300])

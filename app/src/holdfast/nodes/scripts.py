@@ -96,7 +96,7 @@ REPAIR_PROMISES = load("repair_promises")
 REPAIR_AP_PURGE = load("repair_ap_purge")
 REPAIR_AP_MARKS = load("repair_ap_marks")
 
-# Every key Holdfast uses, but for the index (lua/_index.lua). The ACL of the user `service` allows nothing else.
+# Every key Holdfast uses except the index (lua/_index.lua). The ACL of the user `service` allows no others.
 GUARD = "holdfast:guard"
 OUTBOX = "holdfast:outbox"
 AP_STATE = "holdfast:ap"
@@ -116,7 +116,7 @@ def cp_key(key: str) -> str:
 
 
 def cp_keys(key: str) -> list[str]:
-    """What cp_query and cp_store are given for one register."""
+    """The KEYS of cp_query and cp_store for one register."""
     return [GUARD, CP_STATE, cp_key(key)]
 
 

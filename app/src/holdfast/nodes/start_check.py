@@ -1,10 +1,8 @@
-"""What `serve` and `replicate` look at once, before they start: does a node answer, is each a server of its own and the
-one that NODES says, and are these the nodes of which majorities were counted so far?
+"""Startup checks for `serve` and `replicate`: some node responds, and NODES matches the servers and their membership.
 
-Two names of one server would be a false majority. The guards already keep such a pair from voting twice; a deployment
-that is wired so must not start at all. Servers are told apart by Redis's run id, which no address, proxy or name can
-change; which nodes there are, by the record in their guards. A node that is away now is not compared: its guard decides
-when it comes.
+Two names for one server would form a false majority. The guards already prevent the double vote, but such a deployment
+should not start at all. Servers are identified by Redis's run id, which no address, proxy or name can change. A node
+that is unreachable now is skipped; its guard is checked when it returns.
 """
 
 from __future__ import annotations
@@ -18,7 +16,7 @@ from ..settings import Settings
 from ..telemetry.logs import LOG, event
 from . import scripts, switch
 from .command import Answer, Failed, Outcome
-from .guard import Guard, differing
+from .guard import Guard, membership_mismatch
 from .links import Links
 
 #: How long to wait for the first node: the nodes may be starting with us.
@@ -40,8 +38,8 @@ def check_nodes(settings: Settings, wait_sec: float = WAIT_SEC) -> None:
     with Links(settings.nodes, settings.redis, settings.network_timeout_sec, note) as links:
         until = time.monotonic() + wait_sec
         while True:
-            told, guards = _ask(links, settings.network_timeout_sec)
-            servers = {name: run_id for name, one in told.items() if (run_id := _run_id(one))}
+            infos, guards = _poll(links, settings.network_timeout_sec)
+            servers = {name: run_id for name, one in infos.items() if (run_id := _run_id(one))}
             if servers or time.monotonic() >= until:
                 break
             time.sleep(PAUSE_SEC)
@@ -49,15 +47,15 @@ def check_nodes(settings: Settings, wait_sec: float = WAIT_SEC) -> None:
             _refuse_if_armed(links, {n: g for n, g in guards.items() if n in servers}, settings.network_timeout_sec)
     _refuse_one_server_twice(settings, servers)
     _refuse_other_nodes(settings, guards)
-    away = {name: problems.get(name) or _reason(told[name]) for name in links if name not in servers}
+    unreachable = {name: problems.get(name) or _reason(infos[name]) for name in links if name not in servers}
     if not servers:
-        listed = "; ".join(f"{name} at {settings.nodes[name]}: {why}" for name, why in away.items())
+        listed = "; ".join(f"{name} at {settings.nodes[name]}: {reason}" for name, reason in unreachable.items())
         raise SettingsError(
             f"NODES: no node responded within {wait_sec:g} s ({listed}): start the nodes, or correct NODES, REDIS_TLS "
             "or the secret redis_password"
         )
-    for name, why in away.items():
-        event(LOG, logging.WARNING, "NODE_AWAY_AT_START", node=name, problem=why[:300])
+    for name, reason in unreachable.items():
+        event(LOG, logging.WARNING, "NODE_AWAY_AT_START", node=name, problem=reason[:300])
 
 
 def _refuse_if_armed(links: Links, guards: Mapping[str, Guard], seconds: float) -> None:
@@ -84,25 +82,29 @@ def _refuse_one_server_twice(settings: Settings, servers: Mapping[str, str]) -> 
 
 
 def _refuse_other_nodes(settings: Settings, guards: Mapping[str, Guard]) -> None:
-    """A replica shows its source's guard, whose name it shares."""
+    """Check node names and membership. Also valid for a replica, which has its primary's name and guard."""
     for name, guard in guards.items():
         if guard.node != name:
             raise SettingsError(
                 f"NODES lists {name} at {settings.nodes[name]}, but the guard there identifies it as {guard.node}; "
                 "correct NODES"
             )
-    why = differing(guards.values(), settings.nodes, settings.changing)
-    if why:
-        raise SettingsError(why)
+    reason = membership_mismatch(guards.values(), settings.nodes, settings.changing)
+    if reason:
+        raise SettingsError(reason)
 
 
-def _ask(links: Links, seconds: float) -> tuple[dict[str, Outcome], dict[str, Guard]]:
-    """``INFO server`` of every node, and the guards of those that show one, all at once."""
+def _poll(links: Links, seconds: float) -> tuple[dict[str, Outcome], dict[str, Guard]]:
+    """Fetch each node's ``INFO server`` and its guard, if any, concurrently."""
     commands = [(node, command) for command in (("INFO", "server"), _GUARD) for node in links]
     outcomes = links.plain(commands, seconds).wait()
-    told, shown = (dict(zip(links, part, strict=True)) for part in (outcomes[: len(links)], outcomes[len(links) :]))
-    guards = {n: Guard.from_fields([f or b"" for f in o.value]) for n, o in shown.items() if isinstance(o, Answer)}
-    return told, {node: guard for node, guard in guards.items() if guard}
+    infos, guard_replies = (
+        dict(zip(links, part, strict=True)) for part in (outcomes[: len(links)], outcomes[len(links) :])
+    )
+    guards = {
+        n: Guard.from_fields([f or b"" for f in o.value]) for n, o in guard_replies.items() if isinstance(o, Answer)
+    }
+    return infos, {node: guard for node, guard in guards.items() if guard}
 
 
 def _run_id(outcome: Outcome) -> str:

@@ -1,4 +1,4 @@
-"""What one look at a node shows of it, and what such looks say of who serves. Pure: no I/O, no clock."""
+"""A node's polled status, and functions that derive the active region from statuses. Pure: no I/O, no clock."""
 
 from __future__ import annotations
 
@@ -10,10 +10,10 @@ from .guard import FENCED, RECOVERING, VOTING, Guard
 
 @dataclass(frozen=True, slots=True)
 class Status:
-    """One node as looked at. ``reason``: why it is not reachable, or why its guard could not be read.
+    """The result of polling one node. ``reason``: why it is unreachable, or why its guard could not be read.
 
-    ``guard`` is None if there is none or ``reason`` is not empty. Times are the node's own clock in ms; offsets are
-    bytes of the replication stream; ``primary_offset`` is what a replica has read of its primary.
+    ``guard`` is None if missing or if ``reason`` is set. Times are in ms on the node's clock. Offsets are bytes of the
+    replication stream; ``primary_offset`` is how far a replica has read.
     """
 
     reachable: bool
@@ -30,25 +30,24 @@ class Status:
     link_down_seconds: int | None = None
     heartbeat_ms: int | None = None
     clock_ms: int | None = None
-    #: Why it should not be promoted although it answers: it is loading, its disk or memory is full.
+    #: Why a reachable node should not be promoted: it is loading, or its disk or memory is full.
     trouble: str = ""
     note: str = ""
-    #: Of a node that was promoted: the last heartbeat that had come through, by its old primary's clock in ms.
+    #: For a promoted node: the last replicated heartbeat, in ms on its old primary's clock.
     copied_ms: int | None = None
-    #: Of a fenced node, also after `region unfence`: the region epoch at which it was what ``fenced_from`` says.
+    #: The node's region epoch before it was fenced. Kept after `region unfence`.
     fenced_epoch: int | None = None
-    #: Of a replica: for how long a running instance has seen no newer heartbeat than this, by its own clock.
+    #: For a replica: how long a running app instance has seen the same heartbeat, on the instance's clock.
     unchanged_sec: float | None = None
-    #: The moment to which its data was restored from a backup, as nobody has made a voter of it since; '' for none.
+    #: The point in time to which the data was restored, or ''. Cleared when the node becomes a voter.
     restored_to: str = ""
-    #: The region epoch from which on the region's whole history was cut back (region/adoption.py); 0: it never was.
+    #: The region epoch at which the whole region's data was last rolled back (region/adoption.py), or 0.
     history: int = 0
-    #: Of a node that is marked for such a change and not promoted yet: what ``history`` was before; None: no such node.
+    #: The previous ``history``, while the node is marked for such a rollback but not yet promoted.
     history_before: int | None = None
-    #: The region epoch of the promotion that made it a node of its region. None: there was none, or it was repaired
-    #: from nothing since.
+    #: The region epoch at which the node was promoted. None if it never was, or has been rebuilt from empty since.
     promoted_epoch: int | None = None
-    #: Of a node that was adopted with its region's own data (region/adoption.py): the last heartbeat in these.
+    #: For a node adopted with its own region's data (region/adoption.py): the last heartbeat in that data.
     adopted_ms: int | None = None
     #: Expired keys that all nodes had by this time may have been collected here (nodes/horizon.py).
     horizon_ms: int = 0
@@ -58,7 +57,7 @@ class Status:
     switchover: str = ""
     #: Changes each time that the node stops being a replica.
     replication_id: str = ""
-    #: From when until when no worker had a lease, by the primary's clock (region/detection.py).
+    #: The period in which no worker had a lease, on the primary's clock (region/detection.py).
     no_lease: tuple[int, int] | None = None
 
     @property
@@ -71,10 +70,10 @@ class Status:
 
     @property
     def lag_seconds(self) -> float | None:
-        """A replica's: how old the newest heartbeat is that came through.
+        """A replica's lag: the age of its latest replicated heartbeat.
 
-        That compares the clocks of two machines. If this side's is behind, it says too little; so it is never less than
-        the time for which an instance of this side has waited for the next heartbeat.
+        This compares two machines' clocks, and would be too low if the replica's is behind. ``unchanged_sec`` is
+        therefore used as a lower bound.
         """
         if self.role != "replica" or self.heartbeat_ms is None or self.clock_ms is None:
             return None
@@ -85,17 +84,17 @@ class Status:
         """The region epoch at which its data was last written by the service; 0 without a guard."""
         if self.guard is None:
             return 0
-        # `holdfast backup` makes *recovering* of it, and leaves that it was fenced.
+        # A restore sets the state to *recovering* but keeps ``fenced_from``.
         fenced = self.guard.state == FENCED or (self.guard.state == RECOVERING and self.fenced_from)
         return (self.fenced_epoch if fenced else 0) or self.guard.region_epoch
 
     @property
     def data_history(self) -> int:
-        """``history`` of the data itself: a mark that nothing was promoted under says nothing of it."""
+        """The ``history`` that the data belongs to, ignoring a rollback mark until the node is promoted."""
         return self.history if self.history_before is None else self.history_before
 
     def original(self, region: str, node: str) -> Guard | None:
-        """Its guard, if it is a primary and no copy: of the node of that name in ``region``."""
+        """The guard, if this is a primary and the guard names this ``region`` and ``node``."""
         guard = self.guard if self.primary else None
         return guard if guard is not None and guard.region == region and guard.node == node else None
 
@@ -105,11 +104,10 @@ REPL_TIMEOUT_SEC = 60
 
 
 def with_last_heartbeat(status: Status, seen_ms: int | None, unchanged_sec: float | None = None) -> Status:
-    """A replica whose link is down shows no data, but its lag goes on. ``seen_ms``: the last heartbeat somebody saw
-    there; ``unchanged_sec``: how long ago that one was new to them.
+    """Estimate the heartbeat of a replica whose link is down, and which therefore serves no data.
 
-    If nobody did, the time since its link went down, and what it took to notice that, is the most that can have been
-    lost.
+    ``seen_ms`` is the last heartbeat observed there, first seen ``unchanged_sec`` ago. Without one, assume the worst
+    case: the link's downtime plus the time needed to detect it.
     """
     if status.role != "replica" or status.clock_ms is None:
         return status
@@ -137,9 +135,10 @@ def serving_epoch(own: Statuses, region: str) -> int:
 
 
 def superseded_by(peers: Statuses, region: str) -> tuple[int, str]:
-    """(the highest epoch at which a node of the other region votes, which); (0, "") if none does.
+    """The highest (epoch, node name) among the other region's voters, or (0, "").
 
-    Copies do not count: a replica's guard is its primary's, and a copy that was cut loose names this region still.
+    Replicas do not count, because they hold their primary's guard. Even a detached replica's guard still names this
+    region.
     """
     voting = [
         (s.guard.region_epoch, name)
@@ -150,10 +149,9 @@ def superseded_by(peers: Statuses, region: str) -> tuple[int, str]:
 
 
 def served_by(peers: Statuses, region: str) -> tuple[int, str]:
-    """(the highest epoch at which a node of the other region votes, or voted until it was fenced, which); or (0, "").
+    """Like ``superseded_by``, but includes fenced nodes at the epoch at which they last voted.
 
-    A node that was fenced at an epoch has not served at it; so fencing an old region higher than the one that serves
-    does no harm to the latter.
+    The fence's own epoch does not count, so fencing an old region above the active one's epoch is harmless.
     """
     fenced = [
         (s.fenced_epoch or 0, name)
@@ -168,12 +166,14 @@ def served_by(peers: Statuses, region: str) -> tuple[int, str]:
 
 
 def other_name(region: str, peers: Statuses) -> str:
-    """The other region's name where settings do not say it: from its nodes' guards, once they were its own."""
+    """The other region's name from its own nodes' guards, or ''. A fallback for when the settings omit it."""
     names = [s.guard.region for s in peers.values() if s.primary and s.guard is not None and s.guard.region != region]
     return names[0] if names else ""
 
 
 def hidden(peers: Statuses) -> dict[str, str]:
-    """The primaries that answer and do not show whether they have a guard, as they are loading; and why. A replica
-    whose primary is away does not show its copy either, but is one for that."""
+    """Reachable primaries whose guard is unreadable, for example while loading, with the reasons.
+
+    Disconnected replicas also hide their guard, but are omitted because their role shows that they do not vote.
+    """
     return {n: s.reason for n, s in peers.items() if s.primary and s.reason}

@@ -7,9 +7,9 @@ from typing import NamedTuple
 
 
 class Switch(NamedTuple):
-    """Ordered by ``term``, and within one term off comes last.
+    """Ordered by ``term``; within a term, off wins.
 
-    It binds only the ``incarnation`` of the node that it was written to, so a restore cannot bring an old one back.
+    It applies only to the node ``incarnation`` that it was written to, so a restore cannot revive an old setting.
     """
 
     term: int
@@ -17,7 +17,7 @@ class Switch(NamedTuple):
     incarnation: str = ""
 
 
-#: Of a node that has none.
+#: The value for a node on which the switch was never set.
 UNSET = Switch(0, True)
 
 

@@ -1,9 +1,9 @@
 """TLS to a node, over memory buffers instead of OpenSSL's own socket I/O.
 
-OpenSSL notes errors per thread, and Python's ssl module does not clear that note before it reads or writes
-(python/cpython#148594; seen with Python 3.13 and OpenSSL 3.5). Greenlets share a thread, so one node that breaks its
-connection would make every other connection fail too. With memory buffers OpenSSL does no I/O and so never notes an I/O
-error; asyncio works the same way.
+OpenSSL keeps an error queue per thread, and Python's ssl module does not clear it before reading or writing
+(python/cpython#148594; seen with Python 3.13 and OpenSSL 3.5). Greenlets share a thread, so one broken connection would
+make all the others fail. With memory buffers OpenSSL does no I/O and so queues no I/O errors; asyncio works the same
+way.
 """
 
 from __future__ import annotations
@@ -54,7 +54,7 @@ class TlsSocket:
         return len(data)
 
     def sendall(self, data: bytes) -> None:
-        """The timeout is one for all of ``data``, however slowly it is taken."""
+        """The timeout applies to the whole of ``data``, however slowly the peer reads."""
         if len(data) <= SEND_BYTES:
             self._write(memoryview(data))
             return

@@ -1,4 +1,4 @@
-"""What every write of a run came to, by writer and sequence number, in a few bytes each. Pure."""
+"""The outcome of every write in a run, by writer and sequence number, in a few bytes each. Pure."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _NONE, _ACKED, _INDEFINITE, _FAILED, _UNSENT = range(5)
 
 @dataclass(slots=True)
 class WriterLog:
-    """One writer. ``acked_at`` is monotonic seconds of the acknowledgement, 0 where there was none."""
+    """One writer's writes, indexed by sequence number. ``acked_at`` is monotonic time, 0 if unacknowledged."""
 
     mode: str
     keep_alive: bool = False
@@ -31,18 +31,21 @@ class WriterLog:
             self.acked_at.extend([0.0] * missing)
 
     def is_indefinite(self, seq: int) -> bool:
-        """True also for a write whose line is missing: a killed probe does not know."""
+        """Whether the write's outcome is unknown. Also true if the probe was killed before logging it."""
         return seq >= len(self.outcome) or self.outcome[seq] in (_INDEFINITE, _NONE)
 
     def acked(self) -> Iterator[int]:
         return (s for s in range(1, len(self.outcome)) if self.outcome[s] == _ACKED)
 
     def ack_times(self, state: str) -> list[float]:
-        """Of the writes that ``verify`` found in this state."""
+        """Acknowledgement times of the writes that ``verify`` found in this state."""
         return [self.acked_at[seq] for seq in self.acked() if state_name(self.state[seq]) == state]
 
     def lost_times(self) -> list[float]:
-        """Of every lost write. An overwritten one cannot be read back, and counts if it lies between lost writes."""
+        """Acknowledgement times of lost writes.
+
+        An overwritten write cannot be read back, so it counts as lost if it lies between lost writes.
+        """
         lost: list[float] = []
         overwritten: list[float] | None = None  # since the last lost write; None after a surviving one
         for seq in self.acked():
@@ -66,7 +69,7 @@ class WriterLog:
 
     @property
     def unrecorded(self) -> int:
-        """Holes in the dense sequence: lines a killed probe did not write."""
+        """The number of gaps in the sequence: writes that a killed probe did not log."""
         return self.count(_NONE)
 
 
@@ -107,10 +110,10 @@ class Acks:
             log.outcome[seq] = _INDEFINITE if indefinite(outcome) else _FAILED
 
     def classify(self, writer: str, seq: int, seen: int, version: str | None) -> str | None:
-        """What a definite read says about an acknowledged write: present, superseded, or None: it is not there.
+        """Classify an acknowledged write from a read of its key: PRESENT, SUPERSEDED, or None if it is missing.
 
-        Superseded is a register that now holds a later write, or by its version a newer one (an unknown outcome that
-        appeared, or last-writer-wins between two zones' clocks).
+        A write is superseded if its register holds a higher sequence number or a newer version. The latter happens when
+        a write of unknown outcome takes effect late, or through last-writer-wins between two zones' clocks.
         """
         if seen == seq:
             return PRESENT
@@ -121,5 +124,5 @@ class Acks:
 
 
 def state_name(code: int) -> str:
-    """Of ``WriterLog.state``; 0 is a write nobody has read back."""
+    """Decode an entry of ``WriterLog.state``. 0 means that the write has not been read back."""
     return STATES[code - 1] if code else NEVER_READ

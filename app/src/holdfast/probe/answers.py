@@ -1,4 +1,4 @@
-"""What an answer of the service means to the probe. Pure."""
+"""Interprets the service's responses for the probe's log. Pure."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from .records import NOT_FOUND, OK, Layout
 
 
 def parse(body: bytes) -> dict[str, Any]:
-    """The JSON object of an answer, empty for anything else."""
+    """The body as a JSON object, or {} if it is not one."""
     try:
         parsed = json.loads(body.decode())
     except ValueError:
@@ -18,7 +18,7 @@ def parse(body: bytes) -> dict[str, Any]:
 
 
 def outcome(status: int, body: dict[str, Any]) -> str:
-    """``ok``, the stable code of an error, or ``http_<status>`` for an answer without one."""
+    """``ok``, the service's error code, or ``http_<status>`` if the response has no code."""
     if status == 200 and body.get("status") == "SUCCESS":
         return OK
     error = body.get("error")
@@ -27,22 +27,24 @@ def outcome(status: int, body: dict[str, Any]) -> str:
 
 
 def seen_fields(layout: Layout, key: str, writer: str, result: str, body: dict[str, Any]) -> dict[str, Any]:
-    """What a read that was answered saw, and what it said of the session, which not_found says too. Empty for an answer
-    that is neither a value nor not_found."""
+    """Log fields for a read: the write it saw, its staleness and its session status.
+
+    Empty unless the read returned a value or not_found.
+    """
     if result not in (OK, NOT_FOUND):
         return {}
     staleness = body.get("staleness_ms")
-    told = {
+    freshness = {
         "stale": bool(body.get("stale")),
         "staleness_ms": staleness if isinstance(staleness, (int, float)) else None,
         "read_your_writes": body.get("read_your_writes"),
     }
     if result == NOT_FOUND:
-        return {"seen": layout.seen(key, writer, None), **told}
+        return {"seen": layout.seen(key, writer, None), **freshness}
     return {
         "seen": layout.seen(key, writer, text(body.get("value")) or ""),
         "version": text(body.get("version")),
-        **told,
+        **freshness,
     }
 
 

@@ -1,4 +1,4 @@
-"""The arguments of `holdfast probe`. Light: every command of `holdfast` imports this."""
+"""Arguments of `holdfast probe`. Every command imports this module, so keep its imports cheap."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def add_arguments(probe: argparse.ArgumentParser) -> None:
     probe.epilog, probe.formatter_class = EXAMPLES, argparse.RawDescriptionHelpFormatter
     commands = probe.add_subparsers(dest="probe_command", required=True)
     run = commands.add_parser("run", help="write and read at a fixed rate, logging each request as JSON")
-    _reaching(run)
+    _add_connection_arguments(run)
     run.add_argument("--rate", type=float, default=10.0, metavar="N", help="writes/s per target (default: 10)")
     run.add_argument("--read-rate", type=float, metavar="N", help="reads/s per target (default: --rate)")
     run.add_argument("--duration", type=float, default=0.0, metavar="SEC", help="run time (default: until stopped)")
@@ -43,7 +43,7 @@ def add_arguments(probe: argparse.ArgumentParser) -> None:
     run.add_argument("--out", type=Path, required=True, metavar="FILE", help="log file; must not exist")
     verify = commands.add_parser("verify", help="read back every acknowledged write and log the results")
     verify.add_argument("file", type=Path, help="log file from `run`")
-    _reaching(verify)
+    _add_connection_arguments(verify)
     verify.add_argument("--rate", type=float, default=200.0, metavar="N", help="maximum reads/s (default: 200)")
     verify.add_argument("--rounds", type=int, default=3, help="attempts to find a missing write (default: 3)")
     verify.add_argument("--pause", type=float, default=2.0, metavar="SEC", help="pause between rounds (default: 2)")
@@ -52,14 +52,14 @@ def add_arguments(probe: argparse.ArgumentParser) -> None:
     report.add_argument("file", type=Path, help="log file from `run` and `verify`")
     report.add_argument("--fault-at", metavar="TIME", help="time of the fault: ISO 8601 with time zone, or Unix time")
     report.add_argument("--json", action="store_true", help="print JSON, including per-second data")
-    judge = commands.add_parser("judge", help="canary check: compare updated zones with the rest or a baseline")
-    judge.add_argument("file", type=Path, help="log file from `run`, after the change")
-    judge.add_argument("--changed", action="append", required=True, metavar="ZONE", help="updated zone (repeatable)")
-    judge.add_argument("--before", type=Path, metavar="FILE", help="baseline log file from before the change")
-    judge.add_argument("--json", action="store_true", help="print JSON")
+    canary = commands.add_parser("judge", help="canary check: compare updated zones with the rest or a baseline")
+    canary.add_argument("file", type=Path, help="log file from `run`, after the change")
+    canary.add_argument("--changed", action="append", required=True, metavar="ZONE", help="updated zone (repeatable)")
+    canary.add_argument("--before", type=Path, metavar="FILE", help="baseline log file from before the change")
+    canary.add_argument("--json", action="store_true", help="print JSON")
 
 
-def _reaching(parser: argparse.ArgumentParser) -> None:
+def _add_connection_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--target",
         action="append",

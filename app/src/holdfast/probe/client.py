@@ -1,7 +1,7 @@
-"""A small HTTP/1.1 client on asyncio: keep-alive, every request bounded in time, none ever repeated.
+"""A small asyncio HTTP/1.1 client with keep-alive, a deadline on every request, and no retries.
 
-A generic client would hide what is measured here: it retries on a closed connection, follows answers, and does not
-say whether a failed request had been sent.
+A general-purpose client would hide what the probe measures: it retries on closed connections, follows redirects, and
+does not report whether a failed request was sent.
 """
 
 from __future__ import annotations
@@ -15,10 +15,10 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from urllib.parse import quote, urlsplit
 
-from .http1 import Answer, BadAnswer, Parser
+from .http1 import BadResponse, Parser, Response
 from .names import Lookup, Names, system_lookup
 
-#: An idle connection older than this is not used again: the other side may be closing it at this moment.
+#: A connection idle for longer is not reused, because the server may be about to close it.
 IDLE_SEC = 5.0
 _PLAIN = re.compile(r"[A-Za-z0-9_.~:-]+")
 
@@ -27,12 +27,12 @@ class Refused(Exception):
     """No connection: the request was certainly not sent. The text is a short, stable reason."""
 
 
-class NoAnswer(Exception):
-    """The request was sent, at least in part, and no complete answer came in time. The text is a short reason."""
+class NoResponse(Exception):
+    """The request was at least partly sent, but no complete response arrived in time. The text is a short reason."""
 
 
 #: How a request ended.
-Result = Answer | Refused | NoAnswer
+Result = Response | Refused | NoResponse
 Done = Callable[[Result], None]
 
 
@@ -60,8 +60,7 @@ class Url:
 
 
 class Connection(asyncio.Protocol):
-    """One connection, one request at a time. Callbacks throughout: a task and a future for each request would cost more
-    than all the rest of it."""
+    """Carries one request at a time. Uses callbacks, since a task and a future per request would dominate the cost."""
 
     def __init__(self) -> None:
         self.address = ""
@@ -79,16 +78,16 @@ class Connection(asyncio.Protocol):
 
     def data_received(self, data: bytes) -> None:
         if self._done is None:
-            self.close()  # bytes nobody asked for: this connection cannot be trusted with another request
+            self.close()  # unsolicited data: the connection is unsafe to reuse
             return
         try:
-            answer = self._parser.feed(data)
-        except BadAnswer:
+            response = self._parser.feed(data)
+        except BadResponse:
             self._fail("bad_answer")
             return
-        if answer is not None:
-            self.usable = self.usable and answer.reusable
-            self._finish(answer)
+        if response is not None:
+            self.usable = self.usable and response.reusable
+            self._finish(response)
 
     def eof_received(self) -> None:
         self.usable = False
@@ -96,22 +95,22 @@ class Connection(asyncio.Protocol):
     def connection_lost(self, exc: Exception | None) -> None:
         self.usable = False
         if self._done is not None:
-            answer = self._parser.end() if exc is None else None
-            if answer is not None:
-                self._finish(answer)
+            response = self._parser.end() if exc is None else None
+            if response is not None:
+                self._finish(response)
             else:
                 self._fail("reset" if isinstance(exc, ConnectionResetError) else "closed")
         if self._timer is not None:
             self._timer.cancel()
 
     def send(self, request: bytes, deadline: float, done: Done) -> None:
-        """``done`` is called once. What had arrived by the time anybody looked counts, even past the deadline."""
+        """Call ``done`` exactly once. A response that is read before the timer runs counts, even past the deadline."""
         self._parser, self._done, self._deadline = Parser(), done, deadline
         if self._transport is None or not self.usable:
             self._fail("closed")
             return
         if self._timer is None or self._timer.when() > deadline:
-            self._watch()
+            self._arm_timer()
         self._transport.write(request)
 
     def close(self) -> None:
@@ -119,20 +118,20 @@ class Connection(asyncio.Protocol):
         if self._transport is not None:
             self._transport.abort()
 
-    def _watch(self) -> None:
+    def _arm_timer(self) -> None:
         if self._timer is not None:
             self._timer.cancel()
-        self._timer = asyncio.get_running_loop().call_at(self._deadline, self._look)
+        self._timer = asyncio.get_running_loop().call_at(self._deadline, self._check_deadline)
 
-    def _look(self) -> None:
-        """One timer serves many requests: it is only set again when it went off, not with every request."""
+    def _check_deadline(self) -> None:
+        """The timer is rearmed only when it fires, which is cheaper than one timer per request."""
         self._timer = None
         if self._done is None:
             return
         if time.monotonic() >= self._deadline:
             self._fail("timeout")
         else:
-            self._watch()
+            self._arm_timer()
 
     def _finish(self, result: Result) -> None:
         done, self._done = self._done, None
@@ -141,7 +140,7 @@ class Connection(asyncio.Protocol):
 
     def _fail(self, reason: str) -> None:
         self.close()
-        self._finish(NoAnswer(reason))
+        self._finish(NoResponse(reason))
 
 
 class Client:
@@ -156,7 +155,7 @@ class Client:
         self._common = common + (f"Authorization: Bearer {token}\r\n" if token else "")
 
     def start(self) -> None:
-        """In the running event loop."""
+        """Must be called in the running event loop."""
         self._names.start()
 
     def close(self) -> None:
@@ -164,22 +163,22 @@ class Client:
         while self._idle:
             self._idle.pop().close()
 
-    async def write(self, key: str, value: str, session: str | None, timeout: float) -> Answer:
+    async def write(self, key: str, value: str, session: str | None, timeout: float) -> Response:
         """Raises Refused, NoAnswer."""
-        return await self._waited_for(lambda done: self.start_write(key, value, session, timeout, done))
+        return await self._await_response(lambda done: self.start_write(key, value, session, timeout, done))
 
-    async def request(self, method: str, target: str, headers: dict[str, str], body: bytes, timeout: float) -> Answer:
+    async def request(self, method: str, target: str, headers: dict[str, str], body: bytes, timeout: float) -> Response:
         """Any request but HEAD. Raises Refused, NoAnswer."""
         more = "".join(f"{name}: {value}\r\n" for name, value in headers.items())
         head = f"{method} {target} HTTP/1.1\r\n{self._common}{more}Content-Length: {len(body)}\r\n\r\n"
-        return await self._waited_for(lambda done: self._request(head.encode() + body, timeout, done))
+        return await self._await_response(lambda done: self._request(head.encode() + body, timeout, done))
 
-    async def read(self, key: str, session: str | None, timeout: float) -> Answer:
+    async def read(self, key: str, session: str | None, timeout: float) -> Response:
         """Raises Refused, NoAnswer."""
-        return await self._waited_for(lambda done: self.start_read(key, session, timeout, done))
+        return await self._await_response(lambda done: self.start_read(key, session, timeout, done))
 
     def start_write(self, key: str, value: str, session: str | None, timeout: float, done: Done) -> None:
-        """``done`` is called once, with the answer, a Refused or a NoAnswer; perhaps before this returns."""
+        """Call ``done`` exactly once with the Result, possibly before returning."""
         body = value.encode()
         head = f"POST /write/{_quoted(key)} HTTP/1.1\r\n{self._common}{_session(session)}"
         self._request(f"{head}Content-Length: {len(body)}\r\n\r\n".encode() + body, timeout, done)
@@ -189,11 +188,11 @@ class Client:
         head = f"GET /read/{_quoted(key)} HTTP/1.1\r\n{self._common}{_session(session)}\r\n"
         self._request(head.encode(), timeout, done)
 
-    async def _waited_for(self, start: Callable[[Done], None]) -> Answer:
+    async def _await_response(self, start: Callable[[Done], None]) -> Response:
         ended: asyncio.Future[Result] = asyncio.get_running_loop().create_future()
         start(ended.set_result)
         result = await ended
-        if isinstance(result, Answer):
+        if isinstance(result, Response):
             return result
         raise result
 
@@ -217,7 +216,7 @@ class Client:
 
     def _send(self, connection: Connection, request: bytes, deadline: float, done: Done) -> None:
         def ended(result: Result) -> None:
-            if isinstance(result, Answer) and connection.usable and self._is_current(connection):
+            if isinstance(result, Response) and connection.usable and self._is_current(connection):
                 connection.idle_since = time.monotonic()
                 self._idle.append(connection)
             else:
@@ -240,7 +239,7 @@ class Client:
         return None
 
     async def _connect(self, deadline: float) -> Connection:
-        """To the first address that answers, all within the deadline; a silent one gets its share of the time."""
+        """Try each address in turn, dividing the time until the deadline among them."""
         loop = asyncio.get_running_loop()
         reason = "name"
         try:
@@ -263,15 +262,15 @@ class Client:
                 reason = "connect_timeout"
             except ssl.SSLError:
                 reason = "tls"
-            except OSError as problem:
-                reason = type(problem).__name__
+            except OSError as error:
+                reason = type(error).__name__
             else:
                 connection.address = address
                 return connection
         raise Refused(reason)
 
     def _addresses_moved(self) -> None:
-        """Leave addresses the name no longer has; requests that run there are not disturbed."""
+        """Close idle connections to addresses that have left DNS. Requests in flight continue."""
         for connection in list(self._idle):
             if connection.address not in self._names.current:
                 self._idle.remove(connection)

@@ -1,4 +1,4 @@
-"""`holdfast probe`: settings, files and exit codes of its commands."""
+"""The subcommands of `holdfast probe`: settings, file handling and exit codes."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from pathlib import Path
 
 from ..errors import SettingsError
 from .acks import Acks
-from .judge import Face, faces, judge, shown
+from .judge import ModeStats, evaluate, stats_by_mode, summary_line
 from .options import (
     Access,
     RunOptions,
@@ -35,7 +35,7 @@ from .verify import Verifier
 
 def execute(arguments: argparse.Namespace) -> int:
     """Raises SettingsError."""
-    commands = {"run": _run, "verify": _verify, "report": _report, "judge": _judge}
+    commands = {"run": _run, "verify": _verify, "report": _report, "judge": _canary}
     return commands[arguments.probe_command](arguments)
 
 
@@ -59,12 +59,12 @@ def _run(arguments: argparse.Namespace) -> int:
         )
     )
     try:
-        # Line-buffered: a line is with the kernel when its request is done. Exclusive: evidence is never overwritten.
+        # Line buffering flushes each record as its request ends. Mode "x" never overwrites evidence.
         with options.out.open("x", buffering=1, encoding="utf-8") as out:
-            gc.freeze()  # what start-up made stays; collections look at requests only and are short
+            gc.freeze()  # exclude startup objects from GC, to keep its pauses short
             end = asyncio.run(Probe(options, out).run())
-    except OSError as problem:
-        raise SettingsError(f"--out {options.out}: cannot be written ({problem.strerror})") from None
+    except OSError as error:
+        raise SettingsError(f"--out {options.out}: cannot be written ({error.strerror})") from None
     sys.stdout.write(json.dumps(end) + "\n")
     return 0
 
@@ -74,8 +74,8 @@ def _verify(arguments: argparse.Namespace) -> int:
         raise SettingsError(
             "--rate must be above 0 and at most 10000, --rounds at least 1, --pause and --wait at least 0"
         )
-    acks, of_run = _load(arguments.file)
-    targets = check_targets(_targets(arguments) or of_run)
+    acks, run_targets = _load(arguments.file)
+    targets = check_targets(_targets(arguments) or run_targets)
     if acks.layout is None:  # _load has refused such a file
         raise SettingsError(f"{arguments.file} contains no probe run")
     missing = {log.mode for log in acks.writers.values()} - {t.mode for t in targets}
@@ -91,7 +91,7 @@ def _verify(arguments: argparse.Namespace) -> int:
 
 
 def _end_last_line(file: Path) -> None:
-    """A killed probe may have left half a line: what follows must not be glued to it."""
+    """Terminate a partial line left by a killed probe, so that appended records start on a new line."""
     with file.open("r+b") as content:
         if content.seek(0, os.SEEK_END) > 0:
             content.seek(-1, os.SEEK_END)
@@ -102,46 +102,48 @@ def _end_last_line(file: Path) -> None:
 def _report(arguments: argparse.Namespace) -> int:
     try:
         fault = None if arguments.fault_at is None else parse_time(arguments.fault_at)
-    except ValueError as problem:
-        raise SettingsError(f"--fault-at {arguments.fault_at!r}: {problem}; example: 2026-03-01T10:00:00Z") from None
+    except ValueError as error:
+        raise SettingsError(f"--fault-at {arguments.fault_at!r}: {error}; example: 2026-03-01T10:00:00Z") from None
     report = Report()
     try:
         with arguments.file.open(encoding="utf-8", errors="replace") as lines:
             for record in decode(lines):
                 report.add(record)
         result = report.result(fault)
-    except OSError as problem:
-        raise SettingsError(f"{arguments.file}: cannot be read ({problem.strerror})") from None
-    except NoRun as problem:
-        raise SettingsError(f"{arguments.file}: {problem}") from None
+    except OSError as error:
+        raise SettingsError(f"{arguments.file}: cannot be read ({error.strerror})") from None
+    except NoRun as error:
+        raise SettingsError(f"{arguments.file}: {error}") from None
     sys.stdout.write(json.dumps(result, indent=1) + "\n" if arguments.json else render(result))
     return 0
 
 
-def _judge(arguments: argparse.Namespace) -> int:
+def _canary(arguments: argparse.Namespace) -> int:
     zones = frozenset(arguments.changed)
-    changed, others = _faces(arguments.file, zones), _faces(arguments.file, zones, but=True)
-    before = {} if arguments.before is None else _faces(arguments.before, None)
+    changed, others = _load_stats(arguments.file, zones), _load_stats(arguments.file, zones, exclude=True)
+    before = {} if arguments.before is None else _load_stats(arguments.before, None)
     if not others and not before:
         raise SettingsError("--changed covers every zone in the run: give a baseline run with --before")
-    verdict = judge(changed, others, before)
-    looks = {title: seen for title, seen in (("changed", changed), ("others", others), ("before", before)) if seen}
+    verdict = evaluate(changed, others, before)
+    groups = {title: seen for title, seen in (("changed", changed), ("others", others), ("before", before)) if seen}
     if arguments.json:
-        figures = {title: {mode: face.as_json() for mode, face in seen.items()} for title, seen in looks.items()}
+        figures = {title: {mode: stats.as_json() for mode, stats in seen.items()} for title, seen in groups.items()}
         sys.stdout.write(json.dumps({"worse": verdict.worse, "sure": verdict.sure, **figures}) + "\n")
     else:
-        sys.stdout.write("".join(f"{line}\n" for line in [*verdict.worse, *(shown(*look) for look in looks.items())]))
+        sys.stdout.write(
+            "".join(f"{line}\n" for line in [*verdict.worse, *(summary_line(*group) for group in groups.items())])
+        )
     return 0 if not verdict.worse else 3 if verdict.sure else 4
 
 
-def _faces(file: Path, zones: Collection[str] | None, but: bool = False) -> dict[str, Face]:
+def _load_stats(file: Path, zones: Collection[str] | None, exclude: bool = False) -> dict[str, ModeStats]:
     try:
         with file.open(encoding="utf-8", errors="replace") as lines:
-            return faces(decode(lines), zones, but)
-    except OSError as problem:
-        raise SettingsError(f"{file}: cannot be read ({problem.strerror})") from None
-    except NoRun as problem:
-        raise SettingsError(f"{file}: {problem}") from None
+            return stats_by_mode(decode(lines), zones, exclude)
+    except OSError as error:
+        raise SettingsError(f"{file}: cannot be read ({error.strerror})") from None
+    except NoRun as error:
+        raise SettingsError(f"{file}: {error}") from None
 
 
 def _targets(arguments: argparse.Namespace) -> list[Target]:
@@ -164,8 +166,8 @@ def _load(file: Path) -> tuple[Acks, list[Target]]:
                         given = [t for t in record["targets"] if not t.get("keep_alive")]
                         given = [t for t in given if t["zone"] != record.get("lost_zone")]
                         targets = [checked(t["zone"], t["mode"], t["url"], str(file)) for t in given]
-    except OSError as problem:
-        raise SettingsError(f"{file}: cannot be read ({problem.strerror})") from None
+    except OSError as error:
+        raise SettingsError(f"{file}: cannot be read ({error.strerror})") from None
     if acks.layout is None:
         raise SettingsError(f"{file}: not a probe log: give the file written by `holdfast probe run`")
     return acks, targets

@@ -1,7 +1,7 @@
-"""A lock and a counter beside the probe's plain writes: two clients contend for each. They need CP and data format 2.
+"""Runs a lock and a counter alongside the probe's writes, with two clients contending for each.
 
-In a zone drill one of the two goes through the zone that will be lost, and also holds a second lock for the whole run.
-Where the service refuses conditions, they stop without leaving a line. coordination_check.py judges the lines.
+In a zone drill one client goes through the zone that will be lost, and also holds a second lock for the whole run. Both
+need CP and data format 2; otherwise they stop without logging. coordination_check.py evaluates their records.
 """
 
 from __future__ import annotations
@@ -15,8 +15,8 @@ from typing import Any
 from urllib.parse import quote
 
 from .answers import outcome, parse, text
-from .client import Client, NoAnswer, Refused
-from .http1 import Answer
+from .client import Client, NoResponse, Refused
+from .http1 import Response
 from .records import NO_ANSWER, OK, REFUSED_CONNECTION
 
 LEASE_SEC, HOLD_SEC, PAUSE_SEC = 3, 0.5, 0.25
@@ -85,7 +85,7 @@ class Coordination:
         await self._send(client, "DELETE", "lock", {"If-Match": f'"{version}"'})
 
     async def _count(self, client: Client) -> None:
-        began = time.monotonic()
+        started = time.monotonic()
         _, _, read = await self._send(client, "GET", "counter", {})
         if read is None or read.status not in (200, 404) or self._stopped.is_set():
             return
@@ -94,22 +94,22 @@ class Coordination:
         result, version, _ = await self._send(client, "PUT", "counter", condition, b"%d" % (seen + 1))
         if result != "not_supported":
             line = {"type": "increment", "seen": seen, "outcome": result, "version": version}
-            self._log(line | {"m0": began, "m1": time.monotonic()})
+            self._log(line | {"m0": started, "m1": time.monotonic()})
 
     async def _send(
         self, client: Client, method: str, name: str, headers: dict[str, str], body: bytes = b""
-    ) -> tuple[str, str | None, Answer | None]:
+    ) -> tuple[str, str | None, Response | None]:
         """The outcome, the version that was written, and the response."""
         try:
-            answer = await client.request(method, self._path + name, headers, body, self._timeout)
-        except (Refused, NoAnswer) as failure:
+            response = await client.request(method, self._path + name, headers, body, self._timeout)
+        except (Refused, NoResponse) as failure:
             return REFUSED_CONNECTION if isinstance(failure, Refused) else NO_ANSWER, None, None
-        fields = parse(answer.body)
-        result = outcome(answer.status, fields)
-        if result == "not_supported" or (answer.status == 404 and fields.get("reason") != "no_key"):
+        fields = parse(response.body)
+        result = outcome(response.status, fields)
+        if result == "not_supported" or (response.status == 404 and fields.get("reason") != "no_key"):
             self.stop()  # format 1, or a release without /v1/kv
             return "not_supported", None, None
-        return result, text(fields.get("version")), answer
+        return result, text(fields.get("version")), response
 
     async def _pause(self, seconds: float) -> None:
         with contextlib.suppress(TimeoutError):

@@ -1,4 +1,4 @@
-"""One target of a run: its writer, its reader, and the line each of their requests leaves."""
+"""The workload for one target: a writer and a reader that log every request."""
 
 from __future__ import annotations
 
@@ -7,23 +7,23 @@ from random import Random
 from typing import Any, Protocol
 
 from .answers import outcome, parse, seen_fields, text
-from .client import Client, NoAnswer, Refused, Result
-from .http1 import Answer
+from .client import Client, NoResponse, Refused, Result
+from .http1 import Response
 from .ledger import Choice, Reader, Written
 from .options import RunOptions, Target
 from .records import NO_ANSWER, OK, REFUSED_CONNECTION, UNSENT, Layout, stamp
 
-#: Requests of one target at once. A service that hangs holds rate * timeout of them; the limit is above that.
+#: Lower bound of the per-target concurrency limit. The limit exceeds rate * timeout, which a hung service holds open.
 MIN_IN_FLIGHT = 64
 
 
 class Sink(Protocol):
-    """What a face needs of the run."""
+    """Receives a workload's log records."""
 
     def record(self, record: dict[str, Any]) -> None: ...
 
 
-class Face:
+class Workload:
     """One target with its writer and its reader. ``in_flight``: requests sent and not yet recorded."""
 
     def __init__(
@@ -91,41 +91,41 @@ class Face:
 
     def _write(self, line: dict[str, Any], seq: int) -> None:
         value = self._layout.value(self._target.writer, seq, self._value_bytes)
-        began = self._start(line)
+        started = self._start(line)
 
         def done(result: Result) -> None:
-            body = self._judge(line, result)
-            if isinstance(result, Answer):
+            body = self._record_outcome(line, result)
+            if isinstance(result, Response):
                 line["version"] = text(body.get("version"))
                 if line["outcome"] == OK:
                     token = result.headers.get(b"x-session-token", b"").decode("latin-1") or None
                     self._mine.acknowledge(seq, time.monotonic(), line["version"], token)
-            self._finish(line, began)
+            self._finish(line, started)
 
         self.client.start_write(line["key"], value, self._mine.token, self._timeout, done)
 
     def _read(self, line: dict[str, Any], choice: Choice) -> None:
-        began = self._start(line)
+        started = self._start(line)
 
         def done(result: Result) -> None:
-            body = self._judge(line, result)
+            body = self._record_outcome(line, result)
             line.update(seen_fields(self._layout, choice.key, choice.writer, line["outcome"], body))
-            self._finish(line, began)
+            self._finish(line, started)
 
         self.client.start_read(choice.key, choice.token, self._timeout, done)
 
     def _start(self, line: dict[str, Any]) -> float:
         self.in_flight += 1
-        began = time.monotonic()
-        line["start"], line["m0"] = stamp(time.time()), round(began, 6)
-        return began
+        started = time.monotonic()
+        line["start"], line["m0"] = stamp(time.time()), round(started, 6)
+        return started
 
     @staticmethod
-    def _judge(line: dict[str, Any], result: Result) -> dict[str, Any]:
-        """The body of the answer, if there is one; ``line`` gets the outcome."""
+    def _record_outcome(line: dict[str, Any], result: Result) -> dict[str, Any]:
+        """Store the outcome in ``line`` and return the parsed response body, or {}."""
         if isinstance(result, Refused):
             line["outcome"], line["detail"] = REFUSED_CONNECTION, str(result)
-        elif isinstance(result, NoAnswer):
+        elif isinstance(result, NoResponse):
             line["outcome"], line["detail"] = NO_ANSWER, str(result)
         else:
             body = parse(result.body)
@@ -133,9 +133,9 @@ class Face:
             return body
         return {}
 
-    def _finish(self, line: dict[str, Any], began: float) -> None:
+    def _finish(self, line: dict[str, Any], started: float) -> None:
         self.in_flight -= 1
         ended = time.monotonic()
         line["end"], line["m1"] = stamp(time.time()), round(ended, 6)
-        line["latency_ms"] = round((ended - began) * 1000, 3)
+        line["latency_ms"] = round((ended - started) * 1000, 3)
         self._sink.record(line)

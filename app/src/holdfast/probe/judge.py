@@ -1,13 +1,13 @@
-"""`holdfast probe judge`: whether zones that were changed answer worse than the others, or than before. Pure.
+"""`holdfast probe canary`: compares updated zones with the other zones, or with a baseline run. Pure.
 
-Each face is judged by itself, over reads and writes together. Zones are *worse* if
+Each mode is evaluated separately, over reads and writes together. The updated zones are *worse* if
 
-- an answer breaks the face's promise, and none of those compared with does;
-- more requests fail, by more than one in a hundred, and at least three;
-- the 99th percentile of what was answered is more than twice as long, and 100 ms longer at least;
-- AP: the 99th percentile of the staleness that reads name is more than twice as large, and by a second at least.
+- they violate the mode's consistency guarantee, and the baseline does not;
+- at least three requests fail, and the failure rate is more than one percentage point higher;
+- p99 latency more than doubles and rises by over 100 ms;
+- in AP, the p99 of reported staleness more than doubles and rises by over a second.
 
-The first two are sure. The other two may be a moment of the machine: measure again.
+The first two are conclusive. The other two may be transient load, so measure again.
 """
 
 from __future__ import annotations
@@ -22,17 +22,17 @@ from .records import NOT_FOUND, OK, UNSENT
 from .report import NoRun
 from .series import Latencies
 
-MORE_FAILED, FEWEST_FAILED = 0.01, 3
-TIMES_LONGER = 2.0
+FAILURE_RATE_MARGIN, MIN_FAILURES = 0.01, 3
+SLOW_FACTOR = 2.0
 OTHERS, BEFORE = "in the other zones", "before the change"
-LONGER_MS, STALER_MS = 100.0, 1000.0
-#: With fewer requests of a face, nothing can be said of one in a hundred.
+LATENCY_MARGIN_MS, STALENESS_MARGIN_MS = 100.0, 1000.0
+#: With fewer requests per mode, the p99 is meaningless.
 ENOUGH_REQUESTS = 50
 
 
 @dataclass(slots=True)
-class Face:
-    """What clients of some zones saw of one face. ``outcomes``: of the requests that failed."""
+class ModeStats:
+    """Request statistics for one mode in a set of zones. ``outcomes`` counts failed requests only."""
 
     check: ReadCheck
     offered: int = 0
@@ -79,22 +79,22 @@ class Face:
         }
 
 
-def faces(
-    records: Iterable[dict[str, Any] | None], zones: Collection[str] | None, but: bool = False
-) -> dict[str, Face]:
-    """By mode, what was seen through these zones; None: through all. ``but``: through all but these. Raises NoRun."""
-    acks, seen = Acks(), dict[str, Face]()
+def stats_by_mode(
+    records: Iterable[dict[str, Any] | None], zones: Collection[str] | None, exclude: bool = False
+) -> dict[str, ModeStats]:
+    """Statistics for ``zones`` (None: all) or, with ``exclude``, for all other zones. Raises NoRun."""
+    acks, seen = Acks(), dict[str, ModeStats]()
     for record in records:
         if record is None:
             continue
         acks.add(record)
-        if record["type"] != "request" or (zones is not None and (record["zone"] in zones) == but):
+        if record["type"] != "request" or (zones is not None and (record["zone"] in zones) == exclude):
             continue
         mode = record["mode"]
-        face = seen.setdefault(mode, Face(ReadCheck(mode)))
-        face.add(record)
+        stats = seen.setdefault(mode, ModeStats(ReadCheck(mode)))
+        stats.add(record)
         if "seen" in record and record["writer"] in acks.writers:
-            face.check.add(record, acks.writers[record["writer"]])
+            stats.check.add(record, acks.writers[record["writer"]])
     if acks.layout is None:
         raise NoRun("not a probe log: give the file written by `holdfast probe run`")
     return seen
@@ -102,55 +102,64 @@ def faces(
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
-    """``worse``: in what, in words; empty: in nothing. ``sure``: measuring again would not show something else."""
+    """``worse`` describes each regression. ``sure``: the result is conclusive, so there is no need to measure again."""
 
     worse: tuple[str, ...]
     sure: bool
 
 
-def judge(changed: dict[str, Face], others: dict[str, Face], before: dict[str, Face]) -> Verdict:
-    """``others``: the zones that were not changed, meanwhile; ``before``: all zones, before the change. Either may be
-    empty. What fails is held against both. Times change with the machine's work, so they are held against the others,
-    and against those before only where all zones are changed."""
+def evaluate(changed: dict[str, ModeStats], others: dict[str, ModeStats], before: dict[str, ModeStats]) -> Verdict:
+    """``others``: the unchanged zones in the same run. ``before``: all zones before the change. Either may be empty.
+
+    Failures are compared with both. Latency varies with load, so it is compared with ``before`` only if there are no
+    unchanged zones.
+    """
     sure, doubtful = [], []
-    beside = [(seen, called) for seen, called in ((others, OTHERS), (before, BEFORE)) if seen]
-    for mode, face in sorted(changed.items()):
-        held = [(seen.get(mode) or Face(ReadCheck(mode)), called) for seen, called in beside]
-        failures = [what for each, called in held for what in _failures(face, each, called)]
+    baselines = [(seen, label) for seen, label in ((others, OTHERS), (before, BEFORE)) if seen]
+    for mode, stats in sorted(changed.items()):
+        for_mode = [(seen.get(mode) or ModeStats(ReadCheck(mode)), label) for seen, label in baselines]
+        failures = [what for each, label in for_mode for what in _failures(stats, each, label)]
         sure += [f"{mode.upper()}: {what}" for what in failures]
-        doubtful += [f"{mode.upper()}: {what}" for what in _delays(face, *held[0])] if held and not failures else []
+        doubtful += (
+            [f"{mode.upper()}: {what}" for what in _delays(stats, *for_mode[0])] if for_mode and not failures else []
+        )
     if not changed:
         sure.append("no requests went through the updated zones")
     return Verdict((*sure, *doubtful), bool(sure))
 
 
-def _failures(face: Face, beside: Face, called: str) -> Iterator[str]:
-    if face.check.violations and not beside.check.violations:
-        what = face.check.examples[0]["what"]
-        yield f"{face.check.violations} of {face.check.reads} reads violated consistency ({what}), versus none {called}"
-    if face.failed >= FEWEST_FAILED and face.failed_share > beside.failed_share + MORE_FAILED:
-        why = ", ".join(f"{outcome} {count}" for outcome, count in sorted(face.outcomes.items()))
-        yield f"{face.failed} of {face.offered} requests failed ({why}) vs {beside.failed} of {beside.offered} {called}"
+def _failures(stats: ModeStats, baseline: ModeStats, label: str) -> Iterator[str]:
+    if stats.check.violations and not baseline.check.violations:
+        what = stats.check.examples[0]["what"]
+        yield (
+            f"{stats.check.violations} of {stats.check.reads} reads violated consistency ({what}), versus none {label}"
+        )
+    if stats.failed >= MIN_FAILURES and stats.failed_share > baseline.failed_share + FAILURE_RATE_MARGIN:
+        reason = ", ".join(f"{outcome} {count}" for outcome, count in sorted(stats.outcomes.items()))
+        yield (
+            f"{stats.failed} of {stats.offered} requests failed ({reason}) vs {baseline.failed} of "
+            f"{baseline.offered} {label}"
+        )
 
 
-def _delays(face: Face, beside: Face, called: str) -> Iterator[str]:
-    if face.offered < ENOUGH_REQUESTS:
-        yield f"only {face.offered} requests were made, too few to evaluate"
-    elif beside.took.count and _more(face.p99, beside.p99, LONGER_MS):
-        yield f"p99 latency is {face.p99:.0f} ms, versus {beside.p99:.0f} ms {called}"
-    if beside.staleness.count and _more(face.stale, beside.stale, STALER_MS):
-        yield f"p99 staleness is {face.stale:.0f} ms, versus {beside.stale:.0f} ms {called}"
+def _delays(stats: ModeStats, baseline: ModeStats, label: str) -> Iterator[str]:
+    if stats.offered < ENOUGH_REQUESTS:
+        yield f"only {stats.offered} requests were made, too few to evaluate"
+    elif baseline.took.count and _exceeds(stats.p99, baseline.p99, LATENCY_MARGIN_MS):
+        yield f"p99 latency is {stats.p99:.0f} ms, versus {baseline.p99:.0f} ms {label}"
+    if baseline.staleness.count and _exceeds(stats.stale, baseline.stale, STALENESS_MARGIN_MS):
+        yield f"p99 staleness is {stats.stale:.0f} ms, versus {baseline.stale:.0f} ms {label}"
 
 
-def _more(here: float, there: float, least: float) -> bool:
-    return here > there * TIMES_LONGER and here > there + least
+def _exceeds(value: float, baseline: float, margin: float) -> bool:
+    return value > baseline * SLOW_FACTOR and value > baseline + margin
 
 
-def shown(title: str, seen: dict[str, Face]) -> str:
-    """One line of figures."""
+def summary_line(title: str, seen: dict[str, ModeStats]) -> str:
+    """A one-line summary."""
     each = [
-        f"{mode.upper()} {face.offered} requests, {face.failed} failed, p99 {face.p99:.0f} ms"
-        + (f", {face.stale:.0f} ms stale" if face.staleness.count else "")
-        for mode, face in sorted(seen.items())
+        f"{mode.upper()} {stats.offered} requests, {stats.failed} failed, p99 {stats.p99:.0f} ms"
+        + (f", {stats.stale:.0f} ms stale" if stats.staleness.count else "")
+        for mode, stats in sorted(seen.items())
     ]
     return f"{title}: {'; '.join(each)}"

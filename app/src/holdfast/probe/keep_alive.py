@@ -11,7 +11,7 @@ import time
 from typing import Any
 
 from .client import Client, Connection, Done, Refused, Url
-from .face import Face, Sink
+from .face import Sink, Workload
 from .ledger import Written
 from .names import OnDemandNames
 from .options import Access, RunOptions, Target
@@ -78,7 +78,7 @@ class KeepAliveWriter:
             urls, response_sec = [target.url, options.fallback_url(target.mode)], FAILOVER_RESPONSE_SEC
         self._client, *self._fallbacks = (KeepAliveClient(Url.parse(url), options.access, response_sec) for url in urls)
         written = {self.target.writer: Written(layout, self.target.writer)}
-        self._face = Face(options, self.target, layout, written, self, self._client)
+        self._workload = Workload(options, self.target, layout, written, self, self._client)
 
     def start(self) -> None:
         self._client.start()
@@ -90,8 +90,8 @@ class KeepAliveWriter:
 
     def due_write(self, _due: float, _late: bool) -> None:
         """Time spent blocked is the service's outage, so it does not count as writes that the probe skipped."""
-        if not self._face.in_flight:
-            self._face.due_write(time.monotonic(), late=False)
+        if not self._workload.in_flight:
+            self._workload.due_write(time.monotonic(), late=False)
 
     def record(self, record: dict[str, Any]) -> None:
         self.served_at = record["m0"] if record["outcome"] == OK else 0.0
@@ -101,5 +101,5 @@ class KeepAliveWriter:
             self._sink.record(record)
             if record["outcome"] != OK and self._fallbacks:
                 self._client.close()
-                self._client = self._face.client = self._fallbacks.pop()
+                self._client = self._workload.client = self._fallbacks.pop()
                 self._client.start()

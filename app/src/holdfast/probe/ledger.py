@@ -1,4 +1,4 @@
-"""What a running probe knows to be acknowledged, and what its readers read next. Pure; memory: 8 bytes a write."""
+"""Tracks a running probe's acknowledged writes and chooses what to read next. Pure; uses 8 bytes per write."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _TRIES = 8
 
 @dataclass(frozen=True, slots=True)
 class Choice:
-    """A key to read and the newest write of it that was acknowledged before: sequence number, time, version."""
+    """A key to read, with the sequence number, time and version of its latest acknowledged write."""
 
     key: str
     writer: str
@@ -55,7 +55,7 @@ class Written:
 
     @property
     def token(self) -> str | None:
-        """The newest session token: goes into the next write, so that the session grows."""
+        """The latest session token. The next write sends it to continue the session."""
         return self._session[1] if self._session else None
 
     def session(self) -> Choice | None:
@@ -72,7 +72,7 @@ class Written:
         return self._own(random.choice(self._recent)) if self._recent else None
 
     def any(self, random: Random) -> Choice | None:
-        """Some acknowledged write of the whole run with a key of its own."""
+        """A random acknowledged non-register write from the whole run."""
         for _ in range(_TRIES):
             seq = random.randrange(len(self._acked_at))
             if self._acked_at[seq] and not self._layout.is_register(seq):

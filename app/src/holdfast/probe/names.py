@@ -34,7 +34,7 @@ class Names:
         self._fixed = _is_address(host)
 
     def start(self) -> None:
-        """In the running event loop."""
+        """Must be called in the running event loop."""
         if self._fixed:
             self._addresses = [self._host]
             self._known.set()

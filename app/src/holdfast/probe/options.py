@@ -1,4 +1,4 @@
-"""Settings of the probe: checked before anything is sent; every problem is one line that names cause and cure."""
+"""The probe's settings, validated before any request is sent. Each error gives the cause and the fix."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ _ZONE = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]{0,62}")
 
 @dataclass(frozen=True, slots=True)
 class Target:
-    """One face of the service as a client in ``zone`` reaches it. Each target has one writer and one reader."""
+    """The endpoint for one mode in one zone. Each target has one writer and one reader."""
 
     zone: str
     mode: str
@@ -52,7 +52,7 @@ class Access:
     servers: tuple[NameServer, ...] = ()
 
     def lookup(self) -> Lookup:
-        """A new one for each client: it is used in that client's own thread."""
+        """Create a separate resolver for each client, because resolvers are not thread-safe."""
         return Resolver(self.servers) if self.servers else system_lookup
 
 
@@ -103,8 +103,8 @@ def read_targets(path: Path) -> list[Target]:
     try:
         listed: Any = json.loads(read_given(path))
         return [checked(str(t["zone"]), str(t["mode"]), str(t["url"]), where) for t in listed]
-    except OSError as problem:
-        raise SettingsError(f"{where}: cannot be read ({problem.strerror}); give the path of a JSON file") from None
+    except OSError as error:
+        raise SettingsError(f"{where}: cannot be read ({error.strerror}); give the path of a JSON file") from None
     except (ValueError, TypeError, KeyError):
         raise SettingsError(f'{where}: must be a JSON list of {{"zone", "mode", "url"}}') from None
 
@@ -116,8 +116,8 @@ def checked(zone: str, mode: str, url: str, where: str) -> Target:
         raise SettingsError(f"{where}: the mode must be cp or ap, got {mode!r}")
     try:
         Url.parse(url)
-    except ValueError as problem:
-        raise SettingsError(f"{where}: invalid URL: {problem}") from None
+    except ValueError as error:
+        raise SettingsError(f"{where}: invalid URL: {error}") from None
     return Target(zone, mode, url)
 
 

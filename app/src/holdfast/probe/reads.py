@@ -1,9 +1,10 @@
-"""What a read proves: stale, in violation of the mode's promise, or fine. Pure.
+"""Checks each read for staleness and for violations of its mode's consistency guarantee. Pure.
 
-CP promises linearizability per key. Judged from one client without knowing the algorithm: a read that began after a
-write was acknowledged to this probe must return that write or a later one. A write whose outcome is unknown may take
-effect late, even after the acknowledgement of its successor, so seeing one is no violation, unless its version says
-that it is older. AP promises an honest ``staleness_ms``, and read-your-writes or ``"read_your_writes": false``.
+CP guarantees linearizability per key. As a black-box check: a read that starts after a write was acknowledged must
+return that write or a later one. A write of unknown outcome may take effect late, even after its successor was
+acknowledged, so seeing it is a violation only if its version is older.
+
+AP guarantees an accurate ``staleness_ms``, and read-your-writes unless it reports ``"read_your_writes": false``.
 """
 
 from __future__ import annotations
@@ -15,15 +16,17 @@ from typing import Any
 from .acks import WriterLog
 from .records import ABSENT, FOREIGN, is_register
 
-#: AP: by how much an answer may be staler than it says: clocks of nodes are compared, and the answer travels.
+#: How far an AP response may understate its staleness, to allow for clock skew between nodes and transit time.
 STALENESS_TOLERANCE_MS = 250.0
 KEPT_EXAMPLES = 10
 
 
 @dataclass(frozen=True, slots=True)
 class Miss:
-    """A read that began ``at`` and did not show a write; ``seen_at``: when the last read before it began that showed it
-    or a later one, -inf if none did. Monotonic seconds."""
+    """A read that started at ``at`` and missed an acknowledged write. Times are monotonic.
+
+    ``seen_at``: the start of the last earlier read that returned this write or a later one, or -inf.
+    """
 
     at: float
     seen_at: float
@@ -31,10 +34,10 @@ class Miss:
 
 @dataclass(slots=True)
 class ReadCheck:
-    """Feed every answered read of one mode, after every write line before it.
+    """Checks one mode's reads. Add them in log order, after the writes that precede them.
 
-    ``missed`` holds, per acknowledged write, the reads that should have shown it and did not, so that the report can
-    say how many of them were of writes that turned out lost.
+    ``missed`` maps each acknowledged write to the reads that missed it, so that the report can attribute stale reads to
+    lost writes.
     """
 
     mode: str
@@ -50,13 +53,13 @@ class ReadCheck:
     session_violations: int = 0
     violations: int = 0
     missed: dict[tuple[str, int], list[Miss]] = field(default_factory=dict)
-    #: By register: when the last read began and ended that showed a write, for those not below what is acknowledged.
+    #: Register -> sequence number -> (start, end) of the last read that returned it. Superseded writes are pruned.
     sightings: dict[str, dict[int, tuple[float, float]]] = field(default_factory=dict)
     examples: list[dict[str, Any]] = field(default_factory=list)
 
     def add(self, record: dict[str, Any], log: WriterLog) -> None:
         self.reads += 1
-        problem = self._judge(record, log)
+        problem = self._classify(record, log)
         seen_at = self._sighted(record)
         if record["op"] == "session_read":
             self._session(record, problem)
@@ -82,20 +85,22 @@ class ReadCheck:
             self.stale_admitted += 1
 
     def _sighted(self, record: dict[str, Any]) -> float:
-        """When the last read before this one began that showed what is acknowledged now, or more; then notes its own.
-        Of registers only, so that the memory does not grow with the reads."""
+        """Record this read and return its ``Miss.seen_at``. Tracks only registers, to bound memory."""
         if not is_register(record["acked"]):
             return -math.inf
         held = self.sightings.setdefault(record["key"], {})
         for below in [seq for seq in held if seq < record["acked"]]:
             del held[below]
-        before = [began for began, ended in held.values() if ended <= record["m0"]]
+        before = [started for started, ended in held.values() if ended <= record["m0"]]
         if record["seen"] not in (FOREIGN, ABSENT) and record["seen"] >= record["acked"]:
             held[record["seen"]] = record["m0"], record["m1"]
         return max(before, default=-math.inf)
 
-    def _judge(self, record: dict[str, Any], log: WriterLog) -> str | None:
-        """None: fine. Otherwise: foreign, absent, older, or version (newer by number, not newer by version)."""
+    def _classify(self, record: dict[str, Any], log: WriterLog) -> str | None:
+        """Return None for a correct read, else "foreign", "absent", "older" or "version".
+
+        "version" means a higher sequence number without a newer version.
+        """
         seen, acked = record["seen"], record["acked"]
         if seen == FOREIGN:
             return "foreign"

@@ -3,8 +3,8 @@
 Line types: ``run`` (first), ``request``, ``grant``, ``increment``, ``stall``, ``end`` (last of a run that was not
 killed), and from ``verify``: ``verify``, ``final``, ``verify_end``. docs/internals.md has the fields.
 
-Sequence numbers of a writer are dense, from 1. Three of four writes have a key of their own, so that a lost one cannot
-hide behind a later one; every fourth overwrites one of the writer's *registers*, so that readers can meet old values.
+Each writer numbers its writes consecutively from 1. Three in four go to a unique key, so that no later write can mask
+their loss. Every fourth overwrites one of the writer's *registers*, so that reads can reveal stale values.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ _ENCODE = json.JSONEncoder(separators=(",", ":")).encode
 REGISTER_EVERY = 4
 MIN_REGISTERS = 16
 
-#: Outcomes that no answer of the service names. Others are the service's codes, or ``http_<status>`` without a code.
+#: The probe's own outcomes. Any other is an error code of the service, or ``http_<status>``.
 OK = "ok"
 NOT_FOUND = "not_found"
 UNSENT = "unsent"
@@ -30,7 +30,7 @@ REFUSED_CONNECTION = "refused_connection"
 #: A write with such an outcome may or may not have happened. 5xx without a code are of this kind too.
 INDEFINITE = frozenset({NO_ANSWER, "outcome_unknown", "internal"})
 
-#: What a read saw when there was nothing, or something this run never wrote there.
+#: Values of ``seen`` for a missing key, and for a value that this run never wrote to the key.
 ABSENT = 0
 FOREIGN = -1
 
@@ -44,7 +44,7 @@ def indefinite(outcome: str) -> bool:
 
 
 def is_register(seq: int) -> bool:
-    """Whether that write goes to a register, which is written again and again, or to a key of its own."""
+    """Whether the write goes to a reused register instead of a unique key."""
     return seq % REGISTER_EVERY == 0
 
 
@@ -58,7 +58,7 @@ class Layout:
 
     @staticmethod
     def registers_for(rate: float, timeout_sec: float) -> int:
-        """So many that a register is written again only when its last write has long been answered or given up."""
+        """Enough registers that each is rewritten only well after its previous write has completed or timed out."""
         return max(MIN_REGISTERS, int(rate / REGISTER_EVERY * timeout_sec * 2) + 1)
 
     def is_register(self, seq: int) -> bool:
@@ -72,7 +72,7 @@ class Layout:
         return f"{self.prefix}{self.run}:{writer}:{name}"
 
     def value(self, writer: str, seq: int, size: int = 0) -> str:
-        """Unique in all runs; filled up to ``size`` bytes."""
+        """A value that is unique across runs, padded to ``size`` bytes."""
         return f"{self.run}:{writer}:{seq}:".ljust(size, "x")
 
     def seen(self, key: str, writer: str, value: str | None) -> int:
@@ -94,7 +94,7 @@ def stamp(wall: float) -> str:
     return f"{_to_the_second(seconds)}.{micros:06d}Z"
 
 
-@lru_cache(maxsize=4)  # two stamps a request, hundreds in each second
+@lru_cache(maxsize=4)  # called twice per request, mostly with the same second
 def _to_the_second(seconds: int) -> str:
     return datetime.fromtimestamp(seconds, UTC).isoformat().removesuffix("+00:00")
 
@@ -114,12 +114,12 @@ def parse_time(text: str) -> float:
 
 
 def encode(record: dict[str, Any]) -> str:
-    """One line, with its end. Fields that are None are left out."""
+    """One newline-terminated JSON line, without the fields that are None."""
     return _ENCODE({k: v for k, v in record.items() if v is not None}) + "\n"
 
 
 def decode(lines: Iterable[str]) -> Iterator[dict[str, Any] | None]:
-    """The records; None for a line that is not one, as a killed probe may leave."""
+    """Yield each record, or None for a damaged line such as a killed probe may leave."""
     for line in lines:
         try:
             record = json.loads(line)

@@ -1,7 +1,7 @@
-"""`holdfast probe report`: what a run measured, from its records. Pure; memory: some bytes a write, none a read.
+"""`holdfast probe report`: computes a run's results from its log. Pure; uses a few bytes per write.
 
-Times. A run's clock is the probe's monotonic clock; wall-clock times (the fault) are placed on it by the first record,
-so a step of the wall clock during the run moves nothing.
+All times are on the probe's monotonic clock. Wall-clock times such as the fault's are converted with the offset in the
+first record, so a clock step during the run has no effect.
 
 - *accepted*: a write answered ``ok``; a read answered ``ok`` or ``not_found``.
 - *availability*: accepted / offered. Unsent requests were not offered; their number is reported.
@@ -30,11 +30,11 @@ from . import coordination_check
 from .acks import Acks, WriterLog, state_name
 from .reads import Miss, ReadCheck
 from .records import LOST, NEVER_READ, NOT_FOUND, OK, PRESENT, STATES, SUPERSEDED, UNSENT, parse_time, stamp
-from .series import Covered, Gap, Latencies, PerSecond, longest_gap, loss_window
+from .series import Gap, Intervals, Latencies, PerSecond, longest_gap, loss_window
 
 
 class NoRun(Exception):
-    """The file does not begin with a run, or the fault is not in it. The text names cause and cure."""
+    """The file is not the log of one run, or the fault lies outside the run. The message gives the fix."""
 
 
 @dataclass(slots=True)
@@ -44,7 +44,7 @@ class _Operation:
     seconds: PerSecond = field(default_factory=PerSecond)
     latency: Latencies = field(default_factory=Latencies)
     outcomes: dict[str, int] = field(default_factory=dict)
-    failed: Covered = field(default_factory=Covered)
+    failed: Intervals = field(default_factory=Intervals)
 
 
 class Report:
@@ -60,7 +60,7 @@ class Report:
         self._damaged = 0
         self._operations: dict[tuple[str, str], _Operation] = {}
         self._checks: dict[str, ReadCheck] = {}
-        self._stalls = Covered()
+        self._stalls = Intervals()
         self._clock_jumps = 0
         self._clock_stepped = 0.0
         self._unsent: dict[str, int] = {}
@@ -98,17 +98,17 @@ class Report:
 
     def _request(self, record: dict[str, Any]) -> None:
         mode, op, outcome = record["mode"], record["op"], record["outcome"]
-        of = self._operations.setdefault((mode, op), _Operation())
+        stats = self._operations.setdefault((mode, op), _Operation())
         good = outcome == OK or (op != "write" and outcome == NOT_FOUND)
-        of.seconds.add(int(record["due"] - self.began), outcome, good)
-        of.outcomes[outcome] = of.outcomes.get(outcome, 0) + 1
+        stats.seconds.add(int(record["due"] - self.began), outcome, good)
+        stats.outcomes[outcome] = stats.outcomes.get(outcome, 0) + 1
         if outcome == UNSENT:
             self._unsent[record["detail"]] = self._unsent.get(record["detail"], 0) + 1
             return
         if good:
-            of.latency.add(record["latency_ms"])
+            stats.latency.add(record["latency_ms"])
         else:
-            of.failed.add(record["m0"], record["m1"])
+            stats.failed.add(record["m0"], record["m1"])
         if op != "write" and "seen" in record and record["writer"] in self._acks.writers:
             self._checks[mode].add(record, self._acks.writers[record["writer"]])
 
@@ -118,14 +118,15 @@ class Report:
 
     @property
     def ended(self) -> dict[str, Any] | None:
-        """The line that ends a run; None: the probe was killed."""
+        """The ``end`` record, or None if the probe was killed."""
         return self._end
 
     @property
     def requests(self) -> int:
-        """Lines of requests."""
+        """The number of request records."""
         return sum(
-            sum(of.seconds.offered.values()) + sum(of.seconds.unsent.values()) for of in self._operations.values()
+            sum(stats.seconds.offered.values()) + sum(stats.seconds.unsent.values())
+            for stats in self._operations.values()
         )
 
     @property
@@ -135,22 +136,22 @@ class Report:
 
     @property
     def written_until(self) -> float:
-        """Monotonic time of the last write's acknowledgement, or of its begin if it had none."""
+        """Monotonic time at which the last write was acknowledged or, if it failed, started."""
         return self._written_until
 
     @property
-    def _started_with(self) -> float:
-        """CPU seconds the probe had used when the run began: starting is no part of the run."""
+    def _startup_cpu(self) -> float:
+        """CPU seconds spent on startup, which do not count towards the run."""
         return float(self._run.get("cpu_seconds", 0.0)) if self._run else 0.0
 
     @property
     def began(self) -> float:
-        """Monotonic time of the begin."""
+        """The run's monotonic start time."""
         return float(self._run["m0"]) if self._run else 0.0
 
     @property
     def patience(self) -> float:
-        """How long the last surviving write may lie before the last write of the run in a service that works."""
+        """The longest gap that a healthy service may leave between the last surviving write and the end."""
         run = self._run or {}
         return float(run["timeout"]) + 5 / float(run["rate"])
 
@@ -183,10 +184,12 @@ class Report:
     def _mode(self, mode: str, fault: float | None, offset: float) -> dict[str, Any]:
         logs = {w: log for w, log in self._acks.writers.items() if log.mode == mode}
         check = self._checks[mode]
-        lost_reads = _of_lost_writes(check.missed, logs, 2 / float((self._run or {})["rate"]), self._written_until)
+        lost_reads = _explained_by_loss(check.missed, logs, 2 / float((self._run or {})["rate"]), self._written_until)
         start = self.began if fault is None else fault
         accepted = longest_gap(chain.from_iterable(_acks(log) for log in logs.values()), start, self._written_until)
-        operations = {o: _operation(of, self._stalls) for (m, o), of in sorted(self._operations.items()) if m == mode}
+        operations = {
+            o: _operation(stats, self._stalls) for (m, o), stats in sorted(self._operations.items()) if m == mode
+        }
         return {
             "operations": operations,
             "longest_gap_in_accepted_writes": self._gap(accepted, offset),
@@ -275,31 +278,34 @@ class Report:
             "clock_jumps": self._clock_jumps,
             "longest_stall_seconds": round(max((e - s for s, e in self._stalls.merged()), default=0.0), 3),
             "unsent": dict(sorted(self._unsent.items())),
-            "cpu_share": round((cpu - self._started_with) / length, 4) if cpu is not None and length else None,
+            "cpu_share": round((cpu - self._startup_cpu) / length, 4) if cpu is not None and length else None,
             "max_rss_kib": end.get("max_rss_kib"),
         }
 
 
-def _of_lost_writes(
+def _explained_by_loss(
     missed: dict[tuple[str, int], list[Miss]], logs: dict[str, WriterLog], slack: float, until: float
 ) -> int:
-    """How many stale reads a loss explains: those of writes that are gone; and those of registers that were written
-    again since, if acknowledged among those gone (within ``slack`` seconds, or later but still by the old region) and
-    read after the last of them.
+    """Count the stale reads that data loss explains.
 
-    None of a write that an earlier read still showed which began when the loss was over: after the longest time without
-    a surviving write between the last lost one and ``until``, the run's end. The first surviving write after the last
-    lost one proves less, as the old side may have acknowledged both."""
+    A read is explained if it missed a lost write. It is also explained if it came after the last lost write and missed
+    a since-overwritten register write from the loss window (within ``slack`` seconds, or later but acknowledged by the
+    old region).
+
+    It is not explained if an earlier read returned the write after recovery. Recovery is the end of the longest gap in
+    surviving writes between the last lost write and ``until``. The first surviving write would not mark recovery,
+    because the old region may have acknowledged it too.
+    """
     acked = [(log.acked_at[seq], _state(log, seq)) for log in logs.values() for seq in log.acked()]
     lost = [at for at, state in acked if state == LOST]
     first, last = min(lost, default=0.0), max(lost, default=0.0)
     gap = longest_gap((at for at, state in acked if state == PRESENT), last, until)
-    over = math.inf if gap is None or gap.open else gap.end
+    recovered_at = math.inf if gap is None or gap.open else gap.end
     newest = max((version for log in logs.values() for version in log.versions.values()), default="")
     explained = 0
     for (writer, seq), misses in missed.items():
         state = _state(logs[writer], seq)
-        unseen = [miss.at for miss in misses if miss.seen_at < over]
+        unseen = [miss.at for miss in misses if miss.seen_at < recovered_at]
         if state == LOST:
             explained += len(unseen)
         elif state == SUPERSEDED and lost and first - slack <= logs[writer].acked_at[seq]:
@@ -317,16 +323,16 @@ def _acks(log: WriterLog) -> list[float]:
     return [log.acked_at[seq] for seq in log.acked()]
 
 
-def _operation(of: _Operation, stalls: Covered) -> dict[str, Any]:
-    available = of.seconds.availability()
+def _operation(stats: _Operation, stalls: Intervals) -> dict[str, Any]:
+    available = stats.seconds.availability()
     return {
-        "offered": sum(of.seconds.offered.values()),
-        "accepted": sum(of.seconds.accepted.values()),
-        "unsent": sum(of.seconds.unsent.values()),
+        "offered": sum(stats.seconds.offered.values()),
+        "accepted": sum(stats.seconds.accepted.values()),
+        "unsent": sum(stats.seconds.unsent.values()),
         "availability": None if available is None else round(available, 6),
-        "seconds_below_full": of.seconds.seconds_below_full(),
-        "failed_while_the_probe_stalled": of.failed.overlapping(stalls),
-        "outcomes": dict(sorted(of.outcomes.items())),
-        "latency_ms": of.latency.as_json(),
-        "per_second": of.seconds.rows(),
+        "seconds_below_full": stats.seconds.seconds_below_full(),
+        "failed_while_the_probe_stalled": stats.failed.overlapping(stalls),
+        "outcomes": dict(sorted(stats.outcomes.items())),
+        "latency_ms": stats.latency.as_json(),
+        "per_second": stats.seconds.rows(),
     }

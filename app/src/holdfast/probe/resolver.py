@@ -1,6 +1,6 @@
-"""Looking a name up at given name servers, as a client behind a caching resolver would: an answer is kept for its TTL.
+"""A minimal DNS client that queries given servers and caches answers for their TTL, like a caching resolver.
 
-Only what the probe needs of DNS (RFC 1035): A and AAAA over UDP, answers that fit into one packet.
+It implements only what the probe needs from RFC 1035: A and AAAA over UDP, with single-packet responses.
 """
 
 from __future__ import annotations
@@ -13,14 +13,14 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 
-#: What a server that does not answer costs a lookup, both questions together.
+#: Per server, for the A and AAAA queries together.
 TIMEOUT_SEC = 1.0
 _A, _AAAA, _IN = 1, 28, 1
 _RESPONSE, _TRUNCATED, _CODE, _NO_SUCH_NAME = 0x8000, 0x0200, 0x000F, 3
 
 
 class BadReply(Exception):
-    """Not an answer to what was asked, or the server cannot say."""
+    """The name or the response is invalid, or the server returned an error."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,16 +44,18 @@ class NameServer:
 
 
 class Resolver:
-    """A lookup for ``Names``. Servers are asked in turn, beginning with the one that answered last, so that a dead one
-    costs its second once and not with every lookup. One thread's own."""
+    """A lookup function for ``Names``. Not thread-safe.
+
+    It starts with the server that last responded, so a dead server costs one timeout instead of one per lookup.
+    """
 
     def __init__(self, servers: tuple[NameServer, ...], clock: Callable[[], float] = time.monotonic) -> None:
         self._servers, self._clock = list(servers), clock
-        self._kept: dict[str, tuple[float, list[str]]] = {}
+        self._cache: dict[str, tuple[float, list[str]]] = {}
 
     def __call__(self, host: str, _port: int) -> list[str]:
         """Raises OSError when no server has an address for the name."""
-        until, addresses = self._kept.get(host, (0.0, []))
+        until, addresses = self._cache.get(host, (0.0, []))
         if addresses and self._clock() < until:
             return addresses
         problem: OSError = socket.gaierror(socket.EAI_AGAIN, "no DNS server responded")
@@ -69,29 +71,29 @@ class Resolver:
                 self._servers.insert(0, server)
                 if not addresses:
                     raise socket.gaierror(socket.EAI_NONAME, "no such name, or it has no address")
-                self._kept[host] = (self._clock() + ttl, addresses)
+                self._cache[host] = (self._clock() + ttl, addresses)
                 return addresses
         raise problem
 
 
 def ask(server: NameServer, host: str) -> tuple[list[str], int]:
-    """(IPv4 then IPv6 addresses, seconds they may be kept). Raises BadReply, OSError."""
+    """Return (IPv4 then IPv6 addresses, TTL in seconds). Raises BadReply, OSError."""
     deadline = time.monotonic() + TIMEOUT_SEC
     found: list[str] = []
     ttls: list[int] = []
     with socket.socket(socket.AF_INET6 if ":" in server.address else socket.AF_INET, socket.SOCK_DGRAM) as link:
-        link.connect((server.address, server.port))  # what others send is not heard
+        link.connect((server.address, server.port))  # ignore packets from other senders
         for kind in (_A, _AAAA):
             number = secrets.randbelow(65536)
-            asked = query(number, host, kind)
-            link.send(asked)
+            request = query(number, host, kind)
+            link.send(request)
             while True:
                 left = deadline - time.monotonic()
                 if left <= 0:
                     raise TimeoutError("timed out")
                 link.settimeout(left)
                 packet = link.recv(65535)
-                if packet[:2] == asked[:2]:
+                if packet[:2] == request[:2]:
                     break
             for address, ttl in reply(packet, kind):
                 found.append(address)
@@ -100,7 +102,7 @@ def ask(server: NameServer, host: str) -> tuple[list[str], int]:
 
 
 def query(number: int, host: str, kind: int) -> bytes:
-    """Raises BadReply: not a name that can be asked for."""
+    """Build a query packet. Raises BadReply if the name is invalid."""
     try:
         labels = [label.encode("ascii") for label in host.removesuffix(".").split(".")]
     except UnicodeEncodeError:
@@ -108,7 +110,7 @@ def query(number: int, host: str, kind: int) -> bytes:
     if not all(0 < len(label) < 64 for label in labels):
         raise BadReply("the name has an empty or overlong label")
     name = b"".join(bytes([len(label)]) + label for label in labels)
-    # Recursion desired: the server may as well be a resolver.
+    # Set "recursion desired", in case the server is a recursive resolver.
     return struct.pack(">6H", number, 0x0100, 1, 0, 0, 0) + name + b"\0" + struct.pack(">2H", kind, _IN)
 
 
@@ -139,7 +141,7 @@ def reply(packet: bytes, kind: int) -> list[tuple[str, int]]:
 
 
 def _after_name(packet: bytes, at: int) -> int:
-    """A name ends with an empty part, or with a pointer to one that was there before."""
+    """The offset after a name, which ends with an empty label or a compression pointer."""
     while packet[at]:
         if packet[at] >= 0xC0:
             return at + 2

@@ -16,11 +16,11 @@ from .. import __version__
 from . import keep_alive
 from .client import Client, Url
 from .coordination import Coordination
-from .face import Face
+from .face import Workload
 from .ledger import Written
 from .options import RunOptions
 from .records import FORMAT, Layout, encode, stamp
-from .schedule import NORMAL, Schedule, StallWatch, Stream, precedence
+from .schedule import NORMAL, Schedule, StallWatch, Stream, request_realtime
 
 
 class Probe:
@@ -37,20 +37,22 @@ class Probe:
         self._keep_alive_of = dict(zip(kept, self._keep_alive, strict=True))
 
     async def run(self) -> dict[str, Any]:
-        """Returns the ``end`` record: after the duration, or after a signal and the answers still due."""
+        """Run until the duration ends or a signal arrives, drain requests in flight, and return the ``end`` record."""
         options = self._options
         written: dict[str, dict[str, Written]] = {}
         for target in options.targets:
             written.setdefault(target.mode, {})[target.writer] = Written(self._layout, target.writer)
-        faces = [Face(options, t, self._layout, written[t.mode], self, self._client(t.url)) for t in options.targets]
-        self._begin(precedence() if options.realtime else NORMAL)
-        for face in faces:
-            face.client.start()
+        workloads = [
+            Workload(options, t, self._layout, written[t.mode], self, self._client(t.url)) for t in options.targets
+        ]
+        self._begin(request_realtime() if options.realtime else NORMAL)
+        for workload in workloads:
+            workload.client.start()
         for writer in self._keep_alive:
             writer.start()
         watch = StallWatch(self._stalled)
         watch.start()
-        schedule = Schedule(self._streams(faces))
+        schedule = Schedule(self._streams(workloads))
         loop = asyncio.get_running_loop()
         for number in (signal.SIGINT, signal.SIGTERM):
             loop.add_signal_handler(number, self._interrupted, schedule, number)
@@ -64,14 +66,14 @@ class Probe:
             if coordination:
                 coordination.stop()
             last = time.monotonic() + self._timeout + 1
-            while any(face.in_flight for face in faces) and time.monotonic() < last:
+            while any(workload.in_flight for workload in workloads) and time.monotonic() < last:
                 await asyncio.sleep(0.02)
             if contending:
                 await contending
         finally:
             watch.stop()
-            for face in faces:
-                face.client.close()
+            for workload in workloads:
+                workload.client.close()
         return self._end()
 
     def _client(self, url: str) -> Client:
@@ -86,14 +88,14 @@ class Probe:
         lost = [self._client(t.url) for t in options.targets if (t.zone, t.mode) == (options.lost_zone, "cp")]
         return Coordination(self._client(options.survivors("cp")[0].url), prefix, self._timeout, log, *lost)
 
-    def _streams(self, faces: list[Face]) -> list[Stream]:
+    def _streams(self, workloads: list[Workload]) -> list[Stream]:
         """Targets are spread over the interval, and reads lie between writes, so that load is even."""
         options, streams = self._options, []
         first = time.monotonic() + 0.05
-        for number, face in enumerate(faces):
-            share = number / len(faces)
+        for number, workload in enumerate(workloads):
+            share = number / len(workloads)
             paced: list[tuple[float, float, Callable[[float, bool], None]]]
-            paced = [(options.rate, 0.0, face.due_write), (options.read_rate, 0.5, face.due_read)]
+            paced = [(options.rate, 0.0, workload.due_write), (options.read_rate, 0.5, workload.due_read)]
             if writer := self._keep_alive_of.get(options.targets[number]):
                 paced.append((min(options.rate, keep_alive.RATE), 0.25, writer.due_write))
             for rate, phase, start in paced:
@@ -141,23 +143,23 @@ class Probe:
             "requests": self._requests,
             "stalls": self._stalls,
             "cpu_seconds": _cpu_seconds(),
-            "max_rss_kib": _largest_memory(),
+            "max_rss_kib": _peak_rss_kib(),
         }
         self._out.write(encode(end))
         return end
 
-    def _stalled(self, began: float, ended: float, jump: float) -> None:
+    def _stalled(self, started: float, ended: float, jump: float) -> None:
         self._stalls += 1
         wall = time.time()
         self._out.write(
             encode(
                 {
                     "type": "stall",
-                    "start": stamp(wall - (ended - began) - max(jump, 0.0)),
+                    "start": stamp(wall - (ended - started) - max(jump, 0.0)),
                     "end": stamp(wall),
-                    "m0": began,
+                    "m0": started,
                     "m1": ended,
-                    "seconds": round(ended - began, 4),
+                    "seconds": round(ended - started, 4),
                     "clock_jump": round(jump, 4) if abs(jump) > 0.001 else None,
                 }
             )
@@ -177,13 +179,13 @@ class Probe:
 
 
 def _cpu_seconds() -> float:
-    """Of this process so far, user and system."""
+    """User plus system CPU time of this process."""
     used = resource.getrusage(resource.RUSAGE_SELF)
     return round(used.ru_utime + used.ru_stime, 3)
 
 
-def _largest_memory() -> int | None:
-    """KiB; None where the system does not tell. getrusage would tell the parent's, if that was larger."""
+def _peak_rss_kib() -> int | None:
+    """Peak RSS in KiB, or None if unavailable. getrusage would report the parent's peak if that was larger."""
     try:
         status = Path("/proc/self/status").read_text(encoding="ascii")
     except OSError:

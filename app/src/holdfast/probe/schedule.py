@@ -1,4 +1,4 @@
-"""The open-loop schedule and the watch over the probe's own stalls."""
+"""The open-loop request schedule, and detection of the probe's own stalls."""
 
 from __future__ import annotations
 
@@ -12,15 +12,17 @@ from dataclasses import dataclass
 #: A request that could not be started this long after its due time is not started at all: it is ``unsent``.
 LATE_SEC = 0.1
 TICK_SEC = 0.025
-#: The event loop was late by more than this: a stall of the probe (its own work, the collector, the machine).
+#: Event loop lag above this counts as a stall, whether caused by the probe, garbage collection or the machine.
 STALL_SEC = 0.05
 NORMAL, REALTIME = "normal", "realtime"
 
 
-def precedence() -> str:
-    """Lets this process run as soon as it has something to do, whatever else waits for a processor: where service and
-    probe share a machine, the probe would measure its own waiting. Returns which of both the process has now; only
-    root, or CAP_SYS_NICE, is given it. See sched(7)."""
+def request_realtime() -> str:
+    """Request real-time scheduling, and return the policy now in effect.
+
+    Without it, a probe that shares a machine with the service measures its own wait for the CPU. It requires root or
+    CAP_SYS_NICE; see sched(7).
+    """
     try:
         os.sched_setscheduler(0, os.SCHED_RR | os.SCHED_RESET_ON_FORK, os.sched_param(1))
     except OSError:
@@ -42,8 +44,10 @@ class Stream:
 
 
 class Schedule:
-    """Starts every request of all streams at its due time. Due times are fixed in advance: nothing an answer does moves
-    them, and a request whose time was missed is handed over as late, never left out."""
+    """Starts each request at a time fixed in advance, regardless of responses.
+
+    A request whose time was missed is flagged as late, never silently dropped.
+    """
 
     def __init__(self, streams: list[Stream]) -> None:
         self._streams = streams
@@ -54,7 +58,7 @@ class Schedule:
 
     async def run(self) -> None:
         """Until the streams have ended or ``stop`` is called."""
-        self._turn()
+        self._start_due()
         await self._done
 
     def stop(self) -> None:
@@ -63,7 +67,7 @@ class Schedule:
         if not self._done.done():
             self._done.set_result(None)
 
-    def _turn(self) -> None:
+    def _start_due(self) -> None:
         if self._done.done():
             return
         while self._heap and self._heap[0][0] <= (now := time.monotonic()):
@@ -75,7 +79,7 @@ class Schedule:
                 heapq.heappop(self._heap)
             stream.start(due, now - due > LATE_SEC)
         if self._heap:
-            self._handle = asyncio.get_running_loop().call_at(self._heap[0][0], self._turn)
+            self._handle = asyncio.get_running_loop().call_at(self._heap[0][0], self._start_due)
         else:
             self.stop()
 
@@ -98,16 +102,16 @@ class StallWatch:
         self._handle = asyncio.get_running_loop().call_at(self._expected, self._tick)
 
     def stop(self) -> None:
-        """Looks once more, so that a stall at the very end is not lost."""
+        """Check one last time, to catch a stall at the very end."""
         if self._handle is not None:
             self._handle.cancel()
-            self._look()
+            self._check()
 
     def _tick(self) -> None:
-        self._look()
+        self._check()
         self.start()
 
-    def _look(self) -> None:
+    def _check(self) -> None:
         now = time.monotonic()
         offset = time.time() - now
         jump, self._offset = offset - self._offset, offset

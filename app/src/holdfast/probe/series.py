@@ -1,4 +1,4 @@
-"""Small measures of the report: availability by second, gaps, covered time, latencies. Pure, bounded memory."""
+"""Statistics for the report: availability per second, gaps, intervals and latencies. Pure, bounded memory."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ class Latencies:
         self.largest = max(self.largest, milliseconds)
 
     def percentile(self, share: float) -> float | None:
-        """The smallest bucket's upper end that at least ``share`` of all are not above (nearest rank)."""
+        """The nearest-rank percentile, as its bucket's upper bound. ``share`` is between 0 and 1."""
         need = math.ceil(self.count * share)
         for number in sorted(self.buckets):
             need -= self.buckets[number]
@@ -107,7 +107,7 @@ def loss_window(lost: Sequence[float], fault: float) -> float:
 
 
 @dataclass(slots=True)
-class Covered:
+class Intervals:
     """Intervals in monotonic seconds, in any order."""
 
     starts: array[float] = field(default_factory=lambda: array("d"))
@@ -131,7 +131,7 @@ class Covered:
         """How much of the time from ``start`` to ``end`` is covered."""
         return sum(max(0.0, min(e, end) - max(s, start)) for s, e in self.merged())
 
-    def overlapping(self, other: Covered) -> int:
+    def overlapping(self, other: Intervals) -> int:
         """How many of these intervals touch one of ``other``."""
         theirs, count, position = other.merged(), 0, 0
         for start, end in sorted(zip(self.starts, self.ends, strict=True)):

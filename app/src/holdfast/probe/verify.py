@@ -1,4 +1,4 @@
-"""`holdfast probe verify`: read back every acknowledged write of a run and append what became of it."""
+"""`holdfast probe verify`: reads back every acknowledged write and appends its final state to the log."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from typing import Any, TextIO
 
 from .acks import Acks
 from .answers import outcome, parse, seen_fields
-from .client import Client, NoAnswer, Refused, Url
+from .client import Client, NoResponse, Refused, Url
 from .options import Access, Target
 from .records import LOST, NEVER_READ, NOT_FOUND, OK, STATES, Layout, encode, stamp
 
@@ -19,8 +19,11 @@ PARALLEL = 16
 
 @dataclass(slots=True)
 class Key:
-    """One key to read back: the acknowledged writes that went there, which targets gave a definite answer, and which of
-    those did not call it stale."""
+    """A key to read back, with its acknowledged writes in ``seqs``.
+
+    ``definite``: the targets that returned a value or not_found. ``fresh``: those among them whose response was not
+    marked stale.
+    """
 
     name: str
     writer: str
@@ -31,14 +34,14 @@ class Key:
 
 
 class Verifier:
-    """Reads keys through the targets of their mode, at most ``rate`` reads a second, in ``rounds`` rounds while
-    anything is not there, and in more of them until ``wait_sec`` are over while it may yet arrive.
+    """Reads keys back through the targets of their mode, at most ``rate`` per second.
 
-    *present* and *superseded* are decided by any target that shows them. *lost* needs a definite answer (a value or
-    not_found): in CP from one target, as any of them must know; in AP from every target given, because a zone that
-    does not answer may be the one that holds the write. Anything else is *never_read*. Later rounds read only what is
-    undecided or would be lost: replication gets ``pause_sec`` more each time. While an answer says that it is stale, or
-    a target gives none, the write may yet arrive: that is what ``wait_sec`` is for. What is not there then is lost.
+    Any one target can prove a write *present* or *superseded*. *lost* needs a definite response (a value or not_found):
+    from one target in CP, but from all in AP, where an unreachable zone may hold the write. Anything else is
+    *never_read*.
+
+    Missing writes get ``rounds`` attempts, ``pause_sec`` apart, to allow for replication. While targets are stale or
+    unreachable, the attempts continue for up to ``wait_sec``.
     """
 
     def __init__(
@@ -107,7 +110,7 @@ class Verifier:
         async def work() -> None:
             for key in keys:  # shared by all workers
                 await self._read(key, clients)
-                decided = all(s in key.states for s in key.seqs) or (late and self._all(key, key.fresh))
+                decided = all(s in key.states for s in key.seqs) or (late and self._proves_loss(key, key.fresh))
                 if not decided and not over:
                     again.append(key)
                 else:
@@ -118,18 +121,18 @@ class Verifier:
 
     async def _read(self, key: Key, clients: dict[str, Client]) -> None:
         mode = self._acks.writers[key.writer].mode
-        fitting = [t for t in self._targets if t.mode == mode]
+        candidates = [t for t in self._targets if t.mode == mode]
         key.definite.clear()
-        key.fresh.clear()  # an answer of an earlier round says nothing about now
-        first = key.seqs[0] % len(fitting) if fitting else 0  # spread the reads; then the other targets
-        for target in fitting[first:] + fitting[:first]:
+        key.fresh.clear()  # responses from earlier rounds are out of date
+        first = key.seqs[0] % len(candidates) if candidates else 0  # rotate the first target to spread the load
+        for target in candidates[first:] + candidates[:first]:
             await self._pace()
             try:
-                answer = await clients[target.writer].read(key.name, None, self._access.timeout_sec)
-            except (Refused, NoAnswer):
+                response = await clients[target.writer].read(key.name, None, self._access.timeout_sec)
+            except (Refused, NoResponse):
                 continue
-            body = parse(answer.body)
-            result = outcome(answer.status, body)
+            body = parse(response.body)
+            result = outcome(response.status, body)
             if result not in (OK, NOT_FOUND):
                 continue
             shown = seen_fields(self._layout, key.name, key.writer, result, body)
@@ -143,14 +146,14 @@ class Verifier:
             if all(s in key.states for s in key.seqs):
                 return
 
-    def _all(self, key: Key, answered: set[str]) -> bool:
+    def _proves_loss(self, key: Key, answered: set[str]) -> bool:
         """Whether these targets are enough to say that something is lost."""
         mode = self._acks.writers[key.writer].mode
-        fitting = sum(t.mode == mode for t in self._targets)
-        return len(answered) >= (1 if mode == "cp" else fitting) and fitting > 0
+        candidates = sum(t.mode == mode for t in self._targets)
+        return len(answered) >= (1 if mode == "cp" else candidates) and candidates > 0
 
     def _close(self, key: Key, out: TextIO, counts: dict[str, int]) -> None:
-        enough = self._all(key, key.definite)
+        enough = self._proves_loss(key, key.definite)
         for seq in key.seqs:
             state = key.states.get(seq) or (LOST if enough else NEVER_READ)
             counts[state] += 1

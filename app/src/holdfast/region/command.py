@@ -19,7 +19,7 @@ from enum import IntEnum
 from typing import Any
 
 from ..errors import SettingsError
-from ..nodes.guard import MEMBER, PROMOTED, VOTING, Guard, differing
+from ..nodes.guard import MEMBER, PROMOTED, VOTING, Guard, membership_mismatch
 from ..nodes.links import drive
 from ..nodes.look import RegionNodes
 from ..nodes.status import Status, Statuses, other_name, superseded_by, with_last_heartbeat
@@ -97,7 +97,7 @@ class RegionCommand:
     def _status(self, _arguments: Namespace) -> int:
         own, peers, _epoch, foreign = self._poll_with_observations()
         status = document(self._settings, own, peers, foreign)
-        return self._finish(Exit.OK, status, differing((s.guard for s in own.values()), self._settings.nodes))
+        return self._finish(Exit.OK, status, membership_mismatch((s.guard for s in own.values()), self._settings.nodes))
 
     def _poll_with_observations(self) -> tuple[dict[str, Status], dict[str, Status], int, int]:
         """Return (own nodes, peers, highest known epoch, epoch at which the app instance saw the other region active).
@@ -303,7 +303,7 @@ class RegionCommand:
 
     def _check_recorded(self, own: Statuses) -> None:
         """Refuse if NODES differs from the recorded membership, because old and new quorums might not intersect."""
-        reason = differing((s.guard for s in own.values()), self._settings.nodes)
+        reason = membership_mismatch((s.guard for s in own.values()), self._settings.nodes)
         if reason:
             raise RegionRefused(reason)
 

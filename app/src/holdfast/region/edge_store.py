@@ -14,7 +14,7 @@ from urllib.parse import quote
 from ..errors import DATA_FORMAT, NO_KEY, NotSupported
 from ..probe.answers import outcome, parse
 from ..probe.client import Client
-from ..probe.http1 import Answer
+from ..probe.http1 import Response
 from ..probe.records import NOT_FOUND, OK
 from .lost_writes import ABSENT, Content
 
@@ -72,7 +72,7 @@ class EdgeStore:
         method = "DELETE" if value is None else "POST"
         return _from_json(await self.client.request(method, _path("/write", key), {}, value or b"", self._timeout))
 
-    def _lacks_v1(self, answer: Answer) -> bool:
+    def _lacks_v1(self, answer: Response) -> bool:
         lacks = answer.status == 404 and parse(answer.body).get("reason") != NO_KEY
         self._has_v1 = self._has_v1 and not lacks
         return lacks
@@ -82,7 +82,7 @@ def _path(route: str, key: str) -> str:
     return f"{route}/{quote(key, safe=':')}"
 
 
-def _from_json(answer: Answer, missing: str = NOT_FOUND) -> Reply:
+def _from_json(answer: Response, missing: str = NOT_FOUND) -> Reply:
     body = parse(answer.body)
     code, after = outcome(answer.status, body), answer.headers.get(b"retry-after", b"")
     return Reply(
@@ -95,7 +95,7 @@ def _from_json(answer: Answer, missing: str = NOT_FOUND) -> Reply:
     )
 
 
-def _now_ms(answer: Answer) -> int:
+def _now_ms(answer: Response) -> int:
     """This machine's clock, kept within the second that the Date header names. A wrong clock here must not make a
     value look expired, or change its deadline."""
     now = time.time()

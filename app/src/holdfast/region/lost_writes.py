@@ -1,7 +1,7 @@
-"""The FILE that `holdfast region compare` writes and `holdfast region replay` reads: a JSON line for each write that
-did not survive, and a summary as the last one, so that a file that was cut off is noticed.
+"""The file that `holdfast region compare` writes and `holdfast region replay` reads.
 
-It holds users' data: mode 0600, and it appears under its name only when it is whole.
+It has one JSON line per lost write, then a summary line that makes truncation detectable. It contains user data, so its
+mode is 0600. It is renamed into place only when complete.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ class Content:
 
     @staticmethod
     def stored(kind: str | bytes, value: bytes | None) -> Content:
-        """Of the fields ``k`` and ``v`` on a node."""
+        """Build from a node's stored fields ``k`` and ``v``."""
         return ABSENT if kinds.is_tombstone(kind) else Content(value or b"", kinds.parse_leniently(kind).expires_ms)
 
     @staticmethod
@@ -48,7 +48,7 @@ class Content:
         return Content(value, expires)
 
     def fields(self) -> dict[str, Any]:
-        """As a line has it: a value that is not UTF-8 is in ``value_base64``, and ``value`` is null."""
+        """The JSON fields. A value that is not UTF-8 goes into ``value_base64``, and ``value`` is null."""
         if self.value is None:
             return {"kind": "tombstone", "value": None}
         fields: dict[str, Any] = {"kind": "value"}
@@ -75,18 +75,18 @@ def there_field(version: str, deleted: bool, expires_ms: int | None) -> dict[str
 
 
 class LostFile:
-    """Written to a file beside ``path`` that takes its name at ``end``; "-" is standard output."""
+    """Writes to a temporary file, which ``end`` renames to ``path``. "-" is standard output."""
 
     def __init__(self, path: str) -> None:
         self._path, self.lines = path, 0
-        self._beside = f"{path}.{os.getpid()}.part"
+        self._temporary = f"{path}.{os.getpid()}.part"
         if path == STDOUT:
             self._out: BinaryIO = sys.stdout.buffer
             return
         try:
-            self._out = os.fdopen(os.open(self._beside, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb")
-        except OSError as problem:
-            raise SettingsError(f"--out {path}: cannot be written ({problem.strerror})") from None
+            self._out = os.fdopen(os.open(self._temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb")
+        except OSError as error:
+            raise SettingsError(f"--out {path}: cannot be written ({error.strerror})") from None
 
     def line(self, record: dict[str, Any]) -> None:
         self._out.write(json.dumps(record).encode() + b"\n")
@@ -98,17 +98,17 @@ class LostFile:
         if self._path != STDOUT:
             os.fsync(self._out.fileno())
             self._out.close()
-            Path(self._beside).replace(self._path)
+            Path(self._temporary).replace(self._path)
 
     def abandon(self) -> None:
-        """After a failure: nothing is left behind."""
+        """Remove the temporary file after a failure."""
         if self._path != STDOUT and not self._out.closed:
             self._out.close()
-            Path(self._beside).unlink()
+            Path(self._temporary).unlink()
 
 
 def read_summary(path: Path) -> dict[str, Any]:
-    """The last line of a whole file. Raises SettingsError, also if any other line cannot be used."""
+    """Validate the whole file and return its summary. Raises SettingsError if it is truncated or damaged."""
     last, count = b"", 0
     try:
         with path.open("rb") as lines:
@@ -116,8 +116,8 @@ def read_summary(path: Path) -> dict[str, Any]:
                 if count and not _is_usable(_parsed(last)):
                     raise SettingsError(f"{path}: line {count} is damaged: fetch the file again or rerun compare")
                 last, count = line, count + 1
-    except OSError as problem:
-        raise SettingsError(f"{path}: cannot be read ({problem.strerror})") from None
+    except OSError as error:
+        raise SettingsError(f"{path}: cannot be read ({error.strerror})") from None
     summary = _parsed(last) if last.endswith(b"\n") else {}
     if summary.get("type") != "summary":
         raise SettingsError(f"{path}: truncated (no summary line): fetch the file again or rerun compare")

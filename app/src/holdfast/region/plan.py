@@ -10,7 +10,7 @@ from dataclasses import replace
 from datetime import UTC, datetime
 from typing import Any
 
-from ..nodes.guard import VOTING, differing
+from ..nodes.guard import VOTING, membership_mismatch
 from ..nodes.status import majority
 from ..settings import TOMBSTONE_GRACE_SEC
 from . import status_json, switchover
@@ -132,7 +132,7 @@ def _check_promotion(status: dict[str, Any], epoch: int, without: frozenset[str]
     own, peers = (
         {name: status_json.load(name, node) for name, node in status[side].items()} for side in ("nodes", "peers")
     )
-    if reason := differing((node.guard for node in own.values()), own):
+    if reason := membership_mismatch((node.guard for node in own.values()), own):
         raise RegionRefused(reason)
     detached = {name: replace(node, role="primary") for name, node in own.items()}
     grace = status.get("tombstone_grace_seconds", TOMBSTONE_GRACE_SEC) * GRACE_SHARE

@@ -1,8 +1,8 @@
-"""The command `holdfast region replay`: writes what `region compare` found back through the edge, as any client would.
+"""`holdfast region replay`: writes the lost writes from `region compare` back through the edge, as a normal client.
 
-Before each write the key is read: only if it is still what compare saw there is the old value written. A key that holds
-it already counts as done, so the command may be run again, and goes on after a kill. In CP mode on data format 2 the
-write is conditional on what was read. Elsewhere, another client's write between the two can be overwritten.
+Each key is read first, and written only if it is unchanged since the comparison. A key that already has the value
+counts as done, so an interrupted replay can be rerun. In CP mode on data format 2 the write is conditional on that
+read. Otherwise it can overwrite another client's write made in between.
 
 A value keeps its deadline. If that has passed, the key is deleted instead, as it would have expired.
 
@@ -23,7 +23,7 @@ from pathlib import Path
 from typing import Any
 
 from ..errors import SettingsError
-from ..probe.client import Client, NoAnswer, Refused, Url
+from ..probe.client import Client, NoResponse, Refused, Url
 from ..probe.options import Target, checked, make_access
 from .compare import CONFLICT, SAFE, UNDONE, epoch_of
 from .edge_store import EdgeStore, Reply
@@ -31,11 +31,11 @@ from .lost_writes import Content, read_lines, read_summary
 
 PARALLEL = 8
 ATTEMPTS = 5
-NAMED = 20
-#: Longest wait that an answer's Retry-After is followed for.
+MAX_LISTED_KEYS = 20
+#: The cap on a response's Retry-After.
 LONGEST_WAIT_SEC = 60.0
 _STALE = "a stale read"
-_AGAIN = ("no_quorum", "unavailable", "rate_limited", "outcome_unknown", _STALE)
+_RETRYABLE = ("no_quorum", "unavailable", "rate_limited", "outcome_unknown", _STALE)
 
 
 class Exit(IntEnum):
@@ -47,7 +47,7 @@ class Exit(IntEnum):
 
 
 class Stop(Exception):
-    """It makes no sense to go on: every further line would end in the same way."""
+    """Abort the replay, because every remaining line would fail in the same way."""
 
 
 class End(StrEnum):
@@ -57,9 +57,11 @@ class End(StrEnum):
     FAILED = "failed"
 
 
-def judge(line: dict[str, Any], present: Reply, epoch: int) -> End | None:
-    """What became of a lost write by what its key is now; None: it is still as compare saw it. ``epoch``: that from
-    which on the serving region has written alone. Pure."""
+def classify(line: dict[str, Any], present: Reply, epoch: int) -> End | None:
+    """Classify a lost write by its key's current state. None means unchanged since the comparison, so replay it.
+
+    ``epoch``: the first epoch at which only the active region wrote. Pure.
+    """
     there, lost = line["there"], Content.of(line).at(present.now_ms)
     if present.content.value is None:
         if lost.value is None:
@@ -79,19 +81,19 @@ def execute(arguments: Namespace) -> int:
     if arguments.token_file is None:
         raise SettingsError("--token-file is missing: give a file containing a token with the write role")
     summary = read_summary(path)
-    refused = _why_not(summary, arguments)
+    refused = _refusal_reason(summary, arguments)
     if refused:
         sys.stderr.write(f"holdfast region: {refused}; nothing was written\n")
         sys.stdout.write(json.dumps({"result": "refused", "why": refused}) + "\n")
         return int(Exit.REFUSED)
     given = (("cp", arguments.url_cp), ("ap", arguments.url_ap))
-    targets = tuple(checked("edge", face, url, f"--url-{face}") for face, url in given if url)
+    targets = tuple(checked("edge", mode, url, f"--url-{mode}") for mode, url in given if url)
     if not targets:
         raise SettingsError("--url-cp and --url-ap are both missing: give the URLs of the active region")
     return asyncio.run(Replay(path, summary, arguments, targets).run())
 
 
-def _why_not(summary: dict[str, Any], arguments: Namespace) -> str:
+def _refusal_reason(summary: dict[str, Any], arguments: Namespace) -> str:
     if not summary.get("complete"):
         return f"{arguments.file} is incomplete ({summary.get('problem')}): rerun compare, --without any lost nodes"
     if arguments.of not in (None, summary.get("region")):
@@ -100,31 +102,32 @@ def _why_not(summary: dict[str, Any], arguments: Namespace) -> str:
 
 
 @dataclass(slots=True)
-class _Told:
+class _Tally:
     counts: dict[str, int] = field(default_factory=lambda: dict.fromkeys([str(e) for e in End], 0))
     keys: dict[str, list[str]] = field(default_factory=lambda: {End.CHANGED: [], End.FAILED: []})
     left: dict[str, int] = field(default_factory=lambda: {SAFE: 0, CONFLICT: 0, UNDONE: 0})
     why: str = ""
 
-    def add(self, end: End, line: dict[str, Any], why: str = "") -> None:
+    def add(self, end: End, line: dict[str, Any], reason: str = "") -> None:
         self.counts[end] += 1
         named = self.keys.get(end)
-        if named is not None and len(named) < NAMED:
+        if named is not None and len(named) < MAX_LISTED_KEYS:
             named.append(line["key"])
-        self.why = self.why or why
+        self.why = self.why or reason
 
 
 class Replay:
     def __init__(self, path: Path, summary: dict[str, Any], arguments: Namespace, targets: tuple[Target, ...]) -> None:
         self._path, self._epoch = path, int(summary["epoch"])
-        self._parted = int(summary.get("parted_epoch") or self._epoch)  # files of `backup beside` have none
+        # Absent from `backup compare-keys` files.
+        self._diverged_epoch = int(summary.get("parted_epoch") or self._epoch)
         self._classes = frozenset(arguments.classes or [SAFE])
         self._keys, self._drills = frozenset(arguments.key), arguments.drills
         access = make_access(targets, arguments.ca_file, arguments.token_file, arguments.timeout, arguments.resolver)
         self._access, self._timeout, self._targets = access, arguments.timeout, targets
         self._interval, self._next = 1 / arguments.rate, 0.0
         self._stores: dict[str, EdgeStore] = {}
-        self._told = _Told()
+        self._tally = _Tally()
 
     async def run(self) -> int:
         access = self._access
@@ -135,12 +138,12 @@ class Replay:
         lines, stopped = self._chosen(), ""
         workers: list[asyncio.Task[None]] = []
         try:
-            while not self._told.counts[End.REPLAYED] and (first := next(lines, None)) is not None:
-                await self._work(iter([first]))  # one alone, as its answer shows whether this is the right service
+            while not self._tally.counts[End.REPLAYED] and (first := next(lines, None)) is not None:
+                await self._work(iter([first]))  # write one key first, to verify that this is the right service
             workers += [asyncio.create_task(self._work(lines)) for _ in range(PARALLEL)]
             await asyncio.gather(*workers)
-        except Stop as why:
-            stopped = str(why)
+        except Stop as error:
+            stopped = str(error)
         finally:
             for worker in workers:
                 worker.cancel()
@@ -150,42 +153,42 @@ class Replay:
         return self._end(stopped)
 
     def _end(self, stopped: str) -> int:
-        told = self._told
-        failed, changed = told.counts[End.FAILED], told.counts[End.CHANGED]
+        tally = self._tally
+        failed, changed = tally.counts[End.FAILED], tally.counts[End.CHANGED]
         code = Exit.REFUSED if stopped else Exit.INCOMPLETE if failed else Exit.CHANGED if changed else Exit.OK
         if stopped:
             sys.stderr.write(f"holdfast region: {stopped}; stopped\n")
         elif failed:
-            sys.stderr.write(f"holdfast region: {failed} could not be written ({told.why}); run this again\n")
-        shown = {"result": code.name.lower(), **told.counts, "left": told.left}
-        shown |= {f"{end}_keys": keys for end, keys in told.keys.items()} | ({"why": stopped} if stopped else {})
+            sys.stderr.write(f"holdfast region: {failed} could not be written ({tally.why}); run this again\n")
+        shown = {"result": code.name.lower(), **tally.counts, "left": tally.left}
+        shown |= {f"{end}_keys": keys for end, keys in tally.keys.items()} | ({"why": stopped} if stopped else {})
         sys.stdout.write(json.dumps(shown) + "\n")
         return int(code)
 
     def _chosen(self) -> Iterator[dict[str, Any]]:
-        """Shared by all workers. No key stands in the file twice, so their order does not matter."""
+        """The lines to replay, shared by all workers. Keys are unique, so order does not matter."""
         for line in read_lines(self._path):
             wanted = line["class"] in self._classes and (not self._keys or line["key"] in self._keys)
             if wanted and line["face"] in self._stores and (self._drills or not line.get("drill")):
                 yield line
             else:
-                self._told.left[line["class"]] += 1
+                self._tally.left[line["class"]] += 1
 
     async def _work(self, lines: Iterator[dict[str, Any]]) -> None:
         for line in lines:
             try:
-                self._told.add(await self._one(line), line)
-            except (Refused, NoAnswer, _Failed) as why:
-                self._told.add(End.FAILED, line, str(why))
+                self._tally.add(await self._replay_line(line), line)
+            except (Refused, NoResponse, _Failed) as error:
+                self._tally.add(End.FAILED, line, str(error))
             except UnicodeEncodeError:
-                self._told.add(End.FAILED, line, "not valid UTF-8")
+                self._tally.add(End.FAILED, line, "not valid UTF-8")
 
-    async def _one(self, line: dict[str, Any]) -> End:
+    async def _replay_line(self, line: dict[str, Any]) -> End:
         await self._pace()
         maybe_written = False
         for attempt in range(ATTEMPTS):
             present = await self._read(line)
-            end = judge(line, present, self._parted)
+            end = classify(line, present, self._diverged_epoch)
             if end is not None:
                 return End.REPLAYED if maybe_written and end is End.ALREADY else end
             reply = await self._stores[line["face"]].write(line["key"], Content.of(line).at(present.now_ms), present)
@@ -214,7 +217,7 @@ class Replay:
     async def _wait_or_fail(self, code: str, reply: Reply, attempt: int) -> None:
         if code in ("unauthorized", "forbidden", "fenced"):
             raise Stop(f"the service returned {code}: use the active region's URL and a write token for these keys")
-        if code not in _AGAIN or attempt + 1 == ATTEMPTS:
+        if code not in _RETRYABLE or attempt + 1 == ATTEMPTS:
             raise _Failed(code)
         await asyncio.sleep(min(LONGEST_WAIT_SEC, reply.retry_after))
 

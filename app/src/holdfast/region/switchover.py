@@ -23,7 +23,7 @@ from dataclasses import dataclass, replace
 from enum import Enum, auto
 from typing import Any, TypeVar
 
-from ..nodes.guard import FENCED, VOTING, Guard, differing
+from ..nodes.guard import FENCED, VOTING, Guard, membership_mismatch
 from ..nodes.status import Status, Statuses, majority, served_by
 from .promotion import promote_plan
 from .serving import RegionRefused, to_unfence
@@ -198,7 +198,7 @@ class Switchover:
             promote_plan(detached, {}, frozenset(), self.new, self.epoch, self.grace_sec)
         except RegionRefused as error:
             return str(error)
-        return differing((node.guard for node in new.values()), new)
+        return membership_mismatch((node.guard for node in new.values()), new)
 
     def _reopen(self) -> Steps[bool]:
         """Try once to lift the fence. Return True if no node was still fenced."""

@@ -21,7 +21,7 @@ from typing import Any
 
 from ..nodes import scripts
 from ..nodes.command import Answer, Failed
-from ..nodes.guard import MEMBER, RECOVERING, Guard, differing, recorded, recorded_by
+from ..nodes.guard import MEMBER, RECOVERING, Guard, membership_mismatch, recorded, recorded_by
 from ..nodes.links import Links
 from ..nodes.look import RegionNodes
 from ..nodes.status import hidden, majority
@@ -96,7 +96,7 @@ class Bootstrap:
         down = [n for n, s in states.items() if s == "unreachable"]
         blank = [n for n, s in states.items() if s == "blank"]
         guarded = set(states) - {*wrong, *data, *down, *blank}
-        other_nodes = differing((report.nodes[n].guard for n in guarded), states)
+        other_nodes = membership_mismatch((report.nodes[n].guard for n in guarded), states)
         if wrong:
             report.exit_code = WRONG_NODE
             report.messages.append(f"{', '.join(wrong)}: wrong node, or one server listed twice; correct NODES")

@@ -10,7 +10,7 @@ invariant of cp/collect.py).
 
 from __future__ import annotations
 
-from ..cp.contract import Ask, Query, Reply
+from ..cp.contract import GuardedRequest, Query, Reply
 from ..kinds import is_tombstone
 from ..nodes.guard import Guard
 from ..versions import NO_TAG
@@ -61,7 +61,7 @@ def _check_page(
     queries = [(n, key) for key in keys for n in guards]
     if not queries:
         return set()
-    replies = yield [(n, Ask(guards[n], key, Query(want_value=False, bare=True))) for n, key in queries]
+    replies = yield [(n, GuardedRequest(guards[n], key, Query(want_value=False, bare=True))) for n, key in queries]
     tags_by_key: dict[str, dict[str, str]] = {key: {} for key in keys}
     for (node, key), reply in zip(queries, replies, strict=True):
         if not isinstance(reply, Reply):
@@ -76,7 +76,7 @@ def _check_page(
     ]
     found: set[str] = set()
     for key in candidates:  # one at a time: a value may be large
-        (reply,) = yield [(source, Ask(guards[source], key, Query(want_value=True)))]
+        (reply,) = yield [(source, GuardedRequest(guards[source], key, Query(want_value=True)))]
         if not isinstance(reply, Reply):
             return None
         if not is_tombstone(reply.register.kind) and reply.register.tag != NO_TAG:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from typing import Any, TypeVar
 
-from ..cp.contract import Differs, NotDone, Query, Store
+from ..cp.contract import GuardMismatch, NotDone, Query, Store
 from ..cp.storage import queried, query_word, stored
 from ..nodes import scripts
 from ..nodes.command import Answer, Failed, Outcome
@@ -120,7 +120,7 @@ def _parse_reply(step: Step, outcome: Answer | Failed) -> Told:
         return NotDone(outcome.reason, outcome.certain)
     head, *rest = outcome.value
     if head == b"GUARD":
-        return Differs(Guard.from_fields(rest))
+        return GuardMismatch(Guard.from_fields(rest))
     if isinstance(step, Look):
         guard, others, run_id, floor, history, marked, batch = rest
         return Seen(

@@ -52,7 +52,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
-from ..cp.contract import Ask, Differs, Query, Reply
+from ..cp.contract import GuardedRequest, GuardMismatch, Query, Reply
 from ..nodes.guard import MEMBER, RECOVERING, Guard, recorded_by
 from ..versions import NO_TAG
 from .plan import (
@@ -156,9 +156,9 @@ def move(target: str, expected: Guard | None, new: Guard, history: int = 0) -> S
     """Compare-and-swap one guard. If a reply is lost, the retry detects that the change was applied."""
     for _attempt in range(ATTEMPTS):
         (reply,) = yield [(target, Move(expected, new, history))]
-        if isinstance(reply, Moved) or (isinstance(reply, Differs) and reply.guard == new):
+        if isinstance(reply, Moved) or (isinstance(reply, GuardMismatch) and reply.guard == new):
             return
-        if isinstance(reply, Differs):
+        if isinstance(reply, GuardMismatch):
             raise Stopped(Code.OVERTAKEN, f"{target}: another process changed its guard; run this again")
     raise Stopped(Code.UNREACHABLE, f"{target}: unreachable")
 
@@ -218,7 +218,9 @@ def _sweep(target: str, guard: Guard, floor: str, sources: dict[str, Guard]) -> 
         old = [(key, tag) for key, tag in older[0].items() if tag <= floor and all(key in tags for tags in older)]
         queries = [(n, key) for key, _ in old for n in sources]
         if queries:
-            replies = yield [(n, Ask(sources[n], key, Query(want_value=False, bare=True))) for n, key in queries]
+            replies = yield [
+                (n, GuardedRequest(sources[n], key, Query(want_value=False, bare=True))) for n, key in queries
+            ]
             if not all(isinstance(t, Reply) for t in replies):
                 return False
         present = {
@@ -294,10 +296,10 @@ def copy_all(target: str, guard: Guard, source: str, source_guard: Guard, progre
                     waiting += [Merge(guard, registers), *([Fetch(source_guard, keys[count:])] if keys[count:] else [])]
                 case Merge() | Promise(), Moved():
                     pass
-                case _, Differs(now) if node == source and now is not None and _raised(step.guard, now):
+                case _, GuardMismatch(now) if node == source and now is not None and _raised(step.guard, now):
                     source_guard = max(source_guard, now, key=lambda g: g.membership_epoch)
                     waiting += [] if isinstance(step, Page) else [step]
-                case _, Differs() if node == source:
+                case _, GuardMismatch() if node == source:
                     return False
                 case _:
                     _check_guard_unchanged(target, [reply])
@@ -345,7 +347,7 @@ def _raised(before: Guard, after: Guard) -> bool:
 
 
 def _check_guard_unchanged(target: str, replies: list[Told]) -> None:
-    if any(isinstance(t, Differs) for t in replies):
+    if any(isinstance(t, GuardMismatch) for t in replies):
         raise Stopped(
             Code.OVERTAKEN,
             f"{target}: its guard changed during the repair (wiped again, or another repair ran); run this again",

@@ -7,7 +7,7 @@ safe.
 
 from __future__ import annotations
 
-from ..cp.contract import Ask, NotDone, Reply
+from ..cp.contract import GuardedRequest, NotDone, Reply
 from ..cp.registers import Read, Verdict
 from ..nodes.guard import Guard
 from .heal import ATTEMPTS
@@ -50,7 +50,9 @@ def _spread(voters: dict[str, Guard], keys: list[str]) -> Steps[None]:
         sends = [(key, read.start()) for key, read in reads.items()]
         while sends:
             requests = [(key, node, send) for key, send in sends for node in send.to]
-            replies = yield [(node, Ask(voters[node], key, send.request_to(node))) for key, node, send in requests]
+            replies = yield [
+                (node, GuardedRequest(voters[node], key, send.request_to(node))) for key, node, send in requests
+            ]
             sends = []
             for (key, node, send), result in zip(requests, replies, strict=True):
                 reply = result if isinstance(result, Reply | NotDone) else NotDone("guard", True)

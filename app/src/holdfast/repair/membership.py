@@ -32,7 +32,7 @@ from abc import ABC, abstractmethod
 from dataclasses import dataclass, replace
 
 from ..cp.contract import NotDone
-from ..nodes.guard import LEFT, MEMBER, Guard, fits, recorded, recorded_by
+from ..nodes.guard import LEFT, MEMBER, Guard, membership_matches, recorded, recorded_by
 from .heal import ATTEMPTS, fill, move
 from .level import level
 from .plan import (
@@ -97,7 +97,7 @@ def members_of(states: dict[str, Seen], goal: Goal) -> tuple[str, ...]:
     current = recorded_by(s.guard for n, s in states.items() if s.guard and ours(s.guard, goal.region, n))
     if not current:
         raise Stopped(Code.WRONG_NODE, "no node has a recorded membership; run holdfast bootstrap first")
-    if not fits(current, goal.names, goal.changing):
+    if not membership_matches(current, goal.names, goal.changing):
         raise Stopped(Code.WRONG_NODE, f"the recorded membership is {current}; correct NODES and CHANGING_NODES")
     members = tuple(current.split(","))
     for each in (members, *goal.way(members)):

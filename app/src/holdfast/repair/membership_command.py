@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from functools import partial
 
 from ..errors import SettingsError
-from ..nodes.guard import Guard, fits, recorded
+from ..nodes.guard import Guard, membership_matches, recorded
 from ..settings import NodeSettings
 from .command import EventPrinter, RepairCommand, merge_all
 from .driver import RepairNodes
@@ -28,7 +28,7 @@ class MembersCommand(Change):
         settings.refuse_unknown("members", [*wanted, *without])
         if len(goal.wanted) < 3 or len(goal.wanted) % 2 == 0:
             raise SettingsError("members: give 3, 5 or 7 nodes; an even number adds no fault tolerance")
-        if not fits(recorded(goal.wanted), goal.names, goal.changing):
+        if not membership_matches(recorded(goal.wanted), goal.names, goal.changing):
             raise SettingsError("members: only nodes in CHANGING_NODES may leave; runbooks/change_zones.yml sets it")
         if goal.without & goal.wanted:
             raise SettingsError("members: --without applies only to nodes that are leaving")

@@ -11,8 +11,8 @@ from dataclasses import dataclass
 from enum import IntEnum
 from typing import Any, TypeVar
 
-from ..cp.contract import Ask, Differs, NotDone, Reply
-from ..nodes.guard import FENCED, MEMBER, PROMOTED, Guard, differing, recorded
+from ..cp.contract import GuardedRequest, GuardMismatch, NotDone, Reply
+from ..nodes.guard import FENCED, MEMBER, PROMOTED, Guard, membership_mismatch, recorded
 
 #: Data that passes between nodes without being decoded, which keeps the CPU cost per key low.
 Packed = Any
@@ -164,8 +164,8 @@ class Fetched:
     registers: Packed
 
 
-Step = Look | Move | Page | Compare | Fetch | Merge | Promise | Ask | Floor | Forget
-Told = Seen | Moved | Rows | Older | Fetched | Reply | Differs | NotDone
+Step = Look | Move | Page | Compare | Fetch | Merge | Promise | GuardedRequest | Floor | Forget
+Told = Seen | Moved | Rows | Older | Fetched | Reply | GuardMismatch | NotDone
 Round = list[tuple[str, Step]]
 T = TypeVar("T")
 Steps = Generator[Round, list[Told], T]
@@ -198,7 +198,7 @@ def older_on(nodes: dict[str, Guard], rows: Rows) -> Steps[list[dict[str, str]] 
 
 def check_recorded(states: dict[str, Seen], names: tuple[str, ...]) -> None:
     """Raise Stopped if ``names`` differs from the recorded membership, because their quorums might not intersect."""
-    reason = differing((s.guard for s in states.values()), names)
+    reason = membership_mismatch((s.guard for s in states.values()), names)
     if reason:
         raise Stopped(Code.WRONG_NODE, f"{reason}; nothing was changed")
 

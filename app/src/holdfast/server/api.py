@@ -1,4 +1,4 @@
-"""HTTP: the application factory and the routes. Errors become answers here and nowhere else."""
+"""The Flask application: its factory, its routes and its error handlers."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from .request import Request
 from .responses import Response, failed
 from .runtime import Runtime
 
-#: Endpoints for which a request is identified and counted here. The others are open, or `operations` do it.
+#: Endpoints that are authenticated and rate-limited here. The rest are public, or are checked by ``Operations``.
 ADMITTED = ("openapi", "force_breaker")
 
 
@@ -62,12 +62,12 @@ def create_app(runtime: Runtime, operations: Operations) -> Flask:
     if settings.trusted_proxy_count:
         app.wsgi_app = ProxyFix(app.wsgi_app, x_for=settings.trusted_proxy_count, x_proto=0)  # type: ignore[method-assign]
     _install_routes(app, runtime, operations)
-    _install_endings(app, runtime)
+    _install_error_handlers(app, runtime)
     return app
 
 
 def client_address() -> str:
-    """The address ProxyFix left: the one the trusted edge saw, whatever the client put into X-Forwarded-For."""
+    """The client address that the trusted edge saw. ProxyFix ignores X-Forwarded-For entries from the client."""
     return request.remote_addr or "unknown"
 
 
@@ -114,7 +114,7 @@ def _install_routes(app: Flask, runtime: Runtime, operations: Operations) -> Non
 
 
 def _handle(operations: Operations) -> FlaskResponse:
-    """By the path as RawPath has left it. A body without a length is chunked or empty."""
+    """Pass a data request to ``Operations``, using RawPath's segments. A body without a length is chunked or empty."""
     environ = request.environ
     if "holdfast.segments" not in environ:  # Flask found the route only by decoding or normalising the path
         raise NotFound("no such path")
@@ -137,7 +137,7 @@ def _response(done: Response) -> FlaskResponse:
     return FlaskResponse(done.body, done.status, done.headers)
 
 
-def _install_endings(app: Flask, runtime: Runtime) -> None:
+def _install_error_handlers(app: Flask, runtime: Runtime) -> None:
     mode = runtime.settings.mode
 
     @app.errorhandler(ServiceError)

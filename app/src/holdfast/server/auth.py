@@ -22,7 +22,7 @@ def hash_token(token: str) -> str:
 
 class Tokens:
     def __init__(self, tokens: tuple[Token, ...]) -> None:
-        # Looked up by digest: the time this takes says nothing about the token itself.
+        # Lookup is by digest, so its timing reveals nothing about the token.
         self._by_digest = {t.sha256: t for t in tokens}
 
     def identify(self, authorization: str | None, basic: bool = False) -> Token | None:

@@ -1,4 +1,4 @@
-"""`holdfast breaker`: forces a breaker of one instance, for people on call. One request, no retries."""
+"""`holdfast breaker`: overrides a circuit breaker of one app instance. Sends one request, without retries."""
 
 from __future__ import annotations
 
@@ -34,8 +34,8 @@ def execute(arguments: argparse.Namespace) -> int:
         raise SettingsError(f"--url is {arguments.url!r}: expected http://host:port")
     try:
         token = read_given(Path(arguments.token_file))
-    except (OSError, UnicodeDecodeError) as problem:
-        raise SettingsError(f"--token-file {arguments.token_file} cannot be read ({type(problem).__name__})") from None
+    except (OSError, UnicodeDecodeError) as error:
+        raise SettingsError(f"--token-file {arguments.token_file} cannot be read ({type(error).__name__})") from None
     if not token or not token.isascii() or not token.isprintable() or " " in token:
         raise SettingsError(f"--token-file {arguments.token_file}: the file must contain exactly one token")
     body: dict[str, object] = {"state": arguments.state}
@@ -47,14 +47,14 @@ def execute(arguments: argparse.Namespace) -> int:
         headers={"Authorization": f"Bearer {token}", "Content-Type": "application/json"},
         method="POST",
     )
-    # Never through a proxy of the environment: it cannot reach the instance, and would see the token.
+    # Ignore proxy environment variables: a proxy cannot reach the instance, and would see the token.
     direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     try:
-        with direct.open(request, timeout=TIMEOUT_SEC) as answer:
-            print(answer.read().decode())
+        with direct.open(request, timeout=TIMEOUT_SEC) as response:
+            print(response.read().decode())
             return 0
     except urllib.error.HTTPError as refusal:
         print(f"holdfast breaker: refused: {refusal.read(4096).decode('utf-8', 'replace').strip()}", file=sys.stderr)
-    except OSError as problem:
-        print(f"holdfast breaker: {arguments.url} is unreachable ({problem})", file=sys.stderr)
+    except OSError as error:
+        print(f"holdfast breaker: {arguments.url} is unreachable ({error})", file=sys.stderr)
     return 3

@@ -1,7 +1,7 @@
-"""The breakers of all workers of an instance: shown together, and forced open or closed for a limited time.
+"""A combined view of the circuit breakers in all of an instance's workers, and temporary overrides.
 
-What is forced is written to a file (shared_state.py); every worker's monitor takes it from there within a tenth of a
-second, a worker that is started later at its start. It ends by itself, on time also in a worker that cannot read it.
+Overrides are stored in a file (shared_state.py), which each worker reads at startup and within 0.1 s of a change. They
+expire on time even in a worker that can no longer read the file.
 """
 
 from __future__ import annotations
@@ -44,9 +44,9 @@ def parse(body: Any) -> tuple[str, int]:
 
 
 class BreakerAdmin:
-    """``audit``: event name, fields. ``tick`` is for the monitor; it never raises.
+    """The monitor calls ``tick``, which never raises. ``audit`` takes an event name and fields.
 
-    ``on_publish`` is called whenever this worker's view is published. ``alone``: there is no other worker to read it.
+    ``on_publish`` is called whenever this worker publishes its view. ``alone``: this is the only worker.
     """
 
     def __init__(
@@ -65,7 +65,7 @@ class BreakerAdmin:
         self._failed = False
 
     def force(self, node: str, state: str, seconds: int, actor: str, client: str) -> dict[str, Any]:
-        """Force ``node``'s breaker in all workers for ``seconds``; AUTO ends that. The node's view; or NotFound."""
+        """Override a breaker in all workers, or clear the override (AUTO). Returns the node's view. Raises NotFound."""
         if node not in self._nodes.breakers:
             raise NotFound(f"no such node; valid nodes are {', '.join(self._nodes.names)}")
         who = {"node": node, "actor": actor, "client": client}
@@ -81,7 +81,7 @@ class BreakerAdmin:
         return self.view()[node]
 
     def tick(self, now: float) -> None:
-        """Follow what is forced, and show this worker's breakers to the others: on change, and each second."""
+        """Apply overrides, and publish this worker's breaker states on every change and once a second."""
         if self._alone and self._mark == NEVER_FORCED:
             return
         try:
@@ -93,14 +93,14 @@ class BreakerAdmin:
                     self._audit("BREAKER_RELEASED", node=node, actor=ended.actor, state=ended.state, why="time is over")
                 self._publish(now)
             self._failed = False
-        except Exception as problem:
-            # The monitor must live on: without it no breaker would ever close again.
+        except Exception as error:
+            # The monitor must survive, or no breaker would ever close again.
             if not self._failed:
-                LOG.error("BREAKER_BOARD_ERROR", exc_info=problem)
+                LOG.error("BREAKER_BOARD_ERROR", exc_info=error)
             self._failed = True
 
     def view(self) -> dict[str, dict[str, Any]]:
-        """Per node: its worst state over all workers with that worker's details, what is forced, and all workers."""
+        """Per node: the details from the worker in the worst state, any override, and each worker's state."""
         forced = self._shared.forced()
         views = [v for v in self._shared.workers() if v["pid"] != os.getpid()] + [self._own(time.monotonic())]
         shown: dict[str, dict[str, Any]] = {}

@@ -1,4 +1,4 @@
-"""A client's socket, with what the worker needs to know to cut off one that stalls."""
+"""A client socket that tracks progress, so that the worker can disconnect stalled clients."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ class Connection:
         return getattr(self.socket, name)
 
     def allow(self, seconds: float) -> None:
-        """The client's next step begins, and may take this long."""
+        """Set the timeout for the client's next step."""
         self.progressed = now = time.monotonic()
         self.until = now + seconds
 
@@ -95,7 +95,7 @@ class Connection:
         return stalled
 
     def cut(self) -> None:
-        """The greenlet that reads or writes here finds the connection closed."""
+        """Shut the socket down, which wakes the greenlet that is blocked on it."""
         try:
             self.socket.shutdown(socket.SHUT_RDWR)
         except OSError:

@@ -1,10 +1,8 @@
-"""The path of the plain requests that make up nearly all traffic: a strict part of HTTP/1.1, recognised by one pattern,
-and answered without WSGI.
+"""The fast path: recognizes the strict subset of HTTP/1.1 that nearly all traffic uses, and serves it without WSGI.
 
-Guarantee: whatever ``simple`` accepts, the server's full parser accepts too and understands in the same way (same
-method, target, header values, length of the body, and end). Everything that could be understood in two ways, or is
-rare, is left to that parser: transfer codings, repeated or unusual headers, other methods, routes and versions, bytes
-outside printable ASCII, heads that have not arrived whole.
+Guarantee: the full parser accepts everything that ``simple`` accepts, with the same method, target, header values, body
+length and message end. Anything ambiguous or rare is left to the full parser: transfer codings, repeated or unusual
+headers, other methods, routes and versions, bytes outside printable ASCII, and incomplete heads.
 """
 
 from __future__ import annotations
@@ -49,7 +47,7 @@ class Head:
 
 
 def simple(data: bytes) -> Head | None:
-    """The head ``data`` begins with, or None if it is not a simple one."""
+    """Parse the request head at the start of ``data``. Returns None if it needs the full parser."""
     match = _HEAD.match(data, 0, MAX_HEAD)
     if match is None:
         return None
@@ -69,9 +67,9 @@ def simple(data: bytes) -> Head | None:
     return Head(method, target, headers, match.end(), int(length), connection == "keep-alive")
 
 
-def answers(runtime: Runtime, operations: Operations) -> Callable[[Head, bytes, str, Connection], Response]:
-    """What answers a simple request: its head, its whole body, the peer's address, and its connection."""
-    # Here, as the worker reads this module before it has patched the standard library.
+def make_handler(runtime: Runtime, operations: Operations) -> Callable[[Head, bytes, str, Connection], Response]:
+    """Build the handler for simple requests, which takes the head, the body, the peer address and the connection."""
+    # Imported late, because the worker loads this module before it monkey-patches the standard library.
     from werkzeug.http import parse_list_header
 
     from .operations import route
@@ -81,11 +79,11 @@ def answers(runtime: Runtime, operations: Operations) -> Callable[[Head, bytes, 
     trusted_proxies = runtime.settings.trusted_proxy_count
 
     def client(header: str, peer: str) -> str:
-        """What ProxyFix makes of X-Forwarded-For: the entry the outermost trusted proxy appended."""
+        """Like ProxyFix, take the X-Forwarded-For entry that the outermost trusted proxy appended."""
         values = [header] if header.replace(".", "").isalnum() else parse_list_header(header)
         return (values[-trusted_proxies] or peer) if len(values) >= trusted_proxies else peer
 
-    def answer(head: Head, body: bytes, peer: str, connection: Connection) -> Response:
+    def handle(head: Head, body: bytes, peer: str, connection: Connection) -> Response:
         if head.target in ROUTES:
             return ROUTES[head.target](runtime)
         forwarded = head.headers.get("x-forwarded-for")
@@ -103,4 +101,4 @@ def answers(runtime: Runtime, operations: Operations) -> Callable[[Head, bytes, 
             )
         )
 
-    return answer
+    return handle

@@ -27,7 +27,7 @@ _TTL = re.compile(r"[0-9]{1,9}(\.[0-9]{1,30})?")
 _LIMIT = re.compile(r"[0-9]{1,3}")
 
 
-class Wanted(NamedTuple):
+class ListQuery(NamedTuple):
     """A page of a listing. ``after``: the last key of the previous page, or "" for the first page."""
 
     prefix: str
@@ -65,7 +65,7 @@ def ttl_ms(text: str | None) -> int | None:
     raise BadRequest(f"ttl is {text[:40]!r}: give seconds from 0.001 to {MAX_TTL_SEC}, or omit it for no expiry")
 
 
-def listing(target: str) -> Wanted:
+def listing(target: str) -> ListQuery:
     given = parameters(target, ("prefix", "after", "limit", "values"))
     prefix, after = (given.get(name, "") for name in ("prefix", "after"))
     if prefix:
@@ -77,7 +77,7 @@ def listing(target: str) -> Wanted:
         raise BadRequest(f"limit is {limit[:40]!r}: give a whole number from 1 to {PAGE_KEYS}")
     if values not in ("true", "false"):
         raise BadRequest(f"values is {values[:40]!r}: give true or false")
-    return Wanted(prefix, after, int(limit), values == "true")
+    return ListQuery(prefix, after, int(limit), values == "true")
 
 
 def etags(name: str, text: str | None) -> list[str] | None:

@@ -1,4 +1,4 @@
-"""gunicorn's master process, made to end as it was told to. Imports nothing that the worker patches."""
+"""Fixes to gunicorn's shutdown, and its logger. Imports nothing that the worker monkey-patches."""
 
 from __future__ import annotations
 
@@ -25,10 +25,10 @@ class Logger(GunicornLogger):  # type: ignore[misc]
 
 
 class Master(Arbiter):  # type: ignore[misc]
-    """Once it is ending, a worker that could not start no longer matters.
+    """Ignores worker boot failures during shutdown.
 
-    gunicorn raises HaltServer for it, which while it is ending nobody catches: the other workers would be left behind,
-    ``on_exit`` not called, and the exit code 1, whatever it was to be (0 after SIGTERM, 3 if workers cannot start).
+    gunicorn raises HaltServer for them, and nothing catches it at that stage. That would orphan the other workers, skip
+    ``on_exit``, and exit with 1 instead of 0 (after SIGTERM) or 3 (workers cannot start).
     """
 
     _ending = False
@@ -45,10 +45,10 @@ class Master(Arbiter):  # type: ignore[misc]
                 raise
 
 
-def heed_signals(arbiter: Any, worker: Any) -> None:
-    """gunicorn's ``post_fork``: a worker heeds SIGTERM from now on, not only once it has patched the standard library.
+def handle_sigterm_early(arbiter: Any, worker: Any) -> None:
+    """gunicorn's ``post_fork`` hook: handle SIGTERM immediately, instead of only after monkey-patching.
 
-    Until now the master's handler, which it inherited, put signals into a queue that nobody reads here.
+    The handler inherited from the master only queues signals, and a worker never reads that queue.
     """
     signal.signal(signal.SIGTERM, worker.handle_exit)
     while not arbiter.SIG_QUEUE.empty():

@@ -51,14 +51,14 @@ def _errors(*codes: str) -> dict[str, Any]:
     for error in ALL_ERRORS:
         if error.code in codes:
             by_status.setdefault(error.status, []).append(error.code)
-    answers = {}
+    by_code = {}
     for status, names in by_status.items():
-        answer: dict[str, Any] = {"description": ", ".join(names), "content": _content("Failure")}
+        response: dict[str, Any] = {"description": ", ".join(names), "content": _content("Failure")}
         if status in (429, 503):
             header = {"schema": {"type": "integer"}, "description": "seconds", "required": True}
-            answer["headers"] = {"Retry-After": header}
-        answers[str(status)] = answer
-    return answers
+            response["headers"] = {"Retry-After": header}
+        by_code[str(status)] = response
+    return by_code
 
 
 def _optional(place: str, name: str, schema: dict[str, Any], description: str) -> dict[str, Any]:
@@ -70,7 +70,7 @@ def _matching(pattern: str) -> dict[str, Any]:
 
 
 def _kv_paths(mode: str, common: tuple[str, ...], data_format: int) -> dict[str, Any]:
-    """/v1/kv, without what this mode or data format answers with not_supported."""
+    """The paths of /v1/kv, omitting features that this mode or data format does not support."""
     text, number, flag = {"type": "string"}, {"type": "integer"}, {"type": "boolean"}
     key = _KEY | {
         "description": "1 to 512 bytes of UTF-8 without control characters; may contain slashes. Repeat it, "
@@ -93,7 +93,9 @@ def _kv_paths(mode: str, common: tuple[str, ...], data_format: int) -> dict[str,
         "304": {"description": "not modified", "headers": headers},
         **_errors(*common, "precondition_failed"),
     }
-    without_bodies = {status: {k: v for k, v in answer.items() if k != "content"} for status, answer in read.items()}
+    without_bodies = {
+        status: {k: v for k, v in response.items() if k != "content"} for status, response in read.items()
+    }
     conditions = [
         _optional("header", "If-Match", _matching(rf"\*|{VERSION_ETAG}"), "only if the key exists, at this version"),
         _optional("header", "If-None-Match", {"enum": ["*"]}, "only if the key is absent; not with If-Match"),

@@ -1,8 +1,7 @@
-"""What requests for /read, /write and /v1 do, from the token to the audit line, knowing no web framework.
+"""Handles /read, /write and /v1 requests from authentication to the audit log, independently of any web framework.
 
-The server's fast path and Flask's routes both end here, so a request is judged, counted, audited and answered alike
-whichever way it came. Order: rate limit, token and role, key, body, unsupported options, the operation.
-Errors become answers here.
+The fast path and Flask both call this module, so requests are checked, counted and audited identically. The order is:
+rate limit, token and role, key, body, unsupported options, the operation. Errors become responses here.
 """
 
 from __future__ import annotations
@@ -48,11 +47,11 @@ from . import auth, kv_syntax, rate_limits, responses, tfstate
 from .budget import SHARE, SMALL_BYTES, Budget, container_limit
 from .connection import Connection
 from .request import Request
-from .responses import Found, Response, failed, in_json, usual_headers
+from .responses import Found, Response, default_headers, failed, json_response
 from .runtime import Runtime
 from .unsupported import refuse_headers, refuse_unsupported
 
-#: Which operation a method is on a path's first segment. HEAD is a read whose body the server leaves out.
+#: (method, first path segment) -> operation. HEAD is a read whose body the server omits.
 _OPERATIONS = {
     ("GET", "read"): "read",
     ("HEAD", "read"): "read",
@@ -78,9 +77,8 @@ def route(method: str, segments: list[str]) -> tuple[str, bool, list[str]]:
 
 
 @dataclass(slots=True, eq=False)
-class _Noted:
-    """What the audit line will say, as far as the request got. It also holds the request's share of ``work``:
-    ``needs`` bytes, until it has ``ended``."""
+class _Context:
+    """Per-request state: the audit fields gathered so far, and the bytes that it ``needs`` from the ``work`` budget."""
 
     token: Token | None = None
     key: str | None = None
@@ -92,11 +90,11 @@ class _Noted:
 
 
 class _Busy(Exception):
-    """No slot came free in time, so nothing was begun."""
+    """No slot became free in time, so the operation was not started."""
 
 
 class _Slots:
-    """At most ``count`` holders at once, others wait ``seconds``. threading's own semaphores are slow under gevent."""
+    """A semaphore with a timeout. The ones in ``threading`` are slow under gevent."""
 
     def __init__(self, count: int, seconds: float) -> None:
         self._count, self._seconds = count, seconds
@@ -119,8 +117,10 @@ class _Slots:
 
 
 class Operations:
-    """``tokens`` and ``check`` are for Flask's other routes too. The server releases a connection's share of
-    ``transfers`` once the response has been sent."""
+    """Serves data requests. Flask's other routes also use ``tokens`` and ``check``.
+
+    The server releases a connection's share of ``transfers`` once the response has been sent.
+    """
 
     def __init__(self, runtime: Runtime) -> None:
         self._runtime = runtime
@@ -131,7 +131,7 @@ class Operations:
         self._slots = _Slots(settings.requests_at_once, wait)
         share = int((settings.memory_limit_bytes or container_limit()) * SHARE / settings.workers)
         self.transfers: Budget[Connection] = Budget(share, Connection.cut_if_stalled)
-        self._work: Budget[_Noted] = Budget(share)
+        self._work: Budget[_Context] = Budget(share)
         # A value is held as text and as bytes, and twice for each node that it is sent to or comes from.
         self._copies = 2 + 2 * (len(settings.nodes) if settings.mode == "cp" else 1)
         runtime.metrics.per_label(
@@ -146,13 +146,13 @@ class Operations:
         )
 
     def answer(self, request: Request) -> Response:
-        """Never raises: whatever goes wrong becomes an answer of the contract."""
+        """Never raises: every error becomes a documented error response."""
         started = time.perf_counter()
         if self._output is not None and not self._output.ready(self._wait):
             return self._unaudited(request, started)
-        noted = _Noted()
+        context = _Context()
         try:
-            code, response = "success", self._serve(request, noted)
+            code, response = "success", self._serve(request, context)
         except ServiceError as error:
             code, response = error.code, failed(self._mode, error)
         except _Busy:
@@ -162,52 +162,52 @@ class Operations:
             LOG.error("UNEXPECTED_ERROR", exc_info=problem, extra={"fields": {"endpoint": request.operation}})
             unexpected = Internal("unexpected error; see UNEXPECTED_ERROR in the service log")
             code, response = unexpected.code, failed(self._mode, unexpected)
-        # Every answer that reflects stored data passes here, a 404 included, and only after the nodes have answered.
-        if noted.leased and response.status < 500 and self._runtime.lease_expired():
+        # Recheck the lease after the nodes have replied, for every response that reflects stored data (404s too).
+        if context.leased and response.status < 500 and self._runtime.lease_expired():
             lapsed = (Fenced if request.operation in _READS else OutcomeUnknown)(WITHHELD["no_lease"])
             code, response = lapsed.code, failed(self._mode, lapsed)
-        noted.ended = True
-        if noted.needs:
-            self._work.release(noted)
+        context.ended = True
+        if context.needs:
+            self._work.release(context)
         self._runtime.metrics.request(request.operation, code, time.perf_counter() - started)
-        self._audit(request, noted, code, response.status)
+        self._audit(request, context, code, response.status)
         return response
 
     def _unaudited(self, request: Request, started: float) -> Response:
-        """Refuse before anything is looked at. There is no audit line of it: LOG_RESUMED says how many there were."""
+        """Reject a request while the audit log is blocked. It gets no audit line, but LOG_RESUMED reports the count."""
         error = Unavailable("this instance's audit log is blocked; the request was not executed")
         self._runtime.metrics.request(request.operation, error.code, time.perf_counter() - started)
         return failed(self._mode, error)
 
-    def _serve(self, request: Request, noted: _Noted) -> Response:
-        noted.token = self.tokens.identify(request.header("authorization"), basic=bool(request.state_method))
-        if noted.token is None or not self._region_closed():
+    def _serve(self, request: Request, context: _Context) -> Response:
+        context.token = self.tokens.identify(request.header("authorization"), basic=bool(request.state_method))
+        if context.token is None or not self._region_closed():
             holder = tfstate.from_holder(request) if request.state_method else request.header("if-match") is not None
-            self.check(noted.token, request.address, may_use_reserve=holder and request.v1 and self._mode == "cp")
+            self.check(context.token, request.address, may_use_reserve=holder and request.v1 and self._mode == "cp")
         operation = request.operation
-        token = auth.require(noted.token, "read" if operation in _READS else "write")
+        token = auth.require(context.token, "read" if operation in _READS else "write")
         if operation == "list":
-            wanted = kv_syntax.listing(request.target)
-            noted.key = wanted.prefix
-            auth.require_prefix(token, wanted.prefix)
+            query = kv_syntax.listing(request.target)
+            context.key = query.prefix
+            auth.require_prefix(token, query.prefix)
             self._require_format_2("listing")
-            self._require_lease(noted)
-            return self._read_within_budget(request, noted, partial(self._list, wanted))
-        key = self._key(request, noted)
+            self._require_lease(context)
+            return self._read_within_budget(request, context, partial(self._list, query))
+        key = self._key(request, context)
         auth.require_prefix(token, key)
-        self._require_lease(noted)
+        self._require_lease(context)
         if request.state_method:
-            return self._tfstate(request, noted, key)
+            return self._tfstate(request, context, key)
         if operation == "read":
             read = self._get if request.v1 else self._read
-            return self._read_within_budget(request, noted, partial(read, request, key))
-        value = self._value(request, noted)
+            return self._read_within_budget(request, context, partial(read, request, key))
+        value = self._value(request, context)
         if request.v1:
-            return self._write_v1(request, noted, key, value)
+            return self._write_v1(request, context, key, value)
         refuse_unsupported(request.target, request.header, len(request.segments) == 2, value == b"")
-        return self._write(request, noted, key, value)
+        return self._write(request, context, key, value)
 
-    def _tfstate(self, request: Request, noted: _Noted, key: str) -> Response:
+    def _tfstate(self, request: Request, context: _Context, key: str) -> Response:
         cp = self._runtime.cp
         if cp is None:
             raise NotSupported("AP mode cannot lock a state: use the CP port").because(MODE)
@@ -217,45 +217,45 @@ class Operations:
         self._require_format_2("the state backend")
 
         def reserve(size: int) -> None:
-            deadline = time.monotonic() + (0 if noted.needs else self._wait)  # no waiting while it holds ``work``
+            deadline = time.monotonic() + (0 if context.needs else self._wait)  # no waiting while it holds ``work``
             if size > SMALL_BYTES and not self.transfers.wait(request.connection, size, deadline):
                 raise _overloaded()
 
-        state = tfstate.StateRequest(request, key, cp, Limits(self._max), reserve, partial(self._admit, noted))
+        state = tfstate.StateRequest(request, key, cp, Limits(self._max), reserve, partial(self._admit, context))
         change = None
         if request.operation != "read":
-            noted.operation, change = state.receive()
-            self._require_lease(noted)  # an upload can outlast a lease
+            context.operation, change = state.receive()
+            self._require_lease(context)  # an upload can outlast a lease
 
         def execute() -> Response:
             with self._slots:
                 if change is None:
                     return state.read()
-                noted.version = state.commit(change)
-            return in_json(200, {"status": "SUCCESS", "mode": self._mode, "key": key}, usual_headers())
+                context.version = state.commit(change)
+            return json_response(200, {"status": "SUCCESS", "mode": self._mode, "key": key}, default_headers())
 
-        return self._when_room(noted, execute)
+        return self._when_room(context, execute)
 
     def _region_closed(self) -> bool:
-        """Retries during a switchover are not counted: they would use up the limit before the region opens."""
+        """If so, skip rate limiting: retries during a switchover would use up the limit before the region opens."""
         runtime = self._runtime
         if runtime.nodes.guards.withheld() and (runtime.cp or runtime.need_ap()).not_ready():  # AP needs only one node
             return True
         return runtime.lease_expired()
 
-    def _require_lease(self, noted: _Noted) -> None:
+    def _require_lease(self, context: _Context) -> None:
         if self._runtime.lease_expired():
             raise Fenced(WITHHELD[self._runtime.nodes.guards.withheld() or "no_lease"])
-        noted.leased = True
+        context.leased = True
 
-    def _read_within_budget(self, request: Request, noted: _Noted, read: Callable[[Admit], Response]) -> Response:
+    def _read_within_budget(self, request: Request, context: _Context, read: Callable[[Admit], Response]) -> Response:
         """A value's size is known only once it has been read. If there is no room for it, it is dropped, and read again
         when there is."""
         deadline = time.monotonic() + self._wait
         for _attempt in range(3):  # once for each budget, and once with both
             try:
                 with self._slots:
-                    response = read(partial(self._admit, noted))
+                    response = read(partial(self._admit, context))
             except NoRoom:
                 pass
             else:
@@ -263,19 +263,19 @@ class Operations:
                 if size <= SMALL_BYTES or self.transfers.take(request.connection, size):
                     return response
                 del response
-                self._work.release(noted)
+                self._work.release(context)
                 if not self.transfers.wait(request.connection, size, deadline):
                     break
-            if not self._work.wait(noted, noted.needs, deadline):
+            if not self._work.wait(context, context.needs, deadline):
                 break
         raise _overloaded()
 
-    def _admit(self, noted: _Noted, size: int) -> bool:
+    def _admit(self, context: _Context, size: int) -> bool:
         """Called by a node's link, perhaps after the request has ended."""
         if size <= SMALL_BYTES:
             return True
-        noted.needs = max(noted.needs, size * self._copies)
-        return not noted.ended and self._work.take(noted, noted.needs)
+        context.needs = max(context.needs, size * self._copies)
+        return not context.ended and self._work.take(context, context.needs)
 
     def _read(self, request: Request, key: str, admit: Admit) -> Response:
         return responses.as_json(self._mode, key, self._find(request, key, admit))
@@ -301,15 +301,15 @@ class Operations:
             freshness["read_your_writes"] = answer.read_your_writes
         return Found(answer.value, answer.version, answer.expires_ms, freshness, more)
 
-    def _list(self, wanted: kv_syntax.Wanted, admit: Admit) -> Response:
+    def _list(self, query: kv_syntax.ListQuery, admit: Admit) -> Response:
         cp = self._runtime.cp
         if cp is not None:
-            return responses.page(self._mode, cp.list(*wanted, admit), {})
-        got = self._runtime.need_ap().page(*wanted, admit)
+            return responses.page(self._mode, cp.list(*query, admit), {})
+        got = self._runtime.need_ap().page(*query, admit)
         freshness = {"staleness_ms": got.staleness_ms, "stale": got.stale, "source": got.source}
         return responses.page(self._mode, got.page, freshness)
 
-    def _write_v1(self, request: Request, noted: _Noted, key: str, value: bytes | None) -> Response:
+    def _write_v1(self, request: Request, context: _Context, key: str, value: bytes | None) -> Response:
         header = request.header
         refuse_headers(header)
         ttl_ms = kv_syntax.ttl_ms(kv_syntax.parameters(request.target, () if value is None else ("ttl",)).get("ttl"))
@@ -318,39 +318,39 @@ class Operations:
         if value and self._format < 2 and not is_text(value):
             self._require_format_2("a value that is not UTF-8")
         if header("if-match") is None and header("if-none-match") is None:
-            return self._write(request, noted, key, value, ttl_ms)
+            return self._write(request, context, key, value, ttl_ms)
         if self._mode == "ap":
-            why = "AP mode has no conditional writes, because two zones could both accept one: use CP mode"
-            raise NotSupported(why).because(MODE)
+            reason = "AP mode has no conditional writes, because two zones could both accept one: use CP mode"
+            raise NotSupported(reason).because(MODE)
         condition = kv_syntax.condition(header("if-match"), header("if-none-match"))
         self._require_format_2("a conditional write")
-        return self._when_room(noted, partial(self._write, request, noted, key, value, ttl_ms, condition))
+        return self._when_room(context, partial(self._write, request, context, key, value, ttl_ms, condition))
 
-    def _when_room(self, noted: _Noted, execute: Callable[[], Response]) -> Response:
-        """For an operation that reads the old value, and writes nothing if there is no room for that."""
+    def _when_room(self, context: _Context, execute: Callable[[], Response]) -> Response:
+        """Retry ``execute`` once memory is available. It must not have written anything if it raises NoRoom."""
         deadline = time.monotonic() + self._wait
         for _attempt in range(2):
             with suppress(NoRoom):
                 return execute()
-            if not self._work.wait(noted, noted.needs, deadline):
+            if not self._work.wait(context, context.needs, deadline):
                 break
         raise _overloaded()
 
     def _write(
         self,
         request: Request,
-        noted: _Noted,
+        context: _Context,
         key: str,
         value: bytes | None,
         ttl_ms: int | None = None,
         condition: Condition | None = None,
     ) -> Response:
         """Write or (None) delete, in the instance's mode."""
-        cp, headers = self._runtime.cp, usual_headers()
+        cp, headers = self._runtime.cp, default_headers()
         done: CpAnswer | ApWritten
         with self._slots:
             if cp is not None:
-                admit = None if condition is None else partial(self._admit, noted)
+                admit = None if condition is None else partial(self._admit, context)
                 if value is None:
                     done = cp.delete(key, condition, admit)
                 else:
@@ -359,7 +359,7 @@ class Operations:
                 session = request.header("x-session-token"), request.header("cookie")
                 done, more = self._runtime.http_sessions().write(key, value, *session, ttl_ms)
                 headers += more
-        noted.version = done.version
+        context.version = done.version
         body: dict[str, Any] = {
             "status": "SUCCESS",
             "mode": self._mode,
@@ -370,26 +370,26 @@ class Operations:
         if request.v1 and value is not None:
             body["expires"] = done.expires_ms
             headers.append(("ETag", f'"{done.version}"'))
-        return in_json(200, body, headers)
+        return json_response(200, body, headers)
 
     def _require_format_2(self, what: str) -> None:
         if self._format < 2:
-            cure = "run the switch_format runbook, or set DATA_FORMAT=2"
-            raise NotSupported(f"{what} needs data format 2: an operator must {cure}").because(DATA_FORMAT)
+            fix = "run the switch_format runbook, or set DATA_FORMAT=2"
+            raise NotSupported(f"{what} needs data format 2: an operator must {fix}").because(DATA_FORMAT)
 
-    def _key(self, request: Request, noted: _Noted) -> str:
+    def _key(self, request: Request, context: _Context) -> str:
         segments = request.segments
         if not segments:
             raise BadKey("the path has no key")
         if not request.v1 and len(segments) > (2 if request.operation == "write" else 1):
             raise NotFound("no such path (encode a slash in a key or value as %2F)")
-        noted.key = key = decode_key("/".join(segments) if request.v1 else segments[0])
+        context.key = key = decode_key("/".join(segments) if request.v1 else segments[0])
         intended = request.header("holdfast-key")
         if intended is not None and decode_key(intended) != key:
             raise BadKey("the path's key differs from Holdfast-Key: make any proxy pass the path unchanged")
         return key
 
-    def _value(self, request: Request, noted: _Noted) -> bytes | None:
+    def _value(self, request: Request, context: _Context) -> bytes | None:
         """None for a delete."""
         body = self._body(request)
         if request.operation == "delete":
@@ -397,8 +397,8 @@ class Operations:
                 raise BadRequest("nothing was deleted: a delete takes no body")
             return None
         if len(body) > SMALL_BYTES:
-            noted.needs = len(body) * self._copies
-            if not self._work.wait(noted, noted.needs, time.monotonic() + self._wait):
+            context.needs = len(body) * self._copies
+            if not self._work.wait(context, context.needs, time.monotonic() + self._wait):
                 raise _overloaded()
         if request.v1:
             return body
@@ -427,7 +427,7 @@ class Operations:
             raise BadRequest("the body is shorter than its Content-Length")
         return body
 
-    def _audit(self, request: Request, noted: _Noted, status: str, http_status: int) -> None:
+    def _audit(self, request: Request, context: _Context, status: str, http_status: int) -> None:
         prefix = _EVENTS[self._mode]
         if status == "unauthorized":
             name = "AUTHENTICATION_FAILURE"
@@ -443,13 +443,13 @@ class Operations:
             name = f"{prefix}_OUTCOME_UNKNOWN" if status == "outcome_unknown" else f"{prefix}_ABORTED"
         self._runtime.audit.request(
             name,
-            key=noted.key,
+            key=context.key,
             client=request.address,
-            actor=noted.token.name if noted.token is not None else None,
-            operation=noted.operation or request.operation,
+            actor=context.token.name if context.token is not None else None,
+            operation=context.operation or request.operation,
             outcome=status,
             http_status=http_status,
-            version=noted.version,
+            version=context.version,
         )
 
 

@@ -1,8 +1,8 @@
-"""Rate limits: per token, or per client address for requests without a valid token. Of an IPv6 address its /64 counts,
-for whoever has one address there has them all.
+"""Rate limits per token, or per client address without a valid token. An IPv6 /64 counts as one address, because one
+client controls all of it.
 
-The library ``limits`` reads what is set and names the counters; ``rate_counts`` holds them, region-wide by way of the
-nodes, and never keeps a request waiting. The two faces count apart.
+The ``limits`` library parses the settings and names the counters. ``rate_counts`` stores them region-wide without ever
+blocking a request. CP and AP are counted separately.
 
 Once a token's limit is used up, its requests with If-Match draw on a reserve of half that limit. A lock's holder sends
 those and its waiters do not, so no number of waiters can keep it from renewing or releasing.
@@ -21,12 +21,12 @@ from ..settings import Settings, Token
 from .rate_counts import LimitCounts
 
 UNLIMITED = "unlimited"
-#: The second part of each counter's name. It stays, as instances of older releases count in the same counters.
+#: The second part of each counter's name. Do not change it: instances of older releases share these counters.
 SCOPE = "global"
 
 
 def network_of(address: str) -> str:
-    """What of ``address`` tells one client from another: all of IPv4, the /64 network of IPv6."""
+    """The part of ``address`` that identifies a client: the whole IPv4 address, or the IPv6 /64 network."""
     if ":" not in address:
         return address
     try:
@@ -38,7 +38,7 @@ def network_of(address: str) -> str:
     return f"{ipaddress.IPv6Address(int(whole) >> 64 << 64)}/64"
 
 
-#: (counter's name, seconds of its window, what it may come to), the shortest window first.
+#: (counter name, window in seconds, maximum count), shortest window first.
 Limits = tuple[tuple[str, int, int], ...]
 
 
@@ -51,7 +51,9 @@ class Check:
         own = {t.name: self._default if t.rate_limit is None else _parse(t.rate_limit) for t in settings.tokens}
         self._of_tokens = {name: _limits(items, f"token:{name}") for name, items in own.items()}
         self._reserves = {
-            name: tuple((counter, seconds, most // 2) for counter, seconds, most in _limits(items, f"reserve:{name}"))
+            name: tuple(
+                (counter, seconds, maximum // 2) for counter, seconds, maximum in _limits(items, f"reserve:{name}")
+            )
             for name, items in own.items()
         }
 
@@ -66,13 +68,13 @@ class Check:
             wait = min(wait, self._count(self._reserves[token.name]))
         if wait:
             error = RateLimited("rate limit exceeded for this client", wait)
-            error.details = {"limits": [{"requests": most, "seconds": seconds} for _, seconds, most in limits]}
+            error.details = {"limits": [{"requests": maximum, "seconds": seconds} for _, seconds, maximum in limits]}
             raise error
 
     def _count(self, limits: Limits) -> int:
         """0 if the request is within the limits, else the seconds until the exceeded window ends."""
-        for name, seconds, most in limits:
-            if self._counts.add(name, seconds) > most:
+        for name, seconds, maximum in limits:
+            if self._counts.add(name, seconds) > maximum:
                 return max(1, math.ceil(self._counts.ends(name) - time.time()))
         return 0
 

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import Any
 
 from ..errors import STORE_FULL
-from .responses import Response, in_json, usual_headers
+from .responses import Response, default_headers, json_response
 from .runtime import Runtime
 
 
@@ -20,12 +20,14 @@ def ready(runtime: Runtime) -> Response:
         if runtime.lacks_room(full):
             about["warning"] = STORE_FULL
     if reason is None:
-        return in_json(200, {"status": "READY", **about}, usual_headers())
-    return in_json(503, {"status": "NOT_READY", **about, "reason": reason}, [*usual_headers(), ("Retry-After", "1")])
+        return json_response(200, {"status": "READY", **about}, default_headers())
+    return json_response(
+        503, {"status": "NOT_READY", **about, "reason": reason}, [*default_headers(), ("Retry-After", "1")]
+    )
 
 
 def live(runtime: Runtime) -> Response:
-    return in_json(200, {"status": "LIVE", **runtime.settings.formats}, usual_headers())
+    return json_response(200, {"status": "LIVE", **runtime.settings.formats}, default_headers())
 
 
 ROUTES: dict[str, Callable[[Runtime], Response]] = {"/health": ready, "/health/live": live}

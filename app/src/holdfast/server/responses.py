@@ -1,4 +1,4 @@
-"""What the results and errors of operations look like over HTTP. Pure."""
+"""Converts operation results and errors to HTTP responses. Pure."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ _FRESHNESS = {
 
 @dataclass(slots=True)
 class Response:
-    """An answer. ``headers`` lack Content-Length only."""
+    """An HTTP response. ``headers`` is complete except for Content-Length."""
 
     status: int
     headers: Headers
@@ -52,7 +52,7 @@ def as_json(mode: str, key: str, found: Found) -> Response:
     except UnicodeDecodeError:
         raise NotText("the value is not UTF-8 text: read it with GET /v1/kv/<key>") from None
     body = {"status": "SUCCESS", "mode": mode, "key": key, "value": text, "version": found.version}
-    return in_json(200, body | (found.freshness or _LINEARIZABLE), [*usual_headers(), *found.headers])
+    return json_response(200, body | (found.freshness or _LINEARIZABLE), [*default_headers(), *found.headers])
 
 
 def as_bytes(found: Found, if_match: list[str] | None, if_none_match: list[str] | None) -> Response:
@@ -75,7 +75,7 @@ def as_bytes(found: Found, if_match: list[str] | None, if_none_match: list[str] 
 
 def page(mode: str, listed: Listing, freshness: dict[str, Any]) -> Response:
     body = {"status": "SUCCESS", "mode": mode, "items": [_item(item) for item in listed.items], "next": listed.next}
-    return in_json(200, body | (freshness or _LINEARIZABLE), usual_headers())
+    return json_response(200, body | (freshness or _LINEARIZABLE), default_headers())
 
 
 def _item(item: Item) -> dict[str, Any]:
@@ -93,24 +93,24 @@ def _text(value: str | int) -> str:
     return str(value).lower() if isinstance(value, bool) else str(value)
 
 
-def in_json(status: int, fields: dict[str, Any], headers: Headers) -> Response:
+def json_response(status: int, fields: dict[str, Any], headers: Headers) -> Response:
     return Response(status, headers, (_json(fields) + "\n").encode())
 
 
-def usual_headers() -> Headers:
+def default_headers() -> Headers:
     return [("Content-Type", "application/json"), ("Cache-Control", "no-store")]
 
 
 def failure(mode: str, error: ServiceError) -> dict[str, Any]:
-    """The body of every answer that is not a success."""
+    """The JSON body of an error response."""
     return {"status": "FAILURE", "mode": mode, "error": {"code": error.code, "message": error.message}, **error.details}
 
 
 def failed(mode: str, error: ServiceError) -> Response:
-    """The whole answer that an error becomes."""
-    headers = [*usual_headers(), *error.headers]
+    """The complete HTTP response for an error."""
+    headers = [*default_headers(), *error.headers]
     if error.retry_after is not None:
         headers.append(("Retry-After", str(error.retry_after)))
     if isinstance(error, Unauthorized):
         headers.append(("WWW-Authenticate", 'Bearer realm="holdfast"'))
-    return in_json(error.status, failure(mode, error), headers)
+    return json_response(error.status, failure(mode, error), headers)

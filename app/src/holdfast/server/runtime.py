@@ -1,4 +1,4 @@
-"""What one `serve` process is made of, put together. Must be built after the server has forked."""
+"""Wires together the components of one `serve` worker. Must be built after the fork."""
 
 from __future__ import annotations
 
@@ -28,17 +28,16 @@ from .shared_state import SharedState, make_directory
 class Runtime:
     """Exactly one of ``cp`` and ``ap`` is set, by the mode.
 
-    ``shared_directory`` is what the workers of one instance have in common: made anew at each start of the instance, on
-    memory where there is some, gone when it ends; None where there is one process only. The subdirectory ``metrics`` is
-    prometheus_client's; other names are free. A worker is known there by its process id, which is unique among the
-    living.
+    ``shared_directory`` is shared by an instance's workers, or None for a single process. It is created at each start,
+    on tmpfs if available, and removed at exit. prometheus_client owns its ``metrics`` subdirectory. Workers are
+    identified there by process id.
     """
 
     def __init__(self, settings: Settings, shared_directory: Path | None = None) -> None:
         self.settings = settings
         self.shared_directory = shared_directory
         self._directory = shared_directory or make_directory()
-        self._only_mine = shared_directory is None
+        self._owns_directory = shared_directory is None
         self._shared = SharedState(self._directory)
         self.metrics = Metrics(settings.mode, settings.node_names)
         self.metrics.version(settings.version)
@@ -100,7 +99,7 @@ class Runtime:
         return self._sessions
 
     def start(self) -> None:
-        self.breakers.tick(time.monotonic())  # what is forced holds from the first call on
+        self.breakers.tick(time.monotonic())  # apply overrides before the first call to a node
         self.nodes.start()
         self._peers.start()
         self.counts.start()
@@ -110,15 +109,15 @@ class Runtime:
         self.counts.stop()
         self.nodes.stop()
         self._shared.leave()
-        if self._only_mine:
+        if self._owns_directory:
             shutil.rmtree(self._directory, ignore_errors=True)
 
     def drain(self) -> None:
-        """From now on not ready; requests are still answered. Takes no lock: signal handlers call it."""
+        """Fail readiness checks but keep serving. Takes no lock, because signal handlers call it."""
         self._draining = True
 
     def not_ready(self) -> str | None:
-        """None if this instance can keep its mode's promise now, otherwise the reason's code. Does no I/O."""
+        """None if this instance can serve with its mode's guarantees, otherwise a reason code. Does no I/O."""
         if self._draining:
             return "draining"
         if self._output is not None and self._output.blocked:

@@ -1,8 +1,7 @@
-"""What the workers of one instance tell each other: a directory of small files, each replaced in one step.
+"""State shared by an instance's workers: a directory of small, atomically replaced files.
 
-``worker-<pid>-<random>.json`` is one worker's view; ``forced.json`` holds what operators forced, for all of them. The
-directory is on memory, belongs to one start of the instance and outlives its workers. Files of dead workers are ignored
-and removed.
+``worker-<pid>-<random>.json`` is one worker's view; ``forced.json`` holds the breaker overrides. The directory is on
+tmpfs and lasts for one run of the instance, across worker restarts. Dead workers' files are ignored and removed.
 """
 
 from __future__ import annotations
@@ -20,7 +19,7 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
 
-#: A worker that has not written for so long does not count as one (its process hangs, or is another program's).
+#: A view older than this is ignored: its worker is hung, or its process id has been reused.
 STALE_SEC = 10.0
 #: What ``SharedState.changed`` returns until the first breaker is forced.
 NEVER_FORCED = (0, 0)
@@ -28,13 +27,13 @@ MEMORY = Path("/dev/shm")  # noqa: S108
 
 
 def make_directory() -> Path:
-    """A new private directory, on memory where there is some."""
+    """Create a private directory, on tmpfs if available."""
     on_memory = MEMORY if os.access(MEMORY, os.W_OK | os.X_OK) else None
     return Path(tempfile.mkdtemp(prefix="holdfast-", dir=on_memory))
 
 
 def shared_directory() -> Path:
-    """A fresh directory for what the workers share. One that an earlier process of our id left behind is removed."""
+    """Create the workers' shared directory, removing any left by an earlier process with the same id."""
     parent = MEMORY if os.access(MEMORY, os.W_OK) else Path(tempfile.gettempdir())
     prefix = f"holdfast-{os.getpid()}-"
     for old in parent.glob(prefix + "*"):
@@ -59,14 +58,14 @@ class SharedState:
 
     def __init__(self, directory: Path) -> None:
         self._directory = directory
-        self._mine = directory / f"worker-{os.getpid()}-{secrets.token_hex(4)}.json"
+        self._own_file = directory / f"worker-{os.getpid()}-{secrets.token_hex(4)}.json"
         self._forced_file = directory / "forced.json"
 
     def publish(self, view: dict[str, Any]) -> None:
-        _replace(self._mine, {"pid": os.getpid(), "at": time.time(), **view})
+        _replace(self._own_file, {"pid": os.getpid(), "at": time.time(), **view})
 
     def leave(self) -> None:
-        self._mine.unlink(missing_ok=True)
+        self._own_file.unlink(missing_ok=True)
 
     def workers(self) -> list[dict[str, Any]]:
         """The views of all living workers, this one's included."""
@@ -82,7 +81,7 @@ class SharedState:
         return views
 
     def changed(self) -> tuple[int, int]:
-        """A mark that is another one whenever ``forced`` may answer differently."""
+        """A fingerprint of the overrides file, which changes whenever the file is rewritten."""
         try:
             found = self._forced_file.stat()
         except OSError:
@@ -90,13 +89,13 @@ class SharedState:
         return (found.st_ino, found.st_mtime_ns)
 
     def forced(self) -> dict[str, Force]:
-        """What is forced now, by node."""
+        """The active overrides, by node."""
         now = time.time()
         return {n: f for n, f in self._all_forced().items() if f.until > now}
 
     def force(self, node: str, force: Force | None) -> Force | None:
-        """Force ``node``, or (None) end that. Returns what was forced until now."""
-        with self._alone():
+        """Set the override for ``node``, or clear it with None. Returns the previously active one."""
+        with self._locked():
             forced = self._all_forced()
             before = forced.pop(node, None)
             if force is not None:
@@ -106,10 +105,10 @@ class SharedState:
         return before if before is not None and before.until > time.time() else None
 
     def drop_expired(self) -> dict[str, Force]:
-        """Take out what has ended. Of all workers exactly one is given each: it is the one to tell."""
+        """Remove and return expired overrides. Exactly one worker gets each, and should log it."""
         if all(f.until > time.time() for f in self._all_forced().values()):
             return {}
-        with self._alone():
+        with self._locked():
             now, forced = time.time(), self._all_forced()
             ended = {n: f for n, f in forced.items() if f.until <= now}
             if ended:
@@ -123,8 +122,8 @@ class SharedState:
         _replace(self._forced_file, {n: asdict(f) for n, f in forced.items()})
 
     @contextlib.contextmanager
-    def _alone(self) -> Iterator[None]:
-        """One worker at a time; held for the replacing of one small file on memory."""
+    def _locked(self) -> Iterator[None]:
+        """An exclusive lock across workers, held only while one small file is replaced."""
         with (self._directory / "forced.lock").open("w") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
             yield

@@ -32,7 +32,7 @@ from ..tfstate.record import MAX_LOCK_BYTES, Record, parse_lock
 from . import kv_syntax
 from .budget import SMALL_BYTES
 from .request import Request
-from .responses import Response, usual_headers
+from .responses import Response, default_headers
 from .unsupported import refuse_headers
 
 #: The operation that each method counts as, for roles and metrics.
@@ -70,7 +70,7 @@ class StateRequest:
         for chunk in decompress(record):
             state.write(chunk)
             time.sleep(0)  # lets other requests run
-        return Response(200, usual_headers(), state.getvalue())
+        return Response(200, default_headers(), state.getvalue())
 
     def receive(self) -> tuple[str, Change]:
         """Reads the body. Returns the operation's name for the audit log, and the change that it asks for."""

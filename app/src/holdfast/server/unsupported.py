@@ -1,6 +1,6 @@
-"""Finds what a write asks for and would not get: a condition, an expiry, or a value in a place that is not read. Pure.
+"""Rejects writes with unsupported options: a condition, an expiry, or a value in a place that is not read. Pure.
 
-Ignoring it would acknowledge something that the client did not mean, such as a lock taken twice. Other headers and
+Ignoring one would acknowledge something that the client did not mean, such as a lock taken twice. Other headers and
 query parameters are ignored, because clients and proxies add cache busters and tracing ids of their own.
 """
 
@@ -23,7 +23,7 @@ _HEADERS = {
     **dict.fromkeys(("content-range", "content-encoding"), _VALUE),
     **dict.fromkeys(("x-http-method-override", "x-http-method", "x-method-override"), _METHOD),
 }
-#: Names of parameters as Redis, etcd, Consul and their like have them, in lower case and without punctuation.
+#: Parameter names used by Redis, etcd, Consul and similar stores, in lower case and without punctuation.
 _PARAMETERS = {
     _CONDITION: re.compile(
         r"(if|onlyif|unless|prev|expected|cond|compare).*|cas|(set)?nx|xx|acquire|release|lock|etag|match|version"
@@ -38,9 +38,9 @@ _CACHE_BUSTER = re.compile(r"|t|ts|time|timestamp|cb|r|rnd|rand|random|nonce|(no
 
 def refuse_headers(header: Callable[[str], str | None]) -> None:
     """Raises BadRequest for a header that no route supports."""
-    for name, why in _HEADERS.items():
+    for name, reason in _HEADERS.items():
         if (value := header(name)) is not None and (name, value.lower()) != ("content-encoding", "identity"):
-            raise BadRequest(f"nothing was written: the header {name} is not supported; {why}")
+            raise BadRequest(f"nothing was written: the header {name} is not supported; {reason}")
 
 
 def refuse_unsupported(target: str, header: Callable[[str], str | None], in_path: bool, empty: bool) -> None:
@@ -59,9 +59,9 @@ def _check_parameter(parameter: str, empty: bool) -> None:
     name = re.sub(r"[\W_]", "", unquote_plus(raw).lower())
     if _CACHE_BUSTER.fullmatch(name):
         return
-    for why, names in _PARAMETERS.items():
+    for reason, names in _PARAMETERS.items():
         if names.fullmatch(name):
-            raise BadRequest(f"nothing was written: the query parameter {raw[:40]!r} is not supported; {why}")
+            raise BadRequest(f"nothing was written: the query parameter {raw[:40]!r} is not supported; {reason}")
     if not equals and not re.search("[0-9]", name):  # a bare word; a bare number or id is a cache buster
         raise _cut_short()
     if equals and empty:

@@ -1,15 +1,16 @@
-"""The server of `holdfast serve`: gunicorn's gevent worker made short. ``master`` has what concerns its master.
+"""The HTTP server of `holdfast serve`: a trimmed-down gunicorn gevent worker. See master.py for the master process.
 
-Each connection is a greenlet. A plain request for /read, /write, /v1/kv or /health (``fast_path.simple``) goes
-straight to ``operations`` or ``readiness``; every other byte goes through gunicorn's own parser and Flask, and the
-connection comes back afterwards.
-Limits: REQUEST_SEC to send a request and to take an answer, KEEPALIVE_SEC between requests, CONNECTIONS at once in a
-worker. Clients that stall lose their place sooner when others need it: a connection here, memory in ``budget``.
+Each connection runs in a greenlet. A simple request for /read, /write, /v1/kv or /health (``fast_path.simple``) goes
+straight to ``operations`` or ``readiness``. Any other goes through gunicorn's parser and Flask, after which the
+connection can use the fast path again.
 
-SIGTERM: /health turns 503 at once, requests are served for DRAIN_SEC more (the edge needs that long to notice), then
-no more connections are accepted, idle ones are closed, and what is running is finished.
+Limits: REQUEST_SEC each to send a request and read its response, KEEPALIVE_SEC between requests, and CONNECTIONS per
+worker. Stalled clients are disconnected sooner when others need their connection slot or memory (``budget``).
 
-Nothing that makes locks, threads or sockets is imported here: the worker patches the standard library first.
+On SIGTERM, /health returns 503 immediately, but requests are served for DRAIN_SEC so that the edge can notice. The
+worker then stops accepting, closes idle connections and finishes the requests in flight.
+
+Import nothing here that creates locks, threads or sockets: the worker must monkey-patch the standard library first.
 """
 
 from __future__ import annotations
@@ -46,27 +47,27 @@ from . import fast_path, shared_state
 from .acceptor import Acceptor
 from .budget import SMALL_BYTES, Budget
 from .connection import Connection
-from .master import Master, heed_signals
+from .master import Master, handle_sigterm_early
 
-#: Seconds; longer than the edge keeps an idle connection for reuse, or it would hit connections being closed.
+#: Must exceed the edge's idle timeout, or the edge would reuse connections that are being closed.
 KEEPALIVE_SEC = 75
-#: Seconds a client may take to send one request, and again to take its answer.
+#: The time allowed to send one request, and again to read its response.
 REQUEST_SEC = 30
 #: Bytes of the request line: a key of 512 bytes, percent-encoded, and a short value. Longer values go into the body.
 MAX_REQUEST_LINE = 8190
 #: Connections a worker holds at once; more wait in the backlog.
 CONNECTIONS = 1000
-#: At that limit, the clients that the worker has waited for longest are cut off, if it has for this many seconds.
+#: At that limit, the longest-stalled clients are disconnected once they have stalled for this long.
 CROWDED_SEC = 0.25
-#: Bytes of a response that the kernel takes before it can send them. Its buffers count against the container's memory.
+#: Limit on unsent response bytes in the kernel, whose buffers count against the container's memory.
 UNSENT_BYTES = 32768
 #: Bodies up to this many bytes are read on the fast path; larger ones by gunicorn.
 FAST_BODY = 65536
 SWEEP_SEC = 1.0
-#: Objects made and not given back before cyclic garbage is looked for. Requests under way hold some thousands and leave
-#: hardly any cycle behind, so with Python's 700 each wave of them would be searched in vain.
-GARBAGE = 10_000
-#: Seconds that the end of a process waits for log lines that standard output did not take yet.
+#: Requests in flight hold thousands of objects but leave hardly any cycles, so Python's default of 700 would cause
+#: constant useless collections.
+GC_THRESHOLD = 10_000
+#: How long to wait at exit for buffered log lines to be written.
 FLUSH_SEC = 2.0
 FOREVER = float("inf")
 
@@ -86,12 +87,12 @@ class Worker(GeventWorker):  # type: ignore[misc]
         self._connections: set[Connection] = set()
         self._second, self._date = 0, b""
         gc.collect()
-        gc.freeze()  # what start-up made stays
-        gc.set_threshold(GARBAGE)
+        gc.freeze()  # exclude startup objects from GC
+        gc.set_threshold(GC_THRESHOLD)
         servers = []
         for listener in self.sockets:
             listener.setsockopt(socket.IPPROTO_TCP, socket.TCP_NOTSENT_LOWAT, UNSENT_BYTES)  # connections inherit it
-            batch = 100 if self.cfg.workers == 1 else 1  # so that one worker does not take all that wait
+            batch = 100 if self.cfg.workers == 1 else 1  # spread pending connections over the workers
             servers.append(Acceptor(listener, partial(self._serve, listener.getsockname()), CONNECTIONS, batch))
         while self.alive:
             self.notify()
@@ -134,21 +135,21 @@ class Worker(GeventWorker):  # type: ignore[misc]
             gevent.spawn(self._shed)
         try:
             os.set_blocking(descriptor, False)
-            self._converse(name, connection, addr)
-        except OSError as problem:
-            logs.event(logs.LOG, logging.DEBUG, "CLIENT_GONE", problem=type(problem).__name__)
-        except Exception as problem:
-            self.handle_error(None, connection, addr, problem)
+            self._serve_requests(name, connection, addr)
+        except OSError as error:
+            logs.event(logs.LOG, logging.DEBUG, "CLIENT_GONE", problem=type(error).__name__)
+        except Exception as error:
+            self.handle_error(None, connection, addr, error)
         finally:
             self.app.transfers.release(connection)
             self._connections.discard(connection)
             util.close(connection)
 
-    def _converse(self, name: Any, connection: Connection, addr: Any) -> None:
-        """Requests one after the other, each on the fast path or the full one."""
+    def _serve_requests(self, name: Any, connection: Connection, addr: Any) -> None:
+        """Serve a connection's requests in turn, each on the fast path or the full one."""
         data = b""
-        going, transfers = True, self.app.transfers
-        while going:
+        keep_alive, transfers = True, self.app.transfers
+        while keep_alive:
             if not data:
                 data = connection.recv(16384)
                 if not data:
@@ -159,15 +160,15 @@ class Worker(GeventWorker):  # type: ignore[misc]
             if head is not None and (
                 head.length <= SMALL_BYTES or (head.length <= FAST_BODY and transfers.take(connection, head.length))
             ):
-                data, going = self._fast(connection, addr, head, data)
+                data, keep_alive = self._fast(connection, addr, head, data)
             else:
-                data, going = self._full(name, connection, addr, data)
+                data, keep_alive = self._full(name, connection, addr, data)
             transfers.release(connection)
             connection.idle = True
             connection.allow(KEEPALIVE_SEC)
 
     def _fast(self, connection: Connection, addr: Any, head: fast_path.Head, data: bytes) -> tuple[bytes, bool]:
-        """Answer through ``operations``. Returns what was received beyond this request, and whether to go on."""
+        """Serve one request on the fast path. Returns any bytes received after it, and whether to keep alive."""
         end = head.size + head.length
         if len(data) < end:
             parts, missing = [data], end - len(data)
@@ -178,51 +179,51 @@ class Worker(GeventWorker):  # type: ignore[misc]
                 parts.append(part)
                 missing -= len(part)
             data = b"".join(parts)
-        connection.until = FOREVER  # from here on ``operations`` keep the time
-        done = self.app.fast(head, data[head.size : end], addr[0], connection)
+        connection.until = FOREVER  # ``operations`` enforces its own deadline
+        response = self.app.fast(head, data[head.size : end], addr[0], connection)
         keep = head.keep and self.alive
         connection.until = time.monotonic() + REQUEST_SEC
-        if len(done.body) <= SMALL_BYTES:
-            connection.sendall(self._head(done, keep) + done.body)
+        if len(response.body) <= SMALL_BYTES:
+            connection.sendall(self._head(response, keep) + response.body)
         else:  # no second copy while a slow client reads
-            connection.sendall(self._head(done, keep))
-            connection.sendall(done.body)
+            connection.sendall(self._head(response, keep))
+            connection.sendall(response.body)
         return data[end:], keep
 
-    def _head(self, done: Any, keep: bool) -> bytes:
-        """The same head gunicorn would make of this answer."""
+    def _head(self, response: Any, keep: bool) -> bytes:
+        """Build the same response head as gunicorn would."""
         second = int(time.time())
         if second != self._second:
             self._second, self._date = second, f"Server: gunicorn\r\nDate: {util.http_date()}\r\n".encode()
-        headers = "".join([f"{name}: {value}\r\n" for name, value in done.headers])
+        headers = "".join([f"{name}: {value}\r\n" for name, value in response.headers])
         return b"%b%bConnection: %b\r\n%b%b\r\n" % (
-            _STATUS_LINES[done.status],
+            _STATUS_LINES[response.status],
             self._date,
             b"keep-alive" if keep else b"close",
             headers.encode("latin-1"),
-            b"" if done.status == 304 else b"Content-Length: %d\r\n" % len(done.body),
+            b"" if response.status == 304 else b"Content-Length: %d\r\n" % len(response.body),
         )
 
     def _full(self, name: Any, connection: Connection, addr: Any, data: bytes) -> tuple[bytes, bool]:
-        """Answer one request with gunicorn's parser and Flask. Returns like ``_short``."""
+        """Serve one request with gunicorn's parser and Flask. Returns the same as ``_fast``."""
         parser = RequestParser(self.cfg, connection, addr)
         parser.unreader.unread(data)
         request = None
         try:
             request = next(parser)
-            # Time for the body, then for the nodes, then for the answer to be taken.
+            # Allow time to receive the body, query the nodes and send the response.
             connection.until = time.monotonic() + 2 * REQUEST_SEC + self.app.settings.network_timeout_sec
             self.handle_request(name, request, connection, addr)
-            # A request that was refused may have a body nobody wanted; a client that goes on sending it is cut off.
+            # Discard the unread body of a rejected request. Disconnect if it is too large or too slow.
             if not parser.finish_body(time.monotonic() + 1.0, 2 * self.app.settings.max_value_bytes):
-                _let_finish(connection.socket)
+                _linger(connection.socket)
                 return b"", False
         except (StopIteration, http_errors.NoMoreData):
             return b"", False
         except OSError:
             raise
-        except Exception as problem:
-            self.handle_error(request, connection.socket, addr, problem)
+        except Exception as error:
+            self.handle_error(request, connection.socket, addr, error)
             return b"", False
         return parser.unreader.take_buffered(), True
 
@@ -239,7 +240,7 @@ class Worker(GeventWorker):  # type: ignore[misc]
         gevent.spawn_later(self.app.settings.drain_sec, setattr, self, "alive", False)
 
     def handle_error(self, req: Any, client: Any, addr: Any, exc: Exception) -> None:
-        """What gunicorn refuses before Flask sees it gets the same JSON shape."""
+        """Use the service's JSON error format also for requests that gunicorn rejects before they reach Flask."""
         error = _as_service_error(exc)
         if error.status >= 500:
             logs.LOG.error("SERVER_ERROR", exc_info=exc)
@@ -252,13 +253,13 @@ class Worker(GeventWorker):  # type: ignore[misc]
         )
         try:
             client.sendall(head.encode() + body)
-            _let_finish(client)
+            _linger(client)
         except OSError:
             logs.event(logs.LOG, logging.DEBUG, "CLIENT_GONE")
 
 
-def _let_finish(client: Any) -> None:
-    """A client that is still sending would take the reset for the answer: let it finish, within bounds."""
+def _linger(client: Any) -> None:
+    """Briefly drain a client that is still sending, so that it sees the response instead of a TCP reset."""
     client.shutdown(socket.SHUT_WR)
     with gevent.Timeout(1.0, False):
         for _ in range(64):
@@ -278,7 +279,7 @@ def _as_service_error(exc: Exception) -> ServiceError:
 
 
 class Server(BaseApplication):  # type: ignore[misc]
-    """Built in the parent; ``load`` runs in each worker, patched, where threads (greenlets) may be started."""
+    """Created in the master. ``load`` runs in each worker after monkey-patching, so it may start greenlets."""
 
     def __init__(self, settings: Settings, shared: Path) -> None:
         self.settings = settings
@@ -304,7 +305,7 @@ class Server(BaseApplication):  # type: ignore[misc]
             "logger_class": "holdfast.server.master.Logger",
             "forwarded_allow_ips": "",
             "proc_name": "holdfast",
-            "post_fork": heed_signals,
+            "post_fork": handle_sigterm_early,
             "child_exit": self._worker_ended,
             "on_exit": self._ended,
         }.items():
@@ -324,7 +325,7 @@ class Server(BaseApplication):  # type: ignore[misc]
         self.runtime = Runtime(self.settings, self.shared)
         operations = Operations(self.runtime)
         app = create_app(self.runtime, operations)
-        self.fast = fast_path.answers(self.runtime, operations)
+        self.fast = fast_path.make_handler(self.runtime, operations)
         self.transfers = operations.transfers
         self.failure = partial(failure, self.settings.mode)
         self.runtime.start()
@@ -334,7 +335,7 @@ class Server(BaseApplication):  # type: ignore[misc]
         logs.configure(self.settings.log_level, {"mode": self.settings.mode, "zone": self.settings.zone}, self.output)
 
     def _worker_ended(self, _arbiter: Any, worker: Any) -> None:
-        """Its gauges go, its counts stay."""
+        """Remove a dead worker's gauges, but keep its counters."""
         for path in (self.shared / "metrics").glob(f"gauge_live*_{worker.pid}.db"):
             path.unlink(missing_ok=True)
 

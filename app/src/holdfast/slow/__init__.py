@@ -1,1 +1,1 @@
-"""`holdfast slow`: which part makes clients wait, with the figures of each."""
+"""`holdfast slow`: measures each component and finds the one that causes high latency."""

@@ -1,4 +1,4 @@
-"""The arguments of `holdfast slow`. Light: every command of `holdfast` imports this."""
+"""Arguments of `holdfast slow`. Every command imports this module, so keep its imports cheap."""
 
 from __future__ import annotations
 

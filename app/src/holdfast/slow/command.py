@@ -1,4 +1,4 @@
-"""`holdfast slow`: measures on this host, or puts together what all hosts have measured."""
+"""`holdfast slow`: measures this host, or combines the measurements of all hosts."""
 
 from __future__ import annotations
 
@@ -14,30 +14,32 @@ from ..errors import SettingsError
 from ..health.deployment import Deployment
 from ..health.host import rows
 from . import plan, report
-from .figures import HERE, Look
+from .figures import HERE, HostSample
 from .parts import parts
 
-#: What the host's command `holdfast` says of its nodes (readings.nodes).
+#: Set by the host's `holdfast` wrapper to its measurements of the local nodes; parsed by readings.nodes.
 NODES = "HOLDFAST_NODES"
 EDGE = "http://edge:8405?scope=server"
 REFUSED = 3
 
 
 def execute(arguments: Namespace) -> int:
-    """Exit codes: 0 measured, 3 a part may not go out or come back. Raises SettingsError."""
+    """Return 0, or 3 if --out or --back was refused. Raises SettingsError."""
     if not arguments.of_hosts:
         if arguments.out or arguments.back:
             raise SettingsError("slow: --out and --back require --of-hosts; use runbooks/find_slow.yml")
-        return _show({HERE: _look(arguments, os.environ)}, {}, arguments)
-    looks, client = _told()
+        return _show({HERE: _measure(arguments, os.environ)}, {}, arguments)
+    samples, client = _read_stdin()
     if arguments.out or arguments.back:
-        return _plan(plan.take_out if arguments.out else plan.take_back, arguments.out or arguments.back, looks)
-    return _show(looks, client, arguments)
+        return _plan(
+            plan.take_out if arguments.out else plan.return_to_service, arguments.out or arguments.back, samples
+        )
+    return _show(samples, client, arguments)
 
 
-def _show(looks: Mapping[str, Look | None], client: Mapping[str, Any], arguments: Namespace) -> int:
-    """The JSON of one host is what it has measured, for --of-hosts."""
-    own, measured = looks.get(HERE), (parts(looks, client), looks, arguments.round_trip_ms)
+def _show(samples: Mapping[str, HostSample | None], client: Mapping[str, Any], arguments: Namespace) -> int:
+    """Print the report. For a single host, the JSON is the raw sample, which --combine-hosts reads."""
+    own, measured = samples.get(HERE), (parts(samples, client), samples, arguments.round_trip_ms)
     if arguments.json:
         sys.stdout.write(json.dumps(own.as_json() if own else report.as_json(*measured)) + "\n")
     else:
@@ -46,35 +48,39 @@ def _show(looks: Mapping[str, Look | None], client: Mapping[str, Any], arguments
 
 
 def _plan(
-    judge: Callable[[str, Mapping[str, Look | None]], plan.Plan], part: str, looks: Mapping[str, Look | None]
+    planner: Callable[[str, Mapping[str, HostSample | None]], plan.Plan],
+    part: str,
+    samples: Mapping[str, HostSample | None],
 ) -> int:
     try:
-        sys.stdout.write(json.dumps(judge(part, looks).as_json()) + "\n")
+        sys.stdout.write(json.dumps(planner(part, samples).as_json()) + "\n")
         return 0
-    except plan.Refused as why:
-        sys.stderr.write(f"{why}.\n")
+    except plan.Refused as error:
+        sys.stderr.write(f"{error}.\n")
         return REFUSED
 
 
-def _told() -> tuple[dict[str, Look | None], Mapping[str, Any]]:
-    """Standard input: {"hosts": {name: what its `holdfast slow --json` said, or null}, "client": a probe's report}."""
+def _read_stdin() -> tuple[dict[str, HostSample | None], Mapping[str, Any]]:
+    """Parse {"hosts": {name: output of `holdfast slow --json`, or null}, "client": a probe report}."""
     try:
-        told = json.load(sys.stdin)
-        looks = {host: None if said is None else Look.from_json(said) for host, said in told["hosts"].items()}
-        return looks, (told.get("client") or {}).get("modes", {})
-    except (ValueError, KeyError, TypeError, AttributeError) as problem:
-        raise SettingsError(f"slow --of-hosts: stdin does not contain per-host results ({problem!r})") from None
+        document = json.load(sys.stdin)
+        samples = {
+            host: None if sample is None else HostSample.from_json(sample) for host, sample in document["hosts"].items()
+        }
+        return samples, (document.get("client") or {}).get("modes", {})
+    except (ValueError, KeyError, TypeError, AttributeError) as error:
+        raise SettingsError(f"slow --of-hosts: stdin does not contain per-host results ({error!r})") from None
 
 
-def _look(arguments: Namespace, environ: Mapping[str, str]) -> Look:
-    from ..health.command import CONTAINERS  # late, as measure: --of-hosts talks to nobody
-    from .measure import look
+def _measure(arguments: Namespace, environ: Mapping[str, str]) -> HostSample:
+    from ..health.command import CONTAINERS  # imported late: combining results needs no network code
+    from .measure import measure_host
 
-    given, port = settings.load_nodes(environ), settings.load_listen(environ).port
+    node_settings, port = settings.load_nodes(environ), settings.load_listen(environ).port
     containers = environ.get(CONTAINERS, "")
     running = [name for name, state, _ in rows(containers) if state == "running"]
     replicas = dict(arguments.replica) or {
         n: f"http://{n}:{port}" for n in running if n.startswith(("app_cp_", "app_ap_"))
     }
     edge = arguments.edge or (EDGE if "edge" in running else "")
-    return look(given, replicas, edge, containers, environ.get(NODES, ""), arguments.seconds)
+    return measure_host(node_settings, replicas, edge, containers, environ.get(NODES, ""), arguments.seconds)

@@ -1,4 +1,4 @@
-"""What one host has measured, and how a part is shown. Pure: no I/O, no clock."""
+"""Data types for a host's measurements and the rows of the report. Pure: no I/O, no clock."""
 
 from __future__ import annotations
 
@@ -6,50 +6,53 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
-#: What a container of a host does. A node VOTES, a replica is READY for requests; else it only RUNS.
+#: Container states: VOTES for a voting node, READY for an app instance that takes requests, otherwise RUNS or STOPPED.
 READY, VOTES, RUNS, STOPPED = "ready", "votes", "runs", "stopped"
-#: Kinds of parts.
+#: Component kinds.
 CLIENT, NETWORK, DISK, NODE, EDGE, PROCESSOR = "client", "network", "disk", "node", "edge", "processor"
 CP, AP = "cp replica", "ap replica"
-#: The name of a host that was asked alone.
+#: Placeholder host name, used when only the local host is measured.
 HERE = "here"
-#: The alert SlowRequests looks at one request in a hundred, and this is its limit in ms.
+#: The p99 threshold of the SlowRequests alert.
 LIMIT_MS = 500
-#: A first packet that is lost is sent again after a second.
+#: A connect this slow counts as packet loss, because TCP retransmits a lost SYN after one second.
 LOST_MS = 900
-#: Names to numbers; what could not be had is not there. Times are in ms, names of shares end in a per cent sign.
-Figures = Mapping[str, float]
+#: Measurements by name; unavailable ones are omitted. Times are in ms, shares in percent.
+Metrics = Mapping[str, float]
 
 
 @dataclass(frozen=True, slots=True)
-class Look:
-    """``states``: each container of the host. ``ways``, ``reads``: to each node of the region, as seen from the host:
-    a bare connection, and a small read. ``nodes``: the host's own, what only the host sees of them."""
+class HostSample:
+    """One host's measurements. The field names are part of the JSON output.
+
+    ``states``: by container. ``replicas``: by app instance. ``ways`` and ``reads``: TCP connect time and small-read
+    time from this host to each node of the region. ``nodes``: disk and latency statistics of the local nodes.
+    """
 
     region: str
     serves: bool
     states: Mapping[str, str] = field(default_factory=dict)
-    replicas: Mapping[str, Figures] = field(default_factory=dict)
-    edge: Figures = field(default_factory=dict)
-    ways: Mapping[str, Figures] = field(default_factory=dict)
-    reads: Mapping[str, Figures] = field(default_factory=dict)
-    nodes: Mapping[str, Figures] = field(default_factory=dict)
-    host: Figures = field(default_factory=dict)
+    replicas: Mapping[str, Metrics] = field(default_factory=dict)
+    edge: Metrics = field(default_factory=dict)
+    ways: Mapping[str, Metrics] = field(default_factory=dict)
+    reads: Mapping[str, Metrics] = field(default_factory=dict)
+    nodes: Mapping[str, Metrics] = field(default_factory=dict)
+    host: Metrics = field(default_factory=dict)
 
     def as_json(self) -> dict[str, Any]:
         return asdict(self)
 
     @staticmethod
-    def from_json(told: Mapping[str, Any]) -> Look:
-        return Look(**told)
+    def from_json(document: Mapping[str, Any]) -> HostSample:
+        return HostSample(**document)
 
 
 @dataclass(frozen=True, slots=True)
-class Part:
-    """``figure``: by which parts of a kind are compared, in ms (PROCESSOR: per cent); None: not measured.
+class Component:
+    """One row of the report. The field names are part of the JSON output.
 
-    ``hosts``: those it is on, as far as they are known; a NETWORK is between two. ``more``: other figures, in words;
-    ``wrong``: what is wrong with it besides its time.
+    ``figure``: the value compared within a kind, in ms (percent for PROCESSOR), or None if not measured. ``hosts``:
+    where it runs, if known; both ends for NETWORK. ``more``: details. ``wrong``: any fault other than latency.
     """
 
     kind: str
@@ -70,14 +73,14 @@ def ms(value: float) -> str:
     return f"{value:.1f} ms" if value < 9.95 else f"{value:.0f} ms"
 
 
-def times(taken: Sequence[float], unanswered: int = 0) -> Figures:
-    """Of several tries, also those of which so many were not answered in time. Where none was, there is no time."""
-    if len(taken) == unanswered:
+def summarize_times(durations: Sequence[float], unanswered: int = 0) -> Metrics:
+    """Summarize the durations of all attempts, including unanswered ones. Omits the times if none was answered."""
+    if len(durations) == unanswered:
         return {"unanswered": unanswered}
     return {
-        "average": sum(taken) / len(taken),
-        "median": sorted(taken)[(len(taken) - 1) // 2],
-        "worst": max(taken),
-        "tried": len(taken),
-        "lost": sum(one >= LOST_MS for one in taken),
+        "average": sum(durations) / len(durations),
+        "median": sorted(durations)[(len(durations) - 1) // 2],
+        "worst": max(durations),
+        "tried": len(durations),
+        "lost": sum(one >= LOST_MS for one in durations),
     }

@@ -1,4 +1,4 @@
-"""One host's look: for some seconds at its replicas, its edge, the nodes and the ways to them, all at once."""
+"""Measures a host's app instances, its edge, the nodes and the network concurrently for a few seconds."""
 
 from __future__ import annotations
 
@@ -22,41 +22,48 @@ from ..nodes.links import Links
 from ..nodes.look import RegionNodes
 from ..settings import Address, NodeSettings
 from . import readings
-from .figures import READY, RUNS, STOPPED, VOTES, Figures, Look, times
+from .figures import READY, RUNS, STOPPED, VOTES, HostSample, Metrics, summarize_times
 
 PROC = Path("/proc")
-#: Between two tries of the same.
 CONNECT_PAUSE_SEC, READ_PAUSE_SEC = 0.1, 0.03
-#: Longer than it takes until a lost first packet is sent again.
-PATIENCE_SEC = 2.5
+#: Long enough for TCP to retransmit a lost SYN.
+TIMEOUT_SEC = 2.5
 
 
-def look(
-    given: NodeSettings, replicas: Mapping[str, str], edge: str, containers: str, nodes: str, seconds: float
-) -> Look:
-    """``replicas``: name -> URL; ``edge``: URL of its numbers; ``containers``, ``nodes``: from the host's command."""
-    links = Links(given.nodes, given.redis, PATIENCE_SEC)
-    asked = RegionNodes(given.nodes, given.redis, PATIENCE_SEC)
-    with links, asked, ThreadPoolExecutor(32) as pool:
-        statuses = asked.ask().wait()
+def measure_host(
+    node_settings: NodeSettings, replicas: Mapping[str, str], edge: str, containers: str, nodes: str, seconds: float
+) -> HostSample:
+    """``replicas`` maps app instances to URLs, and ``edge`` is HAProxy's metrics URL.
+
+    ``containers`` and ``nodes`` come from the host's `holdfast` wrapper.
+    """
+    links = Links(node_settings.nodes, node_settings.redis, TIMEOUT_SEC)
+    region = RegionNodes(node_settings.nodes, node_settings.redis, TIMEOUT_SEC)
+    with links, region, ThreadPoolExecutor(32) as pool:
+        statuses = region.ask().wait()
         before, host = dict(zip(replicas, pool.map(_metrics, replicas.values()), strict=True)), _proc()
-        began = time.monotonic()
-        ways = {name: pool.submit(_connect, address, seconds) for name, address in given.nodes.items()}
+        started = time.monotonic()
+        connects = {name: pool.submit(_connect, address, seconds) for name, address in node_settings.nodes.items()}
         reads = {name: pool.submit(_read, link, seconds) for name, link in links.items() if statuses[name].reachable}
-        found_ways = {name: way.result() for name, way in ways.items()}
-        found_reads = {name: read.result() for name, read in reads.items()}
+        connect_times = {name: connect.result() for name, connect in connects.items()}
+        read_times = {name: read.result() for name, read in reads.items()}
         after = dict(zip(replicas, pool.map(_metrics, replicas.values()), strict=True))
         seen_by_edge, ready = readings.edge(_metrics(edge) if edge else "")
-        took = time.monotonic() - began
-    side = Side(given.region, statuses, {n: a.host for n, a in given.nodes.items()}, alone=not given.peers)
-    return Look(
-        given.region,
+        took = time.monotonic() - started
+    side = Side(
+        node_settings.region,
+        statuses,
+        {n: a.host for n, a in node_settings.nodes.items()},
+        alone=not node_settings.peers,
+    )
+    return HostSample(
+        node_settings.region,
         bool(side.voters()),
         _states(containers, ready, side.usable()),
         {name: readings.replica(before[name], text) if text and before[name] else {} for name, text in after.items()},
         seen_by_edge,
-        found_ways,
-        found_reads,
+        connect_times,
+        read_times,
         readings.nodes(nodes),
         _host(host, _proc(), took),
     )
@@ -67,56 +74,58 @@ def _states(containers: str, ready: set[str], voting: list[str]) -> dict[str, st
     return {name: up.get(name, RUNS) if state == "running" else STOPPED for name, state, _image in rows(containers)}
 
 
-def _connect(address: Address, seconds: float) -> Figures:
-    """Bare connections: the network and the kernel at its end. A port that nobody has is an answer as well."""
-    taken: list[float] = []
+def _connect(address: Address, seconds: float) -> Metrics:
+    """Time TCP connects, which involve only the network and the remote kernel. A refusal counts as a response."""
+    durations: list[float] = []
     unanswered, end = 0, time.monotonic() + seconds
     while time.monotonic() < end:
-        began = time.perf_counter()
+        started = time.perf_counter()
         try:
-            socket.create_connection((address.host, address.port), PATIENCE_SEC).close()
+            socket.create_connection((address.host, address.port), TIMEOUT_SEC).close()
         except ConnectionRefusedError:
             pass
         except OSError:
             unanswered += 1
-        taken.append(1000 * (time.perf_counter() - began))
+        durations.append(1000 * (time.perf_counter() - started))
         time.sleep(CONNECT_PAUSE_SEC)
-    return times(taken, unanswered)
+    return summarize_times(durations, unanswered)
 
 
-def _read(link: NodeLink, seconds: float) -> Figures:
-    taken: list[float] = []
+def _read(link: NodeLink, seconds: float) -> Metrics:
+    durations: list[float] = []
     unanswered = 0
-    _ask(link)  # makes the connection
+    _read_once(link)  # connect before timing
     end = time.monotonic() + seconds
     while time.monotonic() < end:
-        began = time.perf_counter()
-        at, answered = _ask(link)
-        taken.append(1000 * (at - began))
+        started = time.perf_counter()
+        at, answered = _read_once(link)
+        durations.append(1000 * (at - started))
         unanswered += not answered
         time.sleep(READ_PAUSE_SEC)
-    return times(taken, unanswered)
+    return summarize_times(durations, unanswered)
 
 
-def _ask(link: NodeLink) -> tuple[float, bool]:
-    """When it ended, and whether there was an answer. A refusal is one."""
-    box: queue.SimpleQueue[tuple[float, Outcome]] = queue.SimpleQueue()
+def _read_once(link: NodeLink) -> tuple[float, bool]:
+    """Send one read. Returns its end time and whether the node responded, even with an error."""
+    results: queue.SimpleQueue[tuple[float, Outcome]] = queue.SimpleQueue()
     command = ("HMGET", scripts.GUARD, "state")
     link.submit(
-        plain_command(command, time.monotonic() + PATIENCE_SEC, lambda said: box.put((time.perf_counter(), said)))
+        plain_command(
+            command, time.monotonic() + TIMEOUT_SEC, lambda outcome: results.put((time.perf_counter(), outcome))
+        )
     )
-    at, said = box.get()
-    return at, not isinstance(said, Failed) or said.certain
+    at, outcome = results.get()
+    return at, not isinstance(outcome, Failed) or outcome.certain
 
 
 def _metrics(url: str) -> str:
-    """'' if there is no answer."""
+    """Fetch /metrics, or return '' on failure."""
     where = urllib.parse.urlsplit(url)
-    connection = http.client.HTTPConnection(where.hostname or "", where.port, timeout=PATIENCE_SEC)
+    connection = http.client.HTTPConnection(where.hostname or "", where.port, timeout=TIMEOUT_SEC)
     try:
         connection.request("GET", f"/metrics{'?' + where.query if where.query else ''}")
-        answer = connection.getresponse()
-        return answer.read().decode("utf-8", "replace") if answer.status == 200 else ""
+        response = connection.getresponse()
+        return response.read().decode("utf-8", "replace") if response.status == 200 else ""
     except (OSError, http.client.HTTPException):
         return ""
     finally:
@@ -124,7 +133,7 @@ def _metrics(url: str) -> str:
 
 
 def _proc() -> dict[str, str]:
-    """These files show the whole host, also within a container. Some kernels count no pressure."""
+    """Read /proc files, which cover the whole host even in a container. Some kernels have no pressure files."""
     found = {}
     for name in ("stat", "diskstats", "pressure/cpu", "pressure/io"):
         try:
@@ -134,7 +143,7 @@ def _proc() -> dict[str, str]:
     return found
 
 
-def _host(before: Mapping[str, str], after: Mapping[str, str], seconds: float) -> Figures:
+def _host(before: Mapping[str, str], after: Mapping[str, str], seconds: float) -> Metrics:
     figures = {
         "pressure": readings.pressure(after["pressure/cpu"]),
         "waited for": readings.pressure(after["pressure/io"]),

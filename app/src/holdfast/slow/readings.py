@@ -1,4 +1,4 @@
-"""Numbers out of what /proc, metrics and a node's host say. Pure: no I/O, no clock."""
+"""Parsers for /proc files, Prometheus metrics and node statistics. Pure: no I/O, no clock."""
 
 from __future__ import annotations
 
@@ -8,18 +8,18 @@ from collections.abc import Iterator, Mapping
 
 from prometheus_client.parser import text_string_to_metric_families
 
-from .figures import Figures
+from .figures import Metrics
 
 LATENCY = "app_request_latency_seconds"
 RUNNING = "app_requests_running"
-#: Each zone's own replicas; the edge's other backends hand over to other zones.
-OWN = ("cp_zone", "ap_zone")
-#: Of HAProxy's averages, over the last 1024 requests.
+#: The backends with the local zone's app instances. The others forward to other zones.
+LOCAL_BACKENDS = ("cp_zone", "ap_zone")
+#: HAProxy averages these times over the last 1024 requests.
 _EDGE = {"queue": "queue", "connect": "connect", "response": "response", "total": "total"}
 
 
-def replica(before: str, after: str) -> Figures:
-    """What was answered between two looks at the metrics of a replica."""
+def replica(before: str, after: str) -> Metrics:
+    """Request count and latency of an app instance between two scrapes."""
     first, then = _latency(before), _latency(after)
     buckets = sorted((limit, count - first[0].get(limit, 0.0)) for limit, count in then[0].items())
     requests, seconds = (buckets[-1][1] if buckets else 0.0), then[1] - first[1]
@@ -31,11 +31,11 @@ def replica(before: str, after: str) -> Figures:
     return figures
 
 
-def edge(text: str) -> tuple[Figures, set[str]]:
-    """(the slowest replica's times, which replicas are ready), as the zone's edge sees them."""
+def edge(text: str) -> tuple[Metrics, set[str]]:
+    """From HAProxy's metrics: the worst times among the zone's app instances, and the names of the ready ones."""
     ready, seen = set(), dict.fromkeys(_EDGE, 0.0)
     for name, labels, value in _samples(text):
-        if labels.get("proxy") not in OWN:
+        if labels.get("proxy") not in LOCAL_BACKENDS:
             continue
         if name == "haproxy_server_status" and labels["state"] == "UP" and value == 1:
             ready.add(labels["server"])
@@ -46,37 +46,37 @@ def edge(text: str) -> tuple[Figures, set[str]]:
 
 
 def pressure(text: str) -> float:
-    """Per cent of the last ten seconds in which somebody waited."""
+    """The percentage of the last ten seconds in which some task was stalled."""
     found = re.search(r"^some avg10=([0-9.]+)", text, re.M)
     return float(found[1]) if found else math.nan
 
 
-def processor(before: str, after: str) -> Figures:
-    """/proc/stat."""
+def processor(before: str, after: str) -> Metrics:
+    """CPU count and steal percentage, from two readings of /proc/stat."""
     was, now = (list(map(int, text.split("\n", 1)[0].split()[1:9])) for text in (before, after))
     spent = [new - old for old, new in zip(was, now, strict=True)]
     return {"processors": len(re.findall(r"^cpu\d", after, re.M)), "stolen": 100 * spent[7] / max(1, sum(spent))}
 
 
 def busy(before: str, after: str, seconds: float) -> float:
-    """/proc/diskstats: per cent of the time in which the busiest disk had something to do."""
+    """Utilization of the busiest disk in percent, from two readings of /proc/diskstats."""
     was = dict(_disks(before))
     return min(100.0, max((ticks - was.get(disk, ticks) for disk, ticks in _disks(after)), default=0) / seconds / 10)
 
 
 def nodes(text: str) -> dict[str, dict[str, float]]:
-    """What the host's command `holdfast` hands over: lines of node, name and value."""
+    """Parse the "node name value" lines from the host's `holdfast` wrapper."""
     found: dict[str, dict[str, float]] = {}
     for line in filter(None, text.splitlines()):
         node, name, value = [*line.split(" ", 2), "", ""][:3]
-        told = found.setdefault(node, {})
+        stats = found.setdefault(node, {})
         if name == "sync" and (took := re.search(r"^(\d+) bytes.* copied, ([0-9.e-]+) s", value)) and int(took[1]):
-            told["sync"] = 1000 * float(took[2]) / (int(took[1]) / 512)
-        elif name == "events":  # name, when, the last and the longest time in ms; the next one
+            stats["sync"] = 1000 * float(took[2]) / (int(took[1]) / 512)
+        elif name == "events":  # four words per event: name, time, latest ms, maximum ms
             words = value.split()
-            told |= {f"event {event}": float(longest) for event, longest in zip(words[::4], words[3::4], strict=False)}
+            stats |= {f"event {event}": float(longest) for event, longest in zip(words[::4], words[3::4], strict=False)}
         elif name in ("slow", "rewriting") and value.strip().isdigit():
-            told["slow commands" if name == "slow" else name] = float(value)
+            stats["slow commands" if name == "slow" else name] = float(value)
     return found
 
 
@@ -87,7 +87,7 @@ def _samples(text: str) -> Iterator[tuple[str, Mapping[str, str], float]]:
 
 
 def _latency(text: str) -> tuple[dict[float, float], float]:
-    """(requests up to each limit in seconds, seconds of all), whatever they did."""
+    """The latency histogram over all operations: (cumulative count by upper bound, total seconds)."""
     buckets: dict[float, float] = {}
     seconds = 0.0
     for name, labels, value in _samples(text):
@@ -100,7 +100,7 @@ def _latency(text: str) -> tuple[dict[float, float], float]:
 
 
 def _quantile(buckets: list[tuple[float, float]], share: float) -> float:
-    """As Prometheus has it: within a bucket all lie evenly. Above the last limit: that limit."""
+    """Interpolate like Prometheus's histogram_quantile. The +Inf bucket yields the highest finite bound."""
     need, low, below = share * buckets[-1][1], 0.0, 0.0
     for limit, count in buckets:
         if count >= need:
@@ -110,7 +110,7 @@ def _quantile(buckets: list[tuple[float, float]], share: float) -> float:
 
 
 def _disks(text: str) -> Iterator[tuple[str, int]]:
-    """Each disk, and for how many ms it was busy."""
+    """Yield (disk, total busy time in ms)."""
     for line in text.splitlines():
         words = line.split()
         if len(words) > 12 and not words[2].startswith(("loop", "ram", "zram")):

@@ -1,4 +1,4 @@
-"""The table of all parts, and below it what is slow and the command that comes next. Pure: no I/O, no clock."""
+"""Renders the table of components, the diagnosis and the suggested command. Pure: no I/O, no clock."""
 
 from __future__ import annotations
 
@@ -6,14 +6,14 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict
 from typing import Any
 
-from .figures import Look, Part
-from .judge import judge, slowest
+from .figures import Component, HostSample
+from .judge import diagnose, slowest
 
 HEAD = ("", "kind", "component", "measured", "")
 
 
-def text(parts: Sequence[Part], looks: Mapping[str, Look | None], round_trip_ms: int = 0) -> str:
-    marked, verdict = slowest(parts), judge(parts, round_trip_ms)
+def text(parts: Sequence[Component], samples: Mapping[str, HostSample | None], round_trip_ms: int = 0) -> str:
+    marked, verdict = slowest(parts), diagnose(parts, round_trip_ms)
     rows = [HEAD] + [
         ("*" if p in marked else "", p.kind, p.name, p.shown, ", ".join(filter(None, (p.more, p.wrong)))) for p in parts
     ]
@@ -23,25 +23,35 @@ def text(parts: Sequence[Part], looks: Mapping[str, Look | None], round_trip_ms:
         for mark, kind, name, shown, more in rows
     ]
     return (
-        "\n".join([*lines, *unseen(looks), "* marks the slowest of its kind.", verdict.what, f"Next: {verdict.next}"])
+        "\n".join(
+            [
+                *lines,
+                *omission_notes(samples),
+                "* marks the slowest of its kind.",
+                verdict.what,
+                f"Next: {verdict.next}",
+            ]
+        )
         + "\n"
     )
 
 
-def as_json(parts: Sequence[Part], looks: Mapping[str, Look | None], round_trip_ms: int = 0) -> dict[str, Any]:
-    verdict = judge(parts, round_trip_ms)
-    told = {"what": verdict.what, "next": verdict.next, "out": verdict.out, "unseen": unseen(looks)}
-    return {"slow": verdict.slow.name if verdict.slow else None, **told, "parts": [asdict(part) for part in parts]}
+def as_json(
+    parts: Sequence[Component], samples: Mapping[str, HostSample | None], round_trip_ms: int = 0
+) -> dict[str, Any]:
+    verdict = diagnose(parts, round_trip_ms)
+    summary = {"what": verdict.what, "next": verdict.next, "out": verdict.out, "unseen": omission_notes(samples)}
+    return {"slow": verdict.slow.name if verdict.slow else None, **summary, "parts": [asdict(part) for part in parts]}
 
 
-def unseen(looks: Mapping[str, Look | None]) -> list[str]:
-    """Hosts of which the table has nothing, and why."""
-    silent = [host for host, look in looks.items() if look is None]
+def omission_notes(samples: Mapping[str, HostSample | None]) -> list[str]:
+    """Notes that explain why some hosts are missing from the table."""
+    silent = [host for host, sample in samples.items() if sample is None]
     lines = (
         [f"Not measured: {', '.join(silent)} (no result). Run `sudo holdfast slow` there to see why."] if silent else []
     )
-    there = [look for look in looks.values() if look is not None]
-    if there and not any(look.serves for look in there):
+    responding = [sample for sample in samples.values() if sample is not None]
+    if responding and not any(sample.serves for sample in responding):
         return [*lines, "No region is active. Run holdfast health to see why."]
-    closed = dict.fromkeys(look.region for look in there if not look.serves)
+    closed = dict.fromkeys(sample.region for sample in responding if not sample.serves)
     return [*lines, *(f"Skipped: {region} (not the active region)." for region in closed)]

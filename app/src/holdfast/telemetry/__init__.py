@@ -1,1 +1,1 @@
-"""What the service says of itself: log, audit log, metrics."""
+"""Operational logs, the audit log and metrics."""

@@ -16,7 +16,7 @@ from .logs import AUDIT, audit_line, event
 
 
 def derive_key(secret_key: str, purpose: str) -> bytes:
-    """A key for one purpose, so that no two uses of the secret key can be played against each other."""
+    """Derive a separate key for each purpose, so that one use of the secret cannot compromise another."""
     return hmac.digest(secret_key.encode(), purpose.encode(), "sha256")
 
 

@@ -1,7 +1,7 @@
-"""The two log streams, both JSON lines on standard output: operational (LOG_LEVEL) and audit (never silenced).
+"""The two JSON-lines streams on standard output: operational (filtered by LOG_LEVEL) and audit (always on).
 
-JSON encoding with ASCII escapes keeps every line one line: nothing a client sends can forge an entry. `serve` writes
-through an ``Output``, which never waits for the reader; other commands to a plain stream, where they do.
+ASCII escaping keeps each entry on one line, so client input cannot forge one. `serve` writes through a non-blocking
+``Output``; other commands use an ordinary blocking stream.
 """
 
 from __future__ import annotations
@@ -75,7 +75,7 @@ class OutputHandler(logging.Handler):
 
 
 def audit_line(name: str, fields: dict[str, Any]) -> None:
-    """One audit entry of level INFO, the same text as ``event`` makes, in one write and without a log record."""
+    """Write an INFO audit entry exactly as ``event`` would, but without the cost of a log record."""
     for handler in AUDIT.handlers:
         formatter = handler.formatter
         if isinstance(handler, OutputHandler) and isinstance(formatter, JsonLines):
@@ -89,7 +89,7 @@ def audit_line(name: str, fields: dict[str, Any]) -> None:
 
 
 def output() -> Output | None:
-    """What both streams go through, if that is an ``Output``."""
+    """The non-blocking ``Output`` behind both streams, if one is configured."""
     return _output
 
 

@@ -1,4 +1,4 @@
-"""All metrics, every series there from the start. Never a key, an address or a process id as a label.
+"""Prometheus metrics. Every series exists from startup, and no label holds a key, an address or a process id.
 
 `serve` runs several workers: with ``PROMETHEUS_MULTIPROC_DIR`` set (before prometheus_client is imported) counters and
 histograms live in that directory, one file a process, and whichever worker is scraped adds them all up; a dead
@@ -23,7 +23,7 @@ disable_created_metrics()  # type: ignore[no-untyped-call]
 CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8"
 OPERATIONS = ("read", "write", "delete", "list")
 STATUSES = ("success", *(e.code for e in ALL_ERRORS))
-#: Seconds; dense around the objective of 500 ms, so that a quantile near it means something.
+#: In seconds. Dense around the 500 ms objective, so that quantiles near it are accurate.
 BUCKETS = (0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.4, 0.5, 0.6, 0.75, 1.0, 1.5, 2.5, 5.0)
 DIRECTORY_VARIABLE = "PROMETHEUS_MULTIPROC_DIR"
 
@@ -31,12 +31,12 @@ DIRECTORY_VARIABLE = "PROMETHEUS_MULTIPROC_DIR"
 class Metrics:
     def __init__(self, mode: str, nodes: tuple[str, ...]) -> None:
         self.registry = CollectorRegistry()
-        #: What is computed at the scrape; prometheus_client's files cannot hold it.
+        #: Gauges computed at scrape time, which prometheus_client's multiprocess files cannot hold.
         self._computed = CollectorRegistry()
         self._worst: list[tuple[Gauge, Callable[[], dict[str, float]]]] = []
         self._directory = os.environ.get(DIRECTORY_VARIABLE)
-        #: Between two scrapes little changes, and rendering is most of their cost. Each family as last rendered; the
-        #: contents of the workers' counter and histogram files, and what they came to.
+        #: Rendering dominates the cost of a scrape, so cache it: per family, and for the workers' counter and histogram
+        #: files as (contents, rendered text).
         self._rendered: dict[str, _Rendered] = {}
         self._counts: tuple[list[bytes], bytes] = ([], b"")
         self.requests = Counter(
@@ -75,7 +75,7 @@ class Metrics:
         return made
 
     def gauge(self, name: str, text: str) -> Gauge:
-        """A gauge that is set; of several workers the largest value shows."""
+        """A settable gauge. With several workers, the largest value is exported."""
         return Gauge(name, text, registry=self.registry, multiprocess_mode="livemax")
 
     def computed(self, name: str, text: str, read: Callable[[], float]) -> None:
@@ -83,7 +83,7 @@ class Metrics:
         self._computed.register(_Computed(name, text, [], lambda: {(): read()}))
 
     def version(self, version: str) -> None:
-        """Show which one runs, as a label: the value is always 1."""
+        """Export the running version as a label of holdfast_build_info."""
         text = "Always 1; the label identifies the running package, image and settings."
         self._computed.register(_Computed("holdfast_build_info", text, ["version"], lambda: {(version,): 1.0}))
 
@@ -112,11 +112,15 @@ class Metrics:
 
     def exposition(self) -> bytes:
         self.publish()
-        own = self._render(self.registry.collect()) if self._directory is None else self._of_all(Path(self._directory))
+        own = (
+            self._render(self.registry.collect())
+            if self._directory is None
+            else self._render_all_workers(Path(self._directory))
+        )
         return own + self._render(self._computed.collect())
 
-    def _of_all(self, directory: Path) -> bytes:
-        """The series of all workers."""
+    def _render_all_workers(self, directory: Path) -> bytes:
+        """Render the merged series of all workers."""
         files = sorted(directory.glob("*.db"))
         gauges = [path for path in files if path.name.startswith("gauge_")]
         counts = [path for path in files if path not in gauges]
