@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from . import settings
 from .errors import SettingsError
 from .escaping import printable
-from .region.walk import PAGE_KEYS, Reads, Unread
+from .region.walk import PAGE_KEYS, ReadFailed, Reads
 from .telemetry import logs
 from .telemetry.audit import Audit
 
@@ -45,7 +45,7 @@ def execute(pseudonyms: list[str], from_stdin: bool) -> int:
             for node in region.nodes:
                 try:
                     search(_stored_keys(reads, node))
-                except Unread as error:
+                except ReadFailed as error:
                     sys.stderr.write(f"holdfast find-key: cannot read {error}. Run holdfast health\n")
                     code = READ_FAILED
                 if not missing:

@@ -263,7 +263,7 @@ def run(settings: Settings) -> int:
     nodes.expose(metrics)
     watch = StalenessWatch(nodes, settings.local_node, settings.network_timeout_sec)
     watch.expose(metrics)
-    nodes.every_second(watch.look)
+    nodes.every_second(watch.poll)
     replicator = Replicator(settings, nodes, metrics, audit)
     region = RegionWatch(settings, nodes, metrics, lambda name, fields: audit.record(name, **fields))
     # Block the signals before any thread starts, and wait for them below. A handler could deadlock on a held lock.

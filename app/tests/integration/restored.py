@@ -38,7 +38,7 @@ class Restorable(Region):
         code, result, stderr = self.region("fence", "--epoch", str(epoch), "--reason", "before a restore")
         assert code == 0, (result, stderr)
 
-    def put_back(self, name: str, moment: float) -> None:
+    def restore_to(self, name: str, moment: float) -> None:
         """Stop the node, move its data aside, and start it on the restored data."""
         store, node = self.stores[name], self.nodes[name]
         into = self.root / f"{name}.{moment}"
@@ -52,7 +52,7 @@ class Restorable(Region):
     def kept(self, name: str) -> Path:
         return self.nodes[name].directory / "data.before"
 
-    def take_back(self, name: str) -> None:
+    def undo_restore(self, name: str) -> None:
         """Undo ``put_back``. One node is also marked as recovering, as the `restore` role does."""
         if name == "db_g2":
             assert self.stores[name].run("mark", "--directory", self.kept(name)).code == 0

@@ -118,7 +118,7 @@ def test_takeover_is_paused_by_a_runbook_and_refused_over_the_rpo_but_can_be_cla
     assert world.held("state") == "armed"
 
     assert world.east.region("auto")[1]["claimable"]
-    world.cut_loose()
+    world.detach()
     started = time.monotonic()
     code, _, stderr = world.east.region("promote", "--epoch", "11", "--claim")
     assert code == 0, stderr

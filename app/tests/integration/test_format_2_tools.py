@@ -145,7 +145,7 @@ def test_backups_restore_single_keys_and_the_region(east: Restorable, tmp_path: 
     east.fence(2)
     for name, directory in made.items():
         directory.rename(directory.with_name(f"{name}.used"))
-        east.put_back(name, between)
+        east.restore_to(name, between)
     east.adopt(3, "--to", shown(between))
     for mode, app in apps.items():
         items = wait_for("listed", lambda app=app: app.request("GET", "/v1/kv?values=true").json.get("items"))

@@ -170,7 +170,7 @@ def test_an_outage_is_reported_throughout_a_region_restore_and_clears_afterwards
     east.fence(2)
     assert "east was fenced at region epoch 2" in findings(east, **local)["NoRegionServes"]
     for name in east.nodes:
-        east.put_back(name, moment)
+        east.restore_to(name, moment)
         assert list(findings(east, **local)) == ["NoRegionServes"]
     east.adopt(3, "--to", shown(moment))
     wait_for("serves", lambda: app.read("k").status == 200)

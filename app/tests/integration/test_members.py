@@ -251,7 +251,7 @@ def test_failover_works_during_a_membership_change(regions: Regions, reached) ->
     only_on(west, serve(west), "k", reached[len(reached) // 2 :], reached)
     wait_for("all follow", lambda: all(map(regions.linked, FIVE)))
     west.kill_nodes()
-    regions.cut_loose()
+    regions.detach()
     holdfast(east, "region", "promote", "--epoch=2", "--without=db_g4", "--without=db_g5")
     assert records(east, THREE) == {("member", ",".join(reached))}
     assert serve(east).read("k").json["value"] == "k"
@@ -268,7 +268,7 @@ def test_a_three_node_region_is_restored_to_a_time_when_it_had_five(five: Restor
     five.collect()
     five.fence(2)
     for name in THREE:
-        five.put_back(name, moment)
+        five.restore_to(name, moment)
     code, _, output = five.region("adopt", "--epoch=3", "--to", shown(moment), "--without=db_g3")
     assert code != 0
     assert "omits db_g4, db_g5" in output, "two of five may miss a write"

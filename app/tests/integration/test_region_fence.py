@@ -116,7 +116,7 @@ def test_promotion_refuses_a_replica_that_would_resurrect_deleted_keys(regions: 
     wait_for("db_g1 is behind", lambda: min(beat("db_g2"), beat("db_g3")) > last + 1500)
     beats.stop()
     regions.west.kill_nodes()
-    regions.cut_loose()
+    regions.detach()
     code, _result, stderr = east.region("promote", "--epoch", "2", TOMBSTONE_GRACE_SEC="1")
     assert code == 6, stderr
     assert "--without db_g1" in stderr
@@ -318,7 +318,7 @@ def test_a_lag_shows_although_the_clock_of_the_standby_is_behind(regions: Region
 
 
 def test_bootstrap_is_refused_while_the_other_region_is_active(regions: Regions) -> None:
-    regions.cut_loose()
+    regions.detach()
     east = regions.east
     for node in east.nodes.values():
         node.client().flushall()
@@ -339,7 +339,7 @@ def test_bootstrap_is_refused_while_the_other_region_is_active(regions: Regions)
 
 def test_bootstrap_is_refused_while_the_peer_guards_are_unreadable(regions: Regions) -> None:
     """This happens while nodes load their data. The test uses an ACL instead, which lasts as long as needed."""
-    regions.cut_loose()
+    regions.detach()
     for node in regions.east.nodes.values():
         node.client().flushall()
     for node in regions.west.nodes.values():
@@ -351,7 +351,7 @@ def test_bootstrap_is_refused_while_the_peer_guards_are_unreadable(regions: Regi
 
 
 def test_only_the_first_of_two_blank_regions_can_be_bootstrapped(regions: Regions) -> None:
-    regions.cut_loose()
+    regions.detach()
     for region in (regions.west, regions.east):
         for node in region.nodes.values():
             node.client().flushall()

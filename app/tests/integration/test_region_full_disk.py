@@ -17,7 +17,7 @@ def promoted_onto_a_full_disk(regions: Regions) -> tuple[App, str]:
     app = regions.east.run("serve", "cp")
     regions.west.kill_nodes()
     west.stop()
-    regions.cut_loose()
+    regions.detach()
     fill_disk(regions.east.nodes[FULL], 5)
     code, result, stderr = regions.east.region("promote", "--epoch", "2", "--reason", "a drill")
     assert code == 3, (result, stderr)

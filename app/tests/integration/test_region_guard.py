@@ -143,7 +143,7 @@ def test_promotion_refuses_unready_nodes_and_resumes_after_a_kill(regions: Regio
     east = regions.east
     code, _result, stderr = east.region("promote", "--epoch", "2")
     assert (code, "REPLICAOF NO ONE" in stderr) == (6, True)
-    regions.cut_loose()
+    regions.detach()
     code, _result, stderr = east.region("promote", "--epoch", "1")
     assert (code, "use 2" in stderr) == (6, True)
     east.nodes["db_g2"].client().config_set("maxmemory", "100kb")
@@ -237,7 +237,7 @@ def test_a_region_restarted_at_a_higher_epoch_than_the_active_one_waits_for_an_o
     for cable in regions.cables.values():
         cable.cut = True
     regions.west.kill_nodes()
-    regions.cut_loose()
+    regions.detach()
     for node in regions.east.nodes.values():  # the replicas stopped at epoch 1, so 2 looks unused
         node.client().hset("holdfast:guard", mapping={"state": "member", "region_epoch": 1})
     assert regions.east.region("promote", "--epoch", "2")[0] == 0

@@ -94,7 +94,7 @@ def test_open_rolls_back_an_abandoned_switchover_and_resumes_after_a_kill(region
     west.run("replicate", "ap")
     write(app, "k", value="v")
     assert west.region("fence", "--epoch", "2", "--reason", "planned", "--copies", "10")[0] == 0
-    regions.cut_loose()
+    regions.detach()
     code, result, stderr = east.region("open", "--confirm", "east")
     assert (code, "dr_failover.yml -e to=east" in stderr) == (6, True), "it holds copies"
     code, result, stderr = west.region("open")

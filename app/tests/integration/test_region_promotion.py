@@ -74,7 +74,7 @@ def test_control_majority_reads_after_a_promotion_lose_an_acknowledged_write(reg
 def test_a_lost_node_can_be_excluded_from_the_promotion(regions: Regions) -> None:
     lag_behind(regions)
     app = regions.east.run("serve", "cp")
-    regions.cut_loose()
+    regions.detach()
     regions.east.nodes["db_g1"].kill()
     code, result, stderr = regions.east.region("promote", "--epoch", "2")
     assert code == 6, result
@@ -116,7 +116,7 @@ def test_a_node_excluded_from_settling_must_be_wiped_to_rejoin(regions: Regions)
 def test_a_node_excluded_after_being_marked_must_be_wiped_to_rejoin(regions: Regions) -> None:
     lag_behind(regions)
     east = regions.east
-    regions.cut_loose()
+    regions.detach()
     victim = east.nodes["db_g3"].process
     assert victim is not None
     code, result, stderr = east.region("promote", "--epoch", "2", launch=CUT_OFF, VICTIM=str(victim.pid))

@@ -74,7 +74,7 @@ def test_a_region_restored_between_two_writes_has_only_the_first(east: Restorabl
     east.collect()
     east.fence(2)
     for name in NAMES:
-        east.put_back(name, between)
+        east.restore_to(name, between)
     assert east.states() == ["recovering"] * 3
     wait_for("restored nodes do not vote", lambda: not cp.ready() and not ap.ready())
     assert {app.write("k", "lost").status for app in (cp, ap)} == {503}
@@ -102,7 +102,7 @@ def test_a_node_that_missed_the_restore_must_be_wiped_to_rejoin(east: Restorable
     east.nodes["db_g3"].kill()
     east.fence(2)
     for name in ("db_g1", "db_g2"):
-        east.put_back(name, between)
+        east.restore_to(name, between)
     code, _result, stderr = east.region("adopt", "--epoch", "3", "--to", shown(between))
     assert (code, "--without db_g3" in stderr) == (6, True), stderr
     east.adopt(3, "--to", shown(between), "--without", "db_g3")
@@ -138,14 +138,14 @@ def test_a_region_restore_can_be_undone(east: Restorable) -> None:
     east.collect()
     east.fence(2)
     for name in NAMES:
-        east.put_back(name, between)
+        east.restore_to(name, between)
     east.adopt(3, "--to", shown(between))
     wait_for("serves", cp.ready)
     undone = written(cp, "third")
     settled(east)
     east.fence(4)
     for name in NAMES:
-        east.take_back(name)
+        east.undo_restore(name)
     assert east.states() == ["fenced", "recovering", "fenced"]
     code, _result, stderr = east.region("adopt", "--epoch", "5", "--fenced-at", "4")
     assert (code, "epoch 2, not fenced at 4" in stderr) == (6, True), stderr
@@ -166,7 +166,7 @@ def test_a_node_that_missed_one_restore_is_refused_by_the_next(east: Restorable)
     east.nodes["db_g3"].kill()
     east.fence(2)
     for name in ("db_g1", "db_g2"):
-        east.put_back(name, between)
+        east.restore_to(name, between)
     east.adopt(3, "--to", shown(between), "--without", "db_g3")
     east.nodes["db_g3"].start()
     serve_again(cp, ap)
@@ -201,7 +201,7 @@ def test_adopting_unrestored_nodes_is_refused_and_changes_nothing(east: Restorab
     assert [east.guard(n) for n in NAMES] == before
     east.fence(2)
     for name in ("db_g1", "db_g2"):
-        east.put_back(name, between)
+        east.restore_to(name, between)
     code, _result, stderr = east.region("adopt", "--epoch", "3", *to)
     assert (code, "db_g3 was not restored (fenced at epoch 2)" in stderr) == (6, True), stderr
     code, _result, stderr = east.region("adopt", "--epoch", "3", "--to", shown(between - 1), "--without", "db_g3")
@@ -224,7 +224,7 @@ def test_control_adopting_an_unrestored_node_brings_back_undone_writes(east: Res
     east.collect()
     east.fence(2)
     for name in ("db_g1", "db_g2"):
-        east.put_back(name, between)
+        east.restore_to(name, between)
     forged = {"state": "recovering", "restored_to": shown(between)}
     east.nodes["db_g3"].client().hset("holdfast:guard", mapping=forged)
     east.adopt(3, "--to", shown(between))

@@ -109,13 +109,13 @@ class Regions:
         for cable in (*self.to_west.values(), *self.to_east.values()):
             cable.cut = cut
 
-    def cut_loose(self) -> None:
+    def detach(self) -> None:
         """REPLICAOF NO ONE on all nodes of east; a restart must not make them replicas again."""
         for node in self.east.nodes.values():
             node.client().execute_command("REPLICAOF", "NO", "ONE")
             node.extra = list(FAST)
 
     def fail_over(self, epoch: int = 2, *more: str) -> None:
-        self.cut_loose()
+        self.detach()
         code, result, stderr = self.east.region("promote", "--epoch", str(epoch), *more)
         assert code == 0, (result, stderr)

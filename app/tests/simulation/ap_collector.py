@@ -8,7 +8,7 @@ from ap_node import EPOCH, ApNode, Refused
 from ap_replicator import Process, Talk, need
 from events import Events, Network
 
-from holdfast.ap.collect import Collected, Collecting, Copy, Done, Drop, Failed, Look, Mark, Send, Step, collect
+from holdfast.ap.collect import Collected, Collecting, Copy, Done, Drop, Failed, Inspect, Mark, Send, Step, collect
 from holdfast.nodes.guard import MEMBER, Guard
 
 
@@ -58,7 +58,7 @@ class ApCollector(Process):
             if all(a is not None for a in answers):
                 self._drive(steps, answers)
 
-        rest = max((s.rest_sec * 100 for _, s in wanted if isinstance(s, Look)), default=0.0)
+        rest = max((s.rest_sec * 100 for _, s in wanted if isinstance(s, Inspect)), default=0.0)
         for index, (node, step) in enumerate(wanted):
             if isinstance(step, Copy):
                 self.talk(self._copy(node, step), lambda i=index: heard(i, Done()))
@@ -76,7 +76,7 @@ class ApCollector(Process):
 
     def _call(self, step: Step) -> Any:
         incarnation = step.guard.incarnation
-        if isinstance(step, Look):
+        if isinstance(step, Inspect):
             return lambda n: n.look(incarnation, step.keys, "expired by one clock" in self.controls)
         if isinstance(step, Mark):
             return lambda n: n.raise_mark(incarnation, step.mark, step.floor)

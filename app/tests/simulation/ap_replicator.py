@@ -9,7 +9,7 @@ from typing import Any
 from ap_node import ApNode, Refused
 from events import Events, Network
 
-from holdfast.ap.positions import Next, Position, judge, trim_point
+from holdfast.ap.positions import Next, Position, next_action, trim_point
 
 TIMEOUT = 15.0
 Call = Callable[[ApNode], Any]
@@ -99,7 +99,7 @@ class Replicator(Process):
         sequences = [e.sequence for e in entries]
         if "gaps not noticed" in self.controls and sequences:
             sequences = list(range(after + 1, after + 1 + len(entries)))
-        decision = judge(judged, theirs, head, sequences)
+        decision = next_action(judged, theirs, head, sequences)
         if decision is Next.FULL_MERGE or cursor is None:
             yield from self._full_merge(origin, mine, raw, theirs, head, now)
         elif decision is Next.IDLE:

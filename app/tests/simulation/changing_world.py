@@ -14,7 +14,7 @@ from operator_of_nodes import Operator
 
 from holdfast.nodes.guard import MEMBER, counted, recorded
 from holdfast.repair.membership import Change, Claim, Goal, members_of
-from holdfast.repair.plan import Seen, Stopped, look, majority, split, valid
+from holdfast.repair.plan import NodeState, Stopped, inspect_nodes, majority, raise_interrupted, valid
 
 THREE, FIVE = ("n0", "n1", "n2"), ("n0", "n1", "n2", "n3", "n4")
 CHANGING = frozenset(FIVE[3:])
@@ -29,8 +29,8 @@ CONTROLS = {
 
 
 class Leap(Goal):
-    def way(self, members):
-        return super().way(members)[-1:]
+    def transitions(self, members):
+        return super().transitions(members)[-1:]
 
 
 class SimChange(Change):
@@ -56,14 +56,14 @@ class SimChange(Change):
             self.events.count(f"{len(self.members)} to {len(members)}")
         self.members = members
 
-    def level(self, claim):
+    def sync(self, claim):
         if "next node before the keys are level" not in self.operator.controls:
-            yield from super().level(claim)
+            yield from super().sync(claim)
 
     def claim(self):
         if "switch without a claim" not in self.operator.controls:
             return (yield from super().claim())
-        seen = yield from look(FIVE)
+        seen = yield from inspect_nodes(FIVE)
         members = members_of(seen, self.goal)
         able = valid(seen, members, REGION, frozenset())
         if len(able) < len(members) or len({g.membership_epoch for g in able.values()}) > 1:
@@ -81,15 +81,15 @@ class Changer(Operator):
 
     def not_voting(self) -> list[str]:
         members = self.members()
-        seen = {n: Seen(self.nodes[n].guard, False, n) for n in members}
+        seen = {n: NodeState(self.nodes[n].guard, False, n) for n in members}
         voting = valid(seen, members, REGION, frozenset())
-        return [n for n in members if n not in voting] or (["split"] if split(voting, members) else [])
+        return [n for n in members if n not in voting] or (["split"] if raise_interrupted(voting, members) else [])
 
     def _has_work(self) -> bool:
         return bool(self.not_voting()) or self.members() != self.wanted
 
     def _whole(self):
-        seen = yield from look(FIVE)
+        seen = yield from inspect_nodes(FIVE)
         self.names = counted((one.guard for one in seen.values()), FIVE, CHANGING)
         yield from super()._whole()
         goal = Leap if "two nodes at once" in self.controls else Goal

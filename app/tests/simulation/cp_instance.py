@@ -15,7 +15,7 @@ from nodes import Group, SimNode
 from holdfast.cp.contract import GuardedRequest, GuardMismatch, NotDone, Query, Reply, Store
 from holdfast.cp.registers import Read, Send, Verdict, Write
 from holdfast.nodes.guard import RECOVERING, Guard, GuardBook, unsettled
-from holdfast.repair.plan import Look, Seen, Step, Told
+from holdfast.repair.plan import Inspect, NodeState, Step, StepReply
 from holdfast.versions import TOMBSTONE, VALUE, WriterIds, epoch_of
 
 DEADLINE = 100.0
@@ -59,7 +59,7 @@ class Instance:
         self.boot += 1
         self.book = GuardBook(self.region, self.names, self.changing)
         self.writers = WriterIds(f"{self.events.random.getrandbits(64):016x}")
-        self._leaving: dict[str, list[tuple[GuardedRequest, Callable[[Told], None]]]] = {}
+        self._leaving: dict[str, list[tuple[GuardedRequest, Callable[[StepReply], None]]]] = {}
         #: By key: its proposer, and the requests in that one's queue.
         self.queues: dict[str, tuple] = {}
         self._look(self.boot)
@@ -88,7 +88,7 @@ class Instance:
     def writer(self) -> str:
         return "0" * 28 if "repeated tags" in self.controls else self.writers.next()
 
-    def ask(self, node: str, request: Step, answer: Callable[[Told], None]) -> None:
+    def ask(self, node: str, request: Step, answer: Callable[[StepReply], None]) -> None:
         if not self.groups or not isinstance(request, GuardedRequest):
             self._send(node, request, answer)
             return
@@ -101,7 +101,7 @@ class Instance:
         """One call for all that ask for the same under the same guard."""
         if boot != self.boot:
             return
-        calls: dict[tuple[Guard, bool], list[tuple[GuardedRequest, Callable[[Told], None]]]] = {}
+        calls: dict[tuple[Guard, bool], list[tuple[GuardedRequest, Callable[[StepReply], None]]]] = {}
         for ask, answer in self._leaving.pop(node):
             calls.setdefault((ask.guard, isinstance(ask.request, Query)), []).append((ask, answer))
         for (guard, _queries), members in calls.items():
@@ -112,10 +112,10 @@ class Instance:
             asks, answers = zip(*members, strict=True)
             self._send(node, Group(guard, asks), partial(_told, answers))
 
-    def _send(self, node: str, request: Step | Group, answer: Callable[[Told], None]) -> None:
+    def _send(self, node: str, request: Step | Group, answer: Callable[[StepReply], None]) -> None:
         boot = self.boot
 
-        def heard(told: Told) -> None:
+        def heard(told: StepReply) -> None:
             if boot != self.boot:
                 return
             if self.events.now < self.paused_until:
@@ -126,7 +126,7 @@ class Instance:
                 self.book.learn(node, told.guard)
             answer(told)
 
-        def back(told: Told) -> None:
+        def back(told: StepReply) -> None:
             self.network.carry(self.name, node, heard, told)
 
         target = self.nodes[node]
@@ -136,11 +136,11 @@ class Instance:
         if boot != self.boot:
             return
 
-        def seen(node: str) -> Callable[[Told], None]:
-            return lambda told: self.book.learn(node, told.guard) and None if isinstance(told, Seen) else None
+        def seen(node: str) -> Callable[[StepReply], None]:
+            return lambda told: self.book.learn(node, told.guard) and None if isinstance(told, NodeState) else None
 
         for node in self.names:
-            self.ask(node, Look(), seen(node))
+            self.ask(node, Inspect(), seen(node))
         self.events.at(LOOK_EVERY, self._look, boot)
 
     def operate(
@@ -149,7 +149,7 @@ class Instance:
         return Operation(self, key, kind, value, done, everywhere)
 
 
-def _told(answers: tuple[Callable[[Told], None], ...], told: Told | tuple[Told, ...]) -> None:
+def _told(answers: tuple[Callable[[StepReply], None], ...], told: StepReply | tuple[StepReply, ...]) -> None:
     """Each member of a group hears its own answer, or what became of all."""
     each = told if isinstance(told, tuple) else (told,) * len(answers)
     for answer, one in zip(answers, each, strict=True):
@@ -219,8 +219,8 @@ class Operation:
                 self.instance.ask(node, GuardedRequest(healing, self.key, send.request), lambda _told: None)
             self._deliver(inner, node, send.phase, NotDone("not voting", healing is None))
 
-    def _hear(self, inner: Read | Write, node: str, phase: int) -> Callable[[Told], None]:
-        def heard(told: Told) -> None:
+    def _hear(self, inner: Read | Write, node: str, phase: int) -> Callable[[StepReply], None]:
+        def heard(told: StepReply) -> None:
             reply = NotDone("guard", True) if isinstance(told, GuardMismatch) else told
             self._deliver(inner, node, phase, reply)
 

@@ -25,7 +25,7 @@ from holdfast.cp.registers import Decision, Operation, Write
 from holdfast.nodes.guard import MEMBER, PROMOTED, Guard
 from holdfast.nodes.horizon import Checkpoint
 from holdfast.nodes.links import drive
-from holdfast.region.compare import Held
+from holdfast.region.compare import Entry
 from holdfast.region.settle import settle
 from holdfast.repair.heal import heal, readmit
 from holdfast.settings import TOMBSTONE_GRACE_SEC
@@ -68,10 +68,10 @@ class Region:
         held = self.cp[node]
         return Snapshot(self.now(), held.guard, held.kept(), copied(self.ap[node].memory), self.horizon_ms)
 
-    def held(self, mode: str, key: str) -> dict[str, Held]:
+    def held(self, mode: str, key: str) -> dict[str, Entry]:
         if mode == "cp":
-            return {n: Held(r.tag, r.kind) for n in NAMES if (r := self.cp[n].registers.get(key))}
-        return {n: Held(e[0], kind(e[1])) for n in NAMES if (e := self.ap[n].memory.values.get(key))}
+            return {n: Entry(r.tag, r.kind) for n in NAMES if (r := self.cp[n].registers.get(key))}
+        return {n: Entry(e[0], kind(e[1])) for n in NAMES if (e := self.ap[n].memory.values.get(key))}
 
     def floors(self) -> dict[str, str]:
         return {"cp": self.cp["a"].collection[0], "ap": self.ap["a"].memory.marks.floor}
@@ -132,9 +132,9 @@ class Region:
         steps = ap.collect(rows, self.members(), NAMES, grace_ms, expired=expired, horizon=horizon)
         return drive(steps, lambda wanted: [self._ap_step(self.ap[n], step) for n, step in wanted]).count
 
-    def _ap_step(self, node: ApNode, step: ap.Step) -> ap.Told:
+    def _ap_step(self, node: ApNode, step: ap.Step) -> ap.StepReply:
         incarnation = step.guard.incarnation
-        if isinstance(step, ap.Look):
+        if isinstance(step, ap.Inspect):
             return node.look(incarnation, step.keys)
         if isinstance(step, ap.Mark):
             return node.raise_mark(incarnation, step.mark, step.floor)

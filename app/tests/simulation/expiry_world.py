@@ -182,7 +182,7 @@ class ExpiryWorld:
                 if when <= as_of and held.written < version and not kinds.is_gone(held.kind, region.now()):
                     self.result.problem = f"a replaced value is back after the {how}: {key} {held}"
 
-    def _newest(self, region: Region) -> dict[tuple[str, str], compare.Held]:
+    def _newest(self, region: Region) -> dict[tuple[str, str], compare.Entry]:
         held = {(mode, key): region.held(mode, key).values() for mode in MODES for key in KEYS}
         return {key: max(copies, key=lambda copy: copy.version) for key, copies in held.items() if copies}
 
@@ -190,14 +190,14 @@ class ExpiryWorld:
         for _unreplicated in range(6):
             self._use()
         self.old, self.written = self.region, set()
-        self.serving = compare.Serving("east", 2, NAMES, {n: copy.at_ms for n, copy in self.replicas.items()}, 2)
+        self.serving = compare.ActiveRegion("east", 2, NAMES, {n: copy.at_ms for n, copy in self.replicas.items()}, 2)
         self._activate(self._rebuild("failover", self.replicas))
 
     def _compare(self) -> None:
         """A replay must get every lost write whose key was left alone, and no value that was replaced before."""
         serving = replace(self.serving, floors=self.region.floors(), now_ms=self.region.now())
         for key, held in self._newest(self.old).items():
-            verdict = compare.judge(key[0], self.old.held(*key), self.region.held(*key), serving).verdict
+            verdict = compare.classify(key[0], self.old.held(*key), self.region.held(*key), serving).verdict
             if verdict == compare.CONFLICT and key not in self.written:
                 self.result.problem = f"a lost write is not replayed: {key}"
             elif verdict == compare.SAFE and not kinds.is_gone(held.kind, serving.now_ms):

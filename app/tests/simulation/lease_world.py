@@ -207,7 +207,7 @@ class World:
         def take_over():
             claim = yield from lease.claim("west", 11, lease.AGENT)
             yield from self.detach(host)
-            if waited := (yield from lease.outwait(claim)):
+            if waited := (yield from lease.await_expiry(claim)):
                 yield PROMOTE, waited
 
         yield self.random.uniform(0, 1 if self.dying else 25)  # those that die have only one attempt
@@ -231,7 +231,7 @@ class World:
 
         def promote():
             claim = yield from lease.claim("west", 11, lease.OPERATOR, without=NAMES[:1])
-            if waited := (yield from lease.outwait(claim, NAMES[:1])):
+            if waited := (yield from lease.await_expiry(claim, NAMES[:1])):
                 yield PROMOTE, waited
 
         yield self.random.uniform(0, 15)

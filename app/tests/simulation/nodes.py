@@ -30,27 +30,27 @@ from holdfast.kinds import parse
 from holdfast.nodes.guard import RECOVERING, Guard
 from holdfast.repair.plan import (
     Compare,
+    Done,
+    DropKeys,
     Fetch,
     Fetched,
     Floor,
-    Forget,
-    Look,
+    Inspect,
     Merge,
-    Move,
-    Moved,
+    NodeState,
     Older,
     Page,
     Promise,
     Rows,
-    Seen,
     Step,
-    Told,
+    StepReply,
+    SwapGuard,
 )
 
 PAGE_KEYS = 2
 #: So that a slow clock is still above zero.
 CLOCK_AT_START = 1000
-Answer = Callable[[Told], None]
+Answer = Callable[[StepReply], None]
 
 
 @dataclass(frozen=True)
@@ -73,7 +73,7 @@ class SimNode:
         self.disk_stalls_until = 0.0
         self._events, self._controls = events, controls
         self._undo: list[Callable[[], None]] = []
-        self._waiting: list[tuple[Answer, Told]] = []
+        self._waiting: list[tuple[Answer, StepReply]] = []
         self._held: list[tuple[Step, str, Answer]] = []
         self._syncing = False
         self._boot = 0
@@ -157,10 +157,10 @@ class SimNode:
         self.erase(guard)
         self.registers, self.collection, self.promises = dict(kept[0]), kept[1], dict(kept[2])
 
-    def execute(self, request: Step, process: str) -> Told:
-        if isinstance(request, Look):
-            return Seen(self.guard, not self.registers, self.run_id, self.collection[0], batch=self.collection[1])
-        if isinstance(request, Move):
+    def execute(self, request: Step, process: str) -> StepReply:
+        if isinstance(request, Inspect):
+            return NodeState(self.guard, not self.registers, self.run_id, self.collection[0], batch=self.collection[1])
+        if isinstance(request, SwapGuard):
             return self._move(request)
         if not self._believed(request.guard, process):
             return GuardMismatch(self.guard)
@@ -176,24 +176,24 @@ class SimNode:
             told = [
                 self._register(GuardedRequest(guard, k, Store(new, guard.incarnation))) for k, new in request.registers
             ]
-            return next((t for t in told if isinstance(t, Floored)), Moved())
+            return next((t for t in told if isinstance(t, Floored)), Done())
         if isinstance(request, Promise):
             self._events.count("promises copied")
             if f"{'repair' if self.guard.state == RECOVERING else 'level'} without promises" not in self._controls:
                 for key, promise in request.promises:
                     self._promise(key, max(promise, self.promises.get(key, "")))
-            return Moved()
+            return Done()
         if isinstance(request, GuardedRequest):
             return self._register(request)
         if isinstance(request, Group):
             return tuple(self._register(ask) for ask in request.asks)
         return self._collect(request)
 
-    def _collect(self, request: Lock | Hold | Drop | Floor | Forget) -> Told:
+    def _collect(self, request: Lock | Hold | Drop | Floor | DropKeys) -> StepReply:
         floor, batch, locked = self.collection
         if isinstance(request, Floor):
             self._set_collection((max(floor, request.floor), batch, locked))
-            return Moved()
+            return Done()
         if isinstance(request, Lock):
             if locked and batch not in (request.batch, request.over):
                 return Busy(batch)
@@ -215,8 +215,8 @@ class SimNode:
                     self._events.dropped.setdefault((key, tag), self._events.now)
                 self._undo.append(lambda key=key, held=held: self._put(key, held))
                 self._put(key, EMPTY)
-        if isinstance(request, Forget):
-            return Moved()
+        if isinstance(request, DropKeys):
+            return Done()
         if batch == request.batch:
             self._set_collection((floor, batch, False))
         return Dropped(count)
@@ -235,7 +235,7 @@ class SimNode:
                 self._connected.add(link)
         return guard == self.guard
 
-    def _register(self, ask: GuardedRequest) -> Told:
+    def _register(self, ask: GuardedRequest) -> StepReply:
         held, promise = self.registers.get(ask.key, EMPTY), self.promises.get(ask.key, "")
         floor, batch, locked = self.collection
         top = max(held.tag, promise, "" if "no floor" in self._controls else floor)
@@ -281,7 +281,7 @@ class SimNode:
         else:
             self.registers[key] = register
 
-    def _move(self, move: Move) -> Told:
+    def _move(self, move: SwapGuard) -> StepReply:
         if move.expected != self.guard or (move.expected is None and self.registers):
             return GuardMismatch(self.guard)
         if move.batch not in (None, self.collection[1]) and "collected beside a new node" not in self._controls:
@@ -298,9 +298,9 @@ class SimNode:
             self.collection = (*collection[:2], False)
         if move.new.state == RECOVERING:
             self.collection = (collection[0], move.new.incarnation, False)
-        return Moved()
+        return Done()
 
-    def _page(self, page: Page) -> Told:
+    def _page(self, page: Page) -> StepReply:
         """SCAN: the order is that of a hash of this process; keys that come later never move others."""
         keys = {*self.registers, *(key for key, promise in self.promises.items() if promise)}
         order = sorted((Random(f"{self.run_id}{key}").randrange(1, 1 << 30), key) for key in keys)

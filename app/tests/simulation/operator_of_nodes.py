@@ -9,7 +9,17 @@ from nodes import SimNode
 
 from holdfast.cp.contract import NotDone
 from holdfast.repair.heal import heal, raise_epoch_of_majority, readmit
-from holdfast.repair.plan import Round, Seen, Steps, Stopped, Told, look, majority, split, valid
+from holdfast.repair.plan import (
+    NodeState,
+    Round,
+    StepReply,
+    Steps,
+    Stopped,
+    inspect_nodes,
+    majority,
+    raise_interrupted,
+    valid,
+)
 
 ROUND_TIMEOUT = 12.0
 
@@ -41,9 +51,11 @@ class Operator:
         self._run, self._busy = self._run + 1, True
 
     def not_voting(self) -> list[str]:
-        seen = {n: Seen(node.guard, not node.registers, node.run_id) for n, node in self.nodes.items()}
+        seen = {n: NodeState(node.guard, not node.registers, node.run_id) for n, node in self.nodes.items()}
         voting = valid(seen, self.names, self.region, frozenset())
-        return [n for n in self.names if n not in voting] or (["split"] if split(voting, self.names) else [])
+        return [n for n in self.names if n not in voting] or (
+            ["split"] if raise_interrupted(voting, self.names) else []
+        )
 
     def _has_work(self) -> bool:
         return bool(self.not_voting())
@@ -55,9 +67,9 @@ class Operator:
         self.events.at(self.events.random.uniform(2, 10), self._watch)
 
     def _whole(self) -> Steps[None]:
-        seen = yield from look(self.names)
+        seen = yield from inspect_nodes(self.names)
         voting = valid(seen, self.names, self.region, frozenset())
-        if split(voting, self.names):
+        if raise_interrupted(voting, self.names):
             yield from raise_epoch_of_majority(self.names, self.region, frozenset())
             return
         for target in [n for n in self.names if n in seen and n not in voting]:
@@ -80,7 +92,7 @@ class Operator:
     def _progress(self, phase: str, source: str, looked: int, copied: int) -> None:
         self.events.note("repair", phase, source, looked, copied)
 
-    def _drive(self, steps: Steps[None], run: int, told: list[Told] | None = None) -> None:
+    def _drive(self, steps: Steps[None], run: int, told: list[StepReply] | None = None) -> None:
         if run != self._run:
             return
         try:
@@ -91,8 +103,8 @@ class Operator:
             return
         self._ask_all(wanted, lambda answers: self._drive(steps, run, answers))
 
-    def _ask_all(self, wanted: Round, then: Callable[[list[Told]], None]) -> None:
-        answers: list[Told | None] = [None] * len(wanted)
+    def _ask_all(self, wanted: Round, then: Callable[[list[StepReply]], None]) -> None:
+        answers: list[StepReply | None] = [None] * len(wanted)
         left = len(wanted)
         over = False
 
@@ -102,7 +114,7 @@ class Operator:
                 over = True
                 then([NotDone("timeout", False) if a is None else a for a in answers])
 
-        def heard(index: int, told: Told) -> None:
+        def heard(index: int, told: StepReply) -> None:
             nonlocal left
             if answers[index] is None:
                 answers[index] = told
@@ -113,7 +125,7 @@ class Operator:
         def send(index: int) -> None:
             node, request = wanted[index]
 
-            def back(told: Told) -> None:
+            def back(told: StepReply) -> None:
                 self.network.carry(self.name, node, heard, index, told)
 
             self.network.carry(self.name, node, self.nodes[node].receive, request, self.name, back)

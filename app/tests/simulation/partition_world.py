@@ -143,7 +143,7 @@ class PartitionWorld(World):
         def take_over():
             claim = yield from lease.claim("west", 11, lease.AGENT)
             yield from lease.detach()
-            if waited := (yield from lease.outwait(claim)):
+            if waited := (yield from lease.await_expiry(claim)):
                 yield PROMOTE, waited
 
         detector = detection.Detector("east", DETECTION_SEC)

@@ -13,7 +13,7 @@ from seeds import WANTED, explain, find_violation, run_seeds
 
 from holdfast.nodes.guard import MEMBER, Guard, GuardBook, recorded
 from holdfast.repair.membership import Goal
-from holdfast.repair.plan import Move
+from holdfast.repair.plan import SwapGuard
 
 #: About one seed in 500 needs the last resort. With 100 seeds or fewer, the bound of 1% would allow none.
 CHANGING_WANTED = max(150, WANTED * 5 // 100)
@@ -47,7 +47,9 @@ def test_of_two_switches_from_one_set_only_one_gets_a_majority(controls, serving
     def switch(wanted):
         steps = SimChange(Goal(REGION, FIVE, CHANGING, frozenset(wanted)), operator).steps()
         asked = next(steps)
-        while not any(n == "n0" and isinstance(one, Move) and one.new.nodes == recorded(wanted) for n, one in asked):
+        while not any(
+            n == "n0" and isinstance(one, SwapGuard) and one.new.nodes == recorded(wanted) for n, one in asked
+        ):
             asked = steps.send([nodes[n].execute(one, "repair") for n, one in asked])
         return dict(asked)
 

@@ -11,7 +11,7 @@ from nodes import Group, SimNode
 from holdfast.cp.contract import GuardedRequest, GuardMismatch, NotDone, Query, Reply, Request
 from holdfast.cp.registers import Read, Verdict, Write
 from holdfast.nodes.guard import MEMBER, Guard
-from holdfast.repair.plan import Told
+from holdfast.repair.plan import StepReply
 from holdfast.versions import VALUE
 
 NAMES = ("a", "b", "c")
@@ -43,7 +43,7 @@ class World:
 
     def call(self, name: str, step: GuardedRequest | Group) -> Reply | NotDone:
         """The last answer, once it is on disk."""
-        told: list[Told | tuple[Told, ...]] = []
+        told: list[StepReply | tuple[StepReply, ...]] = []
         self.nodes[name].receive(step, "i0", told.append)
         self.events.run(self.events.now + 10)
         [one] = told

@@ -17,8 +17,8 @@ from holdfast import cli
 from holdfast.backup import plan as backup_plan
 from holdfast.backup import restore
 from holdfast.backup import sets as backup_sets
-from holdfast.backup.aof_hold import Hold
-from holdfast.backup.collect import Collect
+from holdfast.backup.aof_hold import AofLinks
+from holdfast.backup.collect import Collector
 from holdfast.backup.node_facts import NodeFacts
 from holdfast.backup.refusals import Damaged
 from holdfast.backup.sets import Set
@@ -72,7 +72,7 @@ class FakeNode:
     def look(self) -> None:
         """As the watch does."""
         with self.at_its_time():
-            Hold(self.data, self.store).take()
+            AofLinks(self.data, self.store).take()
 
     def begin_rewrite(self) -> None:
         before = [p.name for p in (self.base, self.incr) if p]
@@ -97,7 +97,7 @@ class FakeNode:
 
     def collect(self, census: Callable[[], dict[str, Any]] = dict) -> Set:
         with self.at_its_time():
-            return Collect(self.data, self.store, "n", self._answer).run(census, self.told.append)[0]
+            return Collector(self.data, self.store, "n", self._answer).run(census, self.told.append)[0]
 
     def _answer(self) -> NodeFacts:
         clock = self.clock

@@ -14,14 +14,14 @@ from holdfast.ap.collect import (
     Done,
     Drop,
     Failed,
-    Look,
+    Inspect,
     Mark,
     Marks,
     NodeState,
     Reason,
     Send,
     Step,
-    Told,
+    StepReply,
     collect,
     highest,
 )
@@ -42,7 +42,9 @@ ROWS = (("k", OLD),)
 class Region:
     """Fake nodes that answer each Look from ``looks``, and record all requests in ``asked``."""
 
-    def __init__(self, looks: dict[str, NodeState | Failed], other: Callable[[str, Step], Told] | None = None) -> None:
+    def __init__(
+        self, looks: dict[str, NodeState | Failed], other: Callable[[str, Step], StepReply] | None = None
+    ) -> None:
         self.looks, self.other = looks, other or (lambda _n, s: Done(len(s.rows) if isinstance(s, Drop) else 0))
         self.asked: list[tuple[str, Step]] = []
 
@@ -52,7 +54,9 @@ class Region:
             requests = next(steps)
             while True:
                 self.asked += requests
-                requests = steps.send([self.looks[n] if isinstance(s, Look) else self.other(n, s) for n, s in requests])
+                requests = steps.send(
+                    [self.looks[n] if isinstance(s, Inspect) else self.other(n, s) for n, s in requests]
+                )
         except StopIteration as end:
             result: Collected = end.value
             return result
@@ -69,7 +73,7 @@ def test_a_tombstone_on_all_nodes_is_marked_everywhere_and_then_dropped() -> Non
     region = Region(dict(FINE))
     assert region.run() == Collected(1)
     kinds = [type(s) for _, s in region.asked]
-    assert kinds == [Look] * 3 + [Mark] * 3 + [Drop] * 3
+    assert kinds == [Inspect] * 3 + [Mark] * 3 + [Drop] * 3
     assert region.of(Mark) == [Mark(GUARDS[n], NOW, OLD) for n in NODES]
     assert region.of(Drop) == [Drop(GUARDS[n], NOW, ROWS, NOW) for n in NODES]
 
@@ -118,11 +122,11 @@ def test_collection_waits_for_replication_and_tolerates_a_failed_poll() -> None:
     def run() -> Collected:
         nonlocal seen
         steps = collect(ROWS, GUARDS, NODES, GRACE)
-        replies: list[Told] = []
+        replies: list[StepReply] = []
         requests = next(steps)
         try:
             while True:
-                if isinstance(requests[0][1], Look):
+                if isinstance(requests[0][1], Inspect):
                     seen += 1
                     late = {n: replace(FINE[n], positions=KNOWN[n] | {"a": Position("inc-a", 6, None)}) for n in "bc"}
                     replies = [region.looks[n] for n, _ in requests]

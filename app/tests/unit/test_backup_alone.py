@@ -71,7 +71,7 @@ def test_a_resynced_replica_is_refused_until_its_aof_is_rewritten(node: FakeNode
     node.facts["rewriting"] = True
     with pytest.raises(Refused, match="resynced") as refusal:
         node.collect()
-    assert "aof_rewrite_in_progress:0" in refusal.value.cure
+    assert "aof_rewrite_in_progress:0" in refusal.value.fix
     following.unlink()
     node.collect()  # so is an ordinary rewrite
 

@@ -12,9 +12,9 @@ from fake_node import START, FakeNode
 
 from holdfast import moments
 from holdfast.backup import clock_doubt, restore
-from holdfast.backup.aof_hold import Hold
+from holdfast.backup.aof_hold import AofLinks
 from holdfast.backup.clock_doubt import MARGIN_SEC, NewWrites
-from holdfast.backup.collect import Collect
+from holdfast.backup.collect import Collector
 from holdfast.backup.node_facts import NodeFacts
 from holdfast.backup.plan import Plan
 from holdfast.backup.refusals import Refused
@@ -166,7 +166,7 @@ def test_a_new_timeline_sorts_last_after_a_backward_clock_step(node: FakeNode):
     node.incr.unlink()
     node._open()
     node._list([f"file {node.incr.name} seq 1 type i"])
-    hold = Hold(node.data, node.store)
+    hold = AofLinks(node.data, node.store)
     with node.at_its_time():
         taken = [hold.take() for _ in range(3)]
     assert [t.is_new for t in taken] == [True, False, False]
@@ -181,7 +181,7 @@ def test_a_backup_that_would_fill_the_disk_is_refused(tmp_path: Path, monkeypatc
     directory.mkdir(parents=True)
     (directory / "appendonly.aof.manifest").write_text("file x.1.incr.aof seq 1 type i\n")
     (directory / "x.1.incr.aof").write_bytes(b"#TS:1777630000\r\n" + b"*1\r\n$4\r\nPING\r\n" * 10)
-    collect = Collect(tmp_path / "data", tmp_path / "store", "n", lambda: NodeFacts(NOW, {"keys": 1}))
+    collect = Collector(tmp_path / "data", tmp_path / "store", "n", lambda: NodeFacts(NOW, {"keys": 1}))
     monkeypatch.setattr(shutil, "disk_usage", lambda _path: Usage(1000, 800, 200))
     with pytest.raises(Refused, match="free"):
         collect.run()
@@ -199,7 +199,7 @@ def test_low_disk_space_drops_the_links_to_retired_files(tmp_path: Path, monkeyp
         (directory / "m").write_text(f"file x.{number}.incr.aof seq 1 type i\nfile x.2.incr.aof seq 2 type i\n")
         (directory / "x.2.incr.aof").touch()
         (directory / "m").rename(directory / "appendonly.aof.manifest")
-        hold = Hold(tmp_path / "data", tmp_path / "store")
+        hold = AofLinks(tmp_path / "data", tmp_path / "store")
         held = hold.take()
     (directory / "x.1.incr.aof").unlink()
     assert hold.free_disk_space() == []

@@ -166,7 +166,7 @@ def test_without_a_watcher_a_restore_is_correct_or_refused():
                 assert plan_error(node, to) == "", f"seed {seed}, {to}"
                 correct += 1
             except Refused as error:
-                assert "Z to " in error.cure  # noqa: PT017 - both outcomes are fine, and both must occur
+                assert "Z to " in error.fix  # noqa: PT017 - both outcomes are fine, and both must occur
                 refused += 1
     assert min(correct, refused) > 200
 
@@ -227,9 +227,9 @@ def test_planning_loads_all_marks_only_for_the_piece_that_is_cut():
 
         for asked, to in enumerate(range(START + 1, int(node.now) + 1), 1):
             plan, other = backup_plan.choose(node.sets, to), backup_plan.choose(brief, to, marks=marks)
-            assert plan.told() == other.told()
+            assert plan.as_json() == other.as_json()
             assert len(looked) <= asked
-            lost += plan.told() != backup_plan.choose(brief, to).told()
+            lost += plan.as_json() != backup_plan.choose(brief, to).as_json()
         looked.clear()
     assert lost  # negative control: the highest marks alone give wrong plans
 
@@ -246,7 +246,7 @@ def test_a_refusal_lists_the_restorable_ranges():
     for to, where in ((START - 5, "before the first"), (int(node.now) + 5, "after the last")):
         with pytest.raises(Refused, match=where) as refusal:
             backup_plan.choose(node.sets, to)
-        assert backup_plan.windows(node.sets) in refusal.value.cure
+        assert backup_plan.windows(node.sets) in refusal.value.fix
 
 
 def test_an_ambiguous_target_time_is_refused():

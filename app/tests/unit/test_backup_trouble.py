@@ -13,7 +13,7 @@ import pytest
 from fake_node import START, FakeNode, command, run
 
 from holdfast.backup import sets as backup_sets
-from holdfast.backup.aof_hold import Hold, Watch
+from holdfast.backup.aof_hold import AofLinks, Watch
 from holdfast.backup.refusals import Refused
 
 
@@ -189,18 +189,18 @@ def test_a_torn_manifest_log_starts_a_new_timeline_without_losing_data(node: Fak
 
 def test_repeated_link_failures_do_not_accumulate_timelines(node: FakeNode):
     """With fs.protected_hardlinks, a user may link only files that they own or can write."""
-    hold = Hold(node.data, node.store)
+    hold = AofLinks(node.data, node.store)
     denied = PermissionError(errno.EPERM, "Operation not permitted")
     for _ in range(3):
         with mock.patch("os.link", side_effect=denied), pytest.raises(Refused, match="cannot be linked") as refusal:
             hold.take()
-    assert "owner" in refusal.value.cure
+    assert "owner" in refusal.value.fix
     assert len(hold.timelines()) == 1
     assert hold.take().is_new
 
 
 def test_a_full_disk_leaves_no_partial_manifest_log_entry(node: FakeNode):
-    hold = Hold(node.data, node.store)
+    hold = AofLinks(node.data, node.store)
     line = hold.take().line
     log = node.store / "held" / line / "seen.jsonl"
     before = log.read_bytes()
@@ -246,9 +246,9 @@ def test_an_os_error_is_reported_with_the_path_and_a_fix(node: FakeNode):
 
 def test_the_watcher_survives_an_os_error(node: FakeNode):
     errors = [OSError(errno.EIO, "Input/output error", "/srv/x"), OSError(errno.EIO, "Input/output error", "/srv/x")]
-    real, seen = Hold.take, []
+    real, seen = AofLinks.take, []
 
-    def take(hold: Hold, force_new: bool = False):
+    def take(hold: AofLinks, force_new: bool = False):
         seen.append(1)
         if errors:
             raise errors.pop()
@@ -256,7 +256,7 @@ def test_the_watcher_survives_an_os_error(node: FakeNode):
             os.kill(os.getpid(), 15)
         return real(hold, force_new)
 
-    with mock.patch.object(Hold, "take", take), mock.patch("holdfast.backup.command.WATCH_SEC", 0.05):
+    with mock.patch.object(AofLinks, "take", take), mock.patch("holdfast.backup.command.WATCH_SEC", 0.05):
         code, events = run("watch", "--data", node.data, "--store", node.store)
     assert code == 0
     assert [e["event"] for e in events].count("BACKUP_WATCH_TROUBLE") == 1
@@ -264,7 +264,7 @@ def test_the_watcher_survives_an_os_error(node: FakeNode):
 
 
 def test_the_watcher_detects_a_directory_recreated_with_the_same_inode(node: FakeNode):
-    hold = Hold(node.data, node.store)
+    hold = AofLinks(node.data, node.store)
     watch = Watch(hold)
     assert not watch.wait(0)
     real = node.directory.stat().st_ino
@@ -282,4 +282,4 @@ def test_the_watcher_detects_a_directory_recreated_with_the_same_inode(node: Fak
     shutil.rmtree(node.directory)
     with pytest.raises(Refused, match="cannot be watched") as refusal:
         watch.wait(0)
-    assert "bring the node's data directory back" in refusal.value.cure
+    assert "bring the node's data directory back" in refusal.value.fix

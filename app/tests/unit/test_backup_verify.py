@@ -104,11 +104,11 @@ def piece(incr: str, take: int) -> Part:
 
 def test_a_directory_is_of_a_plan_if_both_end_in_the_same_place():
     plan = Plan(7, False, "l", Base("l", "b.rdb", 1, "", 1), (piece("i", 100), piece("j", 50)))
-    assert plan.made(json.loads(json.dumps(plan.told())))
+    assert plan.matches(json.loads(json.dumps(plan.as_json())))
     older = replace(plan, base=None, parts=(piece("h", 20), *plan.parts))  # of a damaged base the one before was used
-    assert plan.made(older.told())
-    assert older.made(plan.told())
-    assert plan.made(replace(plan, parts=(*plan.parts, piece("k", 0))).told())
+    assert plan.matches(older.as_json())
+    assert older.matches(plan.as_json())
+    assert plan.matches(replace(plan, parts=(*plan.parts, piece("k", 0))).as_json())
     for other in (
         replace(plan, moment=8),
         replace(plan, newest=True),
@@ -117,8 +117,8 @@ def test_a_directory_is_of_a_plan_if_both_end_in_the_same_place():
         replace(plan, parts=(piece("i", 99), piece("j", 50))),
         replace(plan, parts=()),
     ):
-        assert not plan.made(other.told())
-    assert not plan.made({})
+        assert not plan.matches(other.as_json())
+    assert not plan.matches({})
 
 
 def test_verify_refuses_what_was_restored_to_another_moment(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):

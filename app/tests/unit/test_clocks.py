@@ -77,5 +77,5 @@ class Nodes:
 def test_a_node_that_hangs_does_not_delay_the_readings_of_the_others() -> None:
     """This matters because a write to a node whose clock was never read has no deadline."""
     watch = ClockWatch(Nodes(), 1.0, DRIFT, lambda _name, _fields: None)  # type: ignore[arg-type]
-    watch.look()
+    watch.poll()
     assert [watch.latest(n, time.monotonic()) is None for n in Nodes.names] == [True, False, False]

@@ -103,9 +103,9 @@ def test_the_diagnosis_from_the_host_of_a_node_takes_precedence() -> None:
         (primary("a", confirmed=False), "NodeNotVoting a", "region confirm --epoch 1 --confirm west"),
         (copy("a"), "NodeNotVoting a", "restore_node.yml -i inventories/<env> -e host=<host at 192.0.2.1> -e node=a"),
         (primary("a", epoch=2, state=FENCED), "NodeNotVoting a", "holdfast region status"),
-        (replace(primary("a"), trouble="loading"), "NodeNotVoting a", "docker logs"),
-        (replace(primary("a"), trouble="its memory is full (maxmemory)"), "NodeMemoryNearlyFull a", "maxmemory_bytes"),
-        (replace(primary("a"), trouble="its append-only file cannot be written"), "NodeDiskWriteFailed a", "leftovers"),
+        (replace(primary("a"), fault="loading"), "NodeNotVoting a", "docker logs"),
+        (replace(primary("a"), fault="its memory is full (maxmemory)"), "NodeMemoryNearlyFull a", "maxmemory_bytes"),
+        (replace(primary("a"), fault="its append-only file cannot be written"), "NodeDiskWriteFailed a", "leftovers"),
     ],
 )
 def test_a_reachable_but_unusable_node_is_reported_with_a_fix(status: Status, code: str, next: str) -> None:

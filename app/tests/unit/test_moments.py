@@ -83,7 +83,7 @@ def test_what_is_ambiguous_is_refused_with_the_reason(text, why):
 
 def test_commands_refuse_it_with_an_example(capsys):
     with pytest.raises(Refused, match="2026-05-01T10:14:59Z"):
-        backup_command._moment("yesterday", [])
+        backup_command._target_time("yesterday", [])
     with pytest.raises(SystemExit):
         cli.main(["region", "adopt", "--epoch", "2", "--to", "yesterday"])
     assert "2026-05-01T10:14:59Z" in capsys.readouterr().err

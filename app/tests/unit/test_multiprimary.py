@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from holdfast.ap.positions import Next, Position, between, judge, staleness, trim_point, unmet, worst
+from holdfast.ap.positions import Next, Position, between, next_action, staleness, trim_point, unmet, worst
 from holdfast.ap.sessions import Session
 
 NODES = ("a", "b", "c")
@@ -39,7 +39,7 @@ def test_staleness_is_lag_and_unknown_is_not_zero() -> None:
     ],
 )
 def test_judge(cursor: Position | None, incarnation: str, head: int, sequences: list[int], expected: Next) -> None:
-    assert judge(cursor, incarnation, head, sequences) is expected
+    assert next_action(cursor, incarnation, head, sequences) is expected
 
 
 def test_trim_only_behind_the_slowest_known_peer() -> None:
@@ -61,8 +61,8 @@ def test_unmet_session_writes() -> None:
 
 def test_a_batch_told_by_its_ends_and_count_is_judged_like_its_numbers() -> None:
     cursor = Position("i", 4, None)
-    assert judge(cursor, "i", 9, between(5, 7, 3)) is Next.APPLY
-    assert judge(cursor, "i", 9, between(5, 8, 3)) is Next.FULL_MERGE, "one is missing in between"
-    assert judge(cursor, "i", 9, between(6, 8, 3)) is Next.FULL_MERGE, "the first is missing"
-    assert judge(cursor, "i", 9, between(5, 5, 1)) is Next.APPLY
-    assert judge(cursor, "i", 9, between(5, 9, 2)) is Next.FULL_MERGE
+    assert next_action(cursor, "i", 9, between(5, 7, 3)) is Next.APPLY
+    assert next_action(cursor, "i", 9, between(5, 8, 3)) is Next.FULL_MERGE, "one is missing in between"
+    assert next_action(cursor, "i", 9, between(6, 8, 3)) is Next.FULL_MERGE, "the first is missing"
+    assert next_action(cursor, "i", 9, between(5, 5, 1)) is Next.APPLY
+    assert next_action(cursor, "i", 9, between(5, 9, 2)) is Next.FULL_MERGE

@@ -292,7 +292,7 @@ def test_an_interrupted_promotion_resumes() -> None:
         (DETACHED, CLOSED, (), 2, "was active at epoch 2; use 3"),
         (CLOSED, {}, (), 2, "epoch 2 data; use 3"),
         ({n: primary(n, epoch=3, state=FENCED) for n in NAMES}, {}, (), 2, "use 4"),
-        ({**DETACHED, "a": primary("a", trouble="loading")}, {}, (), 2, "loading"),
+        ({**DETACHED, "a": primary("a", fault="loading")}, {}, (), 2, "loading"),
         ({**DETACHED, "a": primary("a", guard=None)}, {}, (), 2, "no guard"),
         ({**DETACHED, "a": primary("b")}, {}, (), 2, "replica of b"),
         ({**DETACHED, "a": primary("a", "north")}, {}, (), 2, "north, west"),

@@ -9,7 +9,7 @@ import pytest
 from holdfast.nodes.guard import FENCED, MEMBER, PROMOTED, RECOVERING, Guard
 from holdfast.nodes.status import Status
 from holdfast.region.adoption import RestoreTarget, adopt_plan
-from holdfast.region.compare import Held, Serving, judge
+from holdfast.region.compare import ActiveRegion, Entry, classify
 from holdfast.region.compare import plan as compare_plan
 from holdfast.region.promotion import Promotion, promote_plan
 from holdfast.region.serving import RegionRefused
@@ -75,7 +75,7 @@ def test_a_restored_replica_is_adopted() -> None:
         (replace(restored("c"), guard=None), "c has no guard"),
         (Status(False, "connect"), "c: unreachable"),
         (replace(restored("c"), role="replica"), "c: .*REPLICAOF NO ONE"),
-        (restored("c", trouble="loading"), "c: loading"),
+        (restored("c", fault="loading"), "c: loading"),
     ],
 )
 def test_an_unrestored_or_unhealthy_node_is_refused_with_a_fix(status: Status, why: str) -> None:
@@ -258,14 +258,14 @@ def test_unreplicated_writes_are_classified_as_undone_after_a_restore() -> None:
     assert compare_plan(old, serving, "east", frozenset(), frozenset()).serving.restored
     earlier = {n: node(n, MEMBER, 4, "west", history=1) for n in NAMES}
     assert not compare_plan(old, earlier, "east", frozenset(), frozenset()).serving.restored
-    mine = {n: Held(f"00000001.{9:016x}.{'1' * 28}", VALUE) for n in NAMES}
-    theirs = {n: Held(f"00000004.{9:016x}.{'1' * 28}", VALUE) for n in NAMES}
+    mine = {n: Entry(f"00000001.{9:016x}.{'1' * 28}", VALUE) for n in NAMES}
+    theirs = {n: Entry(f"00000004.{9:016x}.{'1' * 28}", VALUE) for n in NAMES}
     for there, otherwise in (({}, "safe"), (theirs, "conflict")):
-        since = Serving("west", 4, NAMES, {}, 4, {"cp": "", "ap": ""})
-        assert judge("cp", mine, there, since).verdict == otherwise
-        undone = judge("cp", mine, there, replace(since, restored=True))
+        since = ActiveRegion("west", 4, NAMES, {}, 4, {"cp": "", "ap": ""})
+        assert classify("cp", mine, there, since).verdict == otherwise
+        undone = classify("cp", mine, there, replace(since, restored=True))
         assert (undone.verdict, undone.lost) == ("undone", True)
-    same = judge("cp", mine, mine, Serving("west", 4, NAMES, {}, 4, {"cp": "", "ap": ""}, restored=True))
+    same = classify("cp", mine, mine, ActiveRegion("west", 4, NAMES, {}, 4, {"cp": "", "ap": ""}, restored=True))
     assert same.verdict == "same"
 
 

@@ -13,7 +13,7 @@ import pytest
 from holdfast.errors import SettingsError
 from holdfast.nodes.guard import FENCED, MEMBER, PROMOTED, RECOVERING, Guard
 from holdfast.nodes.status import Status
-from holdfast.region.compare import SLACK_MS, Held, Serving, judge, plan
+from holdfast.region.compare import SLACK_MS, ActiveRegion, Entry, classify, plan
 from holdfast.region.edge_store import Reply
 from holdfast.region.lost_writes import Content, LostFile, read_lines, read_summary
 from holdfast.region.replay import Replay
@@ -22,22 +22,22 @@ from holdfast.region.serving import RegionRefused
 
 NAMES = ("a", "b", "c")
 WRITTEN_MS = 1_000_000
-SERVING = Serving("east", 2, NAMES, {}, 2, {"cp": "", "ap": ""})
+SERVING = ActiveRegion("east", 2, NAMES, {}, 2, {"cp": "", "ap": ""})
 
 
-def cp(epoch: int, counter: int, kind: str = "v") -> Held:
-    return Held(f"{epoch:08x}.{counter:016x}.{'1' * 28}", kind)
+def cp(epoch: int, counter: int, kind: str = "v") -> Entry:
+    return Entry(f"{epoch:08x}.{counter:016x}.{'1' * 28}", kind)
 
 
-def ap(epoch: int, ms: int, kind: str = "v", origin: str = "a", replaced: str = "") -> Held:
-    return Held(f"{epoch:08x}.{ms:012x}0000.{origin}", kind, replaced)
+def ap(epoch: int, ms: int, kind: str = "v", origin: str = "a", replaced: str = "") -> Entry:
+    return Entry(f"{epoch:08x}.{ms:012x}0000.{origin}", kind, replaced)
 
 
-def on(names: str, held: Held) -> dict[str, Held]:
+def on(names: str, held: Entry) -> dict[str, Entry]:
     return dict.fromkeys(names, held)
 
 
-def copied(**after_made: int) -> Serving:
+def copied(**after_made: int) -> ActiveRegion:
     return replace(SERVING, copied_ms={n: WRITTEN_MS + ms for n, ms in after_made.items()})
 
 
@@ -47,7 +47,7 @@ KEPT, SWAPPED, EXPIRING = f"v l={OLD.version}", f"v l={NEW.version},{OLD.version
 LONG = SLACK_MS
 MOVED = replace(SERVING, epoch=3)
 HERE = replace(MOVED, seen_ms={"a": WRITTEN_MS + LONG, "b": WRITTEN_MS + LONG})
-CP_TABLE: list[tuple[str, dict[str, Held], dict[str, Held], Serving, str, bool]] = [
+CP_TABLE: list[tuple[str, dict[str, Entry], dict[str, Entry], ActiveRegion, str, bool]] = [
     ("came through", on("abc", OLD), on("abc", OLD), SERVING, "same", False),
     ("stored again by a ballot", on("abc", cp(1, WRITTEN_MS + 1, KEPT)), on("abc", OLD), SERVING, "same", False),
     ("stored again there", on("abc", OLD), on("abc", cp(2, WRITTEN_MS, KEPT)), SERVING, "same", False),
@@ -132,9 +132,9 @@ CP_TABLE: list[tuple[str, dict[str, Held], dict[str, Held], Serving, str, bool]]
 
 @pytest.mark.parametrize(("case", "old", "there", "serving", "verdict", "acknowledged"), CP_TABLE)
 def test_cp_writes_of_the_old_region_are_classified(
-    case: str, old: dict[str, Held], there: dict[str, Held], serving: Serving, verdict: str, acknowledged: bool
+    case: str, old: dict[str, Entry], there: dict[str, Entry], serving: ActiveRegion, verdict: str, acknowledged: bool
 ) -> None:
-    judged = judge("cp", old, there, serving)
+    judged = classify("cp", old, there, serving)
     assert judged.verdict == verdict, case
     if judged.lost:
         assert judged.acknowledged == acknowledged, case
@@ -142,7 +142,7 @@ def test_cp_writes_of_the_old_region_are_classified(
 
 
 AP_OLD, AP_NEW = ap(1, WRITTEN_MS), ap(2, WRITTEN_MS + 5)
-AP_TABLE: list[tuple[str, dict[str, Held], dict[str, Held], Serving, str]] = [
+AP_TABLE: list[tuple[str, dict[str, Entry], dict[str, Entry], ActiveRegion, str]] = [
     ("came through", on("abc", AP_OLD), on("b", AP_OLD), SERVING, "same"),
     ("never came", on("a", AP_OLD), {}, SERVING, "safe"),
     ("an older one came", on("a", AP_OLD), on("abc", ap(1, WRITTEN_MS - 1, origin="b")), SERVING, "safe"),
@@ -170,20 +170,20 @@ AP_TABLE: list[tuple[str, dict[str, Held], dict[str, Held], Serving, str]] = [
 
 @pytest.mark.parametrize(("case", "old", "there", "serving", "verdict"), AP_TABLE)
 def test_ap_writes_of_the_old_region_are_classified(
-    case: str, old: dict[str, Held], there: dict[str, Held], serving: Serving, verdict: str
+    case: str, old: dict[str, Entry], there: dict[str, Entry], serving: ActiveRegion, verdict: str
 ) -> None:
-    assert judge("ap", old, there, serving).verdict == verdict, case
+    assert classify("ap", old, there, serving).verdict == verdict, case
 
 
 def test_the_restamped_version_is_listed_instead_of_the_future_dated_one() -> None:
     future, anew = ap(1, WRITTEN_MS + 10**6), ap(1, WRITTEN_MS)
-    judged = judge("ap", {"a": replace(anew, replaced=future.version), "b": future}, {}, SERVING)
+    judged = classify("ap", {"a": replace(anew, replaced=future.version), "b": future}, {}, SERVING)
     assert (judged.verdict, judged.old.version, judged.nodes) == ("safe", anew.version, ("a",))
 
 
 def test_unread_nodes_count_towards_a_possible_acknowledgement() -> None:
-    assert not judge("cp", on("a", OLD), {}, SERVING).acknowledged
-    assert judge("cp", on("a", OLD), {}, SERVING, silent=1).acknowledged
+    assert not classify("cp", on("a", OLD), {}, SERVING).acknowledged
+    assert classify("cp", on("a", OLD), {}, SERVING, silent=1).acknowledged
 
 
 def status(node: str, region: str, epoch: int, state: str, members: int = 1, **more: Any) -> Status:
@@ -244,7 +244,7 @@ def test_the_plan_finds_the_epoch_at_which_the_regions_diverged(
     own: Any, peers: Any, parted: int, copied: str, seen: str | None
 ) -> None:
     serving = planned(own, peers).serving
-    assert (serving.epoch, serving.parted) == (4, parted)
+    assert (serving.epoch, serving.diverged_epoch) == (4, parted)
     assert serving.copied_ms == dict.fromkeys(copied, 5)
     assert serving.seen_ms == (None if seen is None else dict.fromkeys(seen, 9))
 
@@ -273,7 +273,7 @@ def test_a_majority_of_the_serving_region_is_needed() -> None:
         planned(WEST, {**EAST, "b": AWAY, "c": AWAY}, without_peers="bc")
 
 
-def line(there: Held | None = None, kind: str = "value", **more: Any) -> dict[str, Any]:
+def line(there: Entry | None = None, kind: str = "value", **more: Any) -> dict[str, Any]:
     shown = there and {"version": there.version, "kind": "tombstone" if there.kind == "d" else "value"}
     return {"kind": kind, "value": "x" if kind == "value" else None, "there": shown, **more}
 

@@ -79,7 +79,7 @@ def test_the_plan_describes_every_node() -> None:
         ),
         ({n: copy(n, "east") for n in NAMES}, GONE, r"replicas of east.*dr_failover.yml -e to=west"),
         (started() | {"c": AWAY}, GONE, r"c in west: unreachable.*without=c"),
-        (started() | {"c": primary("c", trouble="loading")}, GONE, "c in west: loading"),
+        (started() | {"c": primary("c", fault="loading")}, GONE, "c in west: loading"),
         (
             {n: primary(n, state=RECOVERING, restored_to="a moment") for n in NAMES},
             REPLICAS,

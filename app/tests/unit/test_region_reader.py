@@ -10,12 +10,12 @@ import pytest
 from test_region_compare import EAST, NAMES, WEST, cp, planned, status
 
 from holdfast.nodes.status import Status
-from holdfast.region.compare import Held
+from holdfast.region.compare import Entry
 from holdfast.region.compare_command import CompareCommand
 from holdfast.region.compare_reader import Comparison, ServingUnread
-from holdfast.region.walk import Unread
+from holdfast.region.walk import ReadFailed
 
-Node = dict[bytes, tuple[Held, bytes]]
+Node = dict[bytes, tuple[Entry, bytes]]
 SLOW = cp(1, 9).version
 
 
@@ -32,7 +32,7 @@ class Call:
 class Nodes:
     """``fails``: node -> how many calls it still answers. Pages of two keys; the first key comes again at the end."""
 
-    def __init__(self, nodes: dict[str, Node], failed: type[Unread] = Unread) -> None:
+    def __init__(self, nodes: dict[str, Node], failed: type[ReadFailed] = ReadFailed) -> None:
         self.nodes, self.failed = nodes, failed
         self.fails: dict[str, int] = {}
         self.looked_at = self.in_full = 0
@@ -53,12 +53,12 @@ class Nodes:
             flat += [key, held.version.encode(), held.kind.encode(), b""]
         return self._call(node, [str(at + 2).encode() if at + 2 < len(keys) else b"0", flat, 0])
 
-    def some(self, node: str, keys: list[bytes], expected: str = "") -> Any:
+    def lookup(self, node: str, keys: list[bytes], expected: str = "") -> Any:
         self.looked_at += len(keys) if expected else 0
         self.in_full += 0 if expected else len(keys)
         flat: list[bytes] = []
         for key in keys:
-            held = self.nodes[node].get(key, (Held("", ""), b""))[0]
+            held = self.nodes[node].get(key, (Entry("", ""), b""))[0]
             flat += [held.version.encode(), held.kind.encode(), b""]
         alike = sha1(b"\n".join(flat[::3]), usedforsecurity=False).hexdigest() == expected
         return self._call(node, [] if alike else flat)
@@ -68,7 +68,7 @@ class Nodes:
         return self._call(node, [held.version.encode(), value])
 
 
-def region(**keys: tuple[str, Held, str]) -> dict[str, Node]:
+def region(**keys: tuple[str, Entry, str]) -> dict[str, Node]:
     """key=(nodes, what they hold, value)."""
     made: dict[str, Node] = {n: {} for n in NAMES}
     for key, (nodes, held, value) in keys.items():
@@ -87,7 +87,7 @@ def comparison(own: Nodes, peers: Nodes) -> Comparison:
 def lost(compared: Comparison) -> dict[str, tuple[str, bytes, tuple[str, ...]]]:
     found = list(compared.lost())
     assert len({one.key for one in found}) == len(found), "no key twice"
-    return {one.key.decode()[3:]: (one.judged.verdict, one.value, one.judged.nodes) for one in found}
+    return {one.key.decode()[3:]: (one.classification.verdict, one.value, one.classification.nodes) for one in found}
 
 
 def many() -> Nodes:
@@ -151,7 +151,7 @@ def test_a_write_to_the_old_region_makes_the_comparison_incomplete() -> None:
     read = own.plain
 
     def plain(node: str, command: str, key: bytes, version: str, value: str) -> Any:
-        own.nodes[node][key] = (Held(SLOW, "v"), b"later")
+        own.nodes[node][key] = (Entry(SLOW, "v"), b"later")
         return read(node, command, key, version, value)
 
     own.plain = plain  # type: ignore[method-assign]

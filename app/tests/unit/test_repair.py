@@ -14,25 +14,25 @@ from holdfast.repair.last_resort import heal_all, readmit_all, usable
 from holdfast.repair.plan import (
     Code,
     Compare,
+    Done,
+    DropKeys,
     Fetch,
     Fetched,
     Floor,
-    Forget,
-    Look,
+    Inspect,
     Merge,
-    Move,
-    Moved,
+    NodeState,
     Older,
     Page,
     Round,
     Rows,
-    Seen,
     Step,
+    StepReply,
     Steps,
     Stopped,
-    Told,
+    SwapGuard,
     check_target,
-    split,
+    raise_interrupted,
     valid,
 )
 
@@ -43,8 +43,8 @@ def guard(node: str, epoch: int = 1, state: str = MEMBER, region_epoch: int = 1)
     return Guard(state, "lab", node, region_epoch, epoch, f"inc-{node}")
 
 
-def seen(*guards: Guard | None, empty: bool = False) -> dict[str, Seen]:
-    return {n: Seen(g, empty, f"run-{n}") for n, g in zip(NAMES, guards, strict=False)}
+def seen(*guards: Guard | None, empty: bool = False) -> dict[str, NodeState]:
+    return {n: NodeState(g, empty, f"run-{n}") for n, g in zip(NAMES, guards, strict=False)}
 
 
 class Nodes:
@@ -62,7 +62,7 @@ class Nodes:
         self.data[node][key] = Register(f"{counter:016x}", "v", value)
 
     def drive(self, steps: Steps) -> object:
-        replies: list[Told] | None = None
+        replies: list[StepReply] | None = None
         try:
             while True:
                 requests: Round = next(steps) if replies is None else steps.send(replies)
@@ -71,28 +71,28 @@ class Nodes:
         except StopIteration as end:
             return end.value
 
-    def answer(self, node: str, step: Step) -> Told:
+    def answer(self, node: str, step: Step) -> StepReply:
         if node in self.away:
             return NotDone("connect", True)
         held, data = self.guards[node], self.data[node]
-        if isinstance(step, Look):
-            return Seen(held, not data, f"run-{node}", self.floors[node], self.histories[node])
-        if isinstance(step, Move):
+        if isinstance(step, Inspect):
+            return NodeState(held, not data, f"run-{node}", self.floors[node], self.histories[node])
+        if isinstance(step, SwapGuard):
             if step.expected != held:
                 return GuardMismatch(held)
             self.guards[node] = step.new
             self.histories[node] = max(self.histories[node], step.history)
-            return Moved()
+            return Done()
         if step.guard != held:
             return GuardMismatch(held)
         if isinstance(step, Floor):
             self.floors[node] = max(self.floors[node], step.floor)
-            return Moved()
-        if isinstance(step, Forget):
+            return Done()
+        if isinstance(step, DropKeys):
             for key, tag in step.rows:
                 if key in data and data[key].tag == tag:
                     del data[key]
-            return Moved()
+            return Done()
         if isinstance(step, Page):
             end = int(step.cursor) + 10
             page = [(k, r.tag) for k, r in data.items()][end - 10 : end]
@@ -104,7 +104,7 @@ class Nodes:
             return Fetched(len(keys), {k: data[k] for k in keys})
         if isinstance(step, Merge):
             data.update({k: r for k, r in step.registers.items() if k not in data or data[k].tag < r.tag})
-            return Moved()
+            return Done()
         return Reply(data.get(step.key, Register("", "v", None)))
 
 
@@ -119,8 +119,8 @@ def test_only_current_and_unsuspected_members_are_valid() -> None:
     assert set(valid(stale, NAMES, "lab", frozenset())) == {"a", "b"}
     interrupted = valid(seen(guard("a", 3), guard("b", 2), None), NAMES, "lab", frozenset())
     assert set(interrupted) == {"a", "b"}
-    assert split(interrupted, NAMES)
-    assert not split(valid(stale, NAMES, "lab", frozenset()), NAMES)
+    assert raise_interrupted(interrupted, NAMES)
+    assert not raise_interrupted(valid(stale, NAMES, "lab", frozenset()), NAMES)
     older = seen(guard("a", 1, region_epoch=2), guard("b", 9), guard("c", 1, region_epoch=2))
     assert set(valid(older, NAMES, "lab", frozenset())) == {"a", "c"}
 
@@ -164,7 +164,7 @@ def test_a_copy_survives_occasional_failures_but_not_a_lasting_one(kind: type, e
     asked = itertools.count()
 
     class Flaky(Nodes):
-        def answer(self, node: str, step: Step) -> Told:
+        def answer(self, node: str, step: Step) -> StepReply:
             if isinstance(step, kind) and next(asked) % every == 0:
                 return NotDone("timeout", False)
             return super().answer(node, step)
@@ -175,7 +175,7 @@ def test_a_copy_survives_occasional_failures_but_not_a_lasting_one(kind: type, e
 @pytest.mark.parametrize(("changed", "ends"), [(guard("a", 2), True), (replace(guard("a"), incarnation="new"), False)])
 def test_a_copy_follows_a_raised_epoch_but_no_other_change_of_its_source(changed: Guard, ends: bool) -> None:
     class Changing(Nodes):
-        def answer(self, node: str, step: Step) -> Told:
+        def answer(self, node: str, step: Step) -> StepReply:
             if self.rounds == 50:
                 self.guards["a"] = changed
             return super().answer(node, step)
@@ -271,7 +271,7 @@ def test_an_older_region_epoch_must_be_emptied_first() -> None:
 def test_a_node_marked_by_a_promotion_and_then_excluded_must_be_wiped() -> None:
     """The promotion was interrupted and the others settled without it, which discarded the writes that only it had."""
     others = seen(guard("a", 2, region_epoch=2), guard("b", 2, region_epoch=2))
-    copy = Seen(guard("c", state=RECOVERING, region_epoch=2), False, "run-c", marked=True)
+    copy = NodeState(guard("c", state=RECOVERING, region_epoch=2), False, "run-c", marked=True)
     with pytest.raises(Stopped) as stopped:
         check_target("c", others | {"c": copy}, "lab")
     assert stopped.value.code is Code.MUST_EMPTY
@@ -326,5 +326,5 @@ def test_the_last_resort_excludes_a_node_behind_the_region_epoch_of_the_majority
     with pytest.raises(Stopped):
         usable({"a": two["a"]}, NAMES, "lab")
     with pytest.raises(Stopped) as stopped:
-        usable(one | {"b": Seen(guard("b", state=FENCED), False, "run-b")}, NAMES, "lab")
+        usable(one | {"b": NodeState(guard("b", state=FENCED), False, "run-b")}, NAMES, "lab")
     assert stopped.value.code is Code.FENCED

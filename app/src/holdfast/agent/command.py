@@ -71,7 +71,7 @@ class Agent:
 
     def _round(self) -> float:
         """Run one iteration and return the seconds until the next."""
-        own = self._own.ask().wait()
+        own = self._own.poll().wait()
         voters = lease.voters(own, self._region)
         active = len(voters) == len(own) or any(guard.state == MEMBER for guard in voters)
         if not active:
@@ -110,7 +110,7 @@ class Agent:
         It has no lease. But while its nodes vote, they look like a split brain, and restarted nodes here wait for an
         operator's confirmation.
         """
-        peers, reason = self._peers.ask().wait(), f"{self._region} took over at region epoch {epoch}"
+        peers, reason = self._peers.poll().wait(), f"{self._region} took over at region epoch {epoch}"
         for node, (guard, fenced) in to_self_fence(peers, self._settings.peer_region, epoch, 0).items():
             problem = self._peers.move(node, peers[node].run_id, guard, fenced, False, reason)
             event(LOG, logging.WARNING, "REGION_FENCE", node=node, region_epoch=epoch, why=reason, problem=problem)
@@ -132,7 +132,7 @@ class Agent:
 
         # Start the poll in one round and collect it in the next, so that an unreachable region causes no delay.
         poll = self._peer_poll
-        self._peer_poll = self._peers.ask(1.0) if view and self._detector.suspicious else None
+        self._peer_poll = self._peers.poll(1.0) if view and self._detector.suspicious else None
         peers = poll.wait() if poll else None
         plan = auto.plan(self._status(own, peers), self._settings.peer_region, self._settings.rpo_sec)
         reason = self._host.unwritable() or ". ".join(plan["refusals"])
@@ -173,14 +173,14 @@ class Agent:
         try:
             self._check_plan(own, None)
             self._perform(lease.detach())
-            poll = self._peers.ask()
-            if not (waited := self._perform(lease.outwait(claim))):
+            poll = self._peers.poll()
+            if not (waited := self._perform(lease.await_expiry(claim))):
                 if time.time() - note["at"] > auto.REPORT_STALE_MS / 1000:
                     raise RegionRefused("not every node was detached. Run `docker logs failover` on each host")
                 return DETACH_POLL_SEC
             delay = 0.0 if note["agent"] == self._name else FALLBACK_DELAY_SEC
             time.sleep(delay)
-            own = self._own.ask().wait()
+            own = self._own.poll().wait()
             if len(lease.voters(own, self._region)) < len(own):
                 self._check_plan(own, poll.wait(), lease.WAIT_SEC + delay)
                 self._promote(claim, waited)

@@ -73,7 +73,7 @@ class Worker:
                 _broadcast(self._host.links, "CLIENT", "SETNAME", name)
                 clients = _broadcast(nodes, "CLIENT", "LIST")
                 missing = [node for node in nodes if f" name={name} " not in clients.get(node, "")]
-                if not missing or self._plan.begun(self._new.ask(brief=True).wait()):
+                if not missing or self._plan.begun(self._new.poll(brief=True).wait()):
                     break
                 if self._elapsed() > START_SEC:
                     raise RegionRefused(f"no worker started on the host of {', '.join(missing)}")
@@ -92,9 +92,9 @@ class Worker:
                 time.sleep(POLL_SEC)
                 return self._elapsed()
             case Step.POLL_OLD:
-                return self._old.ask().wait()
+                return self._old.poll().wait()
             case Step.POLL_NEW:
-                return self._new.ask().wait()
+                return self._new.poll().wait()
             case Vote(epoch, value):
                 return self._old.vote(epoch, value)
             case Move():
@@ -129,7 +129,7 @@ class Worker:
         """Promote without polling the old region: the commit makes that extra round trip per step unnecessary."""
         arguments = Namespace(**vars(self._arguments), action="promote", without=[], claim=False)
         due = self._elapsed() + self._delay
-        while len(lease.voters(nodes := self._new.ask(brief=True).wait(), self._plan.new)) < len(nodes):
+        while len(lease.voters(nodes := self._new.poll(brief=True).wait(), self._plan.new)) < len(nodes):
             if self._elapsed() >= due and all(node.primary for node in nodes.values()):
                 RegionCommand(replace(self._settings, peers={}), self._audit, 0).run(arguments)
                 due = self._elapsed() + 1
@@ -137,7 +137,7 @@ class Worker:
 
     def _demote(self) -> None:
         """Demote the old primaries that need no full resync. The runbook resyncs the others, one at a time."""
-        old, new = self._old.ask(brief=True).wait(), _broadcast(self._host.links, "INFO", "replication")
+        old, new = self._old.poll(brief=True).wait(), _broadcast(self._host.links, "INFO", "replication")
         commands = [
             (name, ("REPLICAOF", self._arguments.advertise or address.host, address.port))
             for name, address in self._settings.nodes.items()

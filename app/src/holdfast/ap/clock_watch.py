@@ -46,7 +46,7 @@ class ClockWatch:
     def record(self, node: str, reading: clocks.Reading) -> None:
         self._readings[node] = (reading, self._readings.get(node, (reading,))[0])
 
-    def look(self) -> None:
+    def poll(self) -> None:
         """Read all clocks concurrently, and compare them once every read has finished. Never blocks."""
         sent = time.monotonic()
         readings: dict[str, clocks.Reading] = {}

@@ -109,7 +109,7 @@ class Reason(Enum):
 
 
 @dataclass(frozen=True, slots=True)
-class Look:
+class Inspect:
     """Read a node's state for steps 1 and 2, after a pause of ``rest_sec``."""
 
     guard: Guard
@@ -154,7 +154,7 @@ class Drop:
 
 @dataclass(frozen=True, slots=True)
 class NodeState:
-    """The reply to ``Look``.
+    """The reply to ``Inspect``.
 
     ``held``: (version, kind) of each requested key, or empty strings. ``more_parked``: ``parked`` is truncated.
     """
@@ -183,10 +183,10 @@ class Failed:
     why: str
 
 
-Step = Look | Send | Copy | Mark | Drop
-Told = NodeState | Done | Failed
+Step = Inspect | Send | Copy | Mark | Drop
+StepReply = NodeState | Done | Failed
 Round = list[tuple[str, Step]]
-Collecting = Generator[Round, list[Told], "Collected"]
+Collecting = Generator[Round, list[StepReply], "Collected"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -217,7 +217,7 @@ def collect(
     absent = ", ".join(n for n in names if n not in members)
     if len(members) < enough or len({(g.region_epoch, g.membership_epoch) for g in members.values()}) != 1:
         return Collected(0, Reason.MEMBER_AWAY, f"all nodes are required; not voting: {absent or 'some'}")
-    replies = yield [(n, Look(g, tuple(k for k, _ in rows))) for n, g in members.items()]
+    replies = yield [(n, Inspect(g, tuple(k for k, _ in rows))) for n, g in members.items()]
     states = {n: t for n, t in zip(members, replies, strict=True) if isinstance(t, NodeState)}
     if len(states) < enough:
         return _unavailable(members, replies)
@@ -238,7 +238,7 @@ def collect(
             break
         if attempt == MAX_POLLS:
             return Collected(0, Reason.LAG, late)
-        replies = yield [(n, Look(g, (), POLL_PAUSE_SEC)) for n, g in members.items()]
+        replies = yield [(n, Inspect(g, (), POLL_PAUSE_SEC)) for n, g in members.items()]
         # A node that did not reply is polled again. Step 3 checks its guard in any case.
         states |= {n: t for n, t in zip(members, replies, strict=True) if isinstance(t, NodeState)}
     mark = max(*(state.mark + 1 for state in states.values()), min(state.now_ms for state in states.values()))
@@ -254,7 +254,7 @@ def collect(
     return Collected(min(counts), blocked.reason, blocked.why)
 
 
-def _unavailable(members: dict[str, Guard], replies: list[Told]) -> Collected:
+def _unavailable(members: dict[str, Guard], replies: list[StepReply]) -> Collected:
     reason = ", ".join(f"{n}: {t.why}" for n, t in zip(members, replies, strict=True) if isinstance(t, Failed))
     return Collected(0, Reason.MEMBER_AWAY, f"all nodes are required; {reason}")
 

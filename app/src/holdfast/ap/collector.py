@@ -29,7 +29,7 @@ from .collect import (
     Done,
     Drop,
     Failed,
-    Look,
+    Inspect,
     Mark,
     Marks,
     NodeState,
@@ -37,7 +37,7 @@ from .collect import (
     Round,
     Send,
     Step,
-    Told,
+    StepReply,
     collect,
 )
 from .merging import MergeAborted, Merger
@@ -169,8 +169,8 @@ class ApTombstoneCollector:
             )
         self._last_blocked = blocked
 
-    def _round(self, requests: Round) -> list[Told]:
-        pause = max((s.rest_sec for _, s in requests if isinstance(s, Look)), default=0.0)
+    def _round(self, requests: Round) -> list[StepReply]:
+        pause = max((s.rest_sec for _, s in requests if isinstance(s, Inspect)), default=0.0)
         if pause and self._stop.wait(pause):
             return [Failed("stopping") for _ in requests]
         calls = [(node, *_command(step, self._drift)) for node, step in requests if not isinstance(step, Copy)]
@@ -179,7 +179,7 @@ class ApTombstoneCollector:
             self._copy(n, step) if isinstance(step, Copy) else _parse_reply(step, next(results)) for n, step in requests
         ]
 
-    def _copy(self, node: str, step: Copy) -> Told:
+    def _copy(self, node: str, step: Copy) -> StepReply:
         try:
             self._merging.merge(node, step.guard, step.source, [key.encode() for key in step.keys])
         except MergeAborted as error:
@@ -206,10 +206,10 @@ def prepare_merge(
     return ours.mark, reason if theirs.before(ours) else ""
 
 
-def _command(step: Look | Send | Mark | Drop, drift_ms: int) -> tuple[scripts.Script, list[Any], list[Any]]:
+def _command(step: Inspect | Send | Mark | Drop, drift_ms: int) -> tuple[scripts.Script, list[Any], list[Any]]:
     expected = step.guard.expectation()
     keys: list[Any] = [scripts.GUARD, scripts.AP_STATE]
-    if isinstance(step, Look):
+    if isinstance(step, Inspect):
         keys += [scripts.PEERS, scripts.PARKED, *map(scripts.ap_key, step.keys)]
         return scripts.AP_COLLECT_LOOK, keys, [*expected]
     if isinstance(step, Mark):
@@ -224,7 +224,7 @@ def _command(step: Look | Send | Mark | Drop, drift_ms: int) -> tuple[scripts.Sc
     return scripts.AP_APPLY, keys, args
 
 
-def _parse_reply(step: Step, result: Result) -> Told:
+def _parse_reply(step: Step, result: Result) -> StepReply:
     if isinstance(result, Refused):
         return Failed("its guard changed")
     if not isinstance(result, Answer):
@@ -232,7 +232,7 @@ def _parse_reply(step: Step, result: Result) -> Told:
     value = result.value
     if value and value[0] in (b"LATE", b"MARK"):
         return Failed("another collector ran first")
-    if not isinstance(step, Look):
+    if not isinstance(step, Inspect):
         return Done(value[0] if isinstance(step, Drop) else 0)
     now, sequence, mark, done, peers, held, parked, more = value
     text = [field.decode() for field in held]

@@ -93,7 +93,7 @@ class Next(Enum):
     FULL_MERGE = "full_merge"
 
 
-def judge(cursor: Position | None, incarnation: str, head: int, sequences: Sequence[int]) -> Next:
+def next_action(cursor: Position | None, incarnation: str, head: int, sequences: Sequence[int]) -> Next:
     """Choose the next action from the cursor and the result of a pull.
 
     ``head``: the origin's last sequence number. ``sequences``: those of the returned entries, which must follow the

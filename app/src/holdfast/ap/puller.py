@@ -24,7 +24,7 @@ from ..telemetry.audit import Audit
 from ..telemetry.logs import LOG, event
 from .collector import prepare_merge
 from .counters import Counters
-from .positions import Next, Position, between, judge, raw_position
+from .positions import Next, Position, between, next_action, raw_position
 
 #: How often an idle origin's position is written, so that the staleness of its data stays known.
 BEAT_MS = 500
@@ -115,7 +115,7 @@ class Puller:
         pulled = self._pull(cursor.sequence if cursor else 0, local)
         self.acknowledged = pulled.acknowledged
         incarnation = pulled.guard.incarnation
-        decision = judge(cursor, incarnation, pulled.head, pulled.sequences)
+        decision = next_action(cursor, incarnation, pulled.head, pulled.sequences)
         if decision is Next.FULL_MERGE or cursor is None:
             self._full_merge(local, raw, pulled, held)
             return True

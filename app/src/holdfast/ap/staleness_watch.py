@@ -16,7 +16,7 @@ from .positions import parse_peers, staleness
 
 
 class StalenessWatch:
-    """``look`` polls ``node`` without blocking. The reported lag keeps growing between polls and while it is down.
+    """``poll`` polls ``node`` without blocking. The reported lag keeps growing between polls and while it is down.
 
     An inactive region does not replicate, so it reports no lag.
     """
@@ -29,7 +29,7 @@ class StalenessWatch:
         self._parked = 0
         self._outbox = 0
 
-    def look(self) -> None:
+    def poll(self) -> None:
         keys = [scripts.GUARD, scripts.AP_STATE, scripts.PEERS, scripts.PARKED, scripts.OUTBOX]
         started = time.monotonic()
         self._nodes.send(

@@ -52,7 +52,7 @@ class Held:
     seen: dict[str, list[tuple[str | None, tuple[str, ...]]]]
 
 
-class Hold:
+class AofLinks:
     """The hard links for one node. ``store`` must be on the same file system as its data directory, ``data``."""
 
     def __init__(self, data: Path, store: Path) -> None:
@@ -239,7 +239,7 @@ class Hold:
 class Watch:
     """An inotify watch for new AOF files, so that each is linked long before a rewrite can delete it."""
 
-    def __init__(self, hold: Hold) -> None:
+    def __init__(self, hold: AofLinks) -> None:
         self._hold, self._fd = hold, -1
         self._libc = ctypes.CDLL(None, use_errno=True)
         self._descriptor = -1

@@ -43,7 +43,7 @@ def execute(arguments: Namespace) -> int:
     try:
         return int(_compare(arguments, _emit))
     except Refused as error:
-        _emit("BACKUP_REFUSED", code=error.code.name.lower(), why=error.cause, cure=error.cure)
+        _emit("BACKUP_REFUSED", code=error.code.name.lower(), why=error.cause, cure=error.fix)
         return int(error.code)
 
 

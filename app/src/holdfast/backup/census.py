@@ -24,7 +24,7 @@ BATCH = 16
 SCAN_COUNT = 500
 
 
-class Answers(Protocol):
+class NodeConnection(Protocol):
     def ask(self, commands: tuple[tuple[Any, ...], ...]) -> list[Any]: ...
 
 
@@ -55,7 +55,7 @@ class Census:
         return Census(**fields) if fields else None
 
 
-def take(node: Answers, store: Path, name: str) -> Census:
+def take(node: NodeConnection, store: Path, name: str) -> Census:
     """Take a census and write it to ``files/census/<name>.gz``, one line per key."""
     path, temp = f"census/{name}.gz", store / "files" / "census" / ".new"
     temp.parent.mkdir(parents=True, exist_ok=True, mode=0o700)
@@ -90,7 +90,7 @@ def rows(store: Path, census: Census) -> Iterator[Row]:
             yield Row(key.encode("latin-1"), version, kind, content)
 
 
-def look(node: Answers, keys: list[bytes]) -> list[Row]:
+def read_rows(node: NodeConnection, keys: list[bytes]) -> list[Row]:
     """Read the current state of up to ``BATCH`` keys."""
     fields = [next(f for p, f in PREFIXES if key.startswith(p)) for key in keys]
     replies = node.ask(tuple(("HMGET", k, f, "k", "v") for k, f in zip(keys, fields, strict=True)))
@@ -101,18 +101,18 @@ def look(node: Answers, keys: list[bytes]) -> list[Row]:
     return found
 
 
-def _scan(node: Answers) -> Iterator[Row]:
+def _scan(node: NodeConnection) -> Iterator[Row]:
     """Yield every key that exists throughout the scan, possibly more than once."""
     cursor = b"0"
     while True:
         cursor, names = node.ask((("SCAN", cursor, "COUNT", SCAN_COUNT),))[0]
         keys = [n for n in names if n.startswith(tuple(p for p, _ in PREFIXES))]
         for start in range(0, len(keys), BATCH):
-            yield from (row for row in look(node, keys[start : start + BATCH]) if row.version)
+            yield from (row for row in read_rows(node, keys[start : start + BATCH]) if row.version)
         if cursor in (b"0", "0", 0):
             return
 
 
-def _clock(node: Answers) -> float:
+def _clock(node: NodeConnection) -> float:
     seconds, micros = node.ask((("TIME",),))[0]
     return int(seconds) + int(micros) / 1e6

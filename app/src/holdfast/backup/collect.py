@@ -20,7 +20,7 @@ from .. import moments
 from . import aof_files, clock_doubt
 from . import sets as backup_sets
 from .aof_files import InvalidCommand, ScanResult
-from .aof_hold import KEEP_FREE, Held, Hold
+from .aof_hold import KEEP_FREE, AofLinks, Held
 from .clock_doubt import NewWrites
 from .node_facts import NodeFacts
 from .refusals import Damaged, Refused
@@ -72,10 +72,10 @@ def boot() -> tuple[str, float]:
     return Path("/proc/sys/kernel/random/boot_id").read_text(encoding="ascii").strip(), time.clock_gettime(CLOCK)
 
 
-class Collect:
+class Collector:
     def __init__(self, data: Path, store: Path, node: str, read_facts: Callable[[], NodeFacts]) -> None:
         """``read_facts`` queries the running node."""
-        self._hold, self._store, self._node, self._read_facts = Hold(data, store), store, node, read_facts
+        self._hold, self._store, self._node, self._read_facts = AofLinks(data, store), store, node, read_facts
         self._data = data
 
     def run(
@@ -112,7 +112,7 @@ class Collect:
             **node.facts,
             "commands": progress.new.commands,
             "new_line": new_timeline,
-            "damaged": [[d.path, d.cause, d.cure] for d in progress.damaged],
+            "damaged": [[d.path, d.cause, d.fix] for d in progress.damaged],
         }
         backup = Set(
             node.moment,

@@ -22,8 +22,8 @@ from ..telemetry import logs
 from . import census, compare, extract, prune, restore, verify
 from . import plan as backup_plan
 from . import sets as backup_sets
-from .aof_hold import Hold, Watch
-from .collect import Collect, lock_store
+from .aof_hold import AofLinks, Watch
+from .collect import Collector, lock_store
 from .node_facts import NodeClient, NodeFacts
 from .plan import Plan
 from .refusals import Code, Damaged, Refused
@@ -41,7 +41,7 @@ def execute(arguments: argparse.Namespace) -> int:
         failure = refusal
     except OSError as error:
         failure = _refusal(error)
-    _emit("BACKUP_REFUSED", code=failure.code.name.lower(), why=failure.cause, cure=failure.cure)
+    _emit("BACKUP_REFUSED", code=failure.code.name.lower(), why=failure.cause, cure=failure.fix)
     return int(failure.code)
 
 
@@ -54,11 +54,11 @@ def _refusal(problem: OSError) -> Refused:
 
 
 def _report_damage(error: Damaged) -> None:
-    _emit("BACKUP_DAMAGED", path=error.path, why=error.cause, cure=error.cure)
+    _emit("BACKUP_DAMAGED", path=error.path, why=error.cause, cure=error.fix)
 
 
 def _watch(arguments: argparse.Namespace) -> int:
-    hold = Hold(arguments.data, arguments.store)
+    hold = AofLinks(arguments.data, arguments.store)
     stopped: list[int] = []
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, lambda number, _frame: stopped.append(number))
@@ -84,7 +84,7 @@ def _watch(arguments: argparse.Namespace) -> int:
             except (Refused, OSError) as error:  # the directory is missing while a node is wiped for repair
                 failure = error if isinstance(error, Refused) else _refusal(error)
                 if failure.cause != last_cause:
-                    _emit("BACKUP_WATCH_TROUBLE", why=failure.cause, cure=failure.cure)
+                    _emit("BACKUP_WATCH_TROUBLE", why=failure.cause, cure=failure.fix)
                 last_cause = failure.cause
                 time.sleep(WATCH_SEC / 10)
     return Code.OK
@@ -108,7 +108,7 @@ def _collect(arguments: argparse.Namespace) -> int:
             taken = census.take(client, arguments.store, moments.stamp(time.time()))
             return {"census": asdict(taken)}
 
-        collect = Collect(arguments.data, arguments.store, arguments.node, read_facts)
+        collect = Collector(arguments.data, arguments.store, arguments.node, read_facts)
         backup, path = collect.run(take_census if arguments.census else dict, _report_damage)
     for where, reason, fix in backup.facts["damaged"]:
         _emit("BACKUP_DAMAGED", path=where, why=reason, cure=fix)
@@ -195,7 +195,7 @@ def _check(arguments: argparse.Namespace) -> int:
 
 def _planned(arguments: argparse.Namespace) -> Plan:
     sets = backup_sets.load(arguments.store, _report_damage, brief=True)
-    return _choose(arguments, sets, _moment(arguments.to, sets))
+    return _choose(arguments, sets, _target_time(arguments.to, sets))
 
 
 def _choose(
@@ -204,7 +204,7 @@ def _choose(
     return backup_plan.choose(sets, to, without, backup_sets.all_marks(arguments.store))
 
 
-def _moment(text: str, sets: list[backup_sets.Set]) -> int | None:
+def _target_time(text: str, sets: list[backup_sets.Set]) -> int | None:
     """Parse --to into Unix time, or None for "newest"."""
     try:
         to = None if text == "newest" else moments.parse(text)
@@ -225,7 +225,7 @@ def _restore(arguments: argparse.Namespace) -> int:
     sets = backup_sets.load(arguments.store, _report_damage, brief=True)
     without: frozenset[str] = frozenset()
     while True:
-        plan = _choose(arguments, sets, _moment(arguments.to, sets), without)
+        plan = _choose(arguments, sets, _target_time(arguments.to, sets), without)
         try:
             restore.restore(arguments.store, plan, arguments.into, secrets.token_hex(16))
             break
@@ -235,7 +235,7 @@ def _restore(arguments: argparse.Namespace) -> int:
                 raise
             without |= {plan.base.path}
             try:
-                _choose(arguments, sets, _moment(arguments.to, sets), without)
+                _choose(arguments, sets, _target_time(arguments.to, sets), without)
             except Refused:
                 raise error from None
             _emit(
@@ -250,14 +250,14 @@ def _restore(arguments: argparse.Namespace) -> int:
 
 def _verify(arguments: argparse.Namespace) -> int:
     sets, metadata = backup_sets.load(arguments.store, _report_damage, brief=True), restore.plan_of(arguments.directory)
-    moment = _moment(arguments.to, sets)
+    moment = _target_time(arguments.to, sets)
     if moment is None and metadata.get("newest") is True:
         # Ignore backups that were taken after this directory was restored.
         sets = [backup for backup in sets if backup.moment <= metadata["moment"]] or sets
     plan = _choose(arguments, sets, moment)
     if not (arguments.directory / "appendonlydir").is_dir():
         raise Refused(f"{arguments.directory} was not restored", "run `holdfast backup restore` first")
-    if not plan.made(metadata):
+    if not plan.matches(metadata):
         raise Refused(
             f"{arguments.directory} was not restored to {moments.shown(plan.moment)}",
             f"give the time it was restored to (see {restore.METADATA_FILE} in that directory)",
@@ -297,18 +297,18 @@ def _compare(arguments: argparse.Namespace) -> int:
     started = time.monotonic()
     with _restored_node(arguments) as restored, NodeClient(config, node) as live:
         moment = extract.restored_to(restored, node)
-        found = compare.compare(restored, live).told()
+        found = compare.compare(restored, live).as_json()
     _emit("BACKUP_COMPARED", node=node, moment=moment, **found, seconds=round(time.monotonic() - started, 3))
     return Code.OK
 
 
 def _extract(arguments: argparse.Namespace) -> int:
-    wanted = extract.Selection(arguments.face, arguments.key, arguments.prefix, arguments.max_keys)
+    selection = extract.Selection(arguments.face, arguments.key, arguments.prefix, arguments.max_keys)
     with _restored_node(arguments) as restored:
-        moment, rows = extract.restored_to(restored), extract.extract(restored, wanted)
+        moment, rows = extract.restored_to(restored), extract.extract(restored, selection)
     for row in rows:
         sys.stdout.write(json.dumps(row) + "\n")
-    _emit("BACKUP_EXTRACTED", face=wanted.mode, moment=moment, keys=len(rows))
+    _emit("BACKUP_EXTRACTED", face=selection.mode, moment=moment, keys=len(rows))
     return Code.OK
 
 

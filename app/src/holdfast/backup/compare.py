@@ -15,7 +15,7 @@ from typing import Any
 
 from .. import kinds, moments
 from ..versions import Version
-from .census import PREFIXES, SCAN_COUNT, Answers
+from .census import PREFIXES, SCAN_COUNT, NodeConnection
 
 BATCH = 200
 MAX_EXAMPLES = 20
@@ -40,7 +40,7 @@ class ModeCounts:
     back: int = 0
     newest_ms: int = 0
 
-    def told(self) -> dict[str, Any]:
+    def as_json(self) -> dict[str, Any]:
         newest = moments.shown(self.newest_ms / 1000) if self.newest_ms else None
         counts = {"same": self.same, CHANGED: self.changed, GONE: self.gone, BACK: self.back}
         return counts | {"newest_write_undone": newest}
@@ -66,8 +66,8 @@ class Comparison:
             example = {"face": key[:2].decode(), "key": key[3:].decode("utf-8", "replace"), "what": effect}
             self.examples.append(example)
 
-    def told(self) -> dict[str, Any]:
-        return {name: counts.told() for name, counts in self.modes.items()} | {"examples": self.examples}
+    def as_json(self) -> dict[str, Any]:
+        return {name: counts.as_json() for name, counts in self.modes.items()} | {"examples": self.examples}
 
 
 def milliseconds(key: bytes, version: str) -> int:
@@ -78,7 +78,7 @@ def milliseconds(key: bytes, version: str) -> int:
         return 0
 
 
-def compare(restored: Answers, current: Answers) -> Comparison:
+def compare(restored: NodeConnection, current: NodeConnection) -> Comparison:
     result = Comparison()
     for keys in pages(restored):
         for key, old, new in zip(keys, read_keys(restored, keys), read_keys(current, keys), strict=True):
@@ -90,7 +90,7 @@ def compare(restored: Answers, current: Answers) -> Comparison:
     return result
 
 
-def pages(node: Answers, match: str = "*") -> Iterator[list[bytes]]:
+def pages(node: NodeConnection, match: str = "*") -> Iterator[list[bytes]]:
     """Yield the service's keys in batches of up to ``BATCH``. A key may appear twice."""
     cursor: bytes = b"0"
     while True:
@@ -102,7 +102,7 @@ def pages(node: Answers, match: str = "*") -> Iterator[list[bytes]]:
             return
 
 
-def read_keys(node: Answers, keys: list[bytes]) -> list[KeyState]:
+def read_keys(node: NodeConnection, keys: list[bytes]) -> list[KeyState]:
     fields = [next(f for p, f in PREFIXES if key.startswith(p)) for key in keys]
     replies = node.ask(tuple(("HMGET", k, f, "k") for k, f in zip(keys, fields, strict=True)))
     now_ms = int(time.time() * 1000)

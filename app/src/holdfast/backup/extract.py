@@ -15,7 +15,7 @@ from typing import Any
 from .. import kinds
 from ..nodes import scripts
 from ..region.lost_writes import Content
-from .census import PREFIXES, Answers
+from .census import PREFIXES, NodeConnection
 from .compare import pages
 from .refusals import Refused
 
@@ -33,7 +33,7 @@ class Selection:
     limit: int
 
 
-def extract(node: Answers, selection: Selection) -> list[dict[str, Any]]:
+def extract(node: NodeConnection, selection: Selection) -> list[dict[str, Any]]:
     """The selected rows, sorted by key. Raises Refused if there are more than ``selection.limit``."""
     found = sorted(_keys(node, selection))
     rows = []
@@ -45,7 +45,7 @@ def extract(node: Answers, selection: Selection) -> list[dict[str, Any]]:
     return rows
 
 
-def restored_to(node: Answers, name: str = "") -> str:
+def restored_to(node: NodeConnection, name: str = "") -> str:
     """The time to which the data was restored. Raises Refused if it is not a restore of node ``name``."""
     restore_time, owner = node.ask((("HMGET", scripts.GUARD, "restored_to", "node"),))[0]
     if not restore_time:
@@ -56,7 +56,7 @@ def restored_to(node: Answers, name: str = "") -> str:
     return text
 
 
-def _keys(node: Answers, selection: Selection) -> Iterator[bytes]:
+def _keys(node: NodeConnection, selection: Selection) -> Iterator[bytes]:
     if selection.key is not None:
         yield f"{selection.mode}:{selection.key}".encode("utf-8", "surrogateescape")
         return

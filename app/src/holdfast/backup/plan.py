@@ -49,7 +49,7 @@ class Plan:
     def bytes(self) -> int:
         return (self.base.bytes if self.base else 0) + sum(p.take for p in self.parts)
 
-    def told(self) -> dict[str, Any]:
+    def as_json(self) -> dict[str, Any]:
         """The metadata that is stored in a restored directory."""
         return {
             "moment": self.moment,
@@ -59,9 +59,9 @@ class Plan:
             "parts": [[p.incr, p.take] for p in self.parts],
         }
 
-    def made(self, metadata: dict[str, Any]) -> bool:
+    def matches(self, metadata: dict[str, Any]) -> bool:
         """Whether ``metadata`` describes this plan, or one that reaches the same point from an older base."""
-        expected, theirs = self.told(), metadata.get("parts")
+        expected, theirs = self.as_json(), metadata.get("parts")
         if any(metadata.get(name) != expected[name] for name in ("moment", "newest", "line")) or not isinstance(
             theirs, list
         ):

@@ -19,7 +19,7 @@ class Refused(Exception):
 
     def __init__(self, cause: str, fix: str, code: Code = Code.REFUSED) -> None:
         super().__init__(f"{cause}. Fix: {fix}")
-        self.cause, self.cure, self.code = cause, fix, code
+        self.cause, self.fix, self.code = cause, fix, code
 
 
 class Damaged(Refused):

@@ -121,7 +121,7 @@ def _build(store: Path, plan: Plan, staging: Path, incarnation: str) -> int:
         written += _write(directory / name, chunks, trailer)
     _write(directory / MANIFEST, iter([aof_files.manifest_text(base, names).encode()]))
     backup_sets.sync_directory(directory)
-    _write(staging / METADATA_FILE, iter([(json.dumps(plan.told()) + "\n").encode()]))
+    _write(staging / METADATA_FILE, iter([(json.dumps(plan.as_json()) + "\n").encode()]))
     return written
 
 

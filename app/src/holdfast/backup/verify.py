@@ -143,7 +143,7 @@ def _compare(
 def _compare_batch(
     node: ScratchNode, batch: list[Row], before: float, ended_ms: int, verdict: Verdict
 ) -> Iterator[Row]:
-    for was, now in zip(batch, censuses.look(node, [r.key for r in batch]), strict=True):
+    for was, now in zip(batch, censuses.read_rows(node, [r.key for r in batch]), strict=True):
         verdict.keys += 1
         if now == was:
             verdict.same += 1

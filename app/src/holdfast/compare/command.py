@@ -86,7 +86,7 @@ class Command:
             RegionNodes(config.nodes, config.redis, timeout) as poller,
             Reads(config.nodes, config.redis, timeout, contents=True) as reads,
         ):
-            before = poller.ask().wait()
+            before = poller.poll().wait()
             if reason := membership_mismatch((s.guard for s in before.values()), names):
                 raise SettingsError(reason)
             nodes, unread = readable(before, config.region)
@@ -100,7 +100,7 @@ class Command:
                 for results in scan.batches():
                     self._record_and_heal(report, results, healer)
                 report.keys = scan.keys
-            report.unread = scan.unread | _changed_nodes(before, poller.ask().wait(), nodes)
+            report.unread = scan.unread | _changed_nodes(before, poller.poll().wait(), nodes)
         return report, key_result
 
     def _compare_key(self, scan: Differences, key: bytes) -> KeyResult:

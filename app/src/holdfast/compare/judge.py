@@ -200,7 +200,7 @@ def _order(mode: str, version: str) -> tuple[object, ...]:
 
 def readable(statuses: Statuses, region: str) -> tuple[tuple[str, ...], dict[str, str]]:
     """Return the nodes whose data can be compared, and for each other node the reason and the fix."""
-    guards = {n: g for n, s in statuses.items() if (g := s.original(region, n)) is not None and g.state == MEMBER}
+    guards = {n: g for n, s in statuses.items() if (g := s.own_guard(region, n)) is not None and g.state == MEMBER}
     newest_epochs = max(((g.region_epoch, g.membership_epoch) for g in guards.values()), default=(0, 0))
     unread = {}
     for name, status in statuses.items():

@@ -16,7 +16,7 @@ from ..ap.divergence_check import REST_SEC
 from ..ap.positions import parse_peers
 from ..kinds import is_gone
 from ..nodes import scripts
-from ..region.walk import Page, Reads, Unread, Walk
+from ..region.walk import Page, ReadFailed, Reads, Walk
 from .judge import Entry, KeyResult, NodeState, classify
 
 RECHECK_SEC = 1.0
@@ -75,7 +75,7 @@ class Differences(Walk):
     def compare_keys(self, keys: list[bytes]) -> list[KeyResult]:
         """Read these keys from all nodes and classify them."""
         states = {n: s for n in self._nodes if (s := self._node_state(n)) is not None}
-        calls = {n: self._own.some(n, keys) for n in states}
+        calls = {n: self._own.lookup(n, keys) for n in states}
         rows = {n: reply for n, call in calls.items() if (reply := self._answer(n, call)) is not None}
         states = {n: states[n] for n in rows}
         results = []
@@ -102,7 +102,7 @@ class Differences(Walk):
         calls = [self._own.plain(node, *command) for command in commands]
         try:
             (seconds, micros), peers, (mark, done, floor), cp_floor = (call.result() for call in calls)
-        except Unread as error:
+        except ReadFailed as error:
             self.unread[node] = error.why
             return None
         marks = Marks.parse([mark or b"0", done or b"0", floor or b""])

@@ -107,7 +107,7 @@ def _check_deployment(environ: Mapping[str, str]) -> Report:
     own, peers = (RegionNodes(nodes, config.redis, timeout) for nodes in (config.nodes, config.peers))
     witness = Witness(config, timeout)
     with own, peers, witness.links, ThreadPoolExecutor(32) as pool:
-        polls = own.ask(), peers.ask()
+        polls = own.poll(), peers.poll()
         view = pool.submit(witness.poll)
         queries = _query_monitors(pool, monitoring)
         breakers, beats = pool.submit(_fetch_breakers, port, POLL_TIMEOUT_SEC), pool.submit(instance_observations, port)

@@ -72,7 +72,7 @@ class Side:
     def guard(self, node: str) -> Guard | None:
         """The node's own guard, or None if it has none or has not been confirmed since its last restart."""
         status = self.nodes[node]
-        return status.original(self.name, node) if self.alone or status.is_confirmed else None
+        return status.own_guard(self.name, node) if self.alone or status.is_confirmed else None
 
     def voters(self) -> dict[str, Guard]:
         """The largest group of voting nodes that agree on the region and membership epochs."""
@@ -87,7 +87,7 @@ class Side:
         return max((guard.region_epoch for guard in self.voters().values()), default=0)
 
     def usable(self) -> list[str]:
-        return [node for node in self.voters() if not self.nodes[node].trouble]
+        return [node for node in self.voters() if not self.nodes[node].fault]
 
     def on(self, node: str) -> str:
         return f"on {self.hosts[node]}: "
@@ -198,9 +198,9 @@ def _active_node_findings(side: Side) -> Iterator[Finding]:
     for node, status in side.nodes.items():
         if not status.reachable:
             yield _unreachable(side, node)
-        elif status.trouble and status.trouble != "loading":
+        elif status.fault and status.fault != "loading":
             yield _rejects_writes(side, node)
-        elif node not in voters or status.trouble:
+        elif node not in voters or status.fault:
             reason, fix = _not_voting_reason(side, node)
             yield detected(
                 "NodeNotVoting", f"{node} in {side} cannot vote: {reason}.", fix, region=side.name, node=node
@@ -239,21 +239,21 @@ def _unreachable(side: Side, node: str) -> Finding:
 
 
 def _rejects_writes(side: Side, node: str) -> Finding:
-    trouble = side.nodes[node].trouble
-    if "memory" in trouble:
+    fault = side.nodes[node].fault
+    if "memory" in fault:
         code = "NodeMemoryNearlyFull"
         fix = f"after raising redis_node_maxmemory_bytes in the inventory: {ZONES} --tags redis_node"
     else:
         code, fix = "NodeDiskWriteFailed", FREE_DISK_SPACE
-    return detected(code, f"{node} in {side} rejects writes: {trouble}.", fix, region=side.name, node=node)
+    return detected(code, f"{node} in {side} rejects writes: {fault}.", fix, region=side.name, node=node)
 
 
 def _not_voting_reason(side: Side, node: str) -> tuple[str, str]:
     """Return why a reachable node cannot vote, and the fix."""
     status, repair = side.nodes[node], f"holdfast repair {node}"
     guard = status.guard
-    if status.trouble or status.reason:
-        return f"it is {status.trouble or status.reason}", f"{side.on(node)}docker logs --tail 20 {node}"
+    if status.fault or status.reason:
+        return f"it is {status.fault or status.reason}", f"{side.on(node)}docker logs --tail 20 {node}"
     if guard is None:
         return "it is empty, or its guard is unreadable", f"holdfast bootstrap; {repair}"
     if status.role == "replica" or guard.region != side.name or guard.node != node:
@@ -286,7 +286,7 @@ def _standby(side: Side, other: Side) -> Iterator[Finding]:
             yield _unreachable(other, node)
         elif status.role == "replica" and not _is_replicating(status) and side.nodes[node].reachable:
             behind = f" ({status.lag_seconds:.0f} s behind)" if status.lag_seconds is not None else ""
-            reason = status.trouble or "the replication link is down"
+            reason = status.fault or "the replication link is down"
             summary = f"Replica {node} in {other} is not replicating from its primary in {side}{behind}: {reason}."
             fix = f"{other.on(node)}docker logs --tail 20 {node}"
             yield detected("StandbyBehind", summary, fix, region=other.name, node=node)

@@ -81,7 +81,7 @@ class RegionNodes:
     def __exit__(self, *_exception: object) -> None:
         self.stop()
 
-    def ask(self, seconds: float = 0, brief: bool = False) -> PendingPoll:
+    def poll(self, seconds: float = 0, brief: bool = False) -> PendingPoll:
         """Start polling all nodes without waiting, so that two regions can be polled in parallel.
 
         ``brief``: read only each node's role, guard and heartbeat.
@@ -156,7 +156,7 @@ def with_current_members(settings: NodeSettings) -> NodeSettings:
     if not settings.changing:
         return settings
     with RegionNodes(settings.nodes, settings.redis, max(2.0, settings.network_timeout_sec)) as nodes:
-        guards = [status.guard for status in nodes.ask().wait().values()]
+        guards = [status.guard for status in nodes.poll().wait().values()]
     return settings.only(counted(guards, nodes.names, settings.changing))
 
 

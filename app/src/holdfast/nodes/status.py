@@ -31,7 +31,7 @@ class Status:
     heartbeat_ms: int | None = None
     clock_ms: int | None = None
     #: Why a reachable node should not be promoted: it is loading, or its disk or memory is full.
-    trouble: str = ""
+    fault: str = ""
     note: str = ""
     #: For a promoted node: the last replicated heartbeat, in ms on its old primary's clock.
     copied_ms: int | None = None
@@ -93,7 +93,7 @@ class Status:
         """The ``history`` that the data belongs to, ignoring a rollback mark until the node is promoted."""
         return self.history if self.history_before is None else self.history_before
 
-    def original(self, region: str, node: str) -> Guard | None:
+    def own_guard(self, region: str, node: str) -> Guard | None:
         """The guard, if this is a primary and the guard names this ``region`` and ``node``."""
         guard = self.guard if self.primary else None
         return guard if guard is not None and guard.region == region and guard.node == node else None
@@ -130,7 +130,7 @@ def majority(count: int) -> int:
 
 def serving_epoch(own: Statuses, region: str) -> int:
     """The highest region epoch at which a node of ``region`` votes; 0 if none does. Its fence may be higher."""
-    held = [s.original(region, n) for n, s in own.items()]
+    held = [s.own_guard(region, n) for n, s in own.items()]
     return max((g.region_epoch for g in held if g is not None and g.state in VOTING), default=0)
 
 
@@ -158,7 +158,7 @@ def served_by(peers: Statuses, region: str) -> tuple[int, str]:
         for name, s in peers.items()
         if s.guard is not None
         and s.guard.region != region
-        and s.original(s.guard.region, name) is not None
+        and s.own_guard(s.guard.region, name) is not None
         and s.guard.state == FENCED
         and s.fenced_from in VOTING
     ]

@@ -91,7 +91,7 @@ def adopt_plan(
             f"a quorum needs {majority(len(own))}"
         )
     _check_epoch(own, peers, region, epoch)
-    ours = {n: g for n in included if (g := own[n].original(region, n)) is not None and _adopted(own[n], g, epoch)}
+    ours = {n: g for n in included if (g := own[n].own_guard(region, n)) is not None and _adopted(own[n], g, epoch)}
     promoted = {n: g for n, g in ours.items() if g.state == PROMOTED}
     done = any(g.state == MEMBER for g in ours.values())
     if done or promoted:
@@ -178,7 +178,7 @@ def _stood_by(status: Status, region: str, node: str, served: int) -> bool:
     """Whether the peer was not promoted. Stricter than `region unfence`: a detached replica may be about to be."""
     if status.role == "replica":
         return status.reachable
-    if not status.reachable or status.reason or status.trouble == "loading":
+    if not status.reachable or status.reason or status.fault == "loading":
         return False
     guard = status.guard
     if guard is None:

@@ -54,7 +54,7 @@ class Auto:
         """``claimable``: a manual failover to this region can wait out the leases instead of fencing."""
         if self._settings.witness is None:
             return {"state": lease.OFF, "reason": NOT_CONFIGURED, "claimable": False}
-        poll, view = self._own.ask(), self._witness.poll()
+        poll, view = self._own.poll(), self._witness.poll()
         own = poll.wait()
         state, reason = auto.assess(view, own)
         claimable = not lease.unclaimable(view.record if view else None, own, self._settings.region)
@@ -66,10 +66,10 @@ class Auto:
             raise RegionRefused(NOT_CONFIGURED)
         if config.witness.host in {node.host for node in (*config.nodes.values(), *config.peers.values())}:
             raise RegionRefused(f"the witness shares {config.witness.host} with a node. Move it outside both regions")
-        own = self._own.ask().wait()
+        own = self._own.poll().wait()
         if not lease.voters(own, config.region):
             raise RegionRefused(f"{config.region} is not active. Run this in the active region")
-        if disconnected := [n for n, s in self._peers.ask().wait().items() if s.role != "replica" or s.link != "up"]:
+        if disconnected := [n for n, s in self._peers.poll().wait().items() if s.role != "replica" or s.link != "up"]:
             raise RegionRefused(f"the standby's {', '.join(disconnected)} is not replicating. Run `holdfast health`")
         self._check_instances()
         self._check_agents(list(own))
@@ -101,7 +101,7 @@ class Auto:
         if self._settings.witness is None:
             raise RegionRefused(NOT_CONFIGURED)
         if if_new:
-            own = self._own.ask().wait()
+            own = self._own.poll().wait()
             voters = lease.voters(own, self._settings.region)
             if not voters or any(parse(own[g.node].failover).incarnation == g.incarnation for g in voters):
                 return []

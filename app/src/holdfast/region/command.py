@@ -88,10 +88,10 @@ class RegionCommand:
             self._witness.links.stop()
 
     def _poll(self) -> tuple[dict[str, Status], dict[str, Status]]:
-        own_poll, peer_poll = self._own.ask(), self._peers.ask()
+        own_poll, peer_poll = self._own.poll(), self._peers.poll()
         own, peers = own_poll.wait(), peer_poll.wait()
         if any(s.reason == "timeout" for n, s in own.items() if n not in self._excluded):
-            own = self._own.ask(RETRY_TIMEOUT_SEC).wait()
+            own = self._own.poll(RETRY_TIMEOUT_SEC).wait()
         return own, peers
 
     def _status(self, _arguments: Namespace) -> int:
@@ -169,7 +169,7 @@ class RegionCommand:
 
     def _vote_or_poll(self, step: object) -> Statuses | None:
         if not isinstance(step, switchover.Vote):
-            return self._own.ask().wait()
+            return self._own.poll().wait()
         self._own.vote(step.epoch, step.value)
         return None
 
@@ -221,7 +221,7 @@ class RegionCommand:
         if ahead >= arguments.epoch:
             raise RegionRefused(f"{peer} in the other region is active at region epoch {ahead}")
         check_above(peers, self._region, arguments.epoch)
-        guards = {n: g for n, s in own.items() if (g := s.original(self._region, n)) is not None and g.state in VOTING}
+        guards = {n: g for n, s in own.items() if (g := s.own_guard(self._region, n)) is not None and g.state in VOTING}
         other = [n for n, g in guards.items() if g.region_epoch != arguments.epoch]
         if other or not guards:
             actual = guards[other[0]].region_epoch if other else "none"
@@ -252,7 +252,7 @@ class RegionCommand:
         if plan(own, peers).done or len(fenced_at(peers, other_name(self._region, peers), epoch)) == len(own):
             return
         claim = self._failover.run(lease.claim(self._region, epoch, lease.OPERATOR, without=without))
-        self._waited = self._failover.run(lease.outwait(claim, without))
+        self._waited = self._failover.run(lease.await_expiry(claim, without))
         if not self._waited:
             raise RegionRefused("a node became a replica again or is unreachable; run this again")
 
@@ -352,7 +352,7 @@ class RegionCommand:
 
     def _settled(self, epoch: int) -> bool:
         own, _peers = self._poll()
-        guards = [s.original(self._region, n) for n, s in own.items()]
+        guards = [s.own_guard(self._region, n) for n, s in own.items()]
         return any(g is not None and g.region_epoch == epoch and g.state == MEMBER for g in guards)
 
     def _settle(self, arguments: Namespace) -> int:

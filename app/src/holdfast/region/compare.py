@@ -52,7 +52,7 @@ DRILL_PREFIX = "__drill:"
 
 
 @dataclass(frozen=True, slots=True)
-class Held:
+class Entry:
     """A key's metadata on one node. ``replaced``: the AP versions that it supersedes even if they are higher."""
 
     version: str
@@ -70,12 +70,12 @@ class Held:
 
 
 @dataclass(frozen=True, slots=True)
-class Serving:
+class ActiveRegion:
     """The active region.
 
     ``floors``: for each mode, the highest version whose tombstone was collected, or ''.
     ``restored``: it had a point-in-time restore at an epoch above the old region's.
-    ``parted``: the epoch of the promotion at which the two regions' histories diverged.
+    ``diverged_epoch``: the epoch of the promotion at which the two regions' histories diverged.
     ``seen_ms``: if that promotion was the old region's, the last heartbeats its nodes had received; otherwise None.
     ``now_ms``: the slowest of its nodes' clocks.
     """
@@ -84,7 +84,7 @@ class Serving:
     epoch: int
     names: tuple[str, ...]
     copied_ms: Mapping[str, int]
-    parted: int
+    diverged_epoch: int
     floors: Mapping[str, str] = field(default_factory=dict)
     restored: bool = False
     seen_ms: Mapping[str, int] | None = None
@@ -102,9 +102,9 @@ class Classification:
     """
 
     verdict: str
-    old: Held
+    old: Entry
     nodes: tuple[str, ...]
-    there: Held | None
+    there: Entry | None
     there_node: str
     acknowledged: bool
 
@@ -113,8 +113,8 @@ class Classification:
         return self.verdict in (SAFE, CONFLICT, UNDONE)
 
 
-def judge(
-    mode: str, old: Mapping[str, Held], active: Mapping[str, Held], serving: Serving, silent: int = 0
+def classify(
+    mode: str, old: Mapping[str, Entry], active: Mapping[str, Entry], serving: ActiveRegion, silent: int = 0
 ) -> Classification:
     """Classify one key. ``old`` and ``active`` cover the nodes that have it. ``silent`` counts unread old nodes."""
     replaced = {v for held in (*old.values(), *active.values()) if held.replaced for v in held.replaced.split()}
@@ -135,7 +135,7 @@ def judge(
     return Classification(verdict, mine, nodes, theirs, there_node, acknowledged)
 
 
-def _verdict(mode: str, mine: Held, theirs: Held | None, replaced: set[str], serving: Serving) -> str:
+def _verdict(mode: str, mine: Entry, theirs: Entry | None, replaced: set[str], serving: ActiveRegion) -> str:
     if mine.version in replaced:
         return SUPERSEDED
     if all(held is None or kinds.is_gone(held.kind, serving.now_ms) for held in (mine, theirs)):
@@ -145,14 +145,14 @@ def _verdict(mode: str, mine: Held, theirs: Held | None, replaced: set[str], ser
         if serving.seen_ms is None:
             known = was_replicated(mode, mine.written, serving.copied_ms, len(serving.names))
         else:  # a version from before the promotion was replicated from the active region
-            known = larger and epoch_of(mine.written) < serving.parted
+            known = larger and epoch_of(mine.written) < serving.diverged_epoch
         return SUPERSEDED if known else CONFLICT
     return SUPERSEDED if larger else SAFE
 
 
-def _written_since(mode: str, version: str, serving: Serving) -> bool:
+def _written_since(mode: str, version: str, serving: ActiveRegion) -> bool:
     """Whether the active region's ``version`` ('' for none) may have been written after the regions diverged."""
-    if epoch_of(version) >= serving.parted:
+    if epoch_of(version) >= serving.diverged_epoch:
         return True
     if not version or serving.seen_ms is None:
         return False
@@ -178,7 +178,7 @@ def _order(mode: str, version: str) -> Any:
     return version if mode == CP else Version.parse(version).order()
 
 
-def _largest(mode: str, held: Mapping[str, Held], replaced: set[str]) -> Held:
+def _largest(mode: str, held: Mapping[str, Entry], replaced: set[str]) -> Entry:
     values = list(held.values())
     kept = [h for h in values if h.version not in replaced] if replaced else values
     return max(kept or values, key=lambda h: _order(mode, h.version))
@@ -191,7 +191,7 @@ class Plan:
     read: Mapping[str, Guard]
     unread: Mapping[str, str]
     voters: Mapping[str, Guard]
-    serving: Serving
+    serving: ActiveRegion
 
 
 def plan(own: Statuses, peers: Statuses, region: str, without: frozenset[str], without_peers: frozenset[str]) -> Plan:
@@ -199,7 +199,7 @@ def plan(own: Statuses, peers: Statuses, region: str, without: frozenset[str], w
     epoch, _who = superseded_by(peers, region)
     if not epoch:
         raise RegionRefused("no node in PEER_NODES is voting: run this in the old region while the other is active")
-    wrong = [n for n, s in own.items() if (g := s.original(region, n)) is not None and _serves(g, epoch)]
+    wrong = [n for n, s in own.items() if (g := s.own_guard(region, n)) is not None and _serves(g, epoch)]
     if wrong:
         raise RegionRefused(
             f"{', '.join(wrong)}: at region epoch {own[wrong[0]].guard.region_epoch}, "  # type: ignore[union-attr]
@@ -215,7 +215,7 @@ def plan(own: Statuses, peers: Statuses, region: str, without: frozenset[str], w
             "It may be the only node with some writes: start "
             f"and repair it or, if it is permanently lost, add --without-peer {name} (a quorum must remain)"
         )
-    read = {n: g for n, s in own.items() if n not in without and (g := s.original(region, n)) is not None}
+    read = {n: g for n, s in own.items() if n not in without and (g := s.own_guard(region, n)) is not None}
     read = {n: g for n, g in read.items() if not own[n].reason}
     unread = {n: _unreadable_reason(s, region) for n, s in own.items() if n not in read and n not in without}
     if not read and all(s.reachable for s in own.values()):
@@ -225,7 +225,9 @@ def plan(own: Statuses, peers: Statuses, region: str, without: frozenset[str], w
     restore_epoch = max(s.history for s in active_nodes.values())
     restored = any(s.served_at < restore_epoch for s in old_nodes.values())
     parted, promoted_here = _divergence_epoch(old_nodes, active_nodes, epoch)
-    serving = Serving(active_region, epoch, tuple(peers), _last_heartbeats(active_nodes), parted, restored=restored)
+    serving = ActiveRegion(
+        active_region, epoch, tuple(peers), _last_heartbeats(active_nodes), parted, restored=restored
+    )
     return Plan(
         read, unread, voters, replace(serving, seen_ms=_last_heartbeats(old_nodes)) if promoted_here else serving
     )

@@ -20,7 +20,7 @@ from ..nodes.look import RegionNodes
 from ..nodes.status import Statuses
 from ..settings import NodeSettings
 from ..telemetry.audit import Audit
-from .compare import AP, CONFLICT, CP, DRILL_PREFIX, SAFE, UNDONE, Held, Plan, plan
+from .compare import AP, CONFLICT, CP, DRILL_PREFIX, SAFE, UNDONE, Entry, Plan, plan
 from .compare_reader import Comparison, Lost, ServingUnread
 from .lost_writes import STDOUT, Content, LostFile, there_field
 from .serving import RegionRefused
@@ -94,7 +94,7 @@ class CompareCommand:
                 "region": settings.region,
                 "serving": planned.serving.region,
                 "epoch": planned.serving.epoch,
-                "parted_epoch": planned.serving.parted,
+                "parted_epoch": planned.serving.diverged_epoch,
                 "restored": planned.serving.restored,
                 "started": _stamp(started),
                 "ended": _stamp(time.time()),
@@ -134,7 +134,7 @@ class CompareCommand:
         (sys.stderr if arguments.out == STDOUT else sys.stdout).write(json.dumps(summary) + "\n")
 
     def _poll(self, pollers: list[RegionNodes]) -> tuple[Statuses, Statuses]:
-        polls = [poller.ask() for poller in pollers]
+        polls = [poller.poll() for poller in pollers]
         own, peers = (poll.wait() for poll in polls)
         return own, peers
 
@@ -156,12 +156,12 @@ class CompareCommand:
                     unread.setdefault(name + suffix, "its guard or role changed during the comparison")
 
     def _record(self, lost: Lost) -> dict[str, Any]:
-        result, key = lost.judged, lost.key[3:].decode("utf-8", "surrogateescape")
-        drill, counts = key.startswith(DRILL_PREFIX), self._found[lost.face]
-        record = {"face": lost.face, "key": key, **Content.stored(result.old.kind, lost.value).fields()}
+        result, key = lost.classification, lost.key[3:].decode("utf-8", "surrogateescape")
+        drill, counts = key.startswith(DRILL_PREFIX), self._found[lost.mode]
+        record = {"face": lost.mode, "key": key, **Content.stored(result.old.kind, lost.value).fields()}
         record |= {"version": result.old.written, "nodes": list(result.nodes), "class": result.verdict}
         record |= {"there": _there(result.there)}
-        if lost.face == CP:
+        if lost.mode == CP:
             record["acknowledged"] = result.acknowledged
         if drill:
             record["drill"] = True
@@ -191,7 +191,7 @@ def _differs(before: Any, now: Any) -> bool:
     return before is None or now is None or (before.node, before.incarnation) != (now.node, now.incarnation)
 
 
-def _there(held: Held | None) -> dict[str, Any] | None:
+def _there(held: Entry | None) -> dict[str, Any] | None:
     if held is None:
         return None
     return there_field(held.written, kinds.is_tombstone(held.kind), kinds.parse_leniently(held.kind).expires_ms)

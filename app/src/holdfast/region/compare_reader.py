@@ -11,14 +11,14 @@ from dataclasses import dataclass
 from typing import Any
 
 from .. import kinds
-from .compare import CONFLICT, MOOT, SAME, SUPERSEDED, UNDONE, Classification, Held, Plan, judge
+from .compare import CONFLICT, MOOT, SAME, SUPERSEDED, UNDONE, Classification, Entry, Plan, classify
 from .lost_writes import Content
-from .walk import DIGEST_MATCHES, Page, Reads, Unread, Walk, digest, matching_indexes
+from .walk import DIGEST_MATCHES, Page, ReadFailed, Reads, Walk, digest, matching_indexes
 
 VALUE_BATCH_SIZE = 16
 
 
-class ServingUnread(Unread):
+class ServingUnread(ReadFailed):
     """A node of the active region could not be read, so the comparison cannot continue."""
 
 
@@ -31,11 +31,11 @@ class Lost:
     """An unreplicated write. ``key`` includes the mode prefix."""
 
     key: bytes
-    judged: Classification
+    classification: Classification
     value: bytes
 
     @property
-    def face(self) -> str:
+    def mode(self) -> str:
         return self.key[:2].decode()
 
 
@@ -56,7 +56,7 @@ class Comparison(Walk):
     def _start_lookups(self, node: str, scanned: list[str]) -> Iterator[Page]:
         for page in super()._start_lookups(node, scanned):
             expected = digest(page.flat)
-            page.peers = {n: self._peers.some(n, page.keys, expected) for n in self._plan.voters}
+            page.peers = {n: self._peers.lookup(n, page.keys, expected) for n in self._plan.voters}
             yield page
 
     def _classify_page(self, page: Page) -> Iterator[Lost]:
@@ -74,7 +74,7 @@ class Comparison(Walk):
             if i in same:
                 continue
             old = {page.node: _held(page.flat, 4 * i + 1), **_held_by(own, i)}
-            result = judge(key[:2].decode(), old, _held_by(peers, i), self._plan.serving, self._silent)
+            result = classify(key[:2].decode(), old, _held_by(peers, i), self._plan.serving, self._silent)
             if result.lost:
                 lost.append((key, result))
             elif result.verdict != SAME:
@@ -83,8 +83,8 @@ class Comparison(Walk):
 
     def _expand_rows(self, keys: list[bytes], peers: Rows, own: Rows) -> tuple[Rows, Rows]:
         """Fetch the actual rows from the nodes that only reported a matching digest."""
-        peer_calls = {n: self._peers.some(n, keys) for n, rows in peers.items() if rows == DIGEST_MATCHES}
-        own_calls = {n: self._own.some(n, keys) for n, rows in own.items() if rows == DIGEST_MATCHES}
+        peer_calls = {n: self._peers.lookup(n, keys) for n, rows in peers.items() if rows == DIGEST_MATCHES}
+        own_calls = {n: self._own.lookup(n, keys) for n, rows in own.items() if rows == DIGEST_MATCHES}
         peers = peers | {n: call.result() for n, call in peer_calls.items()}
         replies = own | {n: self._answer(n, call) for n, call in own_calls.items()}
         return peers, {n: rows for n, rows in replies.items() if rows is not None}
@@ -122,9 +122,9 @@ def _read_value_command(key: bytes) -> tuple[Any, ...]:
     return ("HMGET", key, "t" if key.startswith(b"cp:") else "ver", "v")
 
 
-def _held(flat: list[bytes], at: int) -> Held:
-    return Held(flat[at].decode(), flat[at + 1].decode(), flat[at + 2].decode())
+def _held(flat: list[bytes], at: int) -> Entry:
+    return Entry(flat[at].decode(), flat[at + 1].decode(), flat[at + 2].decode())
 
 
-def _held_by(rows: dict[str, list[bytes]], index: int) -> dict[str, Held]:
+def _held_by(rows: dict[str, list[bytes]], index: int) -> dict[str, Entry]:
     return {n: _held(flat, 3 * index) for n, flat in rows.items() if flat[3 * index]}

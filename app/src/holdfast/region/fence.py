@@ -42,7 +42,7 @@ def fence_region(
     """Set the guards to *fenced* at ``epoch``, calling ``on_fenced`` for each. Idempotent. Raises RegionRefused."""
     failed: dict[str, str] = {}
     for attempt in range(FENCE_ATTEMPTS):
-        statuses = own.ask().wait()
+        statuses = own.poll().wait()
         try:
             moves = to_fence(statuses, region, epoch)
         except RegionRefused:
@@ -57,7 +57,7 @@ def fence_region(
                     on_fenced(node)
         if not any(problem in (CHANGED, RESTARTED) for problem in failed.values()):
             break
-    statuses = own.ask().wait()
+    statuses = own.poll().wait()
     fenced = fenced_at(statuses, region, epoch)
     if fenced and revocable(statuses, epoch):
         raise RegionRefused(f"--epoch {epoch}: a switchover may still lift this fence; use {epoch + 1} or higher")
@@ -82,7 +82,7 @@ def await_replicas(peers: RegionNodes, region: str, epoch: int, seconds: float) 
     """
     deadline = time.monotonic() + seconds
     while True:
-        behind = replicas_behind(peers.ask().wait(), region, epoch)
+        behind = replicas_behind(peers.poll().wait(), region, epoch)
         if not behind or time.monotonic() >= deadline:
             return behind
         time.sleep(PAUSE_SEC)

@@ -78,7 +78,7 @@ class HorizonWatch:
     def _check(self) -> tuple[Checkpoint, Blocked | None]:
         """Return the horizon, and any blocker that affects only AP keys. Raises Blocked."""
         local, voters = self._settings.local_node, self._nodes.guards.voters()
-        replicas = self._replicas.ask().wait()
+        replicas = self._replicas.poll().wait()
         calls: list[Call] = [(n, scripts.HORIZON_READ, _KEYS, [*g.expectation()]) for n, g in voters.items()]
         results = zip(voters, self._nodes.run(calls, self._timeout), strict=True)
         replies = {n: result.value for n, result in results if isinstance(result, Answer)}

@@ -124,7 +124,7 @@ def switch(nodes: Statuses) -> Switch:
 
 
 def voters(own: Statuses, region: str) -> list[Guard]:
-    return [g for n, s in own.items() if (g := s.original(region, n)) is not None and g.state in VOTING]
+    return [g for n, s in own.items() if (g := s.own_guard(region, n)) is not None and g.state in VOTING]
 
 
 def is_reset(record: Record, own: Statuses) -> bool:
@@ -262,7 +262,7 @@ def detach() -> Steps[None]:
     yield Step.DETACH
 
 
-def outwait(claimed: Record, without: Collection[str] = ()) -> Steps[Statuses]:
+def await_expiry(claimed: Record, without: Collection[str] = ()) -> Steps[Statuses]:
     """Wait until all leases expire and return the detached nodes. Raises RegionRefused.
 
     Returns an empty result immediately if a node is not detached yet.
@@ -282,7 +282,7 @@ def outwait(claimed: Record, without: Collection[str] = ()) -> Steps[Statuses]:
 
 
 def check_detached(own: Statuses, waited: Statuses) -> None:
-    """Before each step of the promotion. A node that was a replica again since ``outwait`` may have granted leases."""
+    """Run before each promotion step. A node that was a replica since ``await_expiry`` may have granted leases."""
     if changed := [n for n, s in waited.items() if not own[n].primary or own[n].replication_id != s.replication_id]:
         raise RegionRefused(f"{', '.join(changed)}: restarted or replicated during the wait; run this again")
 

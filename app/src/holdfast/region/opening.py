@@ -58,7 +58,7 @@ class History:
 
 def history(region: str, nodes: Statuses) -> History:
     begun = opening_begun(region, nodes)
-    voted = {n: g for n, s in nodes.items() if (g := s.original(region, n)) is not None and _had_vote(s, g)}
+    voted = {n: g for n, s in nodes.items() if (g := s.own_guard(region, n)) is not None and _had_vote(s, g)}
     # Nodes that an interrupted opening has already unfenced have no newer data than the others.
     served = {
         n: nodes[n].fenced_epoch or begun if g.region_epoch == begun else nodes[n].served_at for n, g in voted.items()
@@ -79,7 +79,7 @@ def _had_vote(status: Status, guard: Guard) -> bool:
 
 def votes_at(region: str, nodes: Statuses, single_region: bool = False) -> dict[str, int]:
     """Return node -> region epoch for the current voters. With ``single_region``, nodes need no confirmation."""
-    guards = {n: s.original(region, n) for n, s in nodes.items() if single_region or s.is_confirmed}
+    guards = {n: s.own_guard(region, n) for n, s in nodes.items() if single_region or s.is_confirmed}
     return {n: g.region_epoch for n, g in guards.items() if g is not None and g.state in VOTING}
 
 
@@ -88,7 +88,7 @@ def opening_begun(region: str, nodes: Statuses) -> int:
 
     The opening must resume at that epoch. At a higher one, only the already unfenced nodes would count as up to date.
     """
-    guards = [(s, g) for n, s in nodes.items() if (g := s.original(region, n)) is not None]
+    guards = [(s, g) for n, s in nodes.items() if (g := s.own_guard(region, n)) is not None]
     top = max((g.region_epoch for _, g in guards), default=0)
     at_top = [(s, g) for s, g in guards if g.region_epoch == top]
     # Ignore a self-fence after a split brain, which is at the same epoch at which the region served.
@@ -98,7 +98,7 @@ def opening_begun(region: str, nodes: Statuses) -> int:
 
 def promotion_begun(region: str, nodes: Statuses) -> int:
     """Return the epoch of an unfinished promotion that has marked nodes of ``region``, or 0."""
-    guards = [(s, g) for n, s in nodes.items() if (g := s.original(region, n)) is not None]
+    guards = [(s, g) for n, s in nodes.items() if (g := s.own_guard(region, n)) is not None]
     marked = {g.region_epoch for s, g in guards if g.state == RECOVERING and s.promoted_epoch == g.region_epoch}
     return max(marked - {g.region_epoch for _, g in guards if g.state == MEMBER}, default=0)
 
@@ -182,7 +182,7 @@ def _is_seen(status: Status) -> bool:
 
 def _active_epoch(own: Statuses, mine: History, theirs: History, single_region: bool) -> int:
     """Return the region's epoch if it has a quorum and the other region's epoch is lower, otherwise 0."""
-    top = max((g.region_epoch for n, s in own.items() if (g := s.original(mine.region, n)) is not None), default=0)
+    top = max((g.region_epoch for n, s in own.items() if (g := s.own_guard(mine.region, n)) is not None), default=0)
     votes = [n for n, epoch in votes_at(mine.region, own, single_region).items() if epoch == top]
     return top if len(votes) >= majority(len(own)) and theirs.epoch < top else 0
 
@@ -224,11 +224,10 @@ def _node_refusal(own: Statuses, mine: History, theirs: History, without: Collec
             f"{', '.join(down)} in {region}: unreachable, and would have to be wiped if the other nodes continued "
             f"without it. Start it or, if it is permanently lost, exclude it with {exclude_option(down[0])}"
         )
-    unhealthy = [n for n, s in included.items() if s.reason or s.trouble]
+    unhealthy = [n for n, s in included.items() if s.reason or s.fault]
     if unhealthy:
         return (
-            f"{', '.join(unhealthy)} in {region}: {own[unhealthy[0]].reason or own[unhealthy[0]].trouble}. "
-            "Fix that first"
+            f"{', '.join(unhealthy)} in {region}: {own[unhealthy[0]].reason or own[unhealthy[0]].fault}. Fix that first"
         )
     current = [n for n in mine.nodes if n in included]
     if len(current) < majority(len(own)):
@@ -249,7 +248,7 @@ def _node_refusal(own: Statuses, mine: History, theirs: History, without: Collec
 def _unreplicated_seconds(mine: History, theirs: History, peers: Statuses) -> float | None:
     """For how long the other region acknowledged writes after replication stopped, or None if unknown."""
     if not theirs.epoch:  # replicas have no writes of their own, but a non-voting primary may
-        return None if any(s.original(theirs.region, n) for n, s in peers.items()) else 0.0
+        return None if any(s.own_guard(theirs.region, n) for n, s in peers.items()) else 0.0
     diverged_ms = mine.copied_ms if mine.promoted > theirs.promoted else theirs.copied_ms
     if diverged_ms is None or theirs.until_ms is None:
         return None

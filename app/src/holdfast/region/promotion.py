@@ -46,7 +46,7 @@ def promote_plan(
             f"without {', '.join(sorted(without))}, only {len(included)} nodes remain; "
             f"a quorum needs {majority(len(own))}"
         )
-    ours = {n: g for n in included if (g := own[n].original(region, n)) is not None and g.region_epoch == epoch}
+    ours = {n: g for n in included if (g := own[n].own_guard(region, n)) is not None and g.region_epoch == epoch}
     settled = [n for n, g in ours.items() if g.state == MEMBER]
     promoted = {n: g for n, g in ours.items() if g.state == PROMOTED}
     if settled:
@@ -81,9 +81,9 @@ def check_nodes(own: Statuses, included: list[str]) -> None:
     replicas = [n for n in included if own[n].role == "replica"]
     if replicas:
         raise RegionRefused(f"{', '.join(replicas)}: still a replica; run REPLICAOF NO ONE on it first")
-    unread = [n for n in included if own[n].reason or own[n].trouble]
+    unread = [n for n in included if own[n].reason or own[n].fault]
     if unread:
-        cause = f"{', '.join(unread)}: {own[unread[0]].trouble or own[unread[0]].reason}"
+        cause = f"{', '.join(unread)}: {own[unread[0]].fault or own[unread[0]].reason}"
         raise UnfitNodes(unread, cause, "; fix that first")
 
 

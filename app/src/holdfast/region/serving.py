@@ -38,7 +38,7 @@ class RegionRefused(Exception):
 
 def may_confirm(name: str, own: Statuses, peers: Statuses, region: str) -> str:
     """Return the evidence for confirming the current process of node ``name``, or '' if there is not enough."""
-    guard = own[name].original(region, name)
+    guard = own[name].own_guard(region, name)
     if guard is None or guard.state not in VOTING:
         return ""
     if served_by(peers, region)[0] >= guard.region_epoch:
@@ -48,7 +48,7 @@ def may_confirm(name: str, own: Statuses, peers: Statuses, region: str) -> str:
         for n, s in own.items()
         if n != name
         and s.is_confirmed
-        and (other := s.original(region, n)) is not None
+        and (other := s.own_guard(region, n)) is not None
         and other.state in VOTING
         and other.region_epoch == guard.region_epoch
     ]
@@ -67,7 +67,7 @@ def _is_not_ahead(status: Status, epoch: int) -> bool:
         return False
     if status.role == "replica":
         return True
-    if status.reason or status.trouble == "loading":
+    if status.reason or status.fault == "loading":
         return False
     guard = status.guard
     # A peer fenced above our epoch has served since we did, so our history is the older one.
@@ -76,7 +76,7 @@ def _is_not_ahead(status: Status, epoch: int) -> bool:
 
 def to_fence(own: Statuses, region: str, epoch: int) -> dict[str, Guard]:
     """The guards to be moved to *fenced* at ``epoch``. Raises RegionRefused if a node is at a higher epoch already."""
-    guards = {n: g for n, s in own.items() if (g := s.original(region, n)) is not None}
+    guards = {n: g for n, s in own.items() if (g := s.own_guard(region, n)) is not None}
     above = [n for n, g in guards.items() if g.region_epoch > epoch or (g.region_epoch == epoch and g.state != FENCED)]
     if above:
         top = max(guards[n].region_epoch for n in above)
@@ -93,7 +93,7 @@ def to_self_fence(own: Statuses, region: str, epoch: int, overdue: int) -> dict[
     """
     moves = {}
     for node, status in own.items():
-        guard = status.original(region, node)
+        guard = status.own_guard(region, node)
         if guard is None or guard.state == FENCED:
             continue
         if guard.region_epoch < epoch or guard.region_epoch <= overdue:
@@ -102,7 +102,7 @@ def to_self_fence(own: Statuses, region: str, epoch: int, overdue: int) -> dict[
 
 
 def fenced_at(own: Statuses, region: str, epoch: int) -> list[str]:
-    guards = {n: s.original(region, n) for n, s in own.items()}
+    guards = {n: s.own_guard(region, n) for n, s in own.items()}
     return [n for n, g in guards.items() if g is not None and g.state == FENCED and g.region_epoch >= epoch]
 
 
@@ -131,7 +131,7 @@ def to_unfence(
     unfenced = [
         n
         for n, s in own.items()
-        if (g := s.original(region, n)) is not None and g.state != FENCED and g.region_epoch == epoch
+        if (g := s.own_guard(region, n)) is not None and g.state != FENCED and g.region_epoch == epoch
     ]
     if len({*fenced, *unfenced}) < majority(len(own)):
         raise RegionRefused(
@@ -159,7 +159,7 @@ def _served_last(own: Statuses, nodes: Iterable[str]) -> int:
 
 def _check_successor(own: Statuses, peers: Statuses, region: str, epoch: int, confirmed: bool) -> None:
     """Refuse, unless ``confirmed``, if the other region served more recently. The fence's own epoch does not count."""
-    ours = [n for n, s in own.items() if (g := s.original(region, n)) is not None and g.region_epoch == epoch]
+    ours = [n for n, s in own.items() if (g := s.own_guard(region, n)) is not None and g.region_epoch == epoch]
     last, (peer_epoch, peer) = _served_last(own, ours), served_by(peers, region)
     if peer_epoch > last and not confirmed:
         raise RegionRefused(
@@ -195,5 +195,5 @@ def _fence_advice(own: Statuses, region: str, epoch: int) -> str:
 
 def left_below(own: Statuses, region: str, epoch: int) -> dict[str, int]:
     """Return node -> region epoch for this region's reachable nodes below ``epoch``."""
-    guards = {n: s.original(region, n) for n, s in own.items()}
+    guards = {n: s.own_guard(region, n) for n, s in own.items()}
     return {n: g.region_epoch for n, g in guards.items() if g is not None and g.region_epoch < epoch}

@@ -29,10 +29,22 @@ from dataclasses import replace
 
 from ..nodes.guard import MEMBER, PROMOTED, Guard
 from ..repair.heal import copy_all, move
-from ..repair.plan import Code, Floor, Move, Moved, Progress, Seen, Steps, Stopped, look, majority, ours
+from ..repair.plan import (
+    Code,
+    Done,
+    Floor,
+    NodeState,
+    Progress,
+    Steps,
+    Stopped,
+    SwapGuard,
+    inspect_nodes,
+    majority,
+    ours,
+)
 
 
-def promoted_at(states: dict[str, Seen], region: str) -> tuple[dict[str, Guard], dict[str, Guard]]:
+def promoted_at(states: dict[str, NodeState], region: str) -> tuple[dict[str, Guard], dict[str, Guard]]:
     """Return the guards of the (unsettled, settled) nodes at the highest region epoch."""
     guards = {n: s.guard for n, s in states.items() if s.guard is not None and ours(s.guard, region, n)}
     top = max((g.region_epoch for g in guards.values()), default=0)
@@ -52,7 +64,7 @@ def settle(
 
     The tests pass ``copy=False`` as a negative control.
     """
-    states = yield from look(names)
+    states = yield from inspect_nodes(names)
     waiting, members = promoted_at(states, region)
     waiting = {n: g for n, g in waiting.items() if n not in without}
     if not waiting:
@@ -78,9 +90,9 @@ def settle(
 
 def _move_all(moves: dict[str, tuple[Guard, Guard]]) -> Steps[None]:
     """Change all guards in one round, because requests that see a mix of old and new guards must be retried."""
-    replies = yield [(n, Move(before, after)) for n, (before, after) in moves.items()]
+    replies = yield [(n, SwapGuard(before, after)) for n, (before, after) in moves.items()]
     for (name, (before, after)), reply in zip(moves.items(), replies, strict=True):
-        if not isinstance(reply, Moved):
+        if not isinstance(reply, Done):
             yield from move(name, before, after)
 
 
@@ -97,10 +109,10 @@ def _check_all_promoted(names: tuple[str, ...], waiting: dict[str, Guard], witho
         raise Stopped(Code.NO_MAJORITY, f"only {len(waiting)} nodes remain; a quorum needs {majority(names)}")
 
 
-def _copy(guards: dict[str, Guard], states: dict[str, Seen], progress: Progress) -> Steps[None]:
+def _copy(guards: dict[str, Guard], states: dict[str, NodeState], progress: Progress) -> Steps[None]:
     floor = max(states[n].floor for n in guards)
     replies = yield [(n, Floor(g, floor)) for n, g in guards.items()]
-    if not all(isinstance(t, Moved) for t in replies):
+    if not all(isinstance(t, Done) for t in replies):
         raise Stopped(Code.UNREACHABLE, "a node is unreachable or its guard changed; run this again")
     first, *rest = guards
     for source, target in [(n, first) for n in rest] + [(first, n) for n in rest]:

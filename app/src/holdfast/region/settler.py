@@ -20,7 +20,7 @@ from ..nodes.guard import PROMOTED, Guard
 from ..nodes.pool import Nodes
 from ..repair.driver import RepairNodes
 from ..repair.merge_ap import ApMerge, MergeFailed
-from ..repair.plan import Code, Progress, Stopped, check_recorded, look
+from ..repair.plan import Code, Progress, Stopped, check_recorded, inspect_nodes
 from ..settings import NodeSettings, Settings
 from ..telemetry.logs import LOG, event
 from .settle import promoted_at, settle
@@ -36,7 +36,7 @@ def settle_region(
 ) -> dict[str, Guard]:
     """Returns the guards of the nodes that were made members now. Raises Stopped."""
     with RepairNodes(settings) as nodes:
-        states = nodes.drive(look(nodes.names))
+        states = nodes.drive(inspect_nodes(nodes.names))
         check_recorded(states, nodes.names)
         waiting, members = promoted_at(states, settings.region)
         for node, guard in waiting.items():

@@ -55,7 +55,7 @@ def dump(status: Status) -> dict[str, Any]:
         fields["fenced_from"] = status.fenced_from
     unset = Status(True)
     fields |= {name: getattr(status, name) for name in _OPTIONAL if getattr(status, name) != getattr(unset, name)}
-    problems = [p for p in (status.reason, status.trouble) if p]
+    problems = [p for p in (status.reason, status.fault) if p]
     return fields | ({"problem": "; ".join(problems)} if problems else {})
 
 
@@ -78,6 +78,6 @@ def load(name: str, fields: Mapping[str, Any]) -> Status:
         guard=guard,
         fenced_from=fields.get("fenced_from", ""),
         heartbeat_ms=round(datetime.fromisoformat(beat).timestamp() * 1000) if beat else None,
-        trouble=fields.get("problem", ""),
+        fault=fields.get("problem", ""),
         **{field: fields[field] for field in _OPTIONAL if field in fields},
     )

@@ -96,7 +96,7 @@ def _cannot_commit(old: Statuses, epoch: int, votes: tuple[str, ...]) -> bool:
 
 def pending(old: Statuses, new: Statuses, region: str) -> int:
     """The epoch of the switchover that fenced ``region``, unless either region is seen to have served since; else 0."""
-    own = [node for name, node in old.items() if node.original(region, name)]
+    own = [node for name, node in old.items() if node.own_guard(region, name)]
     epoch = max(map(_epoch, own), default=0)
     return epoch if all(node.served_at < epoch for node in own) and served_by(new, region)[0] < epoch else 0
 
@@ -173,7 +173,7 @@ class Switchover:
 
     def _guards(self, old: Statuses) -> dict[str, Guard]:
         """The old primaries' guards. Raises RegionRefused if another command has fenced one of them."""
-        guards = {name: guard for name, node in old.items() if (guard := node.original(self.old, name))}
+        guards = {name: guard for name, node in old.items() if (guard := node.own_guard(self.old, name))}
         for name, guard in guards.items():
             ours = guard.region_epoch == _epoch(old[name]) == self.epoch
             if not ours and (guard.state == FENCED or guard.region_epoch >= self.epoch):
@@ -181,7 +181,7 @@ class Switchover:
         return guards
 
     def _unready(self, old: Statuses, new: Statuses) -> str:
-        if down := [name for name, node in old.items() if not node.original(self.old, name)]:
+        if down := [name for name, node in old.items() if not node.own_guard(self.old, name)]:
             return f"{self.new} does not see {', '.join(down)} in {self.old} as a running primary"
         if down := [name for name, node in new.items() if node.link != "up"]:
             return f"{', '.join(down)} in {self.new} is not replicating"

@@ -33,7 +33,7 @@ ATTEMPTS, PAUSE_SEC = 3, 0.5
 DIGEST_MATCHES: list[bytes] = []
 
 
-class Unread(Exception):
+class ReadFailed(Exception):
     """A node could not be read completely."""
 
     def __init__(self, node: str, reason: str) -> None:
@@ -44,7 +44,9 @@ class Unread(Exception):
 class Call:
     """A read in flight. Reads are idempotent, so it is retried on failure."""
 
-    def __init__(self, link: NodeLink, error_type: type[Unread], args: tuple[Any, ...], script: Script | None) -> None:
+    def __init__(
+        self, link: NodeLink, error_type: type[ReadFailed], args: tuple[Any, ...], script: Script | None
+    ) -> None:
         self._link, self._failed, self._args, self._script = link, error_type, args, script
         self._future = self._send()
 
@@ -78,7 +80,7 @@ class Reads:
         nodes: Mapping[str, Address],
         access: RedisAccess,
         timeout_sec: float,
-        error_type: type[Unread] = Unread,
+        error_type: type[ReadFailed] = ReadFailed,
         contents: bool = False,
     ) -> None:
         self._failed, self._contents = error_type, "1" if contents else ""
@@ -94,7 +96,7 @@ class Reads:
     def page(self, node: str, cursor: bytes, keys: int = PAGE_KEYS) -> Call:
         return self._script(node, scripts.REGION_COMPARE_PAGE, (), (cursor, keys, self._contents))
 
-    def some(self, node: str, keys: list[bytes], expected: str = "") -> Call:
+    def lookup(self, node: str, keys: list[bytes], expected: str = "") -> Call:
         """Look up ``keys``. The reply is an empty list if the digest of their versions equals ``expected``."""
         return self._script(node, scripts.REGION_COMPARE_SOME, tuple(keys), (expected, self._contents))
 
@@ -137,7 +139,7 @@ class Walk:
         for node in self._nodes:
             try:
                 yield from prefetch(self._start_lookups(node, scanned))
-            except Unread as error:
+            except ReadFailed as error:
                 self.unread[error.node] = error.why
             scanned.append(node)
 
@@ -145,7 +147,7 @@ class Walk:
         for flat in self._new_on(node, scanned):
             keys, expected = flat[::4], digest(flat)
             others = [n for n in self._nodes if n not in scanned and n != node and n not in self.unread]
-            yield Page(node, keys, flat, {n: self._own.some(n, keys, expected) for n in others})
+            yield Page(node, keys, flat, {n: self._own.lookup(n, keys, expected) for n in others})
 
     def _new_on(self, node: str, scanned: list[str]) -> Iterator[list[bytes]]:
         """Yield pages of the keys on ``node`` that none of the already ``scanned`` nodes has."""
@@ -153,14 +155,14 @@ class Walk:
         if not scanned:
             yield from pages
             return
-        lookups = ((flat, {n: self._own.some(n, flat[::4], digest(flat)) for n in scanned}) for flat in pages)
+        lookups = ((flat, {n: self._own.lookup(n, flat[::4], digest(flat)) for n in scanned}) for flat in pages)
         for flat, calls in prefetch(lookups):
             yield from self._without(flat, calls)
 
     def _without(self, flat: list[bytes], calls: dict[str, Call]) -> Iterator[list[bytes]]:
         kept = set(range(len(flat) // 4))
         for earlier, call in calls.items():
-            rows = self._answer(earlier, call)
+            rows = self._reply(earlier, call)
             if rows == DIGEST_MATCHES:
                 return
             if rows is not None:
@@ -179,14 +181,14 @@ class Walk:
             call = self._own.page(node, cursor, keys) if cursor != b"0" else None
             yield flat
 
-    def _answer(self, node: str, call: Call) -> list[bytes] | None:
+    def _reply(self, node: str, call: Call) -> list[bytes] | None:
         """Return the reply, or None if the node is no longer readable. The scan then continues without it."""
         if node in self.unread:
             return None
         try:
             reply: list[bytes] = call.result()
             return reply
-        except Unread as error:
+        except ReadFailed as error:
             self.unread[node] = error.why
             return None
 

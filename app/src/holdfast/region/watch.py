@@ -106,7 +106,7 @@ class PeerWatch:
         return None if beat is None else time.monotonic() - beat[1]
 
     def _poll(self) -> None:
-        self._learn(self._peers.ask(brief=True).wait())
+        self._learn(self._peers.poll(brief=True).wait())
 
     def _heartbeat(self) -> None:
         """Read the heartbeat of each node that is a replica. Never blocks."""
@@ -168,7 +168,7 @@ class LeaseWatch(PeerWatch):
         )
 
     def _poll(self) -> None:
-        sent, poll = ticks.boottime(), self._peers.ask(brief=True)
+        sent, poll = ticks.boottime(), self._peers.poll(brief=True)
         if not self._standby_grants and self._nodes.guards.served_epoch():
             [named] = self._witness.ask_region().wait()
             if isinstance(named, Answer) and named.value == self._settings.region.encode():
@@ -228,7 +228,7 @@ class RegionWatch(PeerWatch):
         return self._statuses.get(node, Status(False, "not checked yet"))
 
     def _poll(self) -> None:
-        own_poll, peer_poll = self._own.ask(), self._peers.ask(brief=True)
+        own_poll, peer_poll = self._own.poll(), self._peers.poll(brief=True)
         own, peers = own_poll.wait(), peer_poll.wait()
         for node, status in own.items():
             if status.role == "replica" and status.heartbeat_ms is not None:
@@ -260,7 +260,7 @@ class RegionWatch(PeerWatch):
         """Confirm restarted nodes, and return the names of those that cannot be confirmed yet."""
         region, waiting = self._settings.region, []
         for node, status in own.items():
-            guard = status.original(region, node)
+            guard = status.own_guard(region, node)
             if guard is None or guard.state not in VOTING or status.is_confirmed or status.clock_ms is None:
                 continue
             reason, latest = may_confirm(node, own, peers, region), status.clock_ms + CONFIRM_WITHIN_MS
@@ -284,7 +284,7 @@ class RegionWatch(PeerWatch):
         for node, status in own.items():
             if not status.reachable:
                 continue
-            guard = status.original(self._settings.region, node)
+            guard = status.own_guard(self._settings.region, node)
             before, now = self._states.get(node), guard.state if guard is not None else "copy"
             self._states[node] = now
             if guard is None or before in (None, now) or now not in _AUDITED or (now == MEMBER and before != PROMOTED):

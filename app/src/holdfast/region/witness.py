@@ -72,9 +72,9 @@ def perform(
     def execute(step: Action) -> Any:
         match step:
             case Step.POLL_OWN:
-                return own.ask().wait()
+                return own.poll().wait()
             case Step.POLL_PEERS:
-                return peers.ask().wait()
+                return peers.poll().wait()
             case Step.READ_WITNESS:
                 return (view := witness.poll()) and view.record
             case Swap(old, new):

@@ -154,7 +154,7 @@ class Bootstrap:
         if not self._settings.peers:
             return [], []
         with RegionNodes(self._settings.peers, self._settings.redis, self._timeout) as peers:
-            statuses = peers.ask().wait()
+            statuses = peers.poll().wait()
         guards = {n: s.guard for n, s in statuses.items() if s.guard is not None}
         guarded = [f"{n}: {g.state} in {g.region} at region epoch {g.region_epoch}" for n, g in guards.items()]
         return guarded, [f"{n}: {reason}" for n, reason in hidden(statuses).items()]

@@ -22,7 +22,17 @@ from .driver import RepairNodes
 from .heal import Healed, heal, raise_epoch_of_majority, readmit
 from .last_resort import check_unfenced, heal_all, readmit_all
 from .merge_ap import ApMerge, MergeFailed
-from .plan import Code, Seen, Stopped, check_recorded, check_settled, look, majority, split, valid
+from .plan import (
+    Code,
+    NodeState,
+    Stopped,
+    check_recorded,
+    check_settled,
+    inspect_nodes,
+    majority,
+    raise_interrupted,
+    valid,
+)
 
 PROGRESS_INTERVAL_SEC = 1.0
 #: The output counts all keys in doubt, but lists only this many.
@@ -99,7 +109,7 @@ class RepairCommand:
         return int(Code.OK)
 
     def _run(self, requested: tuple[str, ...], suspects: frozenset[str], confirm: str | None, check: bool) -> None:
-        states = self._nodes.drive(look(self._names))
+        states = self._nodes.drive(inspect_nodes(self._names))
         check_recorded(states, self._names)
         check_settled(states, self._region)
         absent = [n for n in self._names if n not in states]
@@ -112,7 +122,7 @@ class RepairCommand:
             heal=targets,
             absent=absent,
             majority_can_vote=not no_quorum,
-            interrupted_raise=split(voters, self._names),
+            interrupted_raise=raise_interrupted(voters, self._names),
             check=check,
         )
         if no_quorum:
@@ -120,7 +130,7 @@ class RepairCommand:
             return
         if check:
             return
-        if split(voters, self._names):
+        if raise_interrupted(voters, self._names):
             self._nodes.drive(raise_epoch_of_majority(self._names, self._region, suspects))
         for done, target in enumerate(targets):
             self._heal(target, suspects - set(targets[:done]))
@@ -131,7 +141,7 @@ class RepairCommand:
         healed = self._nodes.drive(
             heal(target, self._names, self._region, fresh, self._progress(target), suspects=suspects)
         )
-        self._merge_ap(target, healed.guard, self._nodes.drive(look(self._names)))
+        self._merge_ap(target, healed.guard, self._nodes.drive(inspect_nodes(self._names)))
         guard = self._readmit(target, healed)
         self._events.emit(
             "REPAIR_MEMBER", node=target, membership_epoch=guard.membership_epoch, incarnation=guard.incarnation
@@ -140,7 +150,7 @@ class RepairCommand:
     def _readmit(self, target: str, healed: Healed) -> Guard:
         return self._nodes.drive(readmit(target, healed, self._names, self._region))
 
-    def _merge_ap(self, target: str, guard: Guard, states: dict[str, Seen]) -> None:
+    def _merge_ap(self, target: str, guard: Guard, states: dict[str, NodeState]) -> None:
         merge = ApMerge(self._nodes, target, guard, self._settings.max_clock_drift_ms)
         merge_all(merge, target, [n for n in self._names if n != target and n in states], self._events)
 
@@ -154,7 +164,7 @@ class RepairCommand:
         """
         timeout = max(2.0, self._settings.network_timeout_sec)
         with RegionNodes(self._settings.peers, self._settings.redis, timeout) as peers:
-            states = peers.ask().wait()
+            states = peers.poll().wait()
         epoch, peer = superseded_by(states, self._region)
         if epoch:
             raise Stopped(
@@ -183,7 +193,7 @@ class RepairCommand:
             )
 
     def _repair_without_quorum(
-        self, states: dict[str, Seen], absent: list[str], confirm: str | None, check: bool, intact: frozenset[str]
+        self, states: dict[str, NodeState], absent: list[str], confirm: str | None, check: bool, intact: frozenset[str]
     ) -> None:
         check_unfenced(states)
         unseen = [n for n, s in self._peers().items() if not s.reachable]

@@ -15,23 +15,23 @@ from ..nodes.scripts import Script
 from ..settings import NodeSettings
 from .plan import (
     Compare,
+    Done,
+    DropKeys,
     Fetch,
     Fetched,
     Floor,
-    Forget,
-    Look,
+    Inspect,
     Merge,
-    Move,
-    Moved,
+    NodeState,
     Older,
     Page,
     Promise,
     Round,
     Rows,
-    Seen,
     Step,
+    StepReply,
     Steps,
-    Told,
+    SwapGuard,
 )
 
 #: The SCAN COUNT and the size limit of one fetch. Both keep a call from blocking a node for over a few milliseconds.
@@ -69,7 +69,7 @@ class RepairNodes:
         """Run several scripts in parallel."""
         return self._links.run(calls, self._timeout)
 
-    def _round(self, requests: Round) -> list[Told]:
+    def _round(self, requests: Round) -> list[StepReply]:
         outcomes = self.ask_all([(node, *_command(request)) for node, request in requests])
         replies = [_parse_reply(request, outcome) for (_, request), outcome in zip(requests, outcomes, strict=True)]
         if any(isinstance(t, NotDone) for t in replies):
@@ -84,9 +84,9 @@ def _fields(guard: Guard | None) -> list[Any]:
 
 
 def _command(step: Step) -> tuple[Script, list[Any], list[Any]]:
-    if isinstance(step, Look):
+    if isinstance(step, Inspect):
         return scripts.REPAIR_LOOK, [scripts.GUARD, scripts.LEASE_KEY, scripts.CP_STATE], []
-    if isinstance(step, Move):
+    if isinstance(step, SwapGuard):
         keys: list[Any] = [scripts.GUARD, scripts.PEERS, scripts.CP_STATE]
         args = [*_fields(step.expected), *_fields(step.new), step.history, step.new.nodes]
         return scripts.REPAIR_MOVE, keys, args if step.batch is None else [*args, step.batch]
@@ -103,7 +103,7 @@ def _command(step: Step) -> tuple[Script, list[Any], list[Any]]:
         return scripts.REPAIR_PROMISES, [scripts.GUARD], [*expected, step.promises]
     if isinstance(step, Floor):
         return scripts.REPAIR_FLOOR, [scripts.GUARD, scripts.CP_STATE], [*expected, step.floor]
-    if isinstance(step, Forget):
+    if isinstance(step, DropKeys):
         keys = [scripts.GUARD, scripts.CP_STATE, *(scripts.cp_key(key) for key, _ in step.rows)]
         return scripts.CP_COLLECT_DROP, keys, [*expected, "", *(tag for _, tag in step.rows)]
     keys = scripts.cp_keys(step.key)
@@ -115,15 +115,15 @@ def _command(step: Step) -> tuple[Script, list[Any], list[Any]]:
     return scripts.CP_STORE, keys, [*expected, register.tag, register.kind, register.value or b"", step.request.vouched]
 
 
-def _parse_reply(step: Step, outcome: Answer | Failed) -> Told:
+def _parse_reply(step: Step, outcome: Answer | Failed) -> StepReply:
     if isinstance(outcome, Failed):
         return NotDone(outcome.reason, outcome.certain)
     head, *rest = outcome.value
     if head == b"GUARD":
         return GuardMismatch(Guard.from_fields(rest))
-    if isinstance(step, Look):
+    if isinstance(step, Inspect):
         guard, others, run_id, floor, history, marked, batch = rest
-        return Seen(
+        return NodeState(
             Guard.from_fields(guard),
             others == 0,
             run_id.decode(),
@@ -132,8 +132,8 @@ def _parse_reply(step: Step, outcome: Answer | Failed) -> Told:
             marked == b"1",
             batch.decode(),
         )
-    if isinstance(step, Move | Promise | Floor | Forget):
-        return Moved()
+    if isinstance(step, SwapGuard | Promise | Floor | DropKeys):
+        return Done()
     if isinstance(step, Page):
         return Rows(rest[0].decode(), rest[1].decode(), *rest[2:])
     if isinstance(step, Compare):
@@ -142,5 +142,5 @@ def _parse_reply(step: Step, outcome: Answer | Failed) -> Told:
     if isinstance(step, Fetch):
         return Fetched(*rest)
     if isinstance(step, Merge):
-        return Moved() if head == b"OK" else NotDone("floor", True)
+        return Done() if head == b"OK" else NotDone("floor", True)
     return stored(step.request.register, *rest) if isinstance(step.request, Store) else queried(*rest)

@@ -58,23 +58,23 @@ from ..versions import NO_TAG
 from .plan import (
     Code,
     Compare,
+    Done,
+    DropKeys,
     Fetch,
     Fetched,
     Floor,
-    Forget,
     Merge,
-    Move,
-    Moved,
     Older,
     Page,
     Progress,
     Promise,
     Rows,
+    StepReply,
     Steps,
     Stopped,
-    Told,
+    SwapGuard,
     check_target,
-    look,
+    inspect_nodes,
     majority,
     older_on,
     valid,
@@ -111,7 +111,7 @@ def heal(
     The tests turn off ``raise_epoch`` and ``take_floor`` as negative controls.
     """
     without = suspects | {target}
-    states = yield from look(names)
+    states = yield from inspect_nodes(names)
     before = check_target(target, states, region)
     voters = valid(states, names, region, without)
     if len(voters) < majority(names):
@@ -155,8 +155,8 @@ def fill(
 def move(target: str, expected: Guard | None, new: Guard, history: int = 0) -> Steps[None]:
     """Compare-and-swap one guard. If a reply is lost, the retry detects that the change was applied."""
     for _attempt in range(ATTEMPTS):
-        (reply,) = yield [(target, Move(expected, new, history))]
-        if isinstance(reply, Moved) or (isinstance(reply, GuardMismatch) and reply.guard == new):
+        (reply,) = yield [(target, SwapGuard(expected, new, history))]
+        if isinstance(reply, Done) or (isinstance(reply, GuardMismatch) and reply.guard == new):
             return
         if isinstance(reply, GuardMismatch):
             raise Stopped(Code.OVERTAKEN, f"{target}: another process changed its guard; run this again")
@@ -167,7 +167,7 @@ def raise_epoch_of_majority(names: tuple[str, ...], region: str, without: frozen
     """Step 2. Returns the epoch that a majority of ``names``, all valid and none of ``without``, has reached."""
     goal = 0
     for _attempt in range(ATTEMPTS):
-        states = yield from look(names)
+        states = yield from inspect_nodes(names)
         voters = valid(states, names, region, without)
         if len(voters) < majority(names):
             continue
@@ -176,13 +176,13 @@ def raise_epoch_of_majority(names: tuple[str, ...], region: str, without: frozen
             return goal
         behind = {n: g for n, g in voters.items() if g.membership_epoch < top}
         if behind:  # finish an interrupted raise first, so that no node is ever two epochs behind
-            yield [(n, Move(g, replace(g, membership_epoch=top))) for n, g in behind.items()]
+            yield [(n, SwapGuard(g, replace(g, membership_epoch=top))) for n, g in behind.items()]
             continue
         goal = goal or top + 1
         if top >= goal:
             continue
         # Raise all in one round, because requests that see two different epochs must be retried.
-        yield [(n, Move(g, replace(g, membership_epoch=goal))) for n, g in voters.items()]
+        yield [(n, SwapGuard(g, replace(g, membership_epoch=goal))) for n, g in voters.items()]
     raise Stopped(Code.NO_MAJORITY, "the membership epoch could not be raised on a quorum; run this again")
 
 
@@ -191,14 +191,14 @@ def _sync_floor(
 ) -> Steps[None]:
     """Raise the target's floor to the sources', then remove its keys at or below the floor that no source has."""
     for _attempt in range(ATTEMPTS):
-        states = yield from look(names)
+        states = yield from inspect_nodes(names)
         sources = {n: g for n, g in valid(states, names, region, without).items() if g.membership_epoch >= epoch}
         if len(sources) < majority(names):
             continue
         floor = max(states[n].floor for n in sources)
         replies = yield [(target, Floor(guard, floor))]
         _check_guard_unchanged(target, replies)
-        if isinstance(replies[0], Moved) and (not floor or (yield from _sweep(target, guard, floor, sources))):
+        if isinstance(replies[0], Done) and (not floor or (yield from _sweep(target, guard, floor, sources))):
             return
     raise Stopped(Code.NO_MAJORITY, f"{target}: needs the tombstone floor of {majority(names)} others; run this again")
 
@@ -228,9 +228,9 @@ def _sweep(target: str, guard: Guard, floor: str, sources: dict[str, Guard]) -> 
         }
         obsolete = tuple((key, tag) for key, tag in old if key not in present)
         if obsolete:
-            replies = yield [(target, Forget(guard, obsolete))]
+            replies = yield [(target, DropKeys(guard, obsolete))]
             _check_guard_unchanged(target, replies)
-            if not isinstance(replies[0], Moved):
+            if not isinstance(replies[0], Done):
                 return False
         cursor, run_id = page.cursor, page.run_id
         if cursor == "0":
@@ -248,7 +248,7 @@ def _copy_from_majority(
 ) -> Steps[Guard]:
     completed: list[str] = []
     for attempt in range(ATTEMPTS):
-        states = yield from look(names)
+        states = yield from inspect_nodes(names)
         voters = valid(states, names, region, without)
         for source, source_guard in voters.items():
             if source not in completed and source_guard.membership_epoch >= epoch:
@@ -294,7 +294,7 @@ def copy_all(target: str, guard: Guard, source: str, source_guard: Guard, progre
                 case Fetch(_, keys), Fetched(count, registers):
                     copied += count
                     waiting += [Merge(guard, registers), *([Fetch(source_guard, keys[count:])] if keys[count:] else [])]
-                case Merge() | Promise(), Moved():
+                case Merge() | Promise(), Done():
                     pass
                 case _, GuardMismatch(now) if node == source and now is not None and _raised(step.guard, now):
                     source_guard = max(source_guard, now, key=lambda g: g.membership_epoch)
@@ -316,7 +316,7 @@ def readmit(target: str, healed: Healed, names: tuple[str, ...], region: str) ->
     """Step 4. Return the target's *member* guard, following any concurrent raise of the others' epoch."""
     current = healed.guard
     for _attempt in range(ATTEMPTS):
-        states = yield from look(names)
+        states = yield from inspect_nodes(names)
         voters = valid(states, names, region, frozenset({target}))
         if len(voters) < majority(names):
             continue
@@ -346,7 +346,7 @@ def _raised(before: Guard, after: Guard) -> bool:
     )
 
 
-def _check_guard_unchanged(target: str, replies: list[Told]) -> None:
+def _check_guard_unchanged(target: str, replies: list[StepReply]) -> None:
     if any(isinstance(t, GuardMismatch) for t in replies):
         raise Stopped(
             Code.OVERTAKEN,

@@ -19,10 +19,22 @@ from dataclasses import replace
 from ..nodes.guard import FENCED, MEMBER, RECOVERING, Guard, recorded_by
 from .doubt import doubtful
 from .heal import copy_all, move
-from .plan import Code, Floor, Moved, Progress, Seen, Steps, Stopped, look, majority, ours, top_region_epoch
+from .plan import (
+    Code,
+    Done,
+    Floor,
+    NodeState,
+    Progress,
+    Steps,
+    Stopped,
+    inspect_nodes,
+    majority,
+    ours,
+    top_region_epoch,
+)
 
 
-def usable(states: dict[str, Seen], names: tuple[str, ...], region: str) -> list[str]:
+def usable(states: dict[str, NodeState], names: tuple[str, ...], region: str) -> list[str]:
     """The nodes whose data is merged. Data from an older region epoch is excluded once a majority has a newer one."""
     for name, s in states.items():
         if s.guard is None and not s.empty:
@@ -42,7 +54,7 @@ def usable(states: dict[str, Seen], names: tuple[str, ...], region: str) -> list
     return chosen
 
 
-def check_unfenced(states: dict[str, Seen]) -> None:
+def check_unfenced(states: dict[str, NodeState]) -> None:
     """Raise Stopped if a node is fenced: the other region is active at a higher epoch, or is about to be."""
     fenced = {n: s.guard.region_epoch for n, s in states.items() if s.guard is not None and s.guard.state == FENCED}
     if fenced:
@@ -66,7 +78,7 @@ def heal_all(
 
     ``intact``: the nodes that were valid. ``in_doubt`` receives the keys that may have been deleted (repair/doubt.py).
     """
-    states = yield from look(names)
+    states = yield from inspect_nodes(names)
     present = usable(states, names, region)
     known = [s.guard for n, s in states.items() if s.guard is not None and n in present]
     region_epoch = max((g.region_epoch for g in known), default=1)
@@ -77,10 +89,10 @@ def heal_all(
         yield from move(name, states[name].guard, guard, max(states[n].history for n in present))
     # Give every node the highest floor, but keep registers below it, because one may be a value's last copy. This can
     # undo a collected delete, so such keys are reported.
-    states = yield from look(names)
+    states = yield from inspect_nodes(names)
     floor = max(s.floor for s in states.values())
     replies = yield [(n, Floor(g, floor)) for n, g in guards.items()]
-    if not all(isinstance(t, Moved) for t in replies):
+    if not all(isinstance(t, Done) for t in replies):
         raise Stopped(Code.UNREACHABLE, "a node is unreachable; run this again")
     in_doubt((yield from doubtful(guards, floor, intact)))
     first, *rest = present

@@ -11,13 +11,13 @@ from ..cp.contract import GuardedRequest, NotDone, Reply
 from ..cp.registers import Read, Verdict
 from ..nodes.guard import Guard
 from .heal import ATTEMPTS
-from .plan import Code, Moved, Page, Progress, Promise, Rows, Steps, Stopped, older_on
+from .plan import Code, Done, Page, Progress, Promise, Rows, Steps, Stopped, older_on
 
 #: Keys read in one round; bounds the memory (a value has at most MAX_VALUE_BYTES).
 CHUNK = 16
 
 
-def level(voters: dict[str, Guard], progress: Progress) -> Steps[None]:
+def sync_voters(voters: dict[str, Guard], progress: Progress) -> Steps[None]:
     """Give each of ``voters`` (at least a majority) everything that any of them had at the start. Raises Stopped."""
     for source in voters:
         cursor, run_id, scanned, copied = "0", "", 0, 0
@@ -39,7 +39,7 @@ def _page(voters: dict[str, Guard], source: str, cursor: str) -> Steps[tuple[Row
         if isinstance(page, Rows):
             replies = (yield [(n, Promise(g, page.promises)) for n, g in others.items()]) if page.promises else []
             older = yield from older_on(others, page)
-            if older is not None and all(isinstance(t, Moved) for t in replies):
+            if older is not None and all(isinstance(t, Done) for t in replies):
                 return page, sorted({key for tags in older for key in tags})
     raise Stopped(Code.UNREACHABLE, "a node failed or was repaired during the key comparison; run this again")
 

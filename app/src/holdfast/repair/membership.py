@@ -34,19 +34,19 @@ from dataclasses import dataclass, replace
 from ..cp.contract import NotDone
 from ..nodes.guard import LEFT, MEMBER, Guard, membership_matches, recorded, recorded_by
 from .heal import ATTEMPTS, fill, move
-from .level import level
+from .level import sync_voters
 from .plan import (
     Code,
-    Move,
-    Moved,
+    Done,
+    NodeState,
     Progress,
     Round,
-    Seen,
     Steps,
     Stopped,
+    SwapGuard,
     check_settled,
     check_target,
-    look,
+    inspect_nodes,
     majority,
     ours,
     valid,
@@ -67,7 +67,7 @@ class Goal:
     def required(self) -> tuple[str, ...]:
         return tuple(n for n in self.names if n not in self.without)
 
-    def way(self, members: tuple[str, ...]) -> list[tuple[str, ...]]:
+    def transitions(self, members: tuple[str, ...]) -> list[tuple[str, ...]]:
         """The membership after each step, starting from ``members``. Lost nodes are removed before reachable ones."""
         current, sets = set(members), []
         leaving = sorted(current - self.wanted, key=lambda n: (n in self.without, n), reverse=True)
@@ -83,10 +83,10 @@ class Claim:
 
     members: tuple[str, ...]
     guards: dict[str, Guard]
-    seen: dict[str, Seen]
+    seen: dict[str, NodeState]
 
 
-def members_of(states: dict[str, Seen], goal: Goal) -> tuple[str, ...]:
+def members_of(states: dict[str, NodeState], goal: Goal) -> tuple[str, ...]:
     """Return the current membership. Raises Stopped unless every node that the change needs is reachable."""
     if down := [n for n in goal.required if n not in states]:
         fix = "start it and run this again"
@@ -100,7 +100,7 @@ def members_of(states: dict[str, Seen], goal: Goal) -> tuple[str, ...]:
     if not membership_matches(current, goal.names, goal.changing):
         raise Stopped(Code.WRONG_NODE, f"the recorded membership is {current}; correct NODES and CHANGING_NODES")
     members = tuple(current.split(","))
-    for each in (members, *goal.way(members)):
+    for each in (members, *goal.transitions(members)):
         if len(set(each) - goal.without) < majority(each):
             gone = ", ".join(sorted(goal.without))
             raise Stopped(Code.NO_MAJORITY, f"{', '.join(each)} would have no quorum without {gone}; start those nodes")
@@ -143,16 +143,16 @@ class Change(ABC):
             for node in sorted(set(self.goal.required) - self.goal.wanted - set(claim.members) - handed_over):
                 yield from self.retire(node, claim)
                 handed_over.add(node)
-            transitions = self.goal.way(claim.members)
+            transitions = self.goal.transitions(claim.members)
             if not transitions:
                 return
-            yield from self.level(claim)
+            yield from self.sync(claim)
             yield from self.switch(claim, transitions[0])
 
     def claim(self) -> Steps[Claim]:
         """Step 1. A lost reply counts as a failure, because another run may have made the same change."""
         for _attempt in range(ATTEMPTS):
-            states = yield from look(self.goal.required)
+            states = yield from inspect_nodes(self.goal.required)
             members = members_of(states, self.goal)
             voters = valid(states, members, self.goal.region, frozenset())
             if non_voting := [n for n in members if n not in voters and n not in self.goal.without]:
@@ -161,16 +161,16 @@ class Change(ABC):
             guards = {
                 n: replace(voters[n], membership_epoch=epoch, nodes=recorded(members)) for n in members if n in voters
             }
-            replies = yield [(n, Move(voters[n], g, batch=states[n].batch)) for n, g in guards.items()]
-            if all(isinstance(t, Moved) for t in replies):
+            replies = yield [(n, SwapGuard(voters[n], g, batch=states[n].batch)) for n, g in guards.items()]
+            if all(isinstance(t, Done) for t in replies):
                 self.moved(members, epoch)
                 return Claim(members, guards, states)
         raise Stopped(Code.OVERTAKEN, "another process is changing the guards; run this again when it is done")
 
-    def level(self, claim: Claim) -> Steps[None]:
+    def sync(self, claim: Claim) -> Steps[None]:
         """Step 2: sync all keys if the number of members is even."""
         if len(claim.members) % 2 == 0:
-            yield from level(claim.guards, self.progress("all"))
+            yield from sync_voters(claim.guards, self.progress("all"))
 
     def switch(self, claim: Claim, members: tuple[str, ...]) -> Steps[None]:
         """Steps 3 and 4: fill the joining node, if any, and record the new membership."""
@@ -188,14 +188,14 @@ class Change(ABC):
             self.fill_ap(node, guard, claim)
             yield from move(node, guard, after(guard))
         moves: Round = [
-            (n, Move(g, after(g), batch=claim.seen[n].batch)) for n, g in claim.guards.items() if n in members
+            (n, SwapGuard(g, after(g), batch=claim.seen[n].batch)) for n, g in claim.guards.items() if n in members
         ]
         for _attempt in range(ATTEMPTS):
             replies = yield moves
             moves = [request for request, t in zip(moves, replies, strict=True) if isinstance(t, NotDone)]
             if not moves:
                 break
-        states = yield from look(self.goal.required)
+        states = yield from inspect_nodes(self.goal.required)
         if members_of(states, self.goal) != members:
             reason = "a repair, another membership change or an instance without CHANGING_NODES interfered"
             raise Stopped(Code.OVERTAKEN, f"{reason}; run this again when it has finished")

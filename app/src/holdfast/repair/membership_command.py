@@ -14,7 +14,7 @@ from .command import EventPrinter, RepairCommand, merge_all
 from .driver import RepairNodes
 from .membership import Change, Claim, Goal, members_of
 from .merge_ap import ApMerge, MergeFailed
-from .plan import Code, Progress, Stopped, look, split, valid
+from .plan import Code, Progress, Stopped, inspect_nodes, raise_interrupted, valid
 
 #: The pause after each guard change, so that no request is hit by two of them.
 PAUSE_SEC = 1.0
@@ -45,12 +45,14 @@ class MembersCommand(Change):
         return int(Code.OK)
 
     def _run(self, check: bool) -> None:
-        states = self._nodes.drive(look(self.goal.required))
+        states = self._nodes.drive(inspect_nodes(self.goal.required))
         members = members_of(states, self.goal)
         voters = valid(states, members, self.goal.region, frozenset())
         non_voting = [n for n in members if n in states and n not in voters]
-        self._events.emit("MEMBERS_PLAN", now=members, heal=non_voting, steps=self.goal.way(members), check=check)
-        if non_voting or split(voters, members):
+        self._events.emit(
+            "MEMBERS_PLAN", now=members, heal=non_voting, steps=self.goal.transitions(members), check=check
+        )
+        if non_voting or raise_interrupted(voters, members):
             code = RepairCommand(self._settings.only(members)).run(non_voting, False, None, check)
             if code:
                 raise Stopped(Code(code), "some nodes are not voting and their repair failed; see holdfast health")

@@ -41,12 +41,12 @@ class Stopped(Exception):
 
 
 @dataclass(frozen=True, slots=True)
-class Look:
-    """Read the guard, the server's run ID, and whether the node is otherwise empty. The reply is ``Seen``."""
+class Inspect:
+    """Read the guard, the server's run ID, and whether the node is otherwise empty. The reply is ``NodeState``."""
 
 
 @dataclass(frozen=True, slots=True)
-class Move:
+class SwapGuard:
     """Atomically replace the guard ``expected`` with ``new``. If ``expected`` is None, the node must be empty.
 
     Becoming *recovering* also resets the node's AP replication positions and aborts any collection on it. The fresh
@@ -103,7 +103,7 @@ class Promise:
 
 
 @dataclass(frozen=True, slots=True)
-class Seen:
+class NodeState:
     guard: Guard | None
     empty: bool
     run_id: str
@@ -126,7 +126,7 @@ class Floor:
 
 
 @dataclass(frozen=True, slots=True)
-class Forget:
+class DropKeys:
     """Remove the registers that still have exactly the given tags."""
 
     guard: Guard
@@ -134,7 +134,7 @@ class Forget:
 
 
 @dataclass(frozen=True, slots=True)
-class Moved:
+class Done:
     pass
 
 
@@ -164,11 +164,11 @@ class Fetched:
     registers: Packed
 
 
-Step = Look | Move | Page | Compare | Fetch | Merge | Promise | GuardedRequest | Floor | Forget
-Told = Seen | Moved | Rows | Older | Fetched | Reply | GuardMismatch | NotDone
+Step = Inspect | SwapGuard | Page | Compare | Fetch | Merge | Promise | GuardedRequest | Floor | DropKeys
+StepReply = NodeState | Done | Rows | Older | Fetched | Reply | GuardMismatch | NotDone
 Round = list[tuple[str, Step]]
 T = TypeVar("T")
-Steps = Generator[Round, list[Told], T]
+Steps = Generator[Round, list[StepReply], T]
 #: Called with (phase, source, keys scanned, keys copied).
 Progress = Callable[[str, str, int, int], None]
 
@@ -177,10 +177,10 @@ def majority(names: tuple[str, ...]) -> int:
     return len(names) // 2 + 1
 
 
-def look(names: tuple[str, ...]) -> Steps[dict[str, Seen]]:
+def inspect_nodes(names: tuple[str, ...]) -> Steps[dict[str, NodeState]]:
     """Return the state of each reachable node. Raises Stopped if two names refer to the same server."""
-    replies = yield [(n, Look()) for n in names]
-    states = {n: t for n, t in zip(names, replies, strict=True) if isinstance(t, Seen)}
+    replies = yield [(n, Inspect()) for n in names]
+    states = {n: t for n, t in zip(names, replies, strict=True) if isinstance(t, NodeState)}
     duplicates = [n for n, s in states.items() if Counter(o.run_id for o in states.values())[s.run_id] > 1]
     if duplicates:
         raise Stopped(
@@ -196,14 +196,16 @@ def older_on(nodes: dict[str, Guard], rows: Rows) -> Steps[list[dict[str, str]] 
     return older if len(older) == len(replies) else None
 
 
-def check_recorded(states: dict[str, Seen], names: tuple[str, ...]) -> None:
+def check_recorded(states: dict[str, NodeState], names: tuple[str, ...]) -> None:
     """Raise Stopped if ``names`` differs from the recorded membership, because their quorums might not intersect."""
     reason = membership_mismatch((s.guard for s in states.values()), names)
     if reason:
         raise Stopped(Code.WRONG_NODE, f"{reason}; nothing was changed")
 
 
-def valid(states: dict[str, Seen], names: tuple[str, ...], region: str, without: frozenset[str]) -> dict[str, Guard]:
+def valid(
+    states: dict[str, NodeState], names: tuple[str, ...], region: str, without: frozenset[str]
+) -> dict[str, Guard]:
     """Return the members whose data is intact.
 
     A member needs repair itself if it is behind the majority's epoch, or if an interrupted change left it with a
@@ -223,7 +225,7 @@ def valid(states: dict[str, Seen], names: tuple[str, ...], region: str, without:
     return {n: g for n, g in members.items() if g.membership_epoch >= lowest and n not in without}
 
 
-def check_settled(seen: dict[str, Seen], region: str) -> None:
+def check_settled(seen: dict[str, NodeState], region: str) -> None:
     """Raise Stopped while a promotion is settling, when only region/settle.py may change data and guards."""
     guards = [s.guard for n, s in seen.items() if s.guard is not None and ours(s.guard, region, n)]
     top = max((g.region_epoch for g in guards), default=0)
@@ -232,17 +234,17 @@ def check_settled(seen: dict[str, Seen], region: str) -> None:
         raise Stopped(Code.UNSETTLED, "the region was promoted and has not settled yet; see holdfast region status")
 
 
-def top_region_epoch(states: dict[str, Seen], region: str) -> int:
+def top_region_epoch(states: dict[str, NodeState], region: str) -> int:
     return max((s.guard.region_epoch for n, s in states.items() if s.guard and ours(s.guard, region, n)), default=1)
 
 
-def split(voters: dict[str, Guard], names: tuple[str, ...]) -> bool:
+def raise_interrupted(voters: dict[str, Guard], names: tuple[str, ...]) -> bool:
     """Whether an interrupted raise left enough valid nodes but no majority at any epoch, which blocks all quorums."""
     epochs = Counter(g.membership_epoch for g in voters.values())
     return len(voters) >= majority(names) and max(epochs.values()) < majority(names)
 
 
-def check_target(name: str, states: dict[str, Seen], region: str) -> Seen:
+def check_target(name: str, states: dict[str, NodeState], region: str) -> NodeState:
     """Raise Stopped unless the node can be repaired by merging."""
     if name not in states:
         raise Stopped(Code.UNREACHABLE, f"{name}: unreachable; start it and run this again")

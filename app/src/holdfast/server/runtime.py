@@ -58,7 +58,7 @@ class Runtime:
                 lambda name, fields: self.audit.record(name, **fields),
             )
             clocks.expose(self.metrics)
-            self.nodes.every_second(clocks.look, "CLOCK_WATCH_ERROR")
+            self.nodes.every_second(clocks.poll, "CLOCK_WATCH_ERROR")
             self.ap = ApService(
                 self.nodes,
                 settings.local_node,
@@ -72,7 +72,7 @@ class Runtime:
             self._sessions = HttpSessions(self.ap, settings.secret_keys, settings.session_ttl_sec)
             staleness = StalenessWatch(self.nodes, settings.local_node, settings.network_timeout_sec)
             staleness.expose(self.metrics)
-            self.nodes.every_second(staleness.look)
+            self.nodes.every_second(staleness.poll)
         self.nodes.expose(self.metrics)
         self._output = logs.output()
         expose_output(self.metrics, self._output)

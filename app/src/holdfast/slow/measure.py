@@ -40,7 +40,7 @@ def measure_host(
     links = Links(node_settings.nodes, node_settings.redis, TIMEOUT_SEC)
     region = RegionNodes(node_settings.nodes, node_settings.redis, TIMEOUT_SEC)
     with links, region, ThreadPoolExecutor(32) as pool:
-        statuses = region.ask().wait()
+        statuses = region.poll().wait()
         before, host = dict(zip(replicas, pool.map(_metrics, replicas.values()), strict=True)), _proc()
         started = time.monotonic()
         connects = {name: pool.submit(_connect, address, seconds) for name, address in node_settings.nodes.items()}
