@@ -1,13 +1,14 @@
-"""How fast a backlog of AP writes drains, beside what one Redis can take at most. One command, prints a table.
+"""Measures how fast a backlog of AP writes drains, compared with the raw write rate of one Redis.
 
     PYTHONPATH=app/src python app/benchmarks/backlog.py [--entries 1000000] [--json]
 
-Real redis-server processes on loopback with `appendfsync always`. While the reading zone's replicator is away,
-`entries` writes are made on one node through the service's own script; then `holdfast replicate` is started and timed
-from the first moved cursor to the last. In the same run the same rows are put into an empty node by `redis-cli --pipe`:
-once as one HSET a row (the most one Redis can apply), once as HGET and HSET (what last-writer-wins has to do for a row
-at the least). Everything shares the machine's cores, as the real thing would not; read the ratios.
-Exit code 1: what arrived is not what was written.
+It runs real redis-server processes on loopback with `appendfsync always`. With the reading zone's replicator stopped,
+it makes `entries` writes on one node through the service's own script. It then starts `holdfast replicate` and times it
+from the first cursor move to the last.
+
+As baselines, `redis-cli --pipe` loads the same rows into an empty node: with one HSET per row (the upper bound), and
+with HGET plus HSET (the minimum for last-writer-wins). All processes share this machine's cores, so compare ratios.
+Exits with 1 if the replicated data differs from what was written.
 """
 
 from __future__ import annotations
@@ -30,7 +31,7 @@ from holdfast.nodes import scripts
 from holdfast.nodes.guard import Guard
 
 ORIGIN, READER, REFERENCE = "db_g1", "db_g2", "db_g3"
-#: Distinct keys: every key is written about twice, so that the drain meets both new and held keys.
+#: Each key is written about twice, so that the drain covers both inserts and updates.
 WRITES_PER_KEY = 2
 VALUE = "v" * 100
 _FIELDS = ("state", "region", "node", "region_epoch", "membership_epoch", "incarnation")
@@ -41,8 +42,8 @@ def row(number: int, entries: int) -> tuple[str, str]:
     return f"customer:{number % max(1, entries // WRITES_PER_KEY):08d}:profile", f"{VALUE}{number}"
 
 
-def patient(node: Node) -> Any:
-    """A client that waits: on a busy machine a thousand writes, or emptying a node, take their time."""
+def long_timeout_client(node: Node) -> Any:
+    """A client with a long timeout, since large pipelines and FLUSHALL are slow on a busy machine."""
     client = node.client()
     client.connection_pool.connection_kwargs["socket_timeout"] = 120
     return client
@@ -50,7 +51,7 @@ def patient(node: Node) -> Any:
 
 def fill(node: Node, entries: int) -> float:
     """Writes per second, through ap_write.lua in pipelines of 1000."""
-    client = patient(node)
+    client = long_timeout_client(node)
     guard = Guard.from_fields(client.hmget(scripts.GUARD, *_FIELDS))
     if guard is None:
         raise SystemExit(f"{node.name} has no guard: the bootstrap failed")
@@ -79,7 +80,7 @@ def encoded(entries: int, read_first: bool) -> Iterator[bytes]:
 
 def reference(node: Node, entries: int, read_first: bool, directory: Path) -> float:
     """Rows per second that `redis-cli --pipe` gets into an empty node."""
-    patient(node).flushall()
+    long_timeout_client(node).flushall()
     source = directory / "rows.resp"
     with source.open("wb") as out:
         out.writelines(encoded(entries, read_first))
@@ -95,7 +96,7 @@ def reference(node: Node, entries: int, read_first: bool, directory: Path) -> fl
 
 
 def position(node: Node) -> int:
-    raw = patient(node).hget("holdfast:peers", ORIGIN)
+    raw = long_timeout_client(node).hget("holdfast:peers", ORIGIN)
     return int(raw.split()[1]) if raw else 0
 
 
@@ -127,7 +128,7 @@ def same(cluster: Cluster) -> bool:
     """Do both nodes hold the same values? Compared by Redis's own digest of each value, keys in any order."""
     digests = []
     for name in (ORIGIN, READER):
-        client, total = patient(cluster.nodes[name]), 0
+        client, total = long_timeout_client(cluster.nodes[name]), 0
         batch: list[bytes] = []
         for key in [*client.scan_iter("ap:*", count=1000), b""]:
             batch.append(key)
@@ -169,7 +170,7 @@ def measure(entries: int, directory: Path) -> dict[str, Any]:
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(description="Drain of an AP backlog, beside what one Redis can apply.")
+    parser = argparse.ArgumentParser(description="Drain of an AP backlog, compared with what one Redis can apply.")
     parser.add_argument("--entries", type=int, default=1_000_000)
     parser.add_argument("--json", action="store_true")
     parser.add_argument("--directory", help="where the nodes keep their data meanwhile (default: a temporary one)")

@@ -1,4 +1,4 @@
-"""Clients increment one counter with ``holdfast_client``'s ``update()``, beside one client that only reads it.
+"""Clients increment one counter with ``holdfast_client``'s ``update()``, while one more client only reads it.
 
 Only ``get`` and ``put`` are replaced, so both systems get the same retry loop, and no retry hides a 5xx.
 """

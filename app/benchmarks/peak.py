@@ -1,6 +1,6 @@
 """Runs a command and writes its peak RSS in KiB to FILE: `python -IS peak.py FILE COMMAND...`.
 
-A program of its own, and a small one: the kernel counts for a child also what its parent had when it was started.
+This is a separate, minimal program because a child's peak RSS includes its parent's RSS when it was spawned.
 """
 
 import os

@@ -1,4 +1,4 @@
-"""Benchmarks the deployed request path on loopback, beside etcd behind the same edge. Prints Markdown tables.
+"""Benchmarks the deployed request path on loopback, and etcd behind the same edge. Prints Markdown tables.
 
     .venv/bin/python app/benchmarks/run.py [--only cp,ap,etcd] [--source CHECKOUT] [--rtt 2,30]
 

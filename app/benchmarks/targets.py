@@ -63,7 +63,7 @@ class System(ABC):
     def verify(self, sent: Mapping[str, int]) -> None:  # noqa: B027  optional
         """Check the stopped system against the number of requests of each operation."""
 
-    def _from_afar(self, ports: list[int]) -> dict[int, int]:
+    def _delayed_ports(self, ports: list[int]) -> dict[int, int]:
         """Where other zones reach each of ``ports``. Replaces ``round_trip_ms`` with the measured one."""
         if not self.round_trip_ms:
             return {port: port for port in ports}
@@ -160,7 +160,7 @@ class Holdfast(System):
     def _start_service(self, nodes: Mapping[str, int]) -> dict[str, str]:
         """Start the containers of the role's Compose file as processes. Returns the instances' addresses."""
         services = self._services(nodes)
-        shutil.copytree(self.source / "app/src", self.directory / "src")  # Python writes its bytecode beside it
+        shutil.copytree(self.source / "app/src", self.directory / "src")  # keep bytecode out of the checkout
         holdfast = [sys.executable, "-m", "holdfast"]
         env = self._environment(services["app_cp_1"])
         done = subprocess.run([*holdfast, "bootstrap"], env=env, capture_output=True, text=True)  # noqa: S603
@@ -182,7 +182,7 @@ class Holdfast(System):
 
     def _in_zones(self, services: Mapping[str, Any], nodes: Mapping[str, int]) -> dict[str, Any]:
         """Each CP instance is near one node. AP requests cross no zones, so those instances are left out."""
-        distant = self._from_afar(list(nodes.values()))
+        distant = self._delayed_ports(list(nodes.values()))
         for name, local in zip([name for name in services if name.startswith("app_cp_")], cycle(nodes)):
             listed = (f"{node}=127.0.0.1:{port if node == local else distant[port]}" for node, port in nodes.items())
             services[name]["environment"] |= {"NODES": ",".join(listed), "LOCAL_NODE": local}
@@ -233,7 +233,7 @@ class Etcd(System):
 
     def start(self) -> dict[str, Operation]:
         members = {f"etcd{number}": (free_port(), free_port(), free_port()) for number in (1, 2, 3)}
-        distant = self._from_afar([peer for _, _, peer in members.values()])
+        distant = self._delayed_ports([peer for _, _, peer in members.values()])
         peers = ",".join(f"{name}=https://127.0.0.1:{distant[peer]}" for name, (_, _, peer) in members.items())
         for name, ports in members.items():
             gateway, grpc, peer = (f"https://127.0.0.1:{port}" for port in ports)

@@ -1,11 +1,11 @@
-"""A simulated collector of AP tombstones: what ap/collector.py does with the pure ap/collect.py."""
+"""A simulated AP tombstone collector. Like ap/collector.py, it drives the pure ap/collect.py."""
 
 from __future__ import annotations
 
 from typing import Any
 
 from ap_node import EPOCH, ApNode, Refused
-from ap_replicator import Process, Talk, need
+from ap_replicator import Procedure, Process, need
 from events import Events, Network
 
 from holdfast.ap.collect import Collected, Collecting, Copy, Done, Drop, Failed, Inspect, Mark, Send, Step, collect
@@ -13,7 +13,7 @@ from holdfast.nodes.guard import MEMBER, Guard
 
 
 class ApCollector(Process):
-    """Two may run at once: the lease only saves work. One that is killed leaves its batch as it is."""
+    """Two may run at once, since the lease only saves work. A killed collector leaves its batch unfinished."""
 
     def __init__(
         self, name: str, nodes: dict[str, ApNode], events: Events, network: Network, controls: frozenset[str]
@@ -23,7 +23,7 @@ class ApCollector(Process):
         events.at(events.random.uniform(20, 50), self._next)
 
     def _next(self) -> None:
-        """The scan of a node; its messages are not simulated."""
+        """Scan a random node directly, without simulating the messages."""
         node = self.nodes[self.events.random.choice(tuple(self.nodes))]
         rows = node.old_tombstones(self.grace) if node.up else ()
         if not rows:
@@ -41,43 +41,43 @@ class ApCollector(Process):
             expired = frozenset()
         self._drive(collect(rows, members, tuple(self.nodes), self.grace, enough, wait, expired))
 
-    def _drive(self, steps: Collecting, told: list[Any] | None = None) -> None:
+    def _drive(self, steps: Collecting, replies: list[Any] | None = None) -> None:
         if self.events.random.random() < 0.005:
             self.events.fault("collector killed", self.name)
             self._end(Collected())
             return
         try:
-            wanted = next(steps) if told is None else steps.send(told)
+            requests = next(steps) if replies is None else steps.send(replies)
         except StopIteration as end:
             self._end(end.value)
             return
-        answers: list[Any] = [None] * len(wanted)
+        answers: list[Any] = [None] * len(requests)
 
-        def heard(index: int, answer: Any) -> None:
+        def on_reply(index: int, answer: Any) -> None:
             answers[index] = Failed("no") if answer is None or isinstance(answer, Refused) else answer
             if all(a is not None for a in answers):
                 self._drive(steps, answers)
 
-        rest = max((s.rest_sec * 100 for _, s in wanted if isinstance(s, Inspect)), default=0.0)
-        for index, (node, step) in enumerate(wanted):
+        rest = max((s.rest_sec * 100 for _, s in requests if isinstance(s, Inspect)), default=0.0)
+        for index, (node, step) in enumerate(requests):
             if isinstance(step, Copy):
-                self.talk(self._copy(node, step), lambda i=index: heard(i, Done()))
+                self.run_procedure(self._copy(node, step), lambda i=index: on_reply(i, Done()))
             else:
-                self.events.at(rest, self.ask, node, self._call(step), lambda answer, i=index: heard(i, answer))
+                self.events.at(rest, self.ask, node, self._call(step), lambda answer, i=index: on_reply(i, answer))
 
-    def _copy(self, node: str, step: Copy) -> Talk:
+    def _copy(self, node: str, step: Copy) -> Procedure:
         """As ap/merging.py."""
         ours = need((yield node, lambda n: n.memory.marks))
         if need((yield step.source, lambda n: n.memory.marks)).before(ours):
             return
-        entries = need((yield step.source, lambda n: n.some(step.keys)))
+        entries = need((yield step.source, lambda n: n.lookup(step.keys)))
         need((yield node, lambda n: n.apply(step.guard.incarnation, step.source, "*", "", entries, ours.mark)))
         self.events.count("expired value copied")
 
     def _call(self, step: Step) -> Any:
         incarnation = step.guard.incarnation
         if isinstance(step, Inspect):
-            return lambda n: n.look(incarnation, step.keys, "expired by one clock" in self.controls)
+            return lambda n: n.inspect(incarnation, step.keys, "expired by one clock" in self.controls)
         if isinstance(step, Mark):
             return lambda n: n.raise_mark(incarnation, step.mark, step.floor)
         if isinstance(step, Drop):

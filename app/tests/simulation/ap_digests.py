@@ -1,9 +1,9 @@
-"""A simulated divergence check of one zone: what ap/divergence_check.py does, with the same pure decisions."""
+"""One zone's simulated divergence check. Mirrors ap/divergence_check.py and uses the same pure functions."""
 
 from __future__ import annotations
 
 from ap_node import ApNode
-from ap_replicator import Process, Talk, need
+from ap_replicator import Procedure, Process, need
 from events import Events, Network
 
 from holdfast.ap import divergence
@@ -11,7 +11,7 @@ from holdfast.ap.divergence import Digest
 from holdfast.ap.positions import Position
 
 PERIOD_MS, LAG_MS = 400, 250
-#: The collectors' grace in a seed with digests: longer than the history, or digests would leave all tombstones out.
+#: The tombstone grace in seeds with digests. It must outlast the history, or the digests would omit all tombstones.
 GRACE_MS = 60_000
 
 
@@ -34,9 +34,9 @@ class Digests(Process):
         self._again()
 
     def _again(self) -> None:
-        self.events.at(self.events.random.uniform(8, 16), lambda: self.talk(self._round(), self._again))
+        self.events.at(self.events.random.uniform(8, 16), lambda: self.run_procedure(self._round(), self._again))
 
-    def _round(self) -> Talk:
+    def _round(self) -> Procedure:
         mine, now, peers = need((yield self.zone, ApNode.status))
         cycle = divergence.next_cycle(now, PERIOD_MS, self._last, 0)
         if cycle is not None:
@@ -50,7 +50,7 @@ class Digests(Process):
         for other in self._compared:
             yield from self._compare(other, mine, positions)
 
-    def _compare(self, other: str, mine: str, positions: dict[str, Position]) -> Talk:
+    def _compare(self, other: str, mine: str, positions: dict[str, Position]) -> Procedure:
         theirs, digests = need((yield other, lambda n: (n.memory.incarnation, dict(n.memory.digests))))
         common = [c for c in self._own if c in digests and c > self._compared[other]]
         if not common:
@@ -67,7 +67,7 @@ class Digests(Process):
 
     def _repair(
         self, other: str, mine: str, cycle: int, buckets: frozenset[int], positions: dict[str, Position]
-    ) -> Talk:
+    ) -> Procedure:
         cutoff = divergence.cutoff_ms(cycle, PERIOD_MS, LAG_MS)
         ours = need((yield self.zone, lambda n: n.memory.marks))
         if need((yield other, lambda n: n.memory.marks)).before(ours):
@@ -83,7 +83,7 @@ class Digests(Process):
             if e.twin or divergence.due(e.version, self.zone, cutoff, positions, answering, LAG_MS)
         ]
         if keys:
-            entries = need((yield other, lambda n: n.some(keys)))
+            entries = need((yield other, lambda n: n.lookup(keys)))
             changed = need((yield self.zone, lambda n: n.apply(mine, other, "*", "", entries, ours.mark)))
             if changed:
                 self.repaired += changed

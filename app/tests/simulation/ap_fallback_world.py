@@ -1,9 +1,9 @@
 """One seeded history of AP writes that fall back to another node, over links that are slow in one direction only.
 
-``ap_world`` sends each write to one node, once, so it cannot show what becomes of a request that an instance has
-abandoned. Here the service's own ApService and ClockWatch run in simulated time, and each version that a node mints is
-noted, whether or not anybody hears of it. Writes follow each other, all to one key. None that was acknowledged may have
-a version above a later one's: within a session, and among all clients if the nodes' clocks agree.
+``ap_world`` sends each write once, to one node, so it cannot model abandoned requests. Here the real ApService and
+ClockWatch run in simulated time, and every minted version is recorded, even if its reply is lost. Writes are sequential
+and go to one key. Invariant: no acknowledged write has a version above a later write's. It must hold within a session,
+and across clients if the nodes' clocks agree.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ from holdfast.nodes.guard import MEMBER, Guard
 from holdfast.ticks import PERIOD_SEC
 
 TIMEOUT_SEC, DRIFT_MS = 1.0, 500
-#: The simulator's units of time in a second.
+#: Simulated time units per second.
 SECOND = 100
 WRITES = 60
 FAULTS = ("slow requests", "slow replies", "connection reset")
@@ -51,14 +51,14 @@ def no_floor(*arguments: Any, outlast: Callable[..., str] = service._outlast) ->
     return service.ZERO
 
 
-#: What a test can take away: (where, what takes its place).
+#: Negative controls, as patches: (module, attribute, replacement).
 REPLACED = {
     "upper bound of the clock as deadline": (clocks, "deadline", upper_bound),
     "midpoint of the reading as deadline": (clocks, "deadline", midpoint),
     "next node at once after a reset": (service, "_outlast", no_wait),
     "next node not told of the abandoned deadline": (service, "_outlast", no_floor),
 }
-#: A seed in which the checker finds that.
+#: For each control, a seed known to expose it.
 CONTROLS = dict(zip(REPLACED, (15, 15, 1, 52), strict=True))
 
 
@@ -76,7 +76,7 @@ class Instance:
         self.world, self.events, self.names = world, world.events, tuple(world.nodes)
         self.local = local
         #: Extra delay by (node, direction).
-        self.delays = {(node, way): 0.0 for node in self.names for way in ("requests", "replies")}
+        self.delays = {(node, direction): 0.0 for node in self.names for direction in ("requests", "replies")}
         self.guards = SimpleNamespace(usable=lambda n: Guard(MEMBER, "r", n, 1, 1, "life"), withheld=lambda: None)
         self.watch = ClockWatch(self, TIMEOUT_SEC, DRIFT_MS, print)
         self.service = service.ApService(self, local, TIMEOUT_SEC, 5000, DRIFT_MS, latest=self.watch.latest)
@@ -86,10 +86,10 @@ class Instance:
     def guard_state(self, _node: str) -> str:
         return MEMBER
 
-    def _carry(self, node: str, way: str, action: Callable[..., None], *args: Any) -> None:
-        delay = self.delays[node, way]
+    def _carry(self, node: str, direction: str, action: Callable[..., None], *args: Any) -> None:
+        delay = self.delays[node, direction]
         if delay:
-            self.events.hit(f"slow {way}", (self.local, node))
+            self.events.hit(f"slow {direction}", (self.local, node))
         jitter = self.events.random.uniform
         self.events.at(jitter(0.1, 0.4) + delay * jitter(0.5, 1.5), action, *args)
 
@@ -116,14 +116,14 @@ class Instance:
                 self.events.count("late request refused")
                 self._carry(node, "replies", results.append, Failed("late", True))
                 return
-            version, sequence, life = target.write(key, value, (int(floor[:12], 16), int(floor[12:], 16)))
+            version, sequence, incarnation = target.write(key, value, (int(floor[:12], 16), int(floor[12:], 16)))
             self.events.note(node, "minted", version, "for", value)
             write.minted.append(version)
-            reply = Answer([version.encode(), b"%d" % sequence, life.encode(), b"0"])
+            reply = Answer([version.encode(), b"%d" % sequence, incarnation.encode(), b"0"])
             self._carry(node, "replies", results.append, reply)
 
         self._carry(node, "requests", execute)
-        # The request is on its way all the same.
+        # A connection reset does not stop the request from arriving.
         if self.events.random.random() < (0.3 if self.delays[node, "requests"] else 0.02):
             self.events.fault("connection reset", self.local, node)
             self.events.at(0.1, results.append, Failed("reset", False))
@@ -175,10 +175,10 @@ class ApFallbackWorld:
     def _next_fault(self) -> None:
         instance = self.random.choice(self.instances)
         node = self.random.choice((instance.local, *self.nodes))
-        way, delay = self.random.choice(("requests", "replies")), self.random.uniform(10, 60)
-        self.events.arm(f"slow {way}", [(instance.local, node)], instance.local, node, delay)
-        instance.delays[node, way] = delay
-        self.events.at(self.random.uniform(1, 4) * SECOND, instance.delays.update, {(node, way): 0.0})
+        direction, delay = self.random.choice(("requests", "replies")), self.random.uniform(10, 60)
+        self.events.arm(f"slow {direction}", [(instance.local, node)], instance.local, node, delay)
+        instance.delays[node, direction] = delay
+        self.events.at(self.random.uniform(1, 4) * SECOND, instance.delays.update, {(node, direction): 0.0})
         self.events.at(self.random.uniform(0.5, 2) * SECOND, self._next_fault)
 
     def _check(self, acknowledged: list[Write]) -> str | None:

@@ -26,7 +26,7 @@ class Entry:
     key: str
     version: str
     value: str | None
-    #: Versions of the future that were written anew, as this entry or as one before it.
+    #: The future-dated versions that a restamp replaced with this entry or a predecessor.
     replaces: frozenset[str] = frozenset()
 
 
@@ -69,16 +69,16 @@ def kind(value: str | None) -> str:
 
 
 def content(value: str | None) -> tuple[bytes, bytes]:
-    """Kind and value as a node has them."""
+    """The kind and value in their stored form."""
     return kind(value).encode(), (value or "").encode()
 
 
 def newer(one: str, other: str) -> bool:
-    return one > other  # names of one length: the order of the texts is that of the versions
+    return one > other  # node names have equal length, so text order is version order
 
 
 class Refused(Exception):
-    """The guard or the cursor is another one."""
+    """The guard, cursor or mark is not the expected one."""
 
 
 class ApNode:
@@ -95,15 +95,15 @@ class ApNode:
         self.dropped: dict[str, str] = {}
         #: The tombstones that a collector sent here.
         self.sent: set[tuple[str, str]] = set()
-        #: The latest time that its clock has shown to a collector, and what went wrong with expiry here.
-        self.looked_ms, self.problem = 0, ""
+        #: The latest clock reading that a collector has seen here, and any expiry violation.
+        self.inspected_ms, self.problem = 0, ""
 
     def clock(self) -> int:
         self._events.hit("clock jumps", self.name)
         return 1_000_000 + int(self._events.now * 10) + self.offset
 
     def handle(self, call: Callable[[ApNode], Any], answer: Callable[[Any], None]) -> None:
-        """Answers with what ``call`` gives, or with a Refused; never if the node is or goes down before the fsync."""
+        """Reply with the result of ``call``, or a Refused. There is no reply if the node is down before the fsync."""
         if not self.up:
             return
         try:
@@ -152,7 +152,7 @@ class ApNode:
         return version, m.sequence, m.incarnation
 
     def _mint(self, key: str, milliseconds: int, counter: int) -> str:
-        """The next version after these that was not replaced."""
+        """Mint the next version after the given HLC, skipping any that a restamp replaced."""
         while True:
             counter += 1
             version = str(Version(self.epoch, milliseconds, counter, self.name))
@@ -188,22 +188,25 @@ class ApNode:
         return m.incarnation, m.sequence, m.peers.get(reader, ""), entries
 
     def scan(self) -> tuple[str, int, int, list[Entry]]:
-        """All values and parked entries at once: pages and restarts in between are simulated for CP."""
+        """All values and parked entries in one step. Only the CP simulation models paging and restarts mid-scan."""
         m = self.memory
         entries = [Entry(0, k, v, x, r) for (v, k), (x, r) in m.parked.items()]
-        return m.incarnation, m.sequence, self.boot, entries + self.some(m.values)
+        return m.incarnation, m.sequence, self.boot, entries + self.lookup(m.values)
 
-    def some(self, keys: Iterable[str]) -> list[Entry]:
+    def lookup(self, keys: Iterable[str]) -> list[Entry]:
         m = self.memory
         return [Entry(0, k, *m.values[k], m.replaced.get(k, frozenset())) for k in keys if k in m.values]
 
     def future(self) -> list[Entry]:
-        """What `holdfast parked` lists: parked here, or held although it is of the future."""
+        """The future-dated entries, parked or stored, that `holdfast parked` would list."""
         limit = self.clock() + DRIFT_MS
         return [e for e in self.scan()[3] if Version.parse(e.version).milliseconds > limit]
 
     def restamp(self, incarnation: str, rows: list[Entry], reuse: bool) -> list[tuple[str, str, str, int]]:
-        """Write ``rows`` anew: (key, replaced, version, sequence). ``reuse``: the control, under the old versions."""
+        """Restamp ``rows`` and return (key, replaced version, new version, sequence) for each.
+
+        ``reuse`` is a negative control that keeps the old versions.
+        """
         m = self.memory
         if m.incarnation != incarnation or m.state != "member":
             raise Refused("guard")
@@ -230,7 +233,7 @@ class ApNode:
             m.parked.pop((version, key), None)
 
     def digest(self, incarnation: str, cycle: int, cutoff: int, gone: int) -> Digest:
-        """Make this node's digest of a cycle and keep it. ``gone``: tombstones up to then are left out."""
+        """Compute and store a cycle's digest, omitting tombstones dated up to ``gone``."""
         m, total = self.memory, divergence.DigestBuilder()
         if m.incarnation != incarnation or m.state != "member":
             raise Refused("guard")
@@ -255,7 +258,7 @@ class ApNode:
     def apply(
         self, incarnation: str, origin: str, expected: str, position: str, entries: list[Entry], mark: int | None = None
     ) -> int:
-        """``expected`` '*': a page of a full merge, asked for under ``mark``. Returns how many entries were news."""
+        """Return how many entries were applied. ``expected`` is '*' for a full-merge page, read under ``mark``."""
         m = self.memory
         if m.incarnation != incarnation:
             raise Refused("guard")
@@ -295,14 +298,14 @@ class ApNode:
         return 1
 
     def old_tombstones(self, grace: int) -> tuple[tuple[str, str], ...]:
-        """And expired values."""
+        """The tombstones and expired values that are older than ``grace``."""
         now = self.clock()
         gone = [(k, v) for k, (v, x) in self.memory.values.items() if is_gone(kind(x), now)]
         return tuple((k, v) for k, v in gone if Version.parse(v).milliseconds <= now - grace)
 
-    def look(self, incarnation: str, keys: tuple[str, ...], hide_deadlines: bool = False) -> NodeState:
+    def inspect(self, incarnation: str, keys: tuple[str, ...], hide_deadlines: bool = False) -> NodeState:
         m = self._expect(incarnation)
-        self.looked_ms = max(self.looked_ms, self.clock())
+        self.inspected_ms = max(self.inspected_ms, self.clock())
         held = tuple(
             (v, "" if not v else "d" if hide_deadlines and deadline(x) else kind(x))
             for v, x in (m.values.get(k, ("", "")) for k in keys)
@@ -328,7 +331,7 @@ class ApNode:
         for key, version in gone:
             if expires := deadline(m.values.pop(key)[1]):
                 self._events.count("expired value collected")
-                if expires > self.looked_ms:
+                if expires > self.inspected_ms:
                     self.problem = f"collected before its deadline by the clock of {self.name}: {key} {version}"
             self.dropped[key] = max(self.dropped.get(key, ""), version)
         return Done(len(gone))
@@ -340,7 +343,7 @@ class ApNode:
         return Done()
 
     def purge(self, incarnation: str, floor: str, record: str, origins: list[str]) -> int:
-        """All at once: pages are simulated for CP."""
+        """Remove the entries at or below the floor in one step. Only the CP simulation models paging."""
         m = self.memory
         if m.incarnation != incarnation:
             raise Refused("guard")

@@ -1,4 +1,4 @@
-"""A simulated `holdfast replicate`: what replicate.py does with the same pure decisions (judge, trim_point)."""
+"""A simulated `holdfast replicate`, using the same pure functions as the real one (next_action, trim_point)."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from holdfast.ap.positions import Next, Position, next_action, trim_point
 
 TIMEOUT = 15.0
 Call = Callable[[ApNode], Any]
-#: Yields (node, call), is sent its answer; None: no answer in time.
-Talk = Generator[tuple[str, Call], Any, None]
+#: A generator that yields (node, call) and receives the reply, or None on a timeout.
+Procedure = Generator[tuple[str, Call], Any, None]
 
 
 class Process:
-    """Something that talks to nodes over the network, one call at a time in each conversation."""
+    """A client of the nodes on the simulated network. Each of its procedures makes one call at a time."""
 
     def __init__(self, name: str, nodes: dict[str, ApNode], events: Events, network: Network) -> None:
         self.name, self.nodes, self.events, self.network = name, nodes, events, network
@@ -38,13 +38,13 @@ class Process:
         self.network.carry(self.name, node, self.nodes[node].handle, call, back)
         self.events.at(TIMEOUT, once, None)
 
-    def talk(self, talk: Talk, finished: Callable[[], None], answer: Any = None) -> None:
+    def run_procedure(self, procedure: Procedure, finished: Callable[[], None], answer: Any = None) -> None:
         try:
-            node, call = talk.send(answer)
+            node, call = procedure.send(answer)
         except (StopIteration, Refused):
             finished()
             return
-        self.ask(node, call, lambda result: self.talk(talk, finished, result))
+        self.ask(node, call, lambda result: self.run_procedure(procedure, finished, result))
 
 
 def need(answer: Any) -> Any:
@@ -54,7 +54,7 @@ def need(answer: Any) -> Any:
 
 
 class Replicator(Process):
-    """One of a zone. Two may run at once: the lease only saves work."""
+    """A zone's replicator. Two may run at once, since the lease only saves work."""
 
     def __init__(
         self,
@@ -71,35 +71,36 @@ class Replicator(Process):
         self._acknowledged: dict[str, Position | None] = {n: None for n in nodes if n != zone}
         for origin in self._acknowledged:
             self._again(origin)
-        events.at(3.0, self._house)
+        events.at(3.0, self._housekeeping)
 
     def _again(self, origin: str) -> None:
         self.events.at(
-            self.events.random.uniform(1, 6), lambda: self.talk(self._step(origin), lambda: self._again(origin))
+            self.events.random.uniform(1, 6),
+            lambda: self.run_procedure(self._step(origin), lambda: self._again(origin)),
         )
 
-    def _house(self) -> None:
+    def _housekeeping(self) -> None:
         def keep(node: ApNode) -> None:
             node.unpark()
             node.trim(trim_point(node.memory.incarnation, list(self._acknowledged.values())))
 
         self.ask(self.zone, keep, lambda _done: None)
-        self.events.at(self.events.random.uniform(8, 16), self._house)
+        self.events.at(self.events.random.uniform(8, 16), self._housekeeping)
 
-    def _step(self, origin: str) -> Talk:
+    def _step(self, origin: str) -> Procedure:
         mine, now, peers = need((yield self.zone, ApNode.status))
         raw = peers.get(origin, "")
         cursor = Position.parse(raw) if raw else None
         after = cursor.sequence if cursor else 0
         theirs, head, acknowledged, entries = need((yield origin, lambda n: n.pull(after, self.zone)))
         self._acknowledged[origin] = Position.parse(acknowledged) if acknowledged else None
-        judged = cursor
+        effective = cursor
         if "cursors kept across a new incarnation" in self.controls and cursor is not None:
-            judged = replace(cursor, incarnation=theirs)
+            effective = replace(cursor, incarnation=theirs)
         sequences = [e.sequence for e in entries]
         if "gaps not noticed" in self.controls and sequences:
             sequences = list(range(after + 1, after + 1 + len(entries)))
-        decision = next_action(judged, theirs, head, sequences)
+        decision = next_action(effective, theirs, head, sequences)
         if decision is Next.FULL_MERGE or cursor is None:
             yield from self._full_merge(origin, mine, raw, theirs, head, now)
         elif decision is Next.IDLE:
@@ -110,7 +111,7 @@ class Replicator(Process):
             position = str(Position(theirs, last, now if last == head else cursor.caught_up_ms))
             self.applied += need((yield self.zone, lambda n: n.apply(mine, origin, raw, position, entries)))
 
-    def _full_merge(self, origin: str, mine: str, raw: str, theirs: str, head: int, now: int) -> Talk:
+    def _full_merge(self, origin: str, mine: str, raw: str, theirs: str, head: int, now: int) -> Procedure:
         ours = need((yield self.zone, lambda n: n.memory.marks))
         of_origin = need((yield origin, lambda n: n.memory.marks))
         mark = None if "pages not marked" in self.controls else ours.mark

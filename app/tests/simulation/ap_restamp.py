@@ -1,9 +1,9 @@
-"""A simulated operator of `holdfast parked restamp`: corrects a node's clock, then writes its entries anew."""
+"""A simulated operator who corrects a node's clock and then runs `holdfast parked restamp`."""
 
 from __future__ import annotations
 
 from ap_node import DRIFT_MS, ApNode, Entry, newer
-from ap_replicator import Process, Talk, need
+from ap_replicator import Procedure, Process, need
 from events import Events, Network
 
 from holdfast.ap import clocks
@@ -32,9 +32,9 @@ class RestampOperator(Process):
             return
         origin = max(self.nodes, key=lambda n: (self.nodes[n].offset, self.events.random.random()))
         self.nodes[origin].offset = 0
-        self.talk(self._restamp(origin), self._again)
+        self.run_procedure(self._restamp(origin), self._again)
 
-    def _restamp(self, origin: str) -> Talk:
+    def _restamp(self, origin: str) -> Procedure:
         readings, incarnation = {}, ""
         for name in self.nodes:
             sent = self._now_ms()
@@ -76,15 +76,17 @@ class RestampOperator(Process):
             where.setdefault((key, replaced), []).append((version, origin, incarnation, sequence))
 
     def came_back(self, key: str, held: str, cut_after: dict[tuple[str, str], int]) -> bool:
-        """Is ``held`` a version that was surely written anew, and that history not cut?"""
+        """Whether ``held`` was replaced by a confirmed restamp that no data loss has undone."""
         return any(
             sequence <= cut_after.get((origin, incarnation), 1 << 60)
             for _version, origin, incarnation, sequence in self.confirmed.get((key, held), ())
         )
 
     def covered(self, key: str, version: str, held: str, seen: frozenset[str] = frozenset()) -> bool:
-        """Is ``held`` at least ``version``, or at least what it, or one that had won over it, was written anew as?"""
+        """Whether ``held`` is at least ``version``, following restamps of it or of any version that overwrote it."""
         if not newer(version, held):
             return True
-        anew = [v for (k, old), rows in self.executed.items() if k == key and not newer(version, old) for v, *_ in rows]
-        return any(v not in seen and self.covered(key, v, held, seen | {version}) for v in anew)
+        restamped = [
+            v for (k, old), rows in self.executed.items() if k == key and not newer(version, old) for v, *_ in rows
+        ]
+        return any(v not in seen and self.covered(key, v, held, seen | {version}) for v in restamped)

@@ -1,4 +1,4 @@
-"""One seeded history of the AP face: sessions, replication, crashes, older data, clock jumps; then quiet and checks."""
+"""One seeded AP history: sessions, replication, crashes, restores and clock jumps, then a quiet period and checks."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import Any
 from ap_collector import ApCollector
 from ap_digests import GRACE_MS, Digests
 from ap_node import ApNode, Refused, State, copied, deadline, newer
-from ap_replicator import Process, Replicator, Talk, need
+from ap_replicator import Procedure, Process, Replicator, need
 from ap_restamp import RestampOperator
 from events import Events, Network
 
@@ -18,14 +18,14 @@ from holdfast.ap.positions import Position, unmet
 from holdfast.ap.sessions import Session
 from holdfast.versions import Version
 
-#: Written all the time; and now and then, so that tombstones get old.
+#: Busy keys are written constantly; calm keys rarely, so that their tombstones can age.
 BUSY_KEYS, CALM_KEYS = ("x", "y", "z", "w"), ("a", "b", "c", "d", "e", "f")
 KEYS = BUSY_KEYS + CALM_KEYS
 LENGTH = 400.0
 PAUSE = (200.0, 330.0)
 LEAST_OPERATIONS, LEAST_FAULTS = 25, 5
 INJECTED = ("crash", "partition", "clock jumps", "lag", "older data", "blank")
-#: What a test can take away: a seed in which the checker finds that, and within how many it must have.
+#: Negative controls: (a seed known to expose it, the maximum number of seeds to search).
 CONTROLS = {
     "cursors kept across a new incarnation": (10, 100),
     "gaps not noticed": (14, 200),
@@ -43,12 +43,12 @@ CONTROLS = {
     "tombstones sent for expired values": (0, 300),
     "expired by one clock": (1042, 6000),
 }
-#: The other controls run without expiry, so that their seeds stay what they are.
+#: The other controls run without expiry, which would invalidate their known seeds.
 EXPIRY_CONTROLS = frozenset({"tombstones sent for expired values", "expired by one clock"})
 TTLS_MS = (None, None, 100, 400, 1500)
-#: What a seed has beside: most of them neither, for the digests need a grace in which nothing is collected.
+#: The optional feature of a seed. Most have neither, because digests need a grace that disables collection.
 MIX = ("digests",) * 3 + ("restamp",) * 3 + ("neither",) * 14
-#: What a seed with the control has.
+#: The feature that a control needs.
 PARTS = {
     "digests without tombstones": "digests",
     "restamp under the old version": "restamp",
@@ -67,7 +67,7 @@ class Result:
 
     @property
     def large_faults(self) -> int:
-        """Injected faults that hit something; not what came of them, and not single messages."""
+        """The number of injected faults that took effect, excluding their consequences and single-message faults."""
         return sum(self.faults[kind] for kind in INJECTED)
 
     @property
@@ -106,8 +106,8 @@ class ApWorld:
         ]
         # Digests would hide what the other controls break.
         part = part or next((PARTS.get(c, "neither") for c in controls), self.random.choice(MIX))
-        # With restamps too: a write that a node refused beside a version of the future may be above what replaced that
-        # one, and comes back to it by the digests only.
+        # Restamps need digests too. A write that lost to a future-dated version may be newer than that version's
+        # replacement, and only the digests bring it back.
         compares = part != "neither"
         self.digests = [Digests(n, self.nodes, events, self.network, controls) for n in self.names if compares]
         self.damages = part == "digests"
@@ -119,11 +119,11 @@ class ApWorld:
         self.rotten: set[tuple[str, str]] = set()
         self.repair = Process("repair", self.nodes, events, self.network)
         self.acknowledged: list[Acknowledged] = []
-        #: The sequence numbers from which on a history was cut: (node, incarnation) -> last one that survived.
+        #: (node, incarnation) -> the last sequence number that survived a data loss.
         self.cut_after: dict[tuple[str, str], int] = {}
         self.snapshots: list[tuple[str, State]] = []
         self.fresh = self.values = 0
-        #: In every second seed faults rest for a while, so that tombstones are collected before the next ones.
+        #: In half of the seeds faults pause for a while, so that tombstones are collected before the next ones.
         self.pauses, self.paused, self.slow = self.random.random() < 0.5, False, 0.0
         self.length = LENGTH + (PAUSE[1] - PAUSE[0] if self.pauses else 0.0)
         self.over = False
@@ -159,10 +159,12 @@ class ApWorld:
         self.values += 1
         writes = self.random.random() < 0.5
         value = None if self.random.random() < (0.5 if calm else 0.2) else f"v{self.values}"
-        talk = self._write(node, key, value, state) if writes else self._read(node, key, session, written)
-        process.talk(talk, lambda: self.events.at(self.random.expovariate(0.3), self._client, number, *state))
+        procedure = self._write(node, key, value, state) if writes else self._read(node, key, session, written)
+        process.run_procedure(
+            procedure, lambda: self.events.at(self.random.expovariate(0.3), self._client, number, *state)
+        )
 
-    def _write(self, node: str, key: str, value: str | None, state: list[Any]) -> Talk:
+    def _write(self, node: str, key: str, value: str | None, state: list[Any]) -> Procedure:
         ttl = self.random.choice(TTLS_MS) if value is not None and self.controls <= EXPIRY_CONTROLS else None
 
         def write(n: ApNode) -> tuple[str | None, str, int, str]:
@@ -182,7 +184,7 @@ class ApWorld:
             max(state[2], (parsed.milliseconds, parsed.counter)),
         ]
 
-    def _read(self, node: str, key: str, session: Session, written: dict[str, str]) -> Talk:
+    def _read(self, node: str, key: str, session: Session, written: dict[str, str]) -> Procedure:
         version, incarnation, sequence, peers, parked = need((yield node, lambda n: n.read(key)))
         self.result.operations += 1
         if "parked entries not looked at" in self.controls:
@@ -213,9 +215,9 @@ class ApWorld:
             self.events.at(self.random.uniform(20, 60), self._damage)
 
     def _damage_now(self) -> None:
-        """Behind replication's back: a key that all have is lost on one node, or has another content there.
+        """Silently delete or corrupt a fully replicated key on one node.
 
-        One at a time: a second loss before the first is repaired may take the last copy.
+        Only one key at a time: a second loss before the first is repaired could destroy the last copy.
         """
         states = [s for n in self.nodes.values() for s in (n.memory, n.disk)]
         if self.damaged is not None:
@@ -228,7 +230,7 @@ class ApWorld:
         common = [k for k in KEYS if k in states[0].values and len({s.values.get(k) for s in states}) == 1]
         if not common or any(s.state != "member" for s in states):
             return
-        # Tombstones first: their loss is the one nobody sees.
+        # Prefer tombstones, whose loss is invisible to reads.
         key = min(common, key=lambda k: states[0].values[k][1] is not None)
         name = self.random.choice(self.names)
         version, value = states[0].values[key]
@@ -319,7 +321,7 @@ class ApWorld:
             self.events.at(self.random.uniform(16, 40), self._heal, name, state.incarnation)
 
     def _lose(self, name: str, left: State) -> None:
-        """Writes of the node's earlier lives that nobody had taken over when it is replaced again are lost for good."""
+        """Mark as lost the writes of the node's earlier incarnations that survive nowhere after this replacement."""
         states = [left] + [n.memory for n in self.nodes.values() if n.name != name]
         for write in self.acknowledged:
             if write.origin == name and write.incarnation != self.nodes[name].memory.incarnation:
@@ -334,9 +336,9 @@ class ApWorld:
             if self.nodes[name].memory.state == "recovering":
                 self.events.at(5.0, self._heal, name, incarnation)
 
-        self.repair.talk(self._heal_steps(name, incarnation), again)
+        self.repair.run_procedure(self._heal_steps(name, incarnation), again)
 
-    def _heal_steps(self, name: str, incarnation: str) -> Talk:
+    def _heal_steps(self, name: str, incarnation: str) -> Procedure:
         others = [n for n in self.names if n != name]
         mine = need((yield name, lambda n: n.memory.marks))
         known = mine
@@ -358,7 +360,7 @@ class ApWorld:
             rows = entries
             need((yield name, lambda n, o=origin, rows=rows: n.apply(incarnation, o, "*", "", rows, mine.mark)))
             position = str(Position(theirs, head, now))
-            # Refused: the zone's replicator was faster.
+            # A refusal is fine: it means that the zone's replicator finished first.
             yield name, lambda n, o=origin, p=position: n.apply(incarnation, o, record, p, [])
         need((yield name, lambda n: n.settle(incarnation, known)))
 
@@ -370,8 +372,8 @@ class ApWorld:
         yield name, readmit
         self.result.repairs += 1
 
-    def _close(self, origin: str, name: str, incarnation: str) -> Talk:
-        """From now on ``origin`` applies nothing more of the history that was cut."""
+    def _close(self, origin: str, name: str, incarnation: str) -> Procedure:
+        """Stop ``origin`` from applying any more entries of the lost incarnation."""
         if "cut history not closed" in self.controls:
             return
         theirs, _now, peers = need((yield origin, ApNode.status))
@@ -381,7 +383,7 @@ class ApWorld:
         need((yield origin, lambda n: n.raise_mark(theirs, marks.mark + 1, "")))
 
     def _settle(self) -> None:
-        """No more faults, all clocks right, and enough time for every version of the future to come."""
+        """Stop the faults, correct the clocks, and run until every future-dated version is due."""
         if self.operator:
             self.operator.over = True
         self.network.quiet = True
@@ -396,10 +398,10 @@ class ApWorld:
         more = 0.0
         if self.digests:
             more = 120.0
-        if self.damages:  # once more, when most is quiet and all have the same
+        if self.damages:  # one last time, after the nodes have converged
             self.events.at(90.0, self._damage_now)
         self.events.run(self.events.now + 150.0 + more + max(0, latest - clock) / 10)
-        # One that no node had yet, as it was on its way just then.
+        # Also wait for future-dated entries that were still in flight above.
         late = [Version.parse(version).milliseconds for n in self.nodes.values() for version, _ in n.memory.parked]
         if late:
             clock = next(iter(self.nodes.values())).clock()
@@ -437,6 +439,6 @@ class ApWorld:
         return None
 
     def _visible(self, node: ApNode) -> dict[str, tuple[str, str | None]]:
-        """What the node holds, without tombstones and expired values that a node has removed: the others will."""
+        """The node's entries, without tombstones and expired values whose collection has started on any node."""
         held = {k: (v, x) for k, (v, x) in node.memory.values.items() if x is not None or newer(v, self._dropped(k))}
         return {k: (v, x) for k, (v, x) in held.items() if not deadline(x) or v != self._dropped(k)}

@@ -1,7 +1,7 @@
-"""One seeded history of a region that grows from three nodes to five and shrinks again, among all faults of CpWorld.
+"""One seeded history of a region that grows from three nodes to five and shrinks again, under all CpWorld faults.
 
-Operators change their minds, are killed, and work side by side. One collector was never told that nodes are changing.
-Keys rest for a while: a write that is lost shows only where no later one covers it.
+Operators change their goal, get killed and run concurrently. One collector is unaware of the change. Some keys are
+written only once, because a later write would mask a lost one.
 """
 
 from __future__ import annotations
@@ -18,9 +18,9 @@ from holdfast.repair.plan import NodeState, Stopped, inspect_nodes, majority, ra
 
 THREE, FIVE = ("n0", "n1", "n2"), ("n0", "n1", "n2", "n3", "n4")
 CHANGING = frozenset(FIVE[3:])
-#: A node lost its vote in the very moment of a switch, and neither set has a majority: docs/limits.md.
+#: A node lost its vote during a membership switch, so that neither set has a majority (docs/limits.md).
 LAST_RESORT = "left to repair --all --confirm"
-#: What a test can take away: a seed in which the checker finds that, and within how many it must have.
+#: Negative controls: (a seed known to expose it, the maximum number of seeds to search).
 CONTROLS = {
     "two nodes at once": (59, 500),
     "next node before the keys are level": (59, 500),
@@ -72,7 +72,7 @@ class SimChange(Change):
 
 
 class Changer(Operator):
-    """Runs `holdfast members` again and again: heals what does not vote, and goes towards ``wanted``."""
+    """Repeatedly runs `holdfast members`: repairs non-voting nodes, and moves the membership towards ``wanted``."""
 
     wanted = FIVE
 
@@ -88,10 +88,10 @@ class Changer(Operator):
     def _has_work(self) -> bool:
         return bool(self.not_voting()) or self.members() != self.wanted
 
-    def _whole(self):
+    def _procedure(self):
         seen = yield from inspect_nodes(FIVE)
         self.names = counted((one.guard for one in seen.values()), FIVE, CHANGING)
-        yield from super()._whole()
+        yield from super()._procedure()
         goal = Leap if "two nodes at once" in self.controls else Goal
         yield from SimChange(goal(REGION, FIVE, CHANGING, frozenset(self.wanted)), self).steps()
 
@@ -115,22 +115,22 @@ class ChangingWorld(CpWorld):
             changer.name, changer.wanted = f"repair-{number}", first
             self.changers.append(changer)
         self.operator = self.changers[0]
-        self.events.at(self.random.uniform(30, 60), self._other_mind)
+        self.events.at(self.random.uniform(30, 60), self._change_goal)
         self.events.at(10.0, self._write_once)
 
     def _size(self) -> int:
         return 5
 
-    def _other_mind(self) -> None:
+    def _change_goal(self) -> None:
         if self.over:
             return
         for changer in self.changers:
             if changer.members() == changer.wanted or self.random.random() < 0.1:
                 changer.wanted = self.random.choice([one for one in (THREE, FIVE) if one != changer.wanted])
-        self.events.at(self.random.uniform(30, 90), self._other_mind)
+        self.events.at(self.random.uniform(30, 90), self._change_goal)
 
     def _write_once(self) -> None:
-        """A key of its own, on a bare majority. Some are deleted a moment later."""
+        """Write a unique key to a bare majority, and sometimes delete it shortly afterwards."""
         if self.over:
             return
         key, instance, members = f"once{len(self.history)}", self.random.choice(self.instances), self.operator.members()
@@ -144,7 +144,7 @@ class ChangingWorld(CpWorld):
         self.events.at(self.random.uniform(80, 220), self._write_once)
 
     def _may_lose_disk(self) -> list:
-        """One at a time: two of five are too many for the three that they may be a moment later."""
+        """Allow only one lost disk at a time, since five nodes may be about to become three."""
         records = {self.nodes[n].guard.nodes for n in self.operator.members() if self.nodes[n].guard}
         return [] if self.operator.not_voting() or len(records) > 1 else list(self.nodes.values())
 
@@ -158,12 +158,12 @@ class ChangingWorld(CpWorld):
                 break
 
     def _final_reads(self) -> None:
-        """Each key by every majority, first by those that hold the fewest: a read mends what it finds."""
+        """Read each key through every majority. Start with the emptiest, because read repair would hide a loss."""
         reader, members = self.instances[0], self.operator.members()
-        heard = sorted(
+        majorities = sorted(
             combinations(members, majority(members)), key=lambda some: sum(len(self.nodes[n].registers) for n in some)
         )
-        for some in heard:
+        for some in majorities:
             self.network.cut = {(reader.name, n) for n in FIVE if n not in some}
             for key in self.history:
                 self._read_at_the_end(reader, key)

@@ -1,4 +1,4 @@
-"""A simulated collector of CP tombstones: what `holdfast replicate` does in one zone with the pure cp/collect.py."""
+"""One zone's simulated CP tombstone collector. Like `holdfast replicate`, it drives the pure cp/collect.py."""
 
 from __future__ import annotations
 
@@ -59,19 +59,19 @@ class Collector(Instance):
         ]
         return tuple(rows) if node.up and not self.book.unsettled_epoch() else ()
 
-    def _drive(self, steps: Collecting, run: int, told: list[object] | None = None) -> None:
+    def _drive(self, steps: Collecting, run: int, replies: list[object] | None = None) -> None:
         if run != self._run or self.over:
             return
-        if self.events.random.random() < 0.02:  # killed between two rounds: what it has locked stays so
+        if self.events.random.random() < 0.02:  # die between rounds, leaving the locks held
             self.events.fault("collector killed", self.name)
             self._end(Collected())
             return
         try:
-            wanted = next(steps) if told is None else steps.send(told)
+            requests = next(steps) if replies is None else steps.send(replies)
         except StopIteration as end:
             self._end(end.value)
             return
-        answers: list[object] = [None] * len(wanted)
+        answers: list[object] = [None] * len(requests)
         finished = False
 
         def finish() -> None:
@@ -83,14 +83,14 @@ class Collector(Instance):
                     self.events.count("collection")
                 self._drive(steps, run, given)
 
-        def heard(index: int, answer: object) -> None:
+        def on_reply(index: int, answer: object) -> None:
             if answers[index] is None:
                 answers[index] = answer
                 if all(a is not None for a in answers):
                     finish()
 
-        for index, (node, request) in enumerate(wanted):
-            self.ask(node, request, lambda answer, i=index: heard(i, answer))
+        for index, (node, request) in enumerate(requests):
+            self.ask(node, request, lambda answer, i=index: on_reply(i, answer))
         self.events.at(ROUND_TIMEOUT, finish)
 
     def _end(self, result: Collected) -> None:

@@ -1,4 +1,4 @@
-"""A simulated request that can meet data format 2: what cp/queues.py does with a Proposal, on the same pure code."""
+"""A simulated request in data format 2. Mirrors cp/queues.py, driving the same pure Proposer."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from holdfast.versions import TOMBSTONE, VALUE, epoch_of
 
 
 class Request(Operation):
-    """``change`` None is a read; with ``promise``, the collector's. ``decision`` is set before ``done``."""
+    """``change`` is None for a read, and ``promise`` marks a collector's request. ``done`` can read ``decision``."""
 
     def __init__(
         self,

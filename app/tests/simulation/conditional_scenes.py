@@ -1,4 +1,4 @@
-"""Schedules that are too narrow for a random search. Each is linearizable with its rule, and is not without it."""
+"""Scripted races that a random search is unlikely to hit. Each is linearizable only while one rule is enforced."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ KEY = "x"
 class Scene(ConditionalWorld):
     """One key, one instance and no faults but the scripted ones. Nodes are named by their digits."""
 
-    #: Otherwise no request queues behind an earlier one.
+    #: If False, each request acts as a separate worker and never queues behind an earlier one.
     one_worker = False
 
     def __init__(self, controls: frozenset[str], size: int) -> None:
@@ -65,7 +65,7 @@ class Scene(ConditionalWorld):
         return self.held
 
     def deliver(self, held: list, to: str, then: str = "") -> None:
-        """``then``: the nodes that get whatever follows, if not the same."""
+        """Deliver held stores to the nodes ``to``. Later requests reach the nodes ``then`` (default: the same)."""
         self._reaching(then or to)
         for node, action, args in held:
             if node[1] in to:
@@ -94,7 +94,7 @@ def rejected_on_a_minority_write(scene: Scene) -> None:
 
 
 def promiser_is_repaired(scene: Scene) -> None:
-    """It then helps a slow plain write to a majority, below a conditional write that did not see it."""
+    """A node promises and is rebuilt. It must not then complete a slow write that the ballot did not see."""
     scene.op("w", "012")
     slow = scene.op("w", "012 - 2")
     scene.op("c", "01")
@@ -176,7 +176,7 @@ def blocked_write_joins_a_queue(scene: Scene) -> None:
 
 
 def member_times_out_under_a_ballot(scene: Scene) -> None:
-    """Its time is up while the ballot is collecting promises, so its value has not been sent yet."""
+    """A request times out while its ballot is collecting promises, before its value has been sent."""
     scene.op("w", "012")
     for _request in range(2):
         scene.request(scene.instance, KEY, "p")
@@ -198,7 +198,7 @@ def applied_write_is_collected(scene: Scene) -> None:
     scene.deliver(swap, "12")
 
 
-#: By the control that takes the rule away: the schedule and its number of nodes.
+#: Negative control -> (schedule, number of nodes).
 SCENES = {
     "412 without a store": (rejected_on_a_minority_write, 3),
     "repair without promises": (promiser_is_repaired, 3),

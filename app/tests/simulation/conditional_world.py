@@ -136,7 +136,7 @@ class ConditionalWorld(CpWorld):
         self.request(reader, key, "r")
 
     def _write_once(self) -> None:
-        """ChangingWorld's keys of their own are not needed here."""
+        """Disable ChangingWorld's write-once keys, which are not needed here."""
 
     def _histories(self, key: str) -> list[list[Op]]:
         return [self.history[key]]
@@ -179,14 +179,16 @@ class ConditionalPromotedWorld(ConditionalWorld):
         rnd = self.random
         self.operator.retire()
         self.operator = Settler(REGION, self.nodes, self.events, self.network, controls)
-        self.how, self.moment = rnd.choice(("planned move", "failover", "restore")), rnd.uniform(100, 200)
-        self.operator.not_before = self.moment + rnd.uniform(0, 120)
+        self.how, self.promoted_at = rnd.choice(("planned move", "failover", "restore")), rnd.uniform(100, 200)
+        self.operator.not_before = self.promoted_at + rnd.uniform(0, 120)
         self.copies, self.left = {}, {}
         back = rnd.uniform(20, 80)
         for name in self.names:
             lag = {"planned move": 0, "failover": rnd.uniform(0, 50), "restore": back + rnd.random()}[self.how]
-            self.events.at(self.moment - lag, lambda name=name: self.copies.update({name: self.nodes[name].kept()}))
-        self.events.at(self.moment, self._promote)
+            self.events.at(
+                self.promoted_at - lag, lambda name=name: self.copies.update({name: self.nodes[name].kept()})
+            )
+        self.events.at(self.promoted_at, self._promote)
 
     def _promote(self) -> None:
         self.events.count(self.how)
@@ -198,18 +200,20 @@ class ConditionalPromotedWorld(ConditionalWorld):
             self.left[key] = max(held, key=lambda register: register.tag)
 
     def _histories(self, key: str) -> list[list[Op]]:
-        history, moment, left = self.history[key], self.moment, self.left[key]
+        history, promoted_at, left = self.history[key], self.promoted_at, self.left[key]
         if self.how == "planned move":
             return [history]
-        # What was running at that moment belongs to the side of its version; without one it proves nothing.
+        # An operation that spans the promotion is assigned by its version's epoch. Without a version it proves nothing.
         before, after = [], [Op(-2, -1, "write", left.value, version=kinds.parse(left.kind).version(left.tag))]
         for op in history:
-            if op.start < moment and op.end > moment and op.kind == "write" and not op.version:
+            if op.start < promoted_at and op.end > promoted_at and op.kind == "write" and not op.version:
                 before.append(op)
                 after += [op] if op.value is None or op.value != left.value else []
-            elif op.end <= moment or (op.start < moment and op.kind == "write" and epoch_of(op.version) < EPOCH):
+            elif op.end <= promoted_at or (
+                op.start < promoted_at and op.kind == "write" and epoch_of(op.version) < EPOCH
+            ):
                 before.append(op)
-            elif op.start >= moment or op.kind == "write":
+            elif op.start >= promoted_at or op.kind == "write":
                 after.append(op)
         return [before, after]
 
@@ -220,7 +224,7 @@ WORLDS = {
     "conditional-changing": ConditionalChangingWorld,
     "conditional-promoted": ConditionalPromotedWorld,
 }
-#: What a test can take away: the world, a seed in which the checker finds that, and within how many it must have.
+#: Negative controls: (world, a seed known to expose it, the maximum number of seeds to search).
 CONTROLS = {
     "writes ignore promises": ("conditional", 15, 500),
     "reads ignore promises": ("conditional", 22, 1000),

@@ -1,1 +1,1 @@
-"""Simulation: pure code in a simulated world. SIMULATION_SEEDS (10000) scales the seeds: 8,000 of CP, 3,000 of AP."""
+"""Runs the pure algorithms in simulated worlds. SIMULATION_SEEDS (default 10000) scales the number of seeds."""

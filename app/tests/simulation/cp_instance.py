@@ -1,7 +1,7 @@
-"""A simulated instance of the CP face: its beliefs about guards and its running operations.
+"""A simulated CP app instance: its view of the guards and its running operations.
 
-It does what cp/service.py does with the same pure code: voters of one moment, stores to nodes that are healed, one more
-try after a refusal that brought news, the same tag again after a raised epoch.
+It mirrors cp/service.py on the same pure code. It snapshots the voters per attempt, sends stores to nodes under repair,
+retries once after a guard change, and stores the same tag again after an epoch raise.
 """
 
 from __future__ import annotations
@@ -19,9 +19,9 @@ from holdfast.repair.plan import Inspect, NodeState, Step, StepReply
 from holdfast.versions import TOMBSTONE, VALUE, WriterIds, epoch_of
 
 DEADLINE = 100.0
-LOOK_EVERY = 10.0
-#: So long requests may wait to be sent together (nodes/group.py).
-BUSY = 3.0
+POLL_INTERVAL = 10.0
+#: How long requests may wait to be grouped (nodes/group.py).
+GROUP_DELAY = 3.0
 
 
 class OneNodeRead(Read):
@@ -51,7 +51,7 @@ class Instance:
         #: Not a set, whose order would differ between runs of one seed.
         self.running: dict[Operation, None] = {}
         self.clock_error = 0
-        #: Controls are known by their seeds, which this would change.
+        #: Grouping would invalidate the known seeds of the negative controls.
         self.groups = not controls
         self._start()
 
@@ -59,14 +59,13 @@ class Instance:
         self.boot += 1
         self.book = GuardBook(self.region, self.names, self.changing)
         self.writers = WriterIds(f"{self.events.random.getrandbits(64):016x}")
-        self._leaving: dict[str, list[tuple[GuardedRequest, Callable[[StepReply], None]]]] = {}
-        #: By key: its proposer, and the requests in that one's queue.
+        self._pending: dict[str, list[tuple[GuardedRequest, Callable[[StepReply], None]]]] = {}
+        #: Key -> (its proposer, the queued requests).
         self.queues: dict[str, tuple] = {}
-        self._look(self.boot)
+        self._poll(self.boot)
 
     def restart(self, names: tuple[str, ...] = ()) -> None:
-        """All running operations end without an answer to their clients. ``names``: the nodes it is given from now on,
-        none: as before."""
+        """Abandon all running operations and restart. ``names``, if given, replaces the configured nodes."""
         for operation in list(self.running):
             operation.abandon()
         self.running.clear()
@@ -78,7 +77,7 @@ class Instance:
         return max(1, int(self.events.now) + self.clock_error)
 
     def jump_clock(self) -> int:
-        """All running deadlines are over at once; the clock is wrong from now on."""
+        """Skew the clock and expire all running operations. Returns their number."""
         self.clock_error = self.events.random.choice((-400, -60, 0, 60, 400))
         hit = list(self.running)
         for operation in hit:
@@ -92,17 +91,17 @@ class Instance:
         if not self.groups or not isinstance(request, GuardedRequest):
             self._send(node, request, answer)
             return
-        waiting = self._leaving.setdefault(node, [])
+        waiting = self._pending.setdefault(node, [])
         waiting.append((request, answer))
         if len(waiting) == 1:
-            self.events.at(self.events.random.choice((0.0, 0.0, BUSY)), self._leave, node, self.boot)
+            self.events.at(self.events.random.choice((0.0, 0.0, GROUP_DELAY)), self._flush, node, self.boot)
 
-    def _leave(self, node: str, boot: int) -> None:
-        """One call for all that ask for the same under the same guard."""
+    def _flush(self, node: str, boot: int) -> None:
+        """Send the waiting requests, in one call per request type and guard."""
         if boot != self.boot:
             return
         calls: dict[tuple[Guard, bool], list[tuple[GuardedRequest, Callable[[StepReply], None]]]] = {}
-        for ask, answer in self._leaving.pop(node):
+        for ask, answer in self._pending.pop(node):
             calls.setdefault((ask.guard, isinstance(ask.request, Query)), []).append((ask, answer))
         for (guard, _queries), members in calls.items():
             if len(members) == 1:
@@ -110,38 +109,38 @@ class Instance:
                 continue
             self.events.count("group")
             asks, answers = zip(*members, strict=True)
-            self._send(node, Group(guard, asks), partial(_told, answers))
+            self._send(node, Group(guard, asks), partial(_distribute, answers))
 
     def _send(self, node: str, request: Step | Group, answer: Callable[[StepReply], None]) -> None:
         boot = self.boot
 
-        def heard(told: StepReply) -> None:
+        def on_reply(reply: StepReply) -> None:
             if boot != self.boot:
                 return
             if self.events.now < self.paused_until:
                 self.events.hit("instance pauses", self.name)
-                self.events.at(self.paused_until - self.events.now, heard, told)
+                self.events.at(self.paused_until - self.events.now, on_reply, reply)
                 return
-            if isinstance(told, GuardMismatch):
-                self.book.learn(node, told.guard)
-            answer(told)
+            if isinstance(reply, GuardMismatch):
+                self.book.learn(node, reply.guard)
+            answer(reply)
 
-        def back(told: StepReply) -> None:
-            self.network.carry(self.name, node, heard, told)
+        def back(reply: StepReply) -> None:
+            self.network.carry(self.name, node, on_reply, reply)
 
         target = self.nodes[node]
         self.network.carry(self.name, node, target.receive, request, self.name, back)
 
-    def _look(self, boot: int) -> None:
+    def _poll(self, boot: int) -> None:
         if boot != self.boot:
             return
 
         def seen(node: str) -> Callable[[StepReply], None]:
-            return lambda told: self.book.learn(node, told.guard) and None if isinstance(told, NodeState) else None
+            return lambda reply: self.book.learn(node, reply.guard) and None if isinstance(reply, NodeState) else None
 
         for node in self.names:
             self.ask(node, Inspect(), seen(node))
-        self.events.at(LOOK_EVERY, self._look, boot)
+        self.events.at(POLL_INTERVAL, self._poll, boot)
 
     def operate(
         self, key: str, kind: str, value: str | None, done: Callable[[Operation], None], everywhere: bool = False
@@ -149,9 +148,9 @@ class Instance:
         return Operation(self, key, kind, value, done, everywhere)
 
 
-def _told(answers: tuple[Callable[[StepReply], None], ...], told: StepReply | tuple[StepReply, ...]) -> None:
-    """Each member of a group hears its own answer, or what became of all."""
-    each = told if isinstance(told, tuple) else (told,) * len(answers)
+def _distribute(answers: tuple[Callable[[StepReply], None], ...], reply: StepReply | tuple[StepReply, ...]) -> None:
+    """Give each group member its own reply, or the failure of the whole call."""
+    each = reply if isinstance(reply, tuple) else (reply,) * len(answers)
     for answer, one in zip(answers, each, strict=True):
         answer(one)
 
@@ -212,19 +211,21 @@ class Operation:
             guard = voters.get(node)
             if guard is not None:
                 request = send.request_to(node)
-                self.instance.ask(node, GuardedRequest(guard, self.key, request), self._hear(inner, node, send.phase))
+                self.instance.ask(
+                    node, GuardedRequest(guard, self.key, request), self._reply_handler(inner, node, send.phase)
+                )
                 continue
             healing = self.instance.book.healing(node) if isinstance(send.request, Store) else None
             if healing is not None and healing.state == RECOVERING:
-                self.instance.ask(node, GuardedRequest(healing, self.key, send.request), lambda _told: None)
+                self.instance.ask(node, GuardedRequest(healing, self.key, send.request), lambda _result: None)
             self._deliver(inner, node, send.phase, NotDone("not voting", healing is None))
 
-    def _hear(self, inner: Read | Write, node: str, phase: int) -> Callable[[StepReply], None]:
-        def heard(told: StepReply) -> None:
-            reply = NotDone("guard", True) if isinstance(told, GuardMismatch) else told
+    def _reply_handler(self, inner: Read | Write, node: str, phase: int) -> Callable[[StepReply], None]:
+        def on_reply(outcome: StepReply) -> None:
+            reply = NotDone("guard", True) if isinstance(outcome, GuardMismatch) else outcome
             self._deliver(inner, node, phase, reply)
 
-        return heard
+        return on_reply
 
     def _deliver(self, inner: Read | Write, node: str, phase: int, reply: Reply | NotDone) -> None:
         if self.over or inner is not self.inner:
@@ -237,10 +238,12 @@ class Operation:
 
     def _decided(self) -> None:
         verdict = self.inner.decision.verdict
-        news = self.instance.book.version != self.version and self.instance.events.now < self.started + DEADLINE
-        if verdict is Verdict.NO_QUORUM and news and self.attempt == 1:
+        guards_changed = (
+            self.instance.book.version != self.version and self.instance.events.now < self.started + DEADLINE
+        )
+        if verdict is Verdict.NO_QUORUM and guards_changed and self.attempt == 1:
             self.instance.events.at(2.0, self._retry, self.inner)
-        elif verdict is Verdict.UNKNOWN and news and isinstance(self.inner, Write) and self.attempt < 3:
+        elif verdict is Verdict.UNKNOWN and guards_changed and isinstance(self.inner, Write) and self.attempt < 3:
             self.attempt = 3
             self.instance.events.at(2.0, self._confirm, self.inner)
         else:

@@ -1,4 +1,4 @@
-"""One seeded history of the CP face: clients, faults, blank nodes and their repair. ``run`` gives what happened."""
+"""One seeded CP history with clients, faults, wiped nodes and their repair. ``run`` returns the result."""
 
 from __future__ import annotations
 
@@ -20,9 +20,9 @@ from holdfast.nodes.guard import MEMBER, RECOVERING, Guard, recorded
 REGION = "lab"
 KEYS = ("x", "y", "z")
 LENGTH = 420.0
-#: A seed counts only with at least this many answered operations and of faults other than single messages.
+#: A seed counts only with this many completed operations, and this many faults beyond single-message ones.
 LEAST_OPERATIONS, LEAST_FAULTS = 20, 5
-#: What a test can take away: a seed in which the checker finds that, and within how many it must have.
+#: Negative controls: (a seed known to expose it, the maximum number of seeds to search).
 CONTROLS = {
     "one-node reads": (0, 50),
     "repeated tags": (20, 50),
@@ -48,7 +48,7 @@ class Result:
 
     @property
     def large_faults(self) -> int:
-        """Faults that hit something, single messages left out."""
+        """The number of faults that took effect, excluding single-message faults."""
         return sum(count for kind, count in self.faults.items() if not kind.startswith("message"))
 
     @property
@@ -57,7 +57,7 @@ class Result:
 
 
 class CpWorld:
-    #: How long faults come, and the least and the longest rest between two.
+    #: How long faults are injected, and the range of the pause between two.
     length, fault_rest = LENGTH, (10, 50)
 
     def __init__(self, seed: int, controls: frozenset[str] = frozenset(), trace: bool = False) -> None:
@@ -118,7 +118,7 @@ class CpWorld:
             self._record(operation)
             self.events.at(rnd.expovariate(0.25), self._client, number)
 
-        # Controls are known by their seeds, which this would change.
+        # ``everywhere`` would invalidate the known seeds of the negative controls.
         operation = instance.operate(key, kind, value, done, everywhere=draw < 0.1 and not self.controls)
         if not operation.over:  # a dead instance never calls a reader back
             self.events.at(130.0, self._revive, operation, number)
@@ -230,13 +230,13 @@ class CpWorld:
             self.events.at(self.random.uniform(15, 50), self._keep_disk)
 
     def _may_lose_disk(self) -> list[SimNode]:
-        """A majority of voters stays."""
-        away = self.operator.not_voting()
-        members = [n for n in self.nodes.values() if n.name not in away]
+        """The voters that can lose their disk without costing the quorum."""
+        not_voting = self.operator.not_voting()
+        members = [n for n in self.nodes.values() if n.name not in not_voting]
         return members if len(members) - 1 > len(self.names) // 2 else []
 
     def _lose_disk(self) -> None:
-        """A voter's data goes: with the machine, or by FLUSHALL under open connections."""
+        """Destroy a voter's data: by FLUSHALL with connections open, by restoring an old disk, or by wiping it."""
         members = self._may_lose_disk()
         if not members:
             return
@@ -270,7 +270,7 @@ class CpWorld:
                 break
 
     def _final_reads(self) -> None:
-        """Each key by majorities that leave out one node after the other: what is missing somewhere is seen."""
+        """Read each key with each node excluded in turn, to expose any under-replicated write."""
         reader = self.instances[0]
         for absent in self.names:
             self.network.cut = {(reader.name, absent)}
@@ -282,10 +282,10 @@ class CpWorld:
     def _read_at_the_end(self, reader: Instance, key: str) -> None:
         reader.operate(key, "read", None, self._record)
 
-    def _judge(self, key: str, history: list[Op]) -> str | None:
-        """A read of "nothing" saw the state never written, or, once the key was collected, a delete.
+    def _check_with_collection(self, key: str, history: list[Op]) -> str | None:
+        """Check a history in which an empty read may have seen a collected delete instead of an unwritten key.
 
-        Which one: the newest that was collected when the read began, or any that was collected while it ran.
+        It can be the latest delete collected before the read started, or any collected during the read.
         """
         drops = sorted((tag, at) for (k, tag), at in self.events.dropped.items() if k == key)
         choices: list[list[Op]] = []
@@ -315,7 +315,7 @@ class CpWorld:
             refused = {op.value for op in history if op.kind == "read"} & self.never
             if refused:
                 return f"{key}: {refused} was answered no_quorum and read later"
-            problem = violation(history) and self._judge(key, history)
+            problem = violation(history) and self._check_with_collection(key, history)
             if problem:
                 return f"{key}: {problem}"
         return None

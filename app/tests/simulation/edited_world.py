@@ -7,7 +7,7 @@ from dataclasses import replace
 from cp_instance import Instance
 from cp_world import CpWorld, Result
 
-#: What a test can take away: a seed in which the checker finds that, and within how many it must have.
+#: Negative controls: (a seed known to expose it, the maximum number of seeds to search).
 CONTROLS = {"nodes have no record of each other": (4, 50)}
 
 
@@ -23,16 +23,16 @@ class EditedWorld(CpWorld):
         return 5
 
     def _edit(self) -> None:
-        """Somebody deploys an edited list, notices after a while, and puts it back."""
+        """Deploy a wrongly edited node list to one instance, and revert it later."""
         if self.over:
             return
         instance = self.random.choice(self.instances)
         names = tuple(sorted(self.random.sample(self.names, 3)))
         self.events.fault("edited list", instance.name, names)
         instance.restart(names)
-        self.events.at(self.random.uniform(30, 80), self._put_back, instance)
+        self.events.at(self.random.uniform(30, 80), self._revert, instance)
 
-    def _put_back(self, instance: Instance) -> None:
+    def _revert(self, instance: Instance) -> None:
         instance.restart(self.names)
         self.events.at(self.random.uniform(10, 60), self._edit)
 

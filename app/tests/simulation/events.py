@@ -9,8 +9,8 @@ from collections.abc import Callable, Iterable, Sized
 from typing import Any
 
 
-class Shot:
-    """One injected fault, until it has hit something: injected alone, it proves nothing."""
+class ArmedFault:
+    """An injected fault that counts only once it has affected something."""
 
     def __init__(self, kind: str, what: tuple[Any, ...]) -> None:
         self.kind, self.what, self.counted = kind, what, False
@@ -23,7 +23,7 @@ class Events:
         self.random = random.Random(seed)
         self.now = 0.0
         self.faults: Counter[str] = Counter()
-        self._armed: dict[tuple[str, Any], Shot] = {}
+        self._armed: dict[tuple[str, Any], ArmedFault] = {}
         self.seen: Counter[str] = Counter()
         #: (key, tag) of each collected tombstone and when the first node dropped it.
         self.dropped: dict[tuple[str, str], float] = {}
@@ -52,21 +52,21 @@ class Events:
             self.note("FAULT", kind, *what)
 
     def arm(self, kind: str, subjects: Iterable[Any], *what: Any) -> None:
-        """A fault that waits for something to disturb: it counts once ``hit`` names one of its subjects."""
-        shot = Shot(kind, what)
+        """Register a fault that counts only when ``hit`` is called for one of its subjects."""
+        armed = ArmedFault(kind, what)
         for subject in subjects:
-            self._armed[kind, subject] = shot
+            self._armed[kind, subject] = armed
         if self._trace:
             self.note("begins", kind, *what)
 
     def hit(self, kind: str, subject: Any) -> None:
-        shot = self._armed.pop((kind, subject), None)
-        if shot is not None and not shot.counted:
-            shot.counted = True
-            self.fault(kind, *shot.what)
+        armed = self._armed.pop((kind, subject), None)
+        if armed is not None and not armed.counted:
+            armed.counted = True
+            self.fault(kind, *armed.what)
 
     def count(self, kind: str) -> None:
-        """Something that is no fault but must happen in enough seeds."""
+        """Count a non-fault event, so that tests can require coverage of it."""
         self.seen[kind] += 1
 
     def note(self, *what: Any) -> None:
@@ -87,7 +87,7 @@ class Network:
         self.quiet = False
 
     def carry(self, process: str, node: str, action: Callable[..., None], *args: Any) -> None:
-        """One message between the two, in either direction; perhaps never."""
+        """Deliver one message in either direction, unless it is lost or the link is cut."""
         events = self._events
         rnd = events.random
         if self.quiet:

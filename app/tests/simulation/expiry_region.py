@@ -135,12 +135,12 @@ class Region:
     def _ap_step(self, node: ApNode, step: ap.Step) -> ap.StepReply:
         incarnation = step.guard.incarnation
         if isinstance(step, ap.Inspect):
-            return node.look(incarnation, step.keys)
+            return node.inspect(incarnation, step.keys)
         if isinstance(step, ap.Mark):
             return node.raise_mark(incarnation, step.mark, step.floor)
         if isinstance(step, ap.Drop):
             return node.drop(incarnation, step.mark, step.rows)
-        node.apply(incarnation, "", "*", "", self.ap[step.source].some(step.keys))
+        node.apply(incarnation, "", "*", "", self.ap[step.source].lookup(step.keys))
         return ap.Done()
 
     def pull(self, node: str, origin: str) -> None:
@@ -156,7 +156,7 @@ class Region:
     def anti_entropy(self, node: str, other: str) -> None:
         rows = self.ap[other].digest_rows(self.now(), 0)
         missing = divergence.missing(rows, self.ap[node].ranks(row[0].decode() for row in rows))
-        entries = self.ap[other].some(entry.key.decode() for entry in missing)
+        entries = self.ap[other].lookup(entry.key.decode() for entry in missing)
         self.ap[node].apply(self.ap[node].memory.incarnation, other, "*", "", entries)
 
     def repair(self, node: str, backup: Snapshot | None = None) -> None:
@@ -180,7 +180,7 @@ class Region:
         target.settle(incarnation, marks)
 
     def promote(self, copies: dict[str, Snapshot]) -> None:
-        """Also the adoption of backups. A node without a copy starts empty. AP marks are not relied on."""
+        """Promote replicas or adopt backups. A node without a snapshot starts empty. Does not rely on AP marks."""
         for name, node in self.cp.items():
             node.guard = replace(node.guard, state=PROMOTED)
             if copy := copies.get(name):

@@ -25,10 +25,10 @@ from holdfast.settings import EXPIRY_GRACE_SEC
 
 MINUTE = 60_000
 STEP, STEPS, CALM_STEPS = 3 * MINUTE, 110, 45
-#: The recovery runbook merges backups up to so far apart.
+#: The maximum age difference between backups that the recovery runbook merges.
 RECOVERY = 15 * MINUTE
 MODES, KEYS = ("cp", "ap"), tuple(f"k{number}" for number in range(30))
-#: What a test can take away: a seed in which the checker finds that, and within how many it must have.
+#: Negative controls: (a seed known to expose it, the maximum number of seeds to search).
 CONTROLS = {
     "no seal": (0, 500),
     "AP lag ignored": (0, 500),

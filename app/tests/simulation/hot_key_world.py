@@ -114,7 +114,7 @@ class HotKeyWorld:
         self.events.at(one_way(), arrive)
 
     def contend(self, work, clients: int, seconds: float) -> HotKeyWorld:
-        """Each client repeats ``work``, beside one that only reads."""
+        """Each client repeats ``work``, while one extra client only reads."""
         self.run(lambda: self.workers[0].write(KEY, b"0") if work is not lock else None)
         self.until = self.events.now + seconds
 
@@ -131,10 +131,10 @@ class HotKeyWorld:
                     self.sleep(self.random.uniform(0.005, 0.01) * 2 ** min(conflicts, 5))  # as holdfast_client does
 
         def reader() -> None:
-            while (began := self.events.now) < self.until:
+            while (started := self.events.now) < self.until:
                 with suppress(NoQuorum, NotFound):
                     self._request(1, "read")
-                self.read_seconds.append(self.events.now - began)
+                self.read_seconds.append(self.events.now - started)
                 self.sleep(self.random.uniform(0, self.round_trip))
 
         errors = self.run(reader, *(partial(client, number % 3) for number in range(clients)))

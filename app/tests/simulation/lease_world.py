@@ -88,11 +88,11 @@ class World:
             heapq.heappush(self._queue, (self.now, next(self._numbers), process))
 
     def delay(self) -> float:
-        """Of a message or a paused process: mostly short, sometimes longer than a lease."""
+        """A random message delay or process pause: usually short, sometimes longer than a lease."""
         return self.random.uniform(0, 10 if self.random.random() < self.slow else 0.05)
 
     def poll(self, source: str, region: str):
-        """One node after the other, so the result is no snapshot."""
+        """Poll the nodes one at a time, so that the result is not a consistent snapshot."""
         found = {}
         for name, node in getattr(self, region).items():
             yield self.delay() / 3
@@ -101,7 +101,7 @@ class World:
         return found
 
     def worker(self, rate: float):
-        """Its clock runs at ``rate``."""
+        """An app worker in east, whose clock runs at ``rate`` times real time."""
         held = lease.Lease()
 
         def read(grants):

@@ -1,7 +1,7 @@
-"""A simulated node: what the Lua scripts and ``appendfsync always`` do, one command at a time.
+"""A simulated node that models the Lua scripts and ``appendfsync always``, one command at a time.
 
-Every script compares the guard and the tag in the same step. Answers leave when everything executed before them is on
-disk; a crash takes what is not there yet, all of it or the last part.
+Each script checks the guard and the tag atomically. A reply is sent once all earlier writes are on disk. A crash loses
+a suffix of the unsynced writes.
 """
 
 from __future__ import annotations
@@ -55,7 +55,7 @@ Answer = Callable[[StepReply], None]
 
 @dataclass(frozen=True)
 class Group:
-    """Many requests in one atomic step; the guard is looked at once."""
+    """Several requests in one atomic step, with a single guard check."""
 
     guard: Guard
     asks: tuple[GuardedRequest, ...]
@@ -98,11 +98,11 @@ class SimNode:
             if len(self._held) == 1:
                 events.at(self.paused_until - events.now, self._resume, self._boot)
             return
-        told = self.execute(request, process)
+        reply = self.execute(request, process)
         if "answers before the disk" in self._controls or not self._undo:
-            answer(told)
+            answer(reply)
             return
-        self._waiting.append((answer, told))
+        self._waiting.append((answer, reply))
         if not self._syncing:
             self._syncing = True
             stall = max(0.0, self.disk_stalls_until - events.now)
@@ -121,11 +121,11 @@ class SimNode:
             self._syncing = False
             waiting, self._waiting = self._waiting, []
             self._undo.clear()
-            for answer, told in waiting:
-                answer(told)
+            for answer, reply in waiting:
+                answer(reply)
 
     def crash(self) -> None:
-        """What is not on disk goes, from some point on."""
+        """Stop, losing a random suffix of the unsynced writes."""
         self.up = False
         kept = self._events.random.randint(0, len(self._undo))
         if kept < len(self._undo):
@@ -162,7 +162,7 @@ class SimNode:
             return NodeState(self.guard, not self.registers, self.run_id, self.collection[0], batch=self.collection[1])
         if isinstance(request, SwapGuard):
             return self._move(request)
-        if not self._believed(request.guard, process):
+        if not self._guard_matches(request.guard, process):
             return GuardMismatch(self.guard)
         if isinstance(request, Page):
             return self._page(request)
@@ -173,10 +173,10 @@ class SimNode:
             return Fetched(len(keys), [(k, self.registers[k]) for k in keys if k in self.registers])
         if isinstance(request, Merge):
             guard = request.guard
-            told = [
+            reply = [
                 self._register(GuardedRequest(guard, k, Store(new, guard.incarnation))) for k, new in request.registers
             ]
-            return next((t for t in told if isinstance(t, Floored)), Done())
+            return next((t for t in reply if isinstance(t, Floored)), Done())
         if isinstance(request, Promise):
             self._events.count("promises copied")
             if f"{'repair' if self.guard.state == RECOVERING else 'level'} without promises" not in self._controls:
@@ -226,7 +226,7 @@ class SimNode:
         self._undo.append(lambda: setattr(self, "collection", before))
         self.collection = collection
 
-    def _believed(self, guard: Guard, process: str) -> bool:
+    def _guard_matches(self, guard: Guard, process: str) -> bool:
         if "guard checked when connecting" in self._controls:
             link = (process, self._boot)
             if link in self._connected:
@@ -301,7 +301,7 @@ class SimNode:
         return Done()
 
     def _page(self, page: Page) -> StepReply:
-        """SCAN: the order is that of a hash of this process; keys that come later never move others."""
+        """Model SCAN: the order depends on a per-process hash, and adding keys never reorders the others."""
         keys = {*self.registers, *(key for key, promise in self.promises.items() if promise)}
         order = sorted((Random(f"{self.run_id}{key}").randrange(1, 1 << 30), key) for key in keys)
         after = [pair for pair in order if pair[0] > int(page.cursor)]

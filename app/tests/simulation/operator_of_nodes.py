@@ -25,7 +25,7 @@ ROUND_TIMEOUT = 12.0
 
 
 class Operator:
-    """``kill`` is a fault; what the killed repair has sent is still on its way."""
+    """``kill`` aborts the running repair, but its requests in flight still arrive."""
 
     def __init__(
         self, region: str, nodes: dict[str, SimNode], events: Events, network: Network, controls: frozenset[str]
@@ -47,7 +47,7 @@ class Operator:
             self._busy = False
 
     def retire(self) -> None:
-        """Another operator takes over before anything has happened."""
+        """Disable this operator, so that another can replace it."""
         self._run, self._busy = self._run + 1, True
 
     def not_voting(self) -> list[str]:
@@ -63,10 +63,10 @@ class Operator:
     def _watch(self) -> None:
         if not self._busy and self._has_work():
             self._busy = True
-            self._drive(self._whole(), self._run)
+            self._drive(self._procedure(), self._run)
         self.events.at(self.events.random.uniform(2, 10), self._watch)
 
-    def _whole(self) -> Steps[None]:
+    def _procedure(self) -> Steps[None]:
         seen = yield from inspect_nodes(self.names)
         voting = valid(seen, self.names, self.region, frozenset())
         if raise_interrupted(voting, self.names):
@@ -89,23 +89,23 @@ class Operator:
             self.finished += 1
             self.events.note("repair", target, "is a member")
 
-    def _progress(self, phase: str, source: str, looked: int, copied: int) -> None:
-        self.events.note("repair", phase, source, looked, copied)
+    def _progress(self, phase: str, source: str, scanned: int, copied: int) -> None:
+        self.events.note("repair", phase, source, scanned, copied)
 
-    def _drive(self, steps: Steps[None], run: int, told: list[StepReply] | None = None) -> None:
+    def _drive(self, steps: Steps[None], run: int, replies: list[StepReply] | None = None) -> None:
         if run != self._run:
             return
         try:
-            wanted = next(steps) if told is None else steps.send(told)
+            requests = next(steps) if replies is None else steps.send(replies)
         except (StopIteration, Stopped) as end:
             self.events.note("repair ends", end)
             self._busy = False
             return
-        self._ask_all(wanted, lambda answers: self._drive(steps, run, answers))
+        self._ask_all(requests, lambda answers: self._drive(steps, run, answers))
 
-    def _ask_all(self, wanted: Round, then: Callable[[list[StepReply]], None]) -> None:
-        answers: list[StepReply | None] = [None] * len(wanted)
-        left = len(wanted)
+    def _ask_all(self, requests: Round, then: Callable[[list[StepReply]], None]) -> None:
+        answers: list[StepReply | None] = [None] * len(requests)
+        left = len(requests)
         over = False
 
         def finish() -> None:
@@ -114,22 +114,22 @@ class Operator:
                 over = True
                 then([NotDone("timeout", False) if a is None else a for a in answers])
 
-        def heard(index: int, told: StepReply) -> None:
+        def on_reply(index: int, reply: StepReply) -> None:
             nonlocal left
             if answers[index] is None:
-                answers[index] = told
+                answers[index] = reply
                 left -= 1
                 if left == 0:
                     finish()
 
         def send(index: int) -> None:
-            node, request = wanted[index]
+            node, request = requests[index]
 
-            def back(told: StepReply) -> None:
-                self.network.carry(self.name, node, heard, index, told)
+            def back(reply: StepReply) -> None:
+                self.network.carry(self.name, node, on_reply, index, reply)
 
             self.network.carry(self.name, node, self.nodes[node].receive, request, self.name, back)
 
-        for index in range(len(wanted)):
+        for index in range(len(requests)):
             send(index)
         self.events.at(ROUND_TIMEOUT, finish)

@@ -22,7 +22,7 @@ from holdfast.settings import LEASED, TOMBSTONE_GRACE_SEC
 
 DETECTION_SEC, DEADLINE_SEC, RPO_SEC = 6, 27, 300
 WEST = SimpleNamespace(region="west", tombstone_grace_sec=TOMBSTONE_GRACE_SEC, changing=())
-#: With the check that each one must fail, and a seed to try first.
+#: Negative controls: (the check that must fail, a seed to try first).
 CONTROLS = {
     "no report": ("liveness", 2),
     "report read from replicas only": ("liveness", 32),
@@ -179,7 +179,7 @@ class PartitionWorld(World):
 
     def faults(self):
         yield 2
-        self.cut, self.paused = self.partition(), self.random.random() < 0.5  # by a runbook's lock
+        self.cut, self.paused = self.partition(), self.random.random() < 0.5  # a runbook's lock pauses detection
         yield self.random.uniform(0, 20)
         self.cut, chance = self.partition(), self.random.random()
         self.fenced = chance < 0.15

@@ -1,7 +1,7 @@
-"""One seeded history of the AP face in which all nodes are replaced at once by their copies, which lag differently.
+"""One seeded AP history in which all nodes are replaced at once by replicas with different lags.
 
-What a copy never had is lost. All else must hold as ever: nodes converge, what a copy has stays, and a read that says
-read_your_writes has the session's writes, whether the session began before the promotion or after it.
+Unreplicated writes are lost, but every other guarantee must hold: nodes converge, replicated writes survive, and a read
+that reports read_your_writes has the session's writes, whether the session predates the promotion or not.
 """
 
 from __future__ import annotations
@@ -15,19 +15,19 @@ from holdfast.ap.sessions import Session
 
 WHEN = (100.0, 180.0)
 KEPT = 12
-#: What a test can take away: a seed in which the checker finds that, and within how many it must have.
+#: Negative controls: (a seed known to expose it, the maximum number of seeds to search).
 CONTROLS = {"copies under their old incarnation": (9, 100), "dead incarnation forgotten": (183, 400)}
 
 
 class PromotedApWorld(ApWorld):
-    """``copies``: of each node its last states on disk, each of which its replica may have been left with."""
+    """``copies``: each node's recent disk states, any of which may be its replica's state at the promotion."""
 
     def __init__(self, seed: int, controls: frozenset[str] = frozenset(), trace: bool = False) -> None:
         super().__init__(seed, controls, trace, part="neither")
-        for collector in self.collectors:  # off until a region is settled; a copy that missed a collection is refused
+        for collector in self.collectors:  # no collection: promotion rejects a replica that missed one
             collector.grace = 1 << 60
         self.copies: dict[str, list[State]] = {n: [] for n in self.names}
-        self.anew: set[int] = set()
+        self.new_sessions: set[int] = set()
         self.checked_before = -1
         self.events.at(5.0, self._copy)
         self.events.at(self.random.uniform(*WHEN), self._promote)
@@ -39,9 +39,9 @@ class PromotedApWorld(ApWorld):
         return result
 
     def _client(self, number: int, session: Session, *more: Any) -> None:
-        """Every second client of before the promotion begins a session after it."""
-        if number in self.anew:
-            self.anew.discard(number)
+        """Half of the clients start a new session after the promotion."""
+        if number in self.new_sessions:
+            self.new_sessions.discard(number)
             session, more = Session(), ({}, (0, 0))
         super()._client(number, session, *more)
 
@@ -75,7 +75,7 @@ class PromotedApWorld(ApWorld):
             node.epoch = EPOCH + 1
             node.start()
             self.events.at(self.random.uniform(0.5, 6), self._admit, name)
-        self.snapshots, self.anew, self.checked_before = [], {0, 2}, self.result.sessions_checked
+        self.snapshots, self.new_sessions, self.checked_before = [], {0, 2}, self.result.sessions_checked
 
     def _admit(self, name: str) -> None:
         node = self.nodes[name]

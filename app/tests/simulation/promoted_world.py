@@ -1,7 +1,7 @@
-"""One seeded history of a region whose nodes were just promoted: copies of lagging replicas, and their settling.
+"""One seeded history of a region whose lagging replicas were just promoted and now settle.
 
-What was acknowledged before is the largest tag that any copy holds for a key; all that the world begins with. From then
-on the register must be linearizable from that value: a read of less is an acknowledged write lost, or a stale read.
+A key's initial value is the largest tag on any node. The register must be linearizable from that value on; reading
+anything older means a lost write or a stale read.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from holdfast.repair.plan import Steps
 from holdfast.versions import TOMBSTONE, VALUE, Tag
 
 EPOCH = 2
-#: What a test can take away: a seed in which the checker finds that, and within how many it must have.
+#: Negative controls: (a seed known to expose it, the maximum number of seeds to search).
 CONTROLS = {
     "majority reads after a promotion": (0, 60),
     "settled without copying": (14, 300),
@@ -26,15 +26,15 @@ CONTROLS = {
 
 
 class Settler(Operator):
-    """The operator of a promoted region: settles, killed now and then; nothing else is healed."""
+    """An operator who only settles the region, and is sometimes killed."""
 
-    #: It has seen a few reads first: at once, there would be nothing to see.
+    #: Delay settling, so that some reads run against unsettled nodes.
     not_before = 120.0
 
     def not_voting(self) -> list[str]:
         return [n for n, node in self.nodes.items() if node.guard.state != MEMBER]
 
-    def _whole(self) -> Steps[None]:
+    def _procedure(self) -> Steps[None]:
         without = frozenset[str]()
         if "settled without one that is away" in self.controls:
             without = frozenset(n for n, node in self.nodes.items() if not node.up)
@@ -56,12 +56,12 @@ class PromotedWorld(CpWorld):
         self.operator.retire()
         self.operator = Settler(REGION, self.nodes, self.events, self.network, controls)
         for collector in self.collectors:
-            collector.over = True  # off until the region is settled, and here for good
+            collector.over = True  # collection is off in this world
         for number, key in enumerate(KEYS):
             self._fill(key, number, rnd.randint(1, 4))
 
     def _fill(self, key: str, number: int, versions: int) -> None:
-        """Each version reached a majority once; each copy has what its node had when the copy fell behind."""
+        """Give each node the key's versions up to a random lag. Only one node gets the latest."""
         rnd = self.random
         newest = None
         for version in range(1, versions + 1):
@@ -76,7 +76,7 @@ class PromotedWorld(CpWorld):
             self.history[key].append(Op(-0.8, -0.5, "write", identity))
 
     def _lose_disk(self) -> None:
-        """No disk is lost before the copies are settled; a node that dies for a while is the fault that matters."""
+        """Crash a node instead. This world assumes that no disk is lost before settling."""
         node = self.nodes[self.random.choice(self.names)]
         if node.up:
             self.events.fault("dies before settling" if node.guard.state == PROMOTED else "dies", node.name)

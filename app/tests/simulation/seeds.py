@@ -1,4 +1,4 @@
-"""Runs many seeds on all cores until enough of them were busy, or until a control's violation is found."""
+"""Runs seeds on all cores until enough were *busy* (had enough operations and faults), or one finds a violation."""
 
 from __future__ import annotations
 
@@ -10,9 +10,8 @@ from dataclasses import dataclass, field
 from typing import Protocol
 
 BATCH = 50
-#: Busy seeds in all: 60 % of the CP face, 25 % of the AP face, 15 % of promoted copies; and
-#: 5 % more of promoted copies with the AP face, 10 % more of AP writes that fall back to another node.
-#: A quick look while developing: SIMULATION_SEEDS=300.
+#: The base number of busy seeds. Each world runs a fraction, such as 60 % for CP and 25 % for AP.
+#: For a quick run during development, set SIMULATION_SEEDS=300.
 WANTED = int(os.environ.get("SIMULATION_SEEDS", "10000"))
 
 
@@ -35,7 +34,7 @@ Run = Callable[[int, frozenset[str]], Result]
 
 @dataclass
 class Total:
-    """``least_*``: of the busy seeds, the only ones that count."""
+    """Totals over seeds. The ``least_*`` minimums cover only busy seeds."""
 
     busy: int = 0
     quiet: int = 0
@@ -75,12 +74,12 @@ def _batch(run: Run, first: int, controls: frozenset[str]) -> Total:
     return total
 
 
-def run_seeds(run: Run, wanted: int, controls: frozenset[str] = frozenset(), most: int = 1 << 30) -> Total:
-    """Busy seeds from 0 on until there are ``wanted``, ``most`` were run, or one failed."""
+def run_seeds(run: Run, wanted: int, controls: frozenset[str] = frozenset(), limit: int = 1 << 30) -> Total:
+    """Run seeds from 0 until ``wanted`` were busy, ``limit`` have run, or one has failed."""
     total = Total()
     workers = os.cpu_count() or 1
     with ProcessPoolExecutor(workers) as pool:
-        starts: Iterator[int] = iter(range(0, most, BATCH))
+        starts: Iterator[int] = iter(range(0, limit, BATCH))
         at_once = min(workers * 2, -(-wanted // BATCH))
         running = [pool.submit(_batch, run, next(starts), controls) for _ in range(at_once)]
         while running:
@@ -100,22 +99,22 @@ def run_seeds(run: Run, wanted: int, controls: frozenset[str] = frozenset(), mos
     return total
 
 
-def find_violation(face: str, run: Run, control: str, known: int, most: int) -> tuple[int, str]:
-    """A seed at which a control breaks a promise, and what it broke; fails if none of ``most`` seeds does.
+def find_violation(world: str, run: Run, control: str, known: int, limit: int) -> tuple[int, str]:
+    """Return a seed that exposes the negative control, and its report. Fails if none of ``limit`` seeds does.
 
-    ``known`` is looked at first. The others are run if another code has given it another history.
+    Tries ``known`` first, and searches only if a code change has altered that seed's history.
     """
     controls = frozenset({control})
     if problem := run(known, controls).problem:
         total = Total(problems=[(known, problem)])
     else:
-        total = run_seeds(run, most, controls, most)
-    assert total.problems, f"{control}: no violation in {most} seeds"
-    return min(total.problems)[0], explain(face, total, controls)
+        total = run_seeds(run, limit, controls, limit)
+    assert total.problems, f"{control}: no violation in {limit} seeds"
+    return min(total.problems)[0], explain(world, total, controls)
 
 
-def explain(face: str, total: Total, controls: frozenset[str] = frozenset()) -> str:
+def explain(world: str, total: Total, controls: frozenset[str] = frozenset()) -> str:
     seed, problem = min(total.problems)
     arguments = " ".join(f"'{c}'" for c in sorted(controls))
-    command = f"python app/tests/simulation/replay.py {face} {seed} {arguments}"
+    command = f"python app/tests/simulation/replay.py {world} {seed} {arguments}"
     return f"seed {seed}: {problem}\nreplay with a trace: {command}"

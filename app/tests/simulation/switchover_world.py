@@ -44,7 +44,7 @@ class World:
         survivor = self.random.choice(actors)
         if not self.connected:
             operator = self.drive(self.random.choice((self.unfence, self.fail_over))())
-            actors += [operator] * self.random.choice((1, 3, 6))  # its speed
+            actors += [operator] * self.random.choice((1, 3, 6))  # more entries make the operator faster
         while actors and self.now < END_SEC and not self.problem:
             self.now += 0.02
             actor = self.random.choice(actors)

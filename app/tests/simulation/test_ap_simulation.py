@@ -1,4 +1,4 @@
-"""The AP face over thousands of seeded histories: convergence, deletes that stay, read-your-writes; and controls."""
+"""AP over thousands of seeded histories: convergence, durable deletes and read-your-writes, with negative controls."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ def run(seed: int, controls: frozenset[str]) -> Result:
     return ApWorld(seed, controls).run()
 
 
-def test_every_history_converges_and_keeps_its_promises() -> None:
+def test_every_history_converges_and_keeps_the_ap_guarantees() -> None:
     total = run_seeds(run, AP_WANTED)
     assert not total.problems, explain("ap", total)
     assert total.busy >= AP_WANTED
@@ -43,5 +43,5 @@ def test_every_history_converges_and_keeps_its_promises() -> None:
 
 @pytest.mark.parametrize("control", sorted(CONTROLS))
 def test_negative_control(control: str) -> None:
-    seed, said = find_violation("ap", run, control, *CONTROLS[control])
-    print(f"{control}: found by seed {seed}; {said}")
+    seed, output = find_violation("ap", run, control, *CONTROLS[control])
+    print(f"{control}: found by seed {seed}; {output}")

@@ -1,4 +1,4 @@
-"""Nodes join and leave, over many seeded histories. In another order a write is lost, or a deleted key comes back."""
+"""Membership changes over many seeded histories. The negative controls lose a write or resurrect a deleted key."""
 
 from __future__ import annotations
 
@@ -32,12 +32,12 @@ def test_a_region_grows_and_shrinks_and_stays_linearizable() -> None:
 
 @pytest.mark.parametrize("control", sorted(CONTROLS))
 def test_negative_control(control: str) -> None:
-    seed, said = find_violation("changing", run, control, *CONTROLS[control])
-    print(f"{control}: found by seed {seed}; {said}")
+    seed, output = find_violation("changing", run, control, *CONTROLS[control])
+    print(f"{control}: found by seed {seed}; {output}")
 
 
 @pytest.mark.parametrize(("controls", "serving"), [((), 1), (("switch without a claim",), 2)])
-def test_of_two_switches_from_one_set_only_one_gets_a_majority(controls, serving) -> None:
+def test_only_one_of_two_concurrent_membership_switches_gets_a_majority(controls, serving) -> None:
     """From four nodes one run goes to five and one to three. Each reaches just the nodes that it needs."""
     events = Events(0, False)
     guards = {n: Guard(MEMBER, REGION, n, 1, 1, n, recorded(FIVE[:4])) for n in FIVE[:4]}
@@ -46,12 +46,12 @@ def test_of_two_switches_from_one_set_only_one_gets_a_majority(controls, serving
 
     def switch(wanted):
         steps = SimChange(Goal(REGION, FIVE, CHANGING, frozenset(wanted)), operator).steps()
-        asked = next(steps)
+        requests = next(steps)
         while not any(
-            n == "n0" and isinstance(one, SwapGuard) and one.new.nodes == recorded(wanted) for n, one in asked
+            n == "n0" and isinstance(one, SwapGuard) and one.new.nodes == recorded(wanted) for n, one in requests
         ):
-            asked = steps.send([nodes[n].execute(one, "repair") for n, one in asked])
-        return dict(asked)
+            requests = steps.send([nodes[n].execute(one, "repair") for n, one in requests])
+        return dict(requests)
 
     shrinking, growing = switch(THREE), switch(FIVE)
     books = []

@@ -9,14 +9,14 @@ from conditional_scenes import SCENES, play
 from conditional_world import CONTROLS, run
 from seeds import WANTED, explain, find_violation, run_seeds
 
-#: Of each world. A short run has few, as the scripted schedules cover the narrow cases.
+#: Seeds per world. A short run needs few, because the scripted schedules cover the rare races.
 SEEDS = WANTED // 4 if WANTED >= 10_000 else 25
-#: What must happen at least once in ten seeds, in every world and in its own.
+#: Events that must occur at least once per ten seeds: in every world, and then per world.
 EVERYWHERE = (
     *("conditional write success", "conditional write precondition_failed", "conditional write outcome_unknown"),
     *("plain write blocked", "read blocked", "expired value met", "listing"),
 )
-BESIDES = {
+PER_WORLD = {
     "conditional": ("collection", "promises copied"),
     "conditional-hot": ("shared read", "shared ballot", "several writes in a ballot", "sent write decided by a read"),
     "conditional-changing": ("collection", "promises copied", "3 to 4", "4 to 5", "5 to 4", "4 to 3"),
@@ -24,12 +24,12 @@ BESIDES = {
 }
 
 
-@pytest.mark.parametrize("world", BESIDES)
+@pytest.mark.parametrize("world", PER_WORLD)
 def test_every_history_is_linearizable_with_growing_versions(world: str) -> None:
     total = run_seeds(partial(run, world), SEEDS)
     assert not total.problems, explain(world, total)
     assert total.quiet < total.busy * 2, "too quiet: faults and operations must take place"
-    for what in (*EVERYWHERE, *BESIDES[world]):
+    for what in (*EVERYWHERE, *PER_WORLD[world]):
         assert total.seen[what] > total.busy / 10, what
     print(total, dict(total.seen))
 
@@ -37,11 +37,11 @@ def test_every_history_is_linearizable_with_growing_versions(world: str) -> None
 @pytest.mark.parametrize("control", sorted(CONTROLS))
 def test_negative_control(control: str) -> None:
     world, known, most = CONTROLS[control]
-    seed, said = find_violation(world, partial(run, world), control, known, most)
-    print(f"{control}: found by seed {seed}; {said}")
+    seed, output = find_violation(world, partial(run, world), control, known, most)
+    print(f"{control}: found by seed {seed}; {output}")
 
 
 @pytest.mark.parametrize("control", sorted(SCENES))
-def test_a_scripted_schedule_needs_its_rule(control: str) -> None:
+def test_a_scripted_race_is_linearizable_only_with_its_rule(control: str) -> None:
     assert play(control, frozenset()) is None
     assert play(control, frozenset({control})) is not None

@@ -1,4 +1,4 @@
-"""The CP face and its repair over thousands of seeded histories; every checker has a control that must fail."""
+"""CP and node repair over thousands of seeded histories. Every check has a negative control."""
 
 from __future__ import annotations
 
@@ -59,17 +59,17 @@ def test_every_history_is_linearizable_and_every_node_is_repaired() -> None:
 
 @pytest.mark.parametrize("control", sorted(CONTROLS))
 def test_negative_control(control: str) -> None:
-    seed, said = find_violation("cp", run, control, *CONTROLS[control])
-    print(f"{control}: found by seed {seed}; {said}")
+    seed, output = find_violation("cp", run, control, *CONTROLS[control])
+    print(f"{control}: found by seed {seed}; {output}")
 
 
-def test_a_seed_replays() -> None:
+def test_the_same_seed_gives_the_same_result() -> None:
     assert run(7, frozenset()) == run(7, frozenset())
 
 
 def test_a_failing_seed_replays_by_the_printed_command() -> None:
-    _, said = find_violation("cp", run, "one-node reads", *CONTROLS["one-node reads"])
-    problem, _, command = said.partition("\nreplay with a trace: ")
+    _, output = find_violation("cp", run, "one-node reads", *CONTROLS["one-node reads"])
+    problem, _, command = output.partition("\nreplay with a trace: ")
     root = Path(__file__).resolve().parents[3]
     arguments = [sys.executable, *shlex.split(command)[1:]]
     done = subprocess.run(arguments, cwd=root, capture_output=True, text=True)
@@ -80,7 +80,7 @@ def test_a_failing_seed_replays_by_the_printed_command() -> None:
     assert fine.returncode == 0, "the same seed of the whole code is fine"
 
 
-def test_a_fault_that_hits_nothing_does_not_count() -> None:
+def test_a_fault_counts_only_once_it_takes_effect() -> None:
     events = Events(1)
     events.arm("lag", ["n1"], "n1")
     assert not events.faults

@@ -1,4 +1,4 @@
-"""Instances with an edited list of nodes, over many seeded histories; without the nodes' record a write is lost."""
+"""Instances with a wrongly edited NODES list. Only the membership recorded on the nodes prevents lost writes."""
 
 from __future__ import annotations
 
@@ -20,5 +20,5 @@ def test_an_edited_list_of_nodes_loses_no_write() -> None:
 
 @pytest.mark.parametrize("control", sorted(CONTROLS))
 def test_negative_control(control: str) -> None:
-    seed, said = find_violation("edited", run, control, *CONTROLS[control])
-    print(f"{control}: found by seed {seed}; {said}")
+    seed, output = find_violation("edited", run, control, *CONTROLS[control])
+    print(f"{control}: found by seed {seed}; {output}")

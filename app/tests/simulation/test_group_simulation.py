@@ -1,4 +1,4 @@
-"""Why only requests under the same guard share a call: what a disk had acknowledged does not count after its loss."""
+"""Shows why requests may share a call only under the same guard: a lost disk's acknowledgement must not count."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def guard(node: str, membership: int) -> Guard:
 
 
 class World:
-    """A write reaches ``a`` alone; its other stores are on their way while the disk of ``a`` is lost and healed."""
+    """A write reaches only ``a``. While its other stores are in flight, ``a`` loses its disk and is repaired."""
 
     def __init__(self) -> None:
         self.events = Events(1)
@@ -43,28 +43,28 @@ class World:
 
     def call(self, name: str, step: GuardedRequest | Group) -> Reply | NotDone:
         """The last answer, once it is on disk."""
-        told: list[StepReply | tuple[StepReply, ...]] = []
-        self.nodes[name].receive(step, "i0", told.append)
+        replies: list[StepReply | tuple[StepReply, ...]] = []
+        self.nodes[name].receive(step, "i0", replies.append)
         self.events.run(self.events.now + 10)
-        [one] = told
+        [one] = replies
         last = one[-1] if isinstance(one, tuple) else one
         return NotDone("guard", True) if isinstance(last, GuardMismatch) else last
 
     def late(self, mixed: bool) -> None:
-        """The store for ``b`` leaves together with somebody's query of now."""
-        asked = GuardedRequest(guard("b", 1), "x", self.store.request)
+        """Deliver the delayed store to ``b``. If ``mixed``, group it with a query under the new guard."""
+        request = GuardedRequest(guard("b", 1), "x", self.store.request)
         if mixed:
             now = guard("b", 2)
             reply = self.call(
-                "b", Group(now, (GuardedRequest(now, "y", Query(want_value=True)), replace(asked, guard=now)))
+                "b", Group(now, (GuardedRequest(now, "y", Query(want_value=True)), replace(request, guard=now)))
             )
         else:
-            reply = self.call("b", asked)
+            reply = self.call("b", request)
         self.write.on_reply("b", self.store.phase, reply)
         self.write.on_deadline()
 
     def read(self) -> str | None:
-        """By ``a`` and ``c``, a majority."""
+        """Read from the majority ``a`` and ``c``."""
         read = Read(NAMES)
         sent = read.start()
         for name in ("a", "c"):
@@ -74,7 +74,7 @@ class World:
 
 
 @pytest.mark.parametrize(("mixed", "verdict"), [(False, Verdict.UNKNOWN), (True, Verdict.SUCCESS)])
-def test_a_store_under_an_old_guard_is_refused_and_control_one_in_a_mixed_call_loses_a_write(
+def test_a_store_under_an_old_guard_is_refused_unless_wrongly_grouped_under_the_new_one(
     mixed: bool, verdict: Verdict
 ) -> None:
     world = World()

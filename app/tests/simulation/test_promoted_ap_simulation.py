@@ -1,4 +1,4 @@
-"""AP sessions and data over hundreds of histories with a promotion of copies that lag differently; and controls."""
+"""AP data and sessions across a promotion of replicas with different lags, with negative controls."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from seeds import WANTED, explain, find_violation, run_seeds
 PROMOTED_AP_WANTED = WANTED // 20
 
 
-def test_a_promotion_keeps_what_the_copies_have_and_breaks_no_promise() -> None:
+def test_a_promotion_keeps_replicated_writes_and_session_guarantees() -> None:
     total = run_seeds(run, PROMOTED_AP_WANTED)
     assert not total.problems, explain("promoted-ap", total)
     assert total.busy >= PROMOTED_AP_WANTED
@@ -24,5 +24,5 @@ def test_a_promotion_keeps_what_the_copies_have_and_breaks_no_promise() -> None:
 
 @pytest.mark.parametrize("control", sorted(CONTROLS))
 def test_negative_control(control: str) -> None:
-    seed, said = find_violation("promoted-ap", run, control, *CONTROLS[control])
-    print(f"{control}: found by seed {seed}; {said}")
+    seed, output = find_violation("promoted-ap", run, control, *CONTROLS[control])
+    print(f"{control}: found by seed {seed}; {output}")

@@ -1,4 +1,4 @@
-"""Promoted copies that lag differently, over thousands of seeded histories; each rule has a control that must fail."""
+"""CP after a promotion of replicas with different lags. Each rule has a negative control."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from seeds import WANTED, explain, find_violation, run_seeds
 PROMOTED_WANTED = WANTED * 3 // 20
 
 
-def test_what_one_copy_holds_is_never_lost_and_never_unseen() -> None:
+def test_a_write_on_only_one_promoted_replica_is_never_lost_or_missed() -> None:
     total = run_seeds(run, PROMOTED_WANTED)
     assert not total.problems, explain("promoted", total)
     assert total.busy >= PROMOTED_WANTED
@@ -22,5 +22,5 @@ def test_what_one_copy_holds_is_never_lost_and_never_unseen() -> None:
 
 @pytest.mark.parametrize("control", sorted(CONTROLS))
 def test_negative_control(control: str) -> None:
-    seed, said = find_violation("promoted", run, control, *CONTROLS[control])
-    print(f"{control}: found by seed {seed}; {said}")
+    seed, output = find_violation("promoted", run, control, *CONTROLS[control])
+    print(f"{control}: found by seed {seed}; {output}")
