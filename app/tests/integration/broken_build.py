@@ -1,4 +1,4 @@
-"""The service with one rule of CP taken away, for negative controls: ``python broken_build.py BUILD serve``.
+"""The service with one CP rule disabled, for negative controls: ``python broken_build.py BUILD serve``.
 
 The pure code is changed in the process that this starts, before the server forks. Production code has no such switch.
 """

@@ -1,4 +1,4 @@
-"""Negative control: `holdfast` whose replay takes every key for untouched."""
+"""Negative control: a `holdfast` whose replay treats every key as unchanged."""
 
 from holdfast.cli import main
 from holdfast.region import replay

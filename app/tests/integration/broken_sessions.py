@@ -1,4 +1,4 @@
-"""Negative control: `holdfast` that says of every session it knows that its writes are seen."""
+"""Negative control: a `holdfast` that claims read-your-writes for every known session."""
 
 from holdfast.ap import service
 from holdfast.cli import main

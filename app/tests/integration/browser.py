@@ -28,7 +28,7 @@ def program() -> str | None:
 
 
 class Browser:
-    """One tab. ``requests``: all it wanted since the last ``open``; ``refused``: why one of them was kept back."""
+    """One tab. ``requests``: the URLs requested since the last ``open``. ``refused``: why any were blocked."""
 
     def __init__(self, directory: Path) -> None:
         found = program()
@@ -90,21 +90,21 @@ class Browser:
     def follow(self, link: str) -> None:
         """Clicks what the selector finds and waits for the page it leads to."""
         before = len(self._loaded)
-        self.ask(f"document.querySelector({json.dumps(link)}).click()")
+        self.evaluate(f"document.querySelector({json.dumps(link)}).click()")
         self._until(lambda: len(self._loaded) > before)
 
-    def ask(self, script: str) -> Any:
+    def evaluate(self, script: str) -> Any:
         answer = self.call("Runtime.evaluate", expression=script, returnByValue=True, awaitPromise=True)
         assert "exceptionDetails" not in answer, answer
         return answer["result"].get("value")
 
     def names(self, role: str) -> list[str]:
-        """What a screen reader says of the shown parts with this role."""
+        """The accessible names of the visible elements with this ARIA role."""
         nodes = self.call("Accessibility.getFullAXTree")["nodes"]
         fitting = [n for n in nodes if not n["ignored"] and n.get("role", {}).get("value") == role]
         return [n.get("name", {}).get("value", "") for n in fitting]
 
-    def picture(self, path: Path) -> None:
+    def screenshot(self, path: Path) -> None:
         data = self.call("Page.captureScreenshot", format="png", captureBeyondViewport=True)["data"]
         path.write_bytes(base64.b64decode(data))
 
@@ -119,7 +119,7 @@ class Browser:
         assert "error" not in answers[0], answers[0]
         return answers[0]["result"]
 
-    def _until(self, ready: Any, look: Any = None) -> None:
+    def _until(self, ready: Any, on_message: Any = None) -> None:
         deadline = time.monotonic() + TIMEOUT
         while not ready():
             left = deadline - time.monotonic()
@@ -135,5 +135,5 @@ class Browser:
                     self.requests.append(message["params"]["request"]["url"])
                 if message.get("method") == "Network.loadingFailed" and "blockedReason" in message["params"]:
                     self.refused.append(message["params"]["blockedReason"])
-                if look is not None:
-                    look(message)
+                if on_message is not None:
+                    on_message(message)

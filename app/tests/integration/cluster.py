@@ -48,18 +48,18 @@ def service_acl() -> str:
     return " ".join(match[0].removesuffix("```").replace("\\\n", " ").split())
 
 
-#: Ports handed out, and those there are: below what the kernel gives to proxies and clients, which ask for any port.
-#: Nobody else can have taken one before its node or instance has it, or while that is down.
+#: Ports come from below the kernel's ephemeral range, so that no proxy or client can take one before its server starts
+#: or while it is down.
 _HANDED_OUT: set[int] = set()
-_KERNELS = int(Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split()[0])
-_THERE = range(10_000, _KERNELS) or range(10_000, 65_536)
-#: Processes side by side share none.
+_FIRST_EPHEMERAL = int(Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split()[0])
+_PORTS = range(10_000, _FIRST_EPHEMERAL) or range(10_000, 65_536)
+#: Each xdist worker gets a disjoint slice.
 _PROCESSES = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))
-_OURS = _THERE[int(os.environ.get("PYTEST_XDIST_WORKER", "gw0")[2:]) % _PROCESSES :: _PROCESSES]
+_OURS = _PORTS[int(os.environ.get("PYTEST_XDIST_WORKER", "gw0")[2:]) % _PROCESSES :: _PROCESSES]
 
 
 def free_port() -> int:
-    """A port that nobody listens on, never the same one twice, and never one that the tests beside this one get."""
+    """An unused port that is never handed out twice, nor to a parallel test worker."""
     while True:
         port = random.choice(_OURS)
         with socket.socket() as s, contextlib.suppress(OSError):
@@ -69,12 +69,12 @@ def free_port() -> int:
                 return port
 
 
-#: How long a test waits for what comes in a second or two when the machine has nothing else to do.
+#: A generous timeout for events that take a second or two on an idle machine.
 PATIENCE_SEC = 60.0
 
 
 def wait_for(what: str, check: Callable[[], Any], seconds: float = PATIENCE_SEC, pause: float = 0.02) -> Any:
-    """What ``check`` answers, as soon as that is true. ``seconds``: for promises of the service only."""
+    """Poll ``check`` and return its first true result. Set ``seconds`` only to test a time limit of the service."""
     end = time.monotonic() + seconds
     while True:
         result = check()
@@ -92,26 +92,26 @@ class Tls:
     key: Path
 
 
-#: How Python is told to run the package; as a `launch`, one of its own for what is measured.
+#: Python's arguments to run the package. As ``launch``, this gives a fresh interpreter, as measurements need.
 USUAL = ("-m", "holdfast")
 
 
 def loaded() -> str:
-    """A Python that has loaded the commands."""
+    """A Python executable with the commands preloaded, for fast startup."""
     commands = (f"{package}.command" for package in ("backup", "compare", "region", "repair"))
     parts = ("cli", "replicate", "region.compare_command", "repair.bootstrap", *commands)
     return python(*(f"holdfast.{part}" for part in parts), path=str(SRC))
 
 
 def loaded_server() -> str:
-    """One that has loaded most of `serve`. Not its metrics: they are made as they are loaded."""
+    """Like ``loaded``, for `serve`. The metrics are not preloaded, because importing them creates their state."""
     parts = "cli server.worker server.master nodes.start_check region.serving ap.sessions"
     names = (*(f"holdfast.{part}" for part in parts.split()), "flask", "limits", "gunicorn.workers.ggevent")
     return python(*names, path=str(SRC))
 
 
 def program(launch: tuple[str, ...] | None) -> list[str]:
-    """How to run `holdfast`; None: loaded already."""
+    """The command line for `holdfast`. ``launch`` None selects the preloaded interpreter."""
     return [sys.executable, *launch] if launch else [loaded(), *USUAL]
 
 
@@ -122,7 +122,7 @@ class Node:
         self.name, self.directory, self.tls = name, directory, tls
         self.port = free_port()
         self.process: subprocess.Popen[bytes] | None = None
-        self.extra: list[str] = []  # more lines of its configuration, from its next start on
+        self.extra: list[str] = []  # extra redis.conf lines, applied at the next start
         directory.mkdir(parents=True, exist_ok=True)
 
     def start(self, wait: bool = True, default: str = "user default off resetpass ~* &* +@all") -> None:
@@ -159,7 +159,7 @@ class Node:
         path = self.directory / "redis.conf"
         path.write_text("\n".join(config).replace("save ''", 'save ""') + "\n")
         log = (self.directory / "redis.log").open("ab")
-        # Signals as Python has them: SIGXFSZ ignored, so that a file that may not grow is an error, not a death.
+        # Inherit Python's ignored SIGXFSZ, so that a file size limit causes a write error instead of killing Redis.
         command = ["redis-server", str(path)]
         self.process = subprocess.Popen(command, stdout=log, stderr=log, restore_signals=False)
         if wait:
@@ -191,7 +191,7 @@ class Node:
             socket_timeout=10,
             retry=Retry(NoBackoff(), 0),
             protocol=2,
-            driver_info=None,  # to look its own version up takes longer than most questions
+            driver_info=None,  # redis-py's version lookup is slower than most commands
             **options,
         )
 
@@ -307,7 +307,7 @@ class App:
                 self.process.wait()
 
 
-#: For commands that look at nodes once: an answer that a busy machine holds up is not taken for none.
+#: A long timeout for commands that poll only once, so that a busy machine does not make a node look down.
 COMMAND_TIMEOUT_SEC = "5"
 
 
@@ -391,7 +391,7 @@ class Cluster:
         launch: tuple[str, ...] | None = None,
         **extra: str,
     ) -> App:
-        """``launch``: how Python is told to run the package; None: loaded already."""
+        """Start a process. ``launch``: Python's arguments, or None for the preloaded interpreter."""
         number = len(self.apps)
         app = App(command, self.env(mode, local, **extra), self.root / f"app{number}-{command}-{mode}.log", launch)
         self.apps.append(app)

@@ -1,4 +1,4 @@
-"""Clients of /v1/kv that record what they were told: a mix of all operations, a counter, and a lock."""
+"""Clients of /v1/kv that record their responses: a mix of all operations, a counter, and a lock."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from cluster import App, Reply
 from linearizability import ANY_VALUE, ANYTHING, INFINITY, Op, expiry, linearizable
 
 NO_ANSWER = Reply(0, {}, b"", 0.0)
-#: Keys are left after so long, which keeps each history short enough to search.
+#: Clients move to a new key every KEY_SEC, which keeps each history short enough to check.
 KEY_SEC, TTL_SEC, LEASE_SEC = 0.7, 0.05, 0.5
 #: Deadlines are whole milliseconds.
 ROUNDING_SEC = 0.002
@@ -45,30 +45,30 @@ class Mix:
         elif what != "plain":
             headers, expects = ({"If-Match": "*"}, ANY_VALUE) if what == "replace" else ({"If-None-Match": "*"}, None)
         value = None if rnd.random() < 0.2 else f"{rnd.getrandbits(64):x}"
-        query, began = f"?ttl={TTL_SEC}" if value and rnd.random() < 0.3 else "", time.monotonic()
+        query, started = f"?ttl={TTL_SEC}" if value and rnd.random() < 0.3 else "", time.monotonic()
         reply = ask(app, "PUT" if value else "DELETE", key + query, value and value.encode(), headers)
         ended, ops = time.monotonic(), self.ops[key]
         self.outcomes[f"{'conditional' if headers else 'plain'} {reply.status}"] += 1
         if query:
-            ops.append(expiry(value, began + TTL_SEC - ROUNDING_SEC))
+            ops.append(expiry(value, started + TTL_SEC - ROUNDING_SEC))
         if reply.status == 200:
-            ops.append(Op(began, ended, "write", value, expects, reply.json["version"]))
+            ops.append(Op(started, ended, "write", value, expects, reply.json["version"]))
             if value:
                 self._seen[key] = (reply.headers["ETag"], value)
         elif reply.status == 412:
-            ops.append(Op(began, ended, "rejected", value, expects))
+            ops.append(Op(started, ended, "rejected", value, expects))
         elif reply.status != 503:
-            ops.append(Op(began, INFINITY, "write", value, expects))
+            ops.append(Op(started, INFINITY, "write", value, expects))
 
     def read(self, app: App, key: str) -> bool:
-        began = time.monotonic()
+        started = time.monotonic()
         reply = ask(app, "GET", key)
         self.outcomes[f"read {reply.status}"] += 1
         if reply.status == 200:
             etag, value = self._seen[key] = (reply.headers["ETag"], reply.body.decode())
-            self.ops[key].append(Op(began, time.monotonic(), "read", value, version=etag.strip('"')))
+            self.ops[key].append(Op(started, time.monotonic(), "read", value, version=etag.strip('"')))
         elif reply.status == 404:
-            self.ops[key].append(Op(began, time.monotonic(), "read", None))
+            self.ops[key].append(Op(started, time.monotonic(), "read", None))
         return reply.status in (200, 404)
 
     def problem(self) -> str | None:
@@ -76,7 +76,7 @@ class Mix:
 
 
 class SharedCounter:
-    """Beside the total, the value names each client's last increment: that tells what became of an unknown outcome."""
+    """The value holds the total and each client's last increment, so that a client can resolve an unknown outcome."""
 
     def __init__(self) -> None:
         self.increments: Counter[str] = Counter()
@@ -106,7 +106,7 @@ class Lock:
     """A holder counts its lease from the moment it sent the request. Some never release it."""
 
     def __init__(self) -> None:
-        #: From when to when somebody held it, and the fencing token.
+        #: (start, end, fencing token) of each grant.
         self.held: list[tuple[float, float, str]] = []
 
     def step(self, app: App, rnd: Random) -> None:

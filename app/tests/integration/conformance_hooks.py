@@ -1,5 +1,8 @@
-"""For schemathesis: keeps the requests that it takes for valid within two rules between parameters that OpenAPI cannot
-state. test_kv.py checks the refusals. Also limits the 412 that the configuration accepts to conditional requests."""
+"""Hooks for schemathesis.
+
+They make its valid requests obey two cross-parameter rules that OpenAPI cannot express (test_kv.py tests those rules),
+and check that only conditional requests get a 412.
+"""
 
 import schemathesis
 

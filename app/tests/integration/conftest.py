@@ -33,7 +33,7 @@ def cluster(tmp_path: Path) -> Iterator[Cluster]:
 
 @pytest.fixture
 def regions(tmp_path: Path) -> Iterator[Regions]:
-    """An active region and its standby, of their own."""
+    """A dedicated active region and its standby."""
     made = Regions(tmp_path)
     try:
         made.start()
@@ -44,7 +44,7 @@ def regions(tmp_path: Path) -> Iterator[Regions]:
 
 @pytest.fixture
 def east(tmp_path: Path) -> Iterator[Restorable]:
-    """A region of its own whose nodes can be put back to a moment."""
+    """A dedicated region whose nodes support point-in-time restores."""
     made = Restorable(tmp_path / "east")
     try:
         made.start()
@@ -55,7 +55,7 @@ def east(tmp_path: Path) -> Iterator[Restorable]:
 
 @pytest.fixture(scope="module")
 def backed_up(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
-    """A cluster whose files tell the time."""
+    """A shared cluster with AOF timestamps enabled."""
     cluster = Cluster(tmp_path_factory.mktemp("backups"))
     for node in cluster.nodes.values():
         node.extra = ["aof-timestamp-enabled yes"]
@@ -68,7 +68,7 @@ def backed_up(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
 
 @pytest.fixture
 def backups(backed_up: Cluster, tmp_path: Path) -> Backups:
-    """Of its first node; the store is the test's own."""
+    """Backups of the first node of ``backed_up``, in a per-test store."""
     client = backed_up.nodes["db_g1"].client()
     for key in client.keys("cp:*"):
         client.delete(key)

@@ -1,4 +1,4 @@
-"""A server that speaks the service's contract and can be told to break its promises. The probe must catch it."""
+"""A fake service that can be made to violate its guarantees, which the probe must detect."""
 
 from __future__ import annotations
 

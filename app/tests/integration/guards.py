@@ -1,4 +1,4 @@
-"""What a node says of itself."""
+"""Reads a node's guard."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Clients that write and read many short keys through several instances, and the history of what they were told."""
+"""Clients that write and read short-lived keys through several instances, and record the history."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ AUTHORIZATION = {"Authorization": f"Bearer {TOKENS['boss']}"}
 
 
 class Histories:
-    """``ports``: of the instances. Threads record; read the results after ``stop``."""
+    """``ports``: the app instances. The clients run in threads; read the results after ``stop``."""
 
     def __init__(self, ports: list[int], key_seconds: float, seed: int) -> None:
         self._ports, self._key_seconds, self._seed = ports, key_seconds, seed
@@ -47,7 +47,7 @@ class Histories:
             assert not thread.is_alive(), "a client hangs"
 
     def problem(self) -> str | None:
-        """The first key whose answers no order explains, and why."""
+        """The first linearizability violation, or None."""
         with self._lock:
             for key, done in self.ops.items():
                 # A write that is running may have been read already.
@@ -78,9 +78,9 @@ class Histories:
         if self.writing not in (None, number % len(self._ports)):
             return
         value = f"{number}-{rnd.getrandbits(48):x}"
-        began = time.monotonic()
+        started = time.monotonic()
         with self._lock:
-            self._running[key, value] = began
+            self._running[key, value] = started
         status, _ = connection.ask("POST", f"/write/{key}/{value}")
         ended = time.monotonic()
         with self._lock:
@@ -89,19 +89,19 @@ class Histories:
             if status == 503:
                 self.never.setdefault(key, set()).add(value)
             else:
-                self._note(key, Op(began, ended if status == 200 else INFINITY, "write", value))
+                self._note(key, Op(started, ended if status == 200 else INFINITY, "write", value))
 
     def _reader(self, connection: Connection, key: str, _rnd: Random, _number: int) -> None:
         self._read(connection, key)
 
     def _read(self, connection: Connection, key: str) -> bool:
-        began = time.monotonic()
+        started = time.monotonic()
         status, body = connection.ask("GET", f"/read/{key}")
         ended = time.monotonic()
         with self._lock:
             self.outcomes[f"read {status}"] += 1
             if status in (200, 404):
-                self._note(key, Op(began, ended, "read", body.get("value")))
+                self._note(key, Op(started, ended, "read", body.get("value")))
         return status in (200, 404)
 
     def _note(self, key: str, op: Op) -> None:
@@ -109,7 +109,7 @@ class Histories:
 
 
 class Connection:
-    """Kept open; after a failure a new one. Status 0: no whole answer; nothing is sent twice."""
+    """A keep-alive connection that reconnects after a failure but never retries. Status 0 means no response."""
 
     def __init__(self, port: int) -> None:
         self._port = port

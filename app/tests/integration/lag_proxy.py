@@ -1,4 +1,4 @@
-"""TCP between a process and a node: delay and rate can be changed, and the cable cut, while it runs."""
+"""A TCP proxy between a process and a node, whose delay, bandwidth and connectivity can change at run time."""
 
 from __future__ import annotations
 
@@ -9,13 +9,12 @@ from dataclasses import dataclass
 
 @dataclass
 class Path:
-    """From one process to one node. ``delay``: seconds, each way, keeping the order; ``request_delay``: more
-    seconds on the way to the node only.
+    """The network path from one process to one node.
 
-    ``cut``: nothing arrives and nothing is closed; what was sent arrives when the cable is whole again, as TCP would
-    have it: a late store. ``rate``: bytes a second from the node to the process, 0 for no limit; what does not pass
-    waits at the node. ``delayed`` and ``held`` count pieces that were. ``last_request``: the last piece
-    that was sent to the node.
+    ``delay``: seconds in each direction, preserving order. ``request_delay``: extra seconds towards the node.
+    ``cut``: hold all data without closing. It arrives late when the path is restored, as with TCP.
+    ``rate``: bytes per second from the node, with backpressure; 0 for no limit.
+    ``delayed`` and ``held`` count the affected chunks. ``last_request``: the last chunk sent to the node.
     """
 
     target: int

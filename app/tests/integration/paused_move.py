@@ -1,5 +1,7 @@
-"""A command that is paused once, for PAUSE_SEC, between its look at both regions and what it does then: ``python
-paused_move.py replicate``. With EVENTS=no it does not say so on standard output."""
+"""Runs `holdfast` with one pause of PAUSE_SEC between polling the regions and changing a guard.
+
+Usage: ``python paused_move.py replicate``. It logs the pause on standard output unless EVENTS=no.
+"""
 
 import json
 import os
@@ -14,7 +16,7 @@ unpaused = RegionNodes.move
 pauses = [float(os.environ["PAUSE_SEC"])]
 
 
-def say(event: str) -> None:
+def emit(event: str) -> None:
     if os.environ.get("EVENTS") != "no":
         sys.stdout.write(json.dumps({"event": event}) + "\n")
         sys.stdout.flush()
@@ -22,9 +24,9 @@ def say(event: str) -> None:
 
 def move(self: RegionNodes, *arguments: Any, **more: Any) -> str:
     if pauses:
-        say("PAUSED")
+        emit("PAUSED")
         time.sleep(pauses.pop())
-        say("GOES_ON")
+        emit("GOES_ON")
     return unpaused(self, *arguments, **more)
 
 

@@ -1,4 +1,4 @@
-"""`replicate` that looks at a quiet zone once a year by itself: ``python rare_beats.py replicate``."""
+"""`replicate` with its periodic poll of idle zones effectively disabled: ``python rare_beats.py replicate``."""
 
 from __future__ import annotations
 

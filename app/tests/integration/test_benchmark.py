@@ -121,7 +121,7 @@ def benchmark(*arguments: str) -> subprocess.CompletedProcess[str]:
 
 
 @pytest.mark.long
-def test_quick_run() -> None:
+def test_a_quick_run_reports_every_operation() -> None:
     done = benchmark("--quick")
     assert done.returncode == 0, done.stderr
     peaks = {name: int(rate) for name, rate in re.findall(r"(?m)^\| (\w+ \w+) \| (\d+) \|", done.stdout)}

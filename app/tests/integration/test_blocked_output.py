@@ -1,4 +1,4 @@
-"""A reader of standard output that hangs: the service lives on, begins nothing it could not audit, loses no line."""
+"""When its log reader hangs, the service stays alive, rejects requests that it cannot audit, and loses no line."""
 
 from __future__ import annotations
 
@@ -19,10 +19,10 @@ from pathlib import Path
 import pytest
 from cluster import TOKENS, App, Cluster, wait_for
 
-#: Seconds after which gunicorn's master kills a worker that gives no sign; 30 as shipped.
+#: gunicorn's worker heartbeat timeout, shortened from 30 s.
 MASTER_TIMEOUT = 4
-#: Seconds that a request waits for room or for a node; more than a busy machine takes for one in thousands of reads.
-PATIENT = 2
+#: NETWORK_TIMEOUT_SEC: above the slowest of thousands of reads on a busy machine.
+TIMEOUT_SEC = 2
 _SHORT = f"""
 import functools, os, sys
 from holdfast import settings
@@ -38,7 +38,7 @@ worker.run(settings.load(os.environ), Impatient)
 """
 
 
-class Unread(App):
+class PipedApp(App):
     """An instance whose standard output goes into a pipe that the test reads when it wants to."""
 
     def __init__(self, env: dict[str, str], kind: str, errors: Path) -> None:
@@ -70,9 +70,9 @@ class Unread(App):
 
 
 @pytest.fixture
-def app(request: pytest.FixtureRequest, cluster: Cluster) -> Iterator[Unread]:
-    env = cluster.env("cp", RATE_LIMITS="unlimited", NETWORK_TIMEOUT_SEC=str(PATIENT))
-    made = Unread(env, request.param, cluster.root / "stderr")
+def app(request: pytest.FixtureRequest, cluster: Cluster) -> Iterator[PipedApp]:
+    env = cluster.env("cp", RATE_LIMITS="unlimited", NETWORK_TIMEOUT_SEC=str(TIMEOUT_SEC))
+    made = PipedApp(env, request.param, cluster.root / "stderr")
     try:
         yield made
     finally:
@@ -80,9 +80,9 @@ def app(request: pytest.FixtureRequest, cluster: Cluster) -> Iterator[Unread]:
 
 
 def fill(app: App) -> int:
-    """Read until an answer is another one than not_found, or none; how many were answered."""
+    """Fill the log buffer with reads until one does not return 404. Returns the number that did."""
     request = f"GET /read/none HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer {TOKENS['boss']}\r\n\r\n".encode()
-    with socket.create_connection(("127.0.0.1", app.port), timeout=3 * PATIENT) as connection:
+    with socket.create_connection(("127.0.0.1", app.port), timeout=3 * TIMEOUT_SEC) as connection:
         for answered in range(20_000):  # a pipe holds 64 KiB and the service 1 MiB; a line has about 250 bytes
             connection.sendall(request)
             try:
@@ -95,7 +95,7 @@ def fill(app: App) -> int:
 
 
 @pytest.mark.parametrize("app", ["as shipped"], indirect=True)
-def test_nothing_is_begun_that_could_not_be_audited_and_nothing_is_lost(app: Unread, cluster: Cluster) -> None:
+def test_blocked_output_rejects_requests_and_loses_no_audit_line(app: PipedApp, cluster: Cluster) -> None:
     workers = app.workers()
     with ThreadPoolExecutor(9) as pool:
         filled = pool.submit(fill, app)
@@ -108,7 +108,7 @@ def test_nothing_is_begun_that_could_not_be_audited_and_nothing_is_lost(app: Unr
     assert len(written) > 100
     refused = app.write("refused", "v")
     assert (refused.status, refused.code, refused.headers["Retry-After"]) == (503, "unavailable", "1")
-    assert 0.9 * PATIENT < refused.seconds < 2.5 * PATIENT, "it waited for room, no longer than for a node"
+    assert 0.9 * TIMEOUT_SEC < refused.seconds < 2.5 * TIMEOUT_SEC, "it waited for room, no longer than for a node"
     time.sleep(2 * MASTER_TIMEOUT + 1)
     assert app.workers() == workers, "nobody was killed"
     assert app.request("GET", "/health/live", token=None).status == 200
@@ -138,10 +138,10 @@ def test_nothing_is_begun_that_could_not_be_audited_and_nothing_is_lost(app: Unr
 
 
 @pytest.mark.parametrize("app", ["as shipped"], indirect=True)
-def test_it_ends_in_time_and_says_what_is_lost(app: Unread) -> None:
+def test_shutdown_with_blocked_output_is_timely_and_reports_lost_lines(app: PipedApp) -> None:
     fill(app)
     app.process.terminate()
-    assert app.process.wait(timeout=PATIENT + 10) == 0, "so long a container is given"
+    assert app.process.wait(timeout=TIMEOUT_SEC + 10) == 0, "so long a container is given"
     lost = re.search(r"(\d+) audit and \d+ log lines lost", app.errors.read_text())
     assert lost is not None
     assert int(lost[1]) > 2000
@@ -149,8 +149,8 @@ def test_it_ends_in_time_and_says_what_is_lost(app: Unread) -> None:
 
 @pytest.mark.long
 @pytest.mark.parametrize("app", ["plain"], indirect=True)
-def test_control_a_worker_that_waits_for_the_reader_gives_no_sign(app: Unread) -> None:
-    """Its master kills it, unless the master waits as well."""
+def test_negative_control_a_worker_with_blocking_writes_hangs(app: PipedApp) -> None:
+    """The master would kill it, unless the master is blocked too."""
     assert fill(app) < 1000
     with socket.create_connection(("127.0.0.1", app.port), timeout=3) as connection:
         connection.sendall(b"GET /health/live HTTP/1.1\r\nHost: x\r\n\r\n")

@@ -1,4 +1,4 @@
-"""Forcing breakers through HTTP: it holds for calls and votes, is limited in time, audited, and for admins only."""
+"""Breaker overrides over HTTP: they affect calls and quorums, expire, are audited and require the admin role."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def sent(cluster: Cluster, node: str) -> int:
     return int(stats.get("cmdstat_evalsha", {}).get("calls", 0))
 
 
-def test_forced_open_nothing_is_sent_and_it_ends_by_itself(cluster: Cluster) -> None:
+def test_a_forced_open_breaker_sends_nothing_until_it_expires(cluster: Cluster) -> None:
     app = cluster.run("serve", "cp", RATE_LIMITS="unlimited")
     app.write("k", "1")
     reply = force(app, "db_g3", "OPEN", 6)
@@ -49,7 +49,7 @@ def test_forced_open_nothing_is_sent_and_it_ends_by_itself(cluster: Cluster) -> 
     wait_for("released by itself", lambda: shown(app, "db_g3")["state"] == "CLOSED")
     assert shown(app, "db_g3")["forced"] is None
     wait_for("asked again", lambda: app.write("k", "x").status == 200 and sent(cluster, "db_g3") > before)
-    audit = wait_for("audit", lambda: len(told := [e for e in app.entries() if told_of(e)]) == 2 and told)
+    audit = wait_for("audit", lambda: len(result := [e for e in app.entries() if is_override_event(e)]) == 2 and result)
     assert [e["event"] for e in audit] == ["BREAKER_FORCED", "BREAKER_RELEASED"]
     assert {k: audit[0][k] for k in ("stream", "actor", "state", "seconds", "node")} == {
         "stream": "audit",
@@ -60,7 +60,7 @@ def test_forced_open_nothing_is_sent_and_it_ends_by_itself(cluster: Cluster) -> 
     }
 
 
-def told_of(entry: dict[str, Any]) -> bool:
+def is_override_event(entry: dict[str, Any]) -> bool:
     return str(entry["event"]) in ("BREAKER_FORCED", "BREAKER_RELEASED")
 
 
@@ -91,8 +91,7 @@ def test_forced_closed_goes_on_calling_a_failing_node(cluster: Cluster) -> None:
     wait_for("its own state again", lambda: shown(app, "db_g3")["state"] != "CLOSED")
 
 
-def test_all_workers_of_an_instance_follow_also_after_a_restart_of_one(cluster: Cluster) -> None:
-    """A worker that dies is replaced by the server, and finds what was forced."""
+def test_an_override_survives_a_worker_restart(cluster: Cluster) -> None:
     app = cluster.run("serve", "cp")
     force(app, "db_g3", "OPEN", 60)
     first = shown(app, "db_g3")["workers"][0]["pid"]
@@ -114,7 +113,7 @@ def test_all_workers_of_an_instance_follow_also_after_a_restart_of_one(cluster: 
 
 
 @pytest.mark.parametrize("mode", ["cp", "ap"])
-def test_who_may_and_what_is_refused(shared: Cluster, mode: str) -> None:
+def test_an_override_requires_the_admin_role_and_a_valid_body(shared: Cluster, mode: str) -> None:
     app = shared.run("serve", mode)
     assert (force(app, "db_g1", "OPEN", token=None).status, force(app, "db_g1", "OPEN", token="reader").status) == (
         401,
@@ -142,7 +141,7 @@ def test_in_ap_a_forced_open_local_node_sends_writes_elsewhere(cluster: Cluster)
     assert app.write("k", "3").json["acks"] == ["db_g1"]
 
 
-def test_the_command(cluster: Cluster, tmp_path: Path) -> None:
+def test_the_breaker_command_sets_overrides_and_reports_errors(cluster: Cluster, tmp_path: Path) -> None:
     app = cluster.run("serve", "cp")
     (tmp_path / "token").write_text(TOKENS["boss"] + "\n")
     (tmp_path / "weak").write_text(TOKENS["writer"])
@@ -169,7 +168,7 @@ def test_the_command(cluster: Cluster, tmp_path: Path) -> None:
     assert run("db_g2")[0] == 2
 
 
-def test_two_workers_follow_one_call(cluster: Cluster) -> None:
+def test_one_override_applies_to_both_workers(cluster: Cluster) -> None:
     app = cluster.run("serve", "cp", WORKERS="2")
     wait_for("both there", lambda: len(shown(app, "db_g3")["workers"]) == 2)
     force(app, "db_g3", "OPEN", 8)
@@ -180,7 +179,7 @@ def test_two_workers_follow_one_call(cluster: Cluster) -> None:
         assert app.write("k", str(i)).status == 200
     assert sent(cluster, "db_g3") == before, "neither worker sends"
     wait_for("both back", lambda: [w["state"] for w in shown(app, "db_g3")["workers"]] == ["CLOSED", "CLOSED"])
-    wait_for("audited", lambda: len([e for e in app.entries() if told_of(e)]) == 2)
+    wait_for("audited", lambda: len([e for e in app.entries() if is_override_event(e)]) == 2)
     time.sleep(1.5)
-    told = [e["event"] for e in app.entries() if told_of(e)]
-    assert told == ["BREAKER_FORCED", "BREAKER_RELEASED"], "audited once, not by each worker"
+    result = [e["event"] for e in app.entries() if is_override_event(e)]
+    assert result == ["BREAKER_FORCED", "BREAKER_RELEASED"], "audited once, not by each worker"

@@ -14,7 +14,7 @@ from cluster import wait_for
 from conditional_clients import Lock, Mix, SharedCounter, ask
 from test_linearizability import FAULTS, Rig, kill_node, pause_node, proxies  # noqa: F401
 
-#: Seconds on the way to a node only, and each way.
+#: Delays in seconds: towards the node only, and in both directions.
 ONE_WAY, BOTH_WAYS = (0.0, 0.0, 0.005, 0.04), (0.0, 0.0, 0.0, 0.005)
 
 

@@ -1,4 +1,4 @@
-"""The CP face on real nodes that are killed, stopped, emptied and fenced."""
+"""CP mode on real nodes that are killed, paused, emptied and fenced."""
 
 from __future__ import annotations
 
@@ -8,17 +8,17 @@ from concurrent.futures import ThreadPoolExecutor
 from threading import Event
 
 from cluster import Cluster, wait_for
-from test_node_faults import AT_ONCE, PATIENT, breaker
+from test_node_faults import FAST_SEC, TIMEOUT_SEC, breaker
 
 
-def test_one_node_killed_then_two(cluster: Cluster) -> None:
-    app = cluster.run("serve", "cp", NETWORK_TIMEOUT_SEC=str(PATIENT))
+def test_cp_survives_one_killed_node_and_refuses_with_two(cluster: Cluster) -> None:
+    app = cluster.run("serve", "cp", NETWORK_TIMEOUT_SEC=str(TIMEOUT_SEC))
     assert app.write("k", "before").status == 200
     cluster.nodes["db_g1"].kill()
     for i in range(40):
         reply = app.write("k", f"v{i}")
         assert reply.status == 200, reply.body
-        assert reply.seconds < AT_ONCE
+        assert reply.seconds < FAST_SEC
         assert app.read("k").json["value"] == f"v{i}"
     assert app.ready()
     cluster.nodes["db_g2"].kill()
@@ -39,7 +39,7 @@ def test_one_node_killed_then_two(cluster: Cluster) -> None:
 
 
 def test_a_paused_node_adds_no_latency_and_its_breaker_opens_and_recovers(cluster: Cluster) -> None:
-    app = cluster.run("serve", "cp", NETWORK_TIMEOUT_SEC=str(PATIENT))
+    app = cluster.run("serve", "cp", NETWORK_TIMEOUT_SEC=str(TIMEOUT_SEC))
     for i in range(20):
         app.write("k", str(i))
     cluster.nodes["db_g3"].signal(signal.SIGSTOP)
@@ -48,21 +48,21 @@ def test_a_paused_node_adds_no_latency_and_its_breaker_opens_and_recovers(cluste
         reply = app.write("k", f"v{i}")
         assert reply.status == 200, reply.body
         slowest = max(slowest, reply.seconds)
-    assert slowest < AT_ONCE
+    assert slowest < FAST_SEC
     wait_for("breaker open", lambda: app.metric('circuit_breaker_state{node="db_g3"}') >= 1)
     cluster.nodes["db_g3"].signal(signal.SIGCONT)
     wait_for("breaker closed", lambda: app.metric('circuit_breaker_state{node="db_g3"}') == 0)
     assert [e for e in app.entries() if e["event"] == "BREAKER_CHANGE" and e["stream"] == "audit"]
 
 
-def test_two_paused_nodes_are_refused_in_time(cluster: Cluster) -> None:
-    app = cluster.run("serve", "cp", NETWORK_TIMEOUT_SEC=str(PATIENT), CIRCUIT_BREAKER_THRESHOLD="2")
+def test_requests_fail_within_the_timeout_when_two_nodes_are_paused(cluster: Cluster) -> None:
+    app = cluster.run("serve", "cp", NETWORK_TIMEOUT_SEC=str(TIMEOUT_SEC), CIRCUIT_BREAKER_THRESHOLD="2")
     app.write("k", "1")
     for name in ("db_g1", "db_g2"):
         cluster.nodes[name].signal(signal.SIGSTOP)
     reply = app.write("k", "2")
     assert (reply.status, reply.code) == (503, "no_quorum")
-    assert reply.seconds < 1.5 * PATIENT
+    assert reply.seconds < 1.5 * TIMEOUT_SEC
     wait_for("fails fast", lambda: app.write("k", "3").seconds < 0.1)
     for name in ("db_g1", "db_g2"):
         cluster.nodes[name].signal(signal.SIGCONT)
@@ -143,19 +143,19 @@ def test_a_write_waits_for_a_raise_though_a_dead_node_is_remembered_at_the_old_e
     wait_for("it is missed", lambda: app.read("k") and app.metric('circuit_breaker_state{node="db_g1"}') == 2)
     first, second = (cluster.nodes[name].client() for name in ("db_g2", "db_g3"))
 
-    def looks() -> int:
+    def script_calls() -> int:
         return second.info("commandstats")["cmdstat_evalsha"]["calls"]
 
     first.hset("holdfast:guard", "membership_epoch", 2)
-    before = looks()
+    before = script_calls()
     with ThreadPoolExecutor(1) as client:
         written = client.submit(app.write, "k", "2")
-        wait_for("the write waits, or has given up", lambda: written.done() or looks() > before + 20)
+        wait_for("the write waits, or has given up", lambda: written.done() or script_calls() > before + 20)
         second.hset("holdfast:guard", "membership_epoch", 2)
     assert written.result().status == 200, written.result().json
 
 
-def test_deletes_do_not_come_back_from_a_lagging_node(cluster: Cluster) -> None:
+def test_a_lagging_node_does_not_resurrect_a_deleted_key(cluster: Cluster) -> None:
     app = cluster.run("serve", "cp")
     app.write("k", "1")
     cluster.nodes["db_g3"].kill()
@@ -167,7 +167,7 @@ def test_deletes_do_not_come_back_from_a_lagging_node(cluster: Cluster) -> None:
 
 
 def test_concurrent_writers_end_in_one_value_and_every_acknowledged_write_is_counted(cluster: Cluster) -> None:
-    apps = [cluster.run("serve", "cp", zone, NETWORK_TIMEOUT_SEC=str(PATIENT)) for zone in ("db_g1", "db_g2")]
+    apps = [cluster.run("serve", "cp", zone, NETWORK_TIMEOUT_SEC=str(TIMEOUT_SEC)) for zone in ("db_g1", "db_g2")]
 
     def work(writer: int) -> list[tuple[str, str]]:
         done = []

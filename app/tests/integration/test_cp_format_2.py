@@ -55,8 +55,8 @@ def tag(counter):
     return f"00000001.{counter:016x}.{0:028x}"
 
 
-def soon():
-    """Above every tag that was written so far."""
+def future_tag():
+    """A tag above every tag written so far."""
     return tag(time.time_ns() // 1_000_000 + 1000)
 
 
@@ -91,7 +91,7 @@ def test_a_write_is_applied_only_while_its_condition_holds(cp):
 
 
 def test_a_read_closes_a_dead_proposers_promise_and_keeps_version_and_expiry(cp, shared):
-    written, promise = cp.write("open", b"kept", ttl_ms=3_600_000), soon()
+    written, promise = cp.write("open", b"kept", ttl_ms=3_600_000), future_tag()
     for node in shared.nodes.values():
         node.client().hset("cp:open", "p", promise)
     for _again in range(2):
@@ -130,7 +130,7 @@ def test_a_listing_has_each_existing_key_once_in_byte_order(cp, shared, limit):
     for node, name in zip(shared.nodes.values(), names[1:4], strict=True):  # each node has missed another key
         wait_for("it has arrived", lambda node=node, name=name: node.client().delete(f"cp:{name}"))
         node.client().zrem("holdfast:index:cp", name)
-        node.client().hset(f"cp:{prefix}b", "p", soon())
+        node.client().hset(f"cp:{prefix}b", "p", future_tag())
     wait_for("the deadline", lambda: time.time() * 1000 > expired.expires_ms)
     pages = listed(cp, prefix, limit, values=True)
     assert keys(pages) == names
@@ -143,7 +143,7 @@ def test_a_listing_has_each_existing_key_once_in_byte_order(cp, shared, limit):
 
 def test_a_listing_closes_an_open_promise_before_it_omits_the_key(cp, shared):
     """Whether the key had no register when it was promised, or its tombstone was collected since."""
-    deleted, promise = cp.delete("promised/collected").version, soon()
+    deleted, promise = cp.delete("promised/collected").version, future_tag()
     wait_for("all nodes have the tombstone", lambda: all(everywhere(shared, "cp:promised/collected", "t")))
     both = ("promised/collected", "promised/new")
     for name in shared.nodes:
@@ -167,7 +167,7 @@ def test_a_listing_that_runs_out_of_time_goes_on_with_the_next_page(cp, shared, 
     for name in names:
         cp.write(name, b"x")
         for node in shared.nodes.values():
-            node.client().hset(f"cp:{name}", "p", soon())
+            node.client().hset(f"cp:{name}", "p", future_tag())
     time_left, read = [1.0], cp._read
     monkeypatch.setattr(cp, "_time_left", lambda _deadline: time_left[0])
     monkeypatch.setattr(cp, "_read", lambda *arguments: (read(*arguments), time_left.insert(0, 0.0))[0])
@@ -194,7 +194,7 @@ def test_keys_expire_and_conditional_deletes_work_on_full_nodes(cp, shared):
             node.client().config_set("maxmemory", 0)
 
 
-def test_from_format_1_through_the_switch_to_collection_and_repair(cluster):
+def test_format_1_data_survives_the_format_switch_collection_and_repair(cluster):
     """One cluster, as the steps build on each other."""
     one, two, three = (node.client() for node in cluster.nodes.values())
     old_acl = ("-zadd", "-zrem", "-zrange")

@@ -1,4 +1,4 @@
-"""The keys that bin/drills loads are what clients' writes would have left: read by the service, from any majority."""
+"""The keys that bin/drills bulk-loads behave like clients' writes: the service reads them from any majority."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ COUNT = 5000
 
 
 def reach(node: Node) -> drill_keys.Node:
-    """Through a redis-cli that logs in by itself, as the nodes' containers have it."""
+    """Wrap the node in a redis-cli that authenticates automatically, like the one in the node containers."""
     place = node.directory / "bin"
     place.mkdir(exist_ok=True)
     tls = f"--tls --cacert {node.tls.ca} --cert {node.tls.cert} --key {node.tls.key}" if node.tls else ""
@@ -47,7 +47,7 @@ def test_loaded_keys_are_read_and_written_as_any_other(tmp_path: Path, over_tls:
         assert {sum(1 for _ in node.client().scan_iter("cp:*", 1000)) for node in cluster.nodes.values()} == {COUNT}
         app = cluster.run("serve", "cp")
         wait_for("ready", app.ready)
-        for gone in cluster.nodes.values():  # whichever two are left
+        for gone in cluster.nodes.values():  # every majority in turn
             gone.kill()
             for number in (0, 1999, 2000, COUNT - 1):
                 wait_for(f"without {gone.name}", lambda n=number: app.read(drill_keys.key(n)).status == 200)
@@ -66,8 +66,10 @@ def test_a_node_that_does_not_vote_is_not_filled(cluster: Cluster) -> None:
     assert cluster.nodes["db_g2"].client().dbsize() == 1, "its guard"
 
 
-@pytest.mark.parametrize("count", [10, 20_000])  # redis-cli's lines about so many do not fit into a pipe
-def test_a_node_that_takes_nothing_is_noticed(cluster: Cluster, monkeypatch: pytest.MonkeyPatch, count: int) -> None:
+@pytest.mark.parametrize("count", [10, 20_000])  # 20,000 error lines overflow a pipe
+def test_a_node_that_rejects_the_keys_fails_the_load(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch, count: int
+) -> None:
     monkeypatch.setattr(drill_keys, "FILL_SECONDS", 120)
     cluster.nodes["db_g1"].client().config_set("maxmemory", 1)
     with pytest.raises(Problem, match="db_g1 rejected the keys") as problem:
@@ -93,10 +95,10 @@ def test_a_redis_cli_that_hangs_is_ended(cluster: Cluster, monkeypatch: pytest.M
 
 
 @pytest.mark.parametrize("changed", [{"incarnation": "another"}, {"region_epoch": "9"}])
-def test_a_node_whose_guard_changes_meanwhile_is_noticed(
+def test_a_guard_change_during_the_load_fails_it(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch, changed: dict[str, str]
 ) -> None:
-    """Each store is refused then, by an answer that redis-cli takes for none of its errors."""
+    """The stores then get a guard refusal, which redis-cli does not count as an error."""
     node, feed = cluster.nodes["db_g1"], drill_keys.Node._feed
 
     def after_a_change(self: drill_keys.Node, chunks: Iterator[bytes], out: IO[bytes]) -> int:
@@ -110,7 +112,7 @@ def test_a_node_whose_guard_changes_meanwhile_is_noticed(
 
 
 @pytest.mark.parametrize("gone", [0, 9])
-def test_a_register_that_is_not_there_is_noticed(cluster: Cluster, monkeypatch: pytest.MonkeyPatch, gone: int) -> None:
+def test_a_missing_key_fails_the_load(cluster: Cluster, monkeypatch: pytest.MonkeyPatch, gone: int) -> None:
     node, feed = cluster.nodes["db_g1"], drill_keys.Node._feed
 
     def and_lost(self: drill_keys.Node, chunks: Iterator[bytes], out: IO[bytes]) -> int:

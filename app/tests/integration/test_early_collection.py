@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from cluster import PASSWORD, SRC, USUAL, App, Cluster, wait_for
 from test_ap_expiry import plant
-from test_cp_format_2 import ABSENT, PRESENT, everywhere, service, soon, tag
+from test_cp_format_2 import ABSENT, PRESENT, everywhere, future_tag, service, tag
 from two_regions import NAMES, Regions
 
 from holdfast.ap.collect import Marks
@@ -74,8 +74,8 @@ def test_expiry_needs_no_room_and_a_full_store_stays_readable(cluster: Cluster) 
             assert size(key) <= alive
         for client in clients:  # dead proposers
             client.config_set("maxmemory", 0)
-            client.hset("cp:live", "p", soon())
-            client.hset("cp:plain", "p", soon())
+            client.hset("cp:live", "p", future_tag())
+            client.hset("cp:plain", "p", future_tag())
             client.config_set("maxmemory", 1)
         assert cp.read("live").value == b"x"
         with pytest.raises(NotFound):
@@ -97,7 +97,7 @@ def test_full_nodes_collect_expired_keys_early_and_keep_deleted_ones(cluster: Cl
         "replicated",
         lambda: all(everywhere(cluster, "ap:live", "k")) and len({*everywhere(cluster, "ap:unread", "k")}) == 1,
     )
-    ballot = soon()
+    ballot = future_tag()
     for name, node in cluster.nodes.items():
         client = node.client()
         client.hset("cp:read", mapping={"t": ballot, "p": ballot, "k": f"d l={tag(1)}", "v": ""})
@@ -179,7 +179,7 @@ def test_a_replica_that_missed_only_early_ap_collections_needs_no_repair(
 
 
 @pytest.mark.long
-def test_upgrade_from_76714929_and_rollback(cluster: Cluster, tmp_path: Path) -> None:
+def test_early_collection_survives_an_upgrade_from_76714929_and_a_rollback(cluster: Cluster, tmp_path: Path) -> None:
     archive = tmp_path / "released.tar"
     subprocess.run(["git", "archive", "-o", archive, "76714929", "app/src"], cwd=SRC.parents[1], check=True)
     subprocess.run(["tar", "-xf", archive], cwd=tmp_path, check=True)

@@ -1,4 +1,4 @@
-"""The pages of drills in a real browser without a network: they fit a phone, load nothing, and say what they show."""
+"""Drill reports in a real, offline browser: they fit a phone, load no resources and are accessible."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from holdfast.cli import main
 
 PHONE, DESKTOP = 390, 1280
 LONG = "x" * 400
-#: Elements that end right of the screen, though nothing may; what is only for screen readers is left out.
+#: Finds elements outside SVGs that overflow the right edge of the screen.
 TOO_WIDE = """[...document.querySelectorAll('body *')].filter(e => {
   const r = e.getBoundingClientRect();
   return r.width > 0 && Math.max(r.right, r.left + e.scrollWidth) > WIDTH + 1 && !e.closest('svg');
@@ -45,61 +45,63 @@ def root(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 def fits(browser: Browser, width: int) -> None:
-    assert browser.ask(TOO_WIDE.replace("WIDTH", str(width))) == []
-    assert browser.ask("document.documentElement.scrollWidth") == width
-    assert browser.ask("innerWidth") == width, "a phone makes its page wider for what does not fit"
+    assert browser.evaluate(TOO_WIDE.replace("WIDTH", str(width))) == []
+    assert browser.evaluate("document.documentElement.scrollWidth") == width
+    assert browser.evaluate("innerWidth") == width, "a phone makes its page wider for what does not fit"
 
 
 @pytest.mark.parametrize("width", [PHONE, DESKTOP])
 @pytest.mark.parametrize("dark", [False, True], ids=["light", "dark"])
-def test_the_report_of_a_drill_that_passed(browser: Browser, root: Path, width: int, dark: bool) -> None:
+def test_a_passed_report_fits_the_screen_and_loads_no_resources(
+    browser: Browser, root: Path, width: int, dark: bool
+) -> None:
     page = root / "20260301T100000Z-dr_failover" / "report.html"
     browser.open(page, width, dark)
     fits(browser, width)
     assert browser.requests == [page.as_uri()], "it asks for nothing but itself"
-    assert browser.ask("document.querySelector('#verdict').innerText") == "✓ Passed"
-    top = browser.ask("document.querySelector('.verdict').getBoundingClientRect().bottom")
+    assert browser.evaluate("document.querySelector('#verdict').innerText") == "✓ Passed"
+    top = browser.evaluate("document.querySelector('.verdict').getBoundingClientRect().bottom")
     assert top < 844, "the verdict is on the first screen, even under a long reason"
     shown = "[...document.querySelectorAll('svg.timeline')].map(s => Math.round(s.getBoundingClientRect().width))"
-    widths = browser.ask(shown)
+    widths = browser.evaluate(shown)
     assert sorted(w > 0 for w in widths) == [False, True], "one drawing, the one for this width"
     assert max(widths) > 0.8 * min(width, 1000)
     small = "Math.min(...[...document.querySelectorAll('svg.timeline text')].map(t => t.getBoundingClientRect().height)"
-    assert browser.ask(f"{small}.filter(h => h > 0))") >= 11, "its words can be read"
+    assert browser.evaluate(f"{small}.filter(h => h > 0))") >= 11, "its words can be read"
     names = browser.names("image")
     assert len(names) == 1
     assert names[0].startswith("Writes per second, 10:00:00 to 10:00:31 UTC")
-    text = browser.ask("document.body.innerText")
+    text = browser.evaluate("document.body.innerText")
     for words in ("dr_failover", "RTO", "6 s", "RPO", "9 s", "15 min", "✗ missed", "<b>html</b>", "<img src=http"):
         assert words in text
-    back = browser.ask("getComputedStyle(document.body).backgroundColor")
+    back = browser.evaluate("getComputedStyle(document.body).backgroundColor")
     assert (int(back[4:].split(",")[0]) < 64) == dark
 
 
 @pytest.mark.parametrize("width", [PHONE, DESKTOP])
-def test_reports_that_did_not_pass_and_the_index(browser: Browser, root: Path, width: int) -> None:
+def test_failed_reports_and_the_index_fit_the_screen(browser: Browser, root: Path, width: int) -> None:
     for name, verdict in (("20260302T", "✗ Failed"), ("20260303T", "? Failed: not measured")):
         browser.open(next(root.glob(f"{name}*")) / "report.html", width)
         fits(browser, width)
-        assert browser.ask("document.querySelector('#verdict').innerText") == verdict
+        assert browser.evaluate("document.querySelector('#verdict').innerText") == verdict
     browser.open(root / "index.html", width)
     fits(browser, width)
     assert browser.requests == [(root / "index.html").as_uri()]
     assert len(browser.names("image")) == 2, "RTO and RPO of the one runbook that was measured"
-    assert browser.ask("document.querySelectorAll('table a').length") == 3
-    assert browser.ask("[...document.querySelectorAll('.badge')].map(b => b.innerText)") == [
+    assert browser.evaluate("document.querySelectorAll('table a').length") == 3
+    assert browser.evaluate("[...document.querySelectorAll('.badge')].map(b => b.innerText)") == [
         "! unreadable",
         "? not measured",
         "✗ failed",
         "✓ passed",
     ]
     browser.follow("table a[href*='20260302T']")
-    assert browser.ask("location.pathname").endswith("20260302T100000Z-dr_failover/report.html"), (
+    assert browser.evaluate("location.pathname").endswith("20260302T100000Z-dr_failover/report.html"), (
         "links work from a file"
     )
 
 
-def test_the_report_of_a_period(browser: Browser, tmp_path: Path) -> None:
+def test_the_period_report_fits_screens_and_paper(browser: Browser, tmp_path: Path) -> None:
     year(tmp_path)
     assert main(["evidence", "period", str(tmp_path), "--from", "2025-01-01", "--out", str(tmp_path)]) == 3
     for width in (PHONE, 688, DESKTOP):  # 688: A4 within its margins
@@ -108,14 +110,14 @@ def test_the_report_of_a_period(browser: Browser, tmp_path: Path) -> None:
     assert len(browser.names("image")) == 2
 
 
-def test_the_looks_find_what_is_wrong(browser: Browser, tmp_path: Path) -> None:
-    """Control: a page that is too wide and asks for a picture; and one whose policy keeps it from asking."""
+def test_negative_control_overflow_and_external_requests_are_detected(browser: Browser, tmp_path: Path) -> None:
+    """Uses a page that is too wide and loads an image, then a report whose CSP blocks that image."""
     page = tmp_path / "x.html"
     head = "<meta name=viewport content='width=device-width, initial-scale=1'>"
     page.write_text(head + f"<p style='white-space:nowrap'>{LONG}</p><img src='http://192.0.2.1/x.png'>")
     browser.open(page, PHONE)
     assert len(browser.requests) == 2
-    assert browser.ask(TOO_WIDE.replace("WIDTH", str(PHONE))) != []
+    assert browser.evaluate(TOO_WIDE.replace("WIDTH", str(PHONE))) != []
     with pytest.raises(AssertionError):
         fits(browser, PHONE)
     write(tmp_path / "d", record(), verified(ended(probe())))

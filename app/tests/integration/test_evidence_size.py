@@ -1,4 +1,4 @@
-"""The evidence of a long drill: a million lines of probe are judged in a minute and in little memory."""
+"""A probe log of a million lines is evaluated within a minute and with little memory."""
 
 from __future__ import annotations
 
@@ -14,16 +14,16 @@ from probe_lines import LAYOUT, MONO, WALL
 from holdfast.probe.records import encode, stamp
 
 RATE = 50.0
-FAULT, BACK = 200.0, 220.0  # seconds after the probe's begin
+FAULT, BACK = 200.0, 220.0  # seconds after the probe's start
 
 
 @pytest.fixture
 def directory(tmp_path: Path, count: int) -> Path:
-    """Two faces, each written and read 50 times a second; with every line as long as the probe makes it."""
+    """A drill with 50 writes and 50 reads per second in each mode, with log lines of realistic length."""
     directory = tmp_path
     writers = ["a-cp", "a-ap"]
     targets = [{"zone": "a", "mode": w[2:], "url": "https://kv.example:5001", "writer": w} for w in writers]
-    seconds = count / RATE / 6  # of 6 lines: two faces, each a write, a read, and what became of the write
+    seconds = count / RATE / 6  # per mode: a write, a read and a verification record
     run = {"type": "run", "run": "abc", "prefix": "__drill:", "registers": 76, "start": at(0), "m0": MONO}
     run |= {"targets": targets, "rate": RATE, "read_rate": RATE, "timeout": 3.0, "format": 1}
     with (directory / "probe.jsonl").open("w") as out:
@@ -60,13 +60,13 @@ def directory(tmp_path: Path, count: int) -> Path:
 
 
 @pytest.mark.parametrize("count", [100_000, pytest.param(1_000_000, marks=pytest.mark.long)])
-def test_a_long_drill(directory: Path, count: int) -> None:
+def test_a_long_drill_is_evaluated_in_bounded_time_and_memory(directory: Path, count: int) -> None:
     with (directory / "probe.jsonl").open() as lines:
         assert sum(1 for _ in lines) > count - 2 * RATE * (BACK - FAULT + 1), "refused writes have no last line"
     command = [sys.executable, "-m", "holdfast", "evidence", "report", str(directory)]
     child = os.posix_spawn(sys.executable, command, dict(os.environ))
     _, status, used = os.wait4(child, 0)
-    seconds = used.ru_utime + used.ru_stime  # of work, however much of the machine others have
+    seconds = used.ru_utime + used.ru_stime  # CPU time, which other load does not inflate
     of = json.loads((directory / "record.json").read_text())
     page = (directory / "report.html").stat().st_size
     shown = f"{seconds:.1f} s, {used.ru_maxrss / 1024:.0f} MiB, page {page / 1024:.0f} KiB"

@@ -41,7 +41,7 @@ def test_keys_are_found_on_any_node_and_during_a_rotation(cluster: Cluster) -> N
     assert find_key(cluster, hide("cart:1"), hide("gone")) == (3, ["cart:1"])
 
 
-def test_a_key_leads_to_its_writer_during_a_rotation(cluster: Cluster) -> None:
+def test_a_keys_pseudonym_finds_its_audit_line_during_a_secret_rotation(cluster: Cluster) -> None:
     def pseudonym(*keys: str, stdin: str = "") -> tuple[int, list[str]]:
         command = [loaded(), *USUAL, "pseudonym", *keys]
         done = subprocess.run(command, env=cluster.env("cp"), input=stdin, capture_output=True, text=True, timeout=60)
@@ -60,7 +60,7 @@ def test_a_key_leads_to_its_writer_during_a_rotation(cluster: Cluster) -> None:
 
 
 @pytest.mark.long
-def test_two_values_under_one_version_lead_to_the_key(cluster: Cluster) -> None:
+def test_the_key_of_a_version_collision_is_found_from_its_pseudonym(cluster: Cluster) -> None:
     apps, replicators = start(cluster, DIVERGENCE_CHECK_SEC=PERIOD, AUDIT_PSEUDONYMISE="on", LOG_LEVEL="WARNING")
     assert apps[0].write("cart:17", "right").status == 200
     wait_for("convergence", lambda: converged(cluster) and len(contents(cluster, "db_g2")) == 1)

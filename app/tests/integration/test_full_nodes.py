@@ -1,4 +1,4 @@
-"""Nodes at their maxmemory: clients are told so, and can read and delete their way out."""
+"""Nodes at maxmemory: clients get a clear error, and can still read and delete to free space."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def test_clients_delete_their_way_out_of_a_full_store(cluster: Cluster, mode: st
     limit(cluster, ZONES, 2_000_000)
     count = next(n for n in range(500) if app.write(f"k{n}", VALUE).status != 200)
     assert count > 5
-    limit(cluster, ZONES, -100_000)  # buffers come and go: from here on the nodes are full whatever these hold
+    limit(cluster, ZONES, -100_000)  # lower the limit, so that fluctuating buffers cannot make room
     refused = wait_for("a certain refusal", lambda: (r := app.write("more", VALUE)).status == 503 and r)
     assert (refused.code, refused.json["reason"]) == (code, "store_full")
     ready = wait_for("all are known to be full", lambda: len((h := health(app)).json.get("full_nodes", ())) == 3 and h)
@@ -105,7 +105,9 @@ def test_deletes_of_missing_keys_cannot_grow_a_node_beyond_its_reserve(cluster: 
 
 
 @pytest.mark.parametrize("way", ["outbox", pytest.param("full merge", marks=pytest.mark.long)])
-def test_ap_deletes_reach_a_full_node_from_behind_values_that_it_has_no_room_for(cluster: Cluster, way: str) -> None:
+def test_ap_deletes_reach_a_full_node_even_when_queued_behind_values_that_do_not_fit(
+    cluster: Cluster, way: str
+) -> None:
     app = cluster.run("serve", "ap", **PATIENT)
     origin, full = (cluster.nodes[name].client() for name in ZONES[:2])
     replicator = cluster.run("replicate", "ap", "db_g2")

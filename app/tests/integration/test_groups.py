@@ -1,4 +1,4 @@
-"""Requests of many operations in one call of a real node: each has what it would have had alone."""
+"""Grouped requests on a real node: each gets the same result as it would alone."""
 
 from __future__ import annotations
 
@@ -19,32 +19,34 @@ from holdfast.nodes.link import NodeLink
 FLOOR, ABOVE, BALLOT = (f"00000001.{counter:016x}." for counter in (5, 9, 12))
 
 
-class Asker:
-    """Sends what it is given at once, as if it had arrived together."""
+class GroupSender:
+    """Sends requests through a Grouper as if they had arrived together."""
 
     def __init__(self, cluster: Cluster) -> None:
         self.node = cluster.nodes["db_g1"].client()
         self.ours = guard(cluster, "db_g1")
         self.given = settings.load_nodes(cluster.env("cp"))
 
-    def ask(self, script: scripts.Script, asked: list[tuple[Guard, str, tuple[str, ...]]]) -> list[Outcome]:
+    def ask(self, script: scripts.Script, requests: list[tuple[Guard, str, tuple[str, ...]]]) -> list[Outcome]:
         """The deadline of the key ``late`` has passed."""
         box: queue.SimpleQueue[tuple[int, Outcome]] = queue.SimpleQueue()
         link = NodeLink("db_g1", self.given.nodes["db_g1"], self.given.redis, 10.0)
         grouper = group.Grouper(lambda _node, command: link.submit(command))
-        voters = {believed: {"db_g1": believed} for believed, _key, _own in asked}
-        for number, (believed, key, own) in enumerate(asked):
+        voters = {expected: {"db_g1": expected} for expected, _key, _own in requests}
+        for number, (expected, key, own) in enumerate(requests):
 
-            def hear(_node, what, number=number):
+            def on_reply(_node, what, number=number):
                 box.put((number, Answer([b"OK", *what]) if isinstance(what, list) else what))
 
             until = 0 if key == "late" else time.monotonic() + 30
-            grouper.send(group.Member(script, f"cp:{key}", own, 0, ("db_g1",), voters[believed], until, hear, hear))
+            grouper.send(
+                group.Member(script, f"cp:{key}", own, 0, ("db_g1",), voters[expected], until, on_reply, on_reply)
+            )
         link.start()
         grouper.start()
         try:
             return [
-                outcome for _number, outcome in sorted((box.get(timeout=60) for _ in asked), key=lambda one: one[0])
+                outcome for _number, outcome in sorted((box.get(timeout=60) for _ in requests), key=lambda one: one[0])
             ]
         finally:
             grouper.stop()
@@ -55,28 +57,30 @@ class Asker:
 
 
 @pytest.fixture
-def asker(shared: Cluster) -> Iterator[Asker]:
-    made = Asker(shared)
+def asker(shared: Cluster) -> Iterator[GroupSender]:
+    made = GroupSender(shared)
     made.node.hset("holdfast:cp", "floor", FLOOR)
     yield made
     made.node.delete("holdfast:cp")
 
 
-def old(believed: Guard) -> Guard:
-    return Guard(believed.state, believed.region, believed.node, 1, believed.membership_epoch + 1, "another")
+def old(expected: Guard) -> Guard:
+    return Guard(expected.state, expected.region, expected.node, 1, expected.membership_epoch + 1, "another")
 
 
 @pytest.mark.parametrize("most", [1, 4, group.MAX_MEMBERS])
-def test_each_has_its_own_answer_and_its_own_refusal(asker: Asker, most: int, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_each_member_gets_its_own_reply_or_refusal(
+    asker: GroupSender, most: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(group, "MAX_MEMBERS", most)
     stores = [(asker.ours, f"{most}-{n}", (ABOVE, "v", f"value {n}", "")) for n in range(20)]
     stores[7] = (old(asker.ours), f"{most}-7", (ABOVE, "v", "stale", ""))
     stores[9] = (asker.ours, f"{most}-9", (FLOOR, "v", "collected", ""))
     asker.ask(scripts.CP_STORE, stores[:1])  # from now on the node knows the script
     before = asker.calls()
-    heard = asker.ask(scripts.CP_STORE, stores)
+    outcomes = asker.ask(scripts.CP_STORE, stores)
     assert asker.calls() - before == -(-19 // most) + 1
-    for number, outcome in enumerate(heard):
+    for number, outcome in enumerate(outcomes):
         assert isinstance(outcome, Answer)
         wanted = {7: b"GUARD", 9: b"FLOOR"}.get(number, ABOVE.encode())
         assert wanted in outcome.value[:2], (number, outcome)
@@ -89,24 +93,26 @@ def test_each_has_its_own_answer_and_its_own_refusal(asker: Asker, most: int, mo
     assert tag == Answer([b"OK", FLOOR.encode(), b"", b""])
 
 
-def test_control_guards_that_are_mixed_let_an_old_store_through(asker: Asker, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_negative_control_mixing_guards_in_a_group_admits_a_stale_store(
+    asker: GroupSender, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(group, "_group_key", lambda member: member.script)
     stores = [(asker.ours, "new", (ABOVE, "v", "", "")), (old(asker.ours), "old", (ABOVE, "v", "stale", ""))]
     asker.ask(scripts.CP_STORE, stores)
     assert asker.node.hget("cp:old", "v") == b"stale"
 
 
-def test_a_call_that_a_full_node_refuses_is_refused_for_each(asker: Asker) -> None:
+def test_a_call_that_a_full_node_refuses_is_refused_for_each(asker: GroupSender) -> None:
     asker.node.config_set("maxmemory", 1)
     try:
-        heard = asker.ask(scripts.CP_STORE, [(asker.ours, f"full-{n}", (ABOVE, "v", "", "")) for n in range(3)])
+        outcomes = asker.ask(scripts.CP_STORE, [(asker.ours, f"full-{n}", (ABOVE, "v", "", "")) for n in range(3)])
     finally:
         asker.node.config_set("maxmemory", 0)
-    assert heard == [Failed("oom", True)] * 3
+    assert outcomes == [Failed("oom", True)] * 3
 
 
-def test_large_values_do_not_hold_the_node_up(asker: Asker) -> None:
-    """It answers up to a bound, and is asked for the rest one by one."""
+def test_large_values_do_not_hold_the_node_up(asker: GroupSender) -> None:
+    """The node limits the size of its reply, and the remaining keys are requested singly."""
     value = "v" * 200_000
     for number in range(6):
         asker.node.hset(f"cp:large-{number}", mapping={"t": ABOVE, "k": "v", "v": value})
@@ -123,20 +129,20 @@ def test_large_values_do_not_hold_the_node_up(asker: Asker) -> None:
 
 
 @pytest.mark.parametrize(("key", "value", "reason"), [("late", "", "timeout"), ("unpackable", None, "protocol")])
-def test_a_member_that_cannot_be_sent_fails_alone(asker: Asker, key: str, value: str, reason: str) -> None:
+def test_a_member_that_cannot_be_sent_fails_alone(asker: GroupSender, key: str, value: str, reason: str) -> None:
     stores = [(asker.ours, key, (ABOVE, "v", value, "")), (asker.ours, f"with-{key}", (ABOVE, "v", "", ""))]
     assert asker.ask(scripts.CP_STORE, stores) == [Failed(reason, True), Answer([b"OK", ABOVE.encode(), b"", b""])]
     assert not asker.node.exists(f"cp:{key}")
 
 
-def test_each_ballot_is_promised_or_refused_by_itself_even_on_a_full_node(asker: Asker) -> None:
+def test_each_ballot_is_promised_or_refused_by_itself_even_on_a_full_node(asker: GroupSender) -> None:
     for key in ("promised", "too-low"):
         asker.node.hset(f"cp:{key}", mapping={"t": ABOVE, "k": "v", "v": key})
     ballots = {"no-room": BALLOT, "promised": BALLOT, "too-low": FLOOR}
     asker.node.config_set("maxmemory", 1)
     try:
-        full, *heard = asker.ask(scripts.CP_PREPARE, [(asker.ours, key, (tag,)) for key, tag in ballots.items()])
+        full, *outcomes = asker.ask(scripts.CP_PREPARE, [(asker.ours, key, (tag,)) for key, tag in ballots.items()])
     finally:
         asker.node.config_set("maxmemory", 0)
-    assert (full, [outcome.value[3] for outcome in heard]) == (Failed("oom", True), [b"promised", b""])
+    assert (full, [outcome.value[3] for outcome in outcomes]) == (Failed("oom", True), [b"promised", b""])
     assert [asker.node.hget(f"cp:{key}", "p") for key in ballots] == [None, BALLOT.encode(), None]

@@ -43,7 +43,7 @@ def test_write_read_delete(app: App) -> None:
 
 
 @pytest.mark.parametrize("key", ["a/b", "é✓", "with space", "..", "a%2Fb", "?x#y", "k" * 512])
-def test_unusual_keys(app: App, key: str) -> None:
+def test_unusual_keys_round_trip(app: App, key: str) -> None:
     assert app.write(key, key).json["key"] == key
     assert app.read(key).json["value"] == key
 
@@ -124,7 +124,7 @@ BAD: list[tuple[str, str, bytes | None, dict[str, str], int, str]] = [
 
 
 @pytest.mark.parametrize(("method", "path", "body", "headers", "status", "code"), BAD, ids=lambda v: str(v)[:24])
-def test_bad_input(
+def test_bad_input_gets_the_documented_json_error(
     app: App, method: str, path: str, body: bytes | None, headers: dict[str, str], status: int, code: str
 ) -> None:
     reply = app.request(method, path, body, headers=headers)
@@ -153,7 +153,7 @@ def test_broken_http_gets_a_json_error(app: App, raw: bytes) -> None:
     assert app.request("GET", "/health/live", token=None).status == 200
 
 
-def test_the_largest_value_and_a_chunked_body(app: App) -> None:
+def test_the_largest_value_and_a_chunked_body_are_accepted(app: App) -> None:
     value = "é" * (1048576 // 2)
     assert app.write("large", value).status == 200
     assert app.read("large").json["value"] == value
@@ -167,7 +167,7 @@ def test_the_largest_value_and_a_chunked_body(app: App) -> None:
     assert app.read("chunked").json["value"] == "abcde"
 
 
-def test_tokens_and_roles(app: App) -> None:
+def test_routes_require_a_token_with_the_right_role(app: App) -> None:
     for token in (None, "wrong-token-00000000", "\xff"):
         reply = app.read("greeting", token=token)
         assert (reply.status, reply.code) == (401, "unauthorized")
@@ -182,7 +182,7 @@ def test_tokens_and_roles(app: App) -> None:
         assert app.request("GET", path, token=None).status == 200
 
 
-def test_rate_limit_of_a_token(app: App) -> None:
+def test_a_token_over_its_rate_limit_gets_429(app: App) -> None:
     replies = [app.read("nothing", token="slow") for _ in range(4)]
     assert [r.status for r in replies[:3]] == [404, 404, 404]
     assert (replies[3].status, replies[3].code) == (429, "rate_limited")
@@ -191,7 +191,7 @@ def test_rate_limit_of_a_token(app: App) -> None:
     assert app.request("GET", "/health", token=None).status == 200
 
 
-def test_it_says_which_version_runs(shared: Cluster) -> None:
+def test_health_and_metrics_report_the_release(shared: Cluster) -> None:
     app = shared.run("serve", "cp", RELEASE="3f2a91c2-5b1e0c")
     version = app.request("GET", "/health", token=None).json["version"]
     assert version.endswith("-3f2a91c2-5b1e0c")
@@ -207,7 +207,7 @@ def test_unlimited_means_no_limit_for_anybody(shared: Cluster) -> None:
     assert replies[3].code == "rate_limited", "a token's own limit stays"
 
 
-def test_openapi_is_true_of_live_answers(app: App) -> None:
+def test_live_responses_match_the_openapi_document(app: App) -> None:
     doc = app.request("GET", "/openapi.json", token="reader").json
     assert doc == document(mode(app), app.request("GET", "/health").json["data_format"])
     schemas = doc["components"]["schemas"]
@@ -226,7 +226,7 @@ def test_openapi_is_true_of_live_answers(app: App) -> None:
             assert str(reply.status) in operations[method]["responses"], (method, path, reply.status)
 
 
-def test_metrics_and_audit(app: App) -> None:
+def test_a_write_is_counted_and_audited_without_its_value(app: App) -> None:
     m = mode(app)
     series = f'app_requests_total{{mode="{m}",operation="write",status="success"}}'
     before = app.metric(series)
@@ -241,7 +241,7 @@ def test_metrics_and_audit(app: App) -> None:
     assert "planted-value-7" not in app.log.read_text()
 
 
-def test_circuit_breaker_shape(app: App) -> None:
+def test_the_circuit_breaker_response_has_the_documented_fields(app: App) -> None:
     nodes = app.request("GET", "/circuit-breaker", token=None).json["nodes"]
     assert set(nodes) == {"db_g1", "db_g2", "db_g3"}
     assert set(nodes["db_g1"]) == {

@@ -32,6 +32,6 @@ def test_an_idle_zone_sends_few_packets_and_reads_little_of_the_other_region(reg
     before = counted()
     heartbeats(3)
     seconds, packets, peer_bytes = (now - then for now, then in zip(counted(), before, strict=True))
-    # A poll from each process, the replicator's look at its region, two beats for each origin, the replica's ACK.
+    # Per second: a poll from each process, the replicator's region poll, two beats per origin, the replica's ACK.
     assert packets / seconds < 15
     assert peer_bytes / seconds < 4000

@@ -23,7 +23,7 @@ PATHS = {"fast path": {}, "flask": {"X-Twice": "1", "x-twice": "2"}}
 
 @dataclass
 class Service:
-    """``old``: an instance that is still on data format 1, beside ``app`` on format 2."""
+    """``app`` runs data format 2. ``old`` uses the same nodes, but is still on format 1."""
 
     mode: str
     app: App
@@ -49,7 +49,7 @@ def service(request: pytest.FixtureRequest, indexed: Cluster) -> Service:
 
 
 @pytest.fixture(params=PATHS)
-def way(request: pytest.FixtureRequest) -> dict[str, str]:
+def path_headers(request: pytest.FixtureRequest) -> dict[str, str]:
     return PATHS[request.param]
 
 
@@ -66,33 +66,37 @@ def keys(app: App, **query: Any) -> list[str]:
     return [item["key"] for page in pages(app, **query) for item in page]
 
 
-def test_bytes_etags_and_deletes(service: Service, way: dict[str, str]) -> None:
+def test_binary_values_support_etags_conditional_reads_and_deletes(
+    service: Service, path_headers: dict[str, str]
+) -> None:
     app = service.app
-    put = app.kv("PUT", "blob", BINARY, headers=way)
+    put = app.kv("PUT", "blob", BINARY, headers=path_headers)
     etag = put.headers["ETag"]
     assert (put.status, etag, put.json["expires"]) == (200, f'"{put.json["version"]}"', None)
-    got = app.kv("GET", "blob", headers=way)
+    got = app.kv("GET", "blob", headers=path_headers)
     assert (got.body, got.headers["ETag"], got.headers["Content-Type"]) == (BINARY, etag, "application/octet-stream")
     assert "Holdfast-Expires" not in got.headers
-    head = app.kv("HEAD", "blob", headers=way)
+    head = app.kv("HEAD", "blob", headers=path_headers)
     assert (head.status, head.headers["ETag"], head.headers["Content-Length"]) == (200, etag, "256")
     for given, status in ((etag, 304), (f'"a,b", W/{etag}', 304), ("*", 304), ('"other"', 200)):
-        reply = app.kv("GET", "blob", headers=way | {"If-None-Match": given})
+        reply = app.kv("GET", "blob", headers=path_headers | {"If-None-Match": given})
         assert (reply.status, reply.headers["ETag"]) == (status, etag)
         assert reply.headers["Content-Length"] == (None if status == 304 else "256")
-    statuses = [app.kv("GET", "blob", headers=way | {"If-Match": tag}).status for tag in (etag, f"W/{etag}", '"other"')]
+    statuses = [
+        app.kv("GET", "blob", headers=path_headers | {"If-Match": tag}).status for tag in (etag, f"W/{etag}", '"other"')
+    ]
     assert statuses == [200, 412, 412]
     assert (app.read("blob").status, app.read("blob").code) == (406, "not_text")
-    assert app.kv("PUT", "blob", b"", headers=way).status == 200
-    assert (app.kv("GET", "blob", headers=way).body, app.read("blob").json["value"]) == (b"", "")
-    assert app.kv("DELETE", "blob", headers=way).status == 200
-    gone = app.kv("GET", "blob", headers=way | {"If-None-Match": "*"})
+    assert app.kv("PUT", "blob", b"", headers=path_headers).status == 200
+    assert (app.kv("GET", "blob", headers=path_headers).body, app.read("blob").json["value"]) == (b"", "")
+    assert app.kv("DELETE", "blob", headers=path_headers).status == 200
+    gone = app.kv("GET", "blob", headers=path_headers | {"If-None-Match": "*"})
     assert (gone.status, gone.code, gone.json["reason"]) == (404, "not_found", "no_key")
 
 
-def test_the_rest_of_the_path_is_the_key(service: Service, way: dict[str, str]) -> None:
+def test_the_rest_of_the_path_is_the_key(service: Service, path_headers: dict[str, str]) -> None:
     for path, key in (("a/b%2Fc", "a/b/c"), ("/a//", "/a//"), ("a/../b", "a/../b"), ("%2541+%C3%A9", "%41+é")):
-        assert service.app.request("PUT", f"/v1/kv/{path}", path.encode(), headers=way).json["key"] == key
+        assert service.app.request("PUT", f"/v1/kv/{path}", path.encode(), headers=path_headers).json["key"] == key
         assert service.app.read(key).json["value"] == path
 
 
@@ -105,7 +109,7 @@ def test_a_304_leaves_the_connection_usable(service: Service) -> None:
     assert (first[:12], second[:12], body) == (b"HTTP/1.1 304", b"HTTP/1.1 200", b"value")
 
 
-def test_expiry(service: Service) -> None:
+def test_a_ttl_expires_the_key_unless_a_later_write_removes_it(service: Service) -> None:
     app, sent = service.app, time.time() * 1000
     expires = app.kv("PUT", "ttl/long", b"x", "?ttl=3600.5").json["expires"]
     assert int(sent) <= expires - 3_600_500 <= time.time() * 1000
@@ -123,9 +127,11 @@ def test_expiry(service: Service) -> None:
     assert keys(app, prefix="ttl/") == ["ttl/long", "ttl/post", "ttl/put"]
 
 
-def test_conditions(service: Service, way: dict[str, str]) -> None:
+def test_conditional_writes_work_in_cp_and_are_rejected_in_ap(service: Service, path_headers: dict[str, str]) -> None:
     def send(method: str, name: str, value: str) -> Any:
-        return service.app.kv(method, "lock", b"mine" if method == "PUT" else None, headers=way | {name: value})
+        return service.app.kv(
+            method, "lock", b"mine" if method == "PUT" else None, headers=path_headers | {name: value}
+        )
 
     if service.mode == "ap":
         etag = service.app.kv("PUT", "lock", b"first").headers["ETag"]
@@ -146,7 +152,7 @@ def test_conditions(service: Service, way: dict[str, str]) -> None:
     assert service.app.kv("GET", "lock").status == 404
 
 
-def test_listing(service: Service) -> None:
+def test_a_listing_pages_through_live_keys_in_byte_order(service: Service) -> None:
     app = service.app
     names = ["l s/", "l s/A", "l s/a", "l s/a+b&c", "l s/z", "l s/é", "l s/\uffff", "l s/😀"]
     for key in ("l s", "l s0", "l s/deleted", *reversed(names)):
@@ -172,8 +178,8 @@ def test_ap_reports_staleness_and_sessions_in_headers(service: Service) -> None:
     token = app.kv("PUT", "session", b"x", headers={"X-Session-Token": ""}).headers["X-Session-Token"] or ""
     for key in ("session", "missing"):
         headers = app.kv("GET", key, headers={"X-Session-Token": token}).headers
-        told = [headers[f"Holdfast-{name}"] for name in ("Source", "Read-Your-Writes")]
-        assert told == (["db_g1", "true"] if service.mode == "ap" else [None, None])
+        result = [headers[f"Holdfast-{name}"] for name in ("Source", "Read-Your-Writes")]
+        assert result == (["db_g1", "true"] if service.mode == "ap" else [None, None])
         assert (headers["Holdfast-Stale"] in ("true", "false")) == (service.mode == "ap")
 
 
@@ -198,32 +204,32 @@ BAD: list[tuple[str, str, dict[str, str], int, str]] = [
 ]  # fmt: skip
 
 
-def test_bad_input_changes_nothing(service: Service, way: dict[str, str]) -> None:
+def test_bad_input_changes_nothing(service: Service, path_headers: dict[str, str]) -> None:
     etag = service.app.kv("PUT", "kept", b"x").headers["ETag"]
     for method, target, headers, status, code in BAD:
-        reply = service.app.request(method, target, b"new" if method == "PUT" else None, headers=headers | way)
+        reply = service.app.request(method, target, b"new" if method == "PUT" else None, headers=headers | path_headers)
         assert (reply.status, reply.code, reply.json.get("reason")) == (status, code, None), (method, target, headers)
-    assert service.app.kv("PUT", "kept", b"x" * 1048577, headers=way).code == "too_large"
+    assert service.app.kv("PUT", "kept", b"x" * 1048577, headers=path_headers).code == "too_large"
     assert service.app.kv("GET", "kept").headers["ETag"] == etag
 
 
-def test_a_token_reaches_only_its_prefixes_on_every_route(service: Service, way: dict[str, str]) -> None:
+def test_a_token_reaches_only_its_prefixes_on_every_route(service: Service, path_headers: dict[str, str]) -> None:
     app = service.app
     routes = ("PUT /v1/kv/", "GET /v1/kv/", "GET /read/", "GET /v1/kv?prefix=", "POST /write/", "DELETE /write/")
     outside = ("billing", "Billing%2Fa", "billing%252Fa", "x%2Fbilling%2Fa", "e%CC%81")
     etag = app.kv("PUT", "billing", b"theirs").headers["ETag"]
     for method, route in (route.split() for route in (*routes, "DELETE /v1/kv/")):
         for key in ("billing%2Fa", "%62illing%2F..%2Fx", "%C3%A9"):
-            assert app.request(method, route + key, token=BILLING, headers=way).status == 200, (route, key)
+            assert app.request(method, route + key, token=BILLING, headers=path_headers).status == 200, (route, key)
         for key in outside:
-            reply = app.request(method, route + key, token=BILLING, headers=way)
+            reply = app.request(method, route + key, token=BILLING, headers=path_headers)
             assert (reply.status, reply.code, reply.json["reason"]) == (403, "forbidden", "prefix"), (route, key)
     for method, target in (("POST", "/write/billing/a"), ("HEAD", "/v1/kv/billing"), ("GET", "/v1/kv")):
-        assert app.request(method, target, token=BILLING, headers=way).status == 403, target
+        assert app.request(method, target, token=BILLING, headers=path_headers).status == 403, target
     assert app.request("POST", "/circuit-breaker/db_g1", b'{"state": "AUTO"}', token=BILLING).status == 403
     assert app.kv("GET", "billing").headers["ETag"] == etag
-    assert app.kv("PUT", "billing/a", token="reader", headers=way).status == 403
-    assert app.request("GET", "/v1/kv?limit=1", token=None, headers=way).status == 401
+    assert app.kv("PUT", "billing/a", token="reader", headers=path_headers).status == 403
+    assert app.request("GET", "/v1/kv?limit=1", token=None, headers=path_headers).status == 401
 
 
 @pytest.mark.parametrize("mode", ["cp", "ap"])

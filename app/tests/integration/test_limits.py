@@ -1,4 +1,4 @@
-"""Rate limits across processes: counted region-wide, going on without nodes, not to be cheated, never in the way."""
+"""Rate limits across processes: they are region-wide, survive node loss, resist spoofing and never block requests."""
 
 from __future__ import annotations
 
@@ -12,12 +12,12 @@ from cluster import App, Cluster, wait_for
 
 from holdfast.server.rate_counts import SYNC_SEC
 
-#: Days, as no window of a day begins anew in the middle of a test; those of an hour do now and then.
+#: The limits are per day, because hourly windows would sometimes reset during a test.
 LIMIT, PACE, REQUESTS = 60, 0.02, 150
 
 
 def accepted(app: App) -> int:
-    """Requests of one client, never closer to each other than PACE; how many were not refused by the limiter."""
+    """Send REQUESTS requests, PACE apart, and return how many the limiter admitted."""
     passed = 0
     for _ in range(REQUESTS):
         passed += app.request("GET", "/openapi.json", token="writer").status != 429
@@ -44,7 +44,7 @@ def counted(cluster: Cluster) -> list[int]:
 
 
 def refused_after(most: int, ask: Callable[[], int]) -> bool:
-    """Ask, with time for an exchange before each: is the answer 429 after so many others at most?"""
+    """Whether a 429 comes after at most ``most`` other responses, allowing time for a sync before each request."""
     for _ in range(most + 1):
         time.sleep(5 * SYNC_SEC)
         if ask() == 429:
@@ -56,7 +56,7 @@ def refused_after(most: int, ask: Callable[[], int]) -> bool:
 def test_two_processes_share_one_limit_within_the_documented_overshoot(cluster: Cluster) -> None:
     apps = [cluster.run("serve", "cp", zone, RATE_LIMITS=f"{LIMIT} per day") for zone in ("db_g1", "db_g2")]
     passed = both(apps)
-    answer_time = 0.15  # of a node on a noisy machine
+    answer_time = 0.15  # a node's latency on a busy machine
     assert LIMIT <= passed <= LIMIT + 2 / PACE * (SYNC_SEC + answer_time)
     assert passed < 1.7 * LIMIT
     assert len(holders(cluster)) == 1, "a counter lives on one node"
@@ -68,7 +68,7 @@ def test_two_processes_share_one_limit_within_the_documented_overshoot(cluster: 
 
 @pytest.mark.long
 def test_control_without_nodes_each_process_grants_the_limit(cluster: Cluster) -> None:
-    """The negative control of the test above, and the fallback: nobody shares, nobody is turned away wrongly."""
+    """Tests the fallback to per-process limits, and is the negative control for the test above."""
     apps = [cluster.run("serve", "cp", zone, RATE_LIMITS=f"{LIMIT} per day") for zone in ("db_g1", "db_g2")]
     for node in cluster.nodes.values():
         node.kill()
@@ -85,14 +85,14 @@ def test_control_without_nodes_each_process_grants_the_limit(cluster: Cluster) -
     ]
 
 
-def test_a_restart_forgets_nothing_and_a_lost_node_stops_nothing(cluster: Cluster) -> None:
+def test_counts_survive_an_instance_restart_and_the_loss_of_a_node(cluster: Cluster) -> None:
     first, other = (cluster.run("serve", "cp", z, RATE_LIMITS="20 per day") for z in ("db_g1", "db_g2"))
     for _ in range(20):
         assert first.read("k", token="writer").status == 404
     wait_for("counted", lambda: counted(cluster) == [20])
     first.stop()
     again = cluster.run("serve", "cp", RATE_LIMITS="20 per day")
-    for app in (again, other):  # that come to know of it with the first count of their own
+    for app in (again, other):  # each learns the total only after its own first request
         assert refused_after(9, lambda app=app: app.read("k", token="writer").status), "20 are what nobody remembers"
     lost = holders(cluster)[0]
     cluster.nodes[lost].kill()
@@ -119,7 +119,7 @@ def test_paused_nodes_do_not_hold_a_request_up(cluster: Cluster) -> None:
     assert max(times) < 2.5, "less than half of the network timeout: nothing waited for a node"
 
 
-def test_a_blank_node_stays_blank(cluster: Cluster) -> None:
+def test_counters_are_not_stored_on_an_empty_node(cluster: Cluster) -> None:
     app = cluster.run("serve", "cp", RATE_LIMITS="1000 per day")
     app.read("k", token="writer")
     name = wait_for("counted", lambda: holders(cluster))[0]
@@ -133,7 +133,7 @@ def test_a_blank_node_stays_blank(cluster: Cluster) -> None:
     assert name not in holders(cluster)
 
 
-def test_a_forged_forwarded_for_does_not_help(shared: Cluster) -> None:
+def test_a_forged_x_forwarded_for_does_not_evade_the_limit(shared: Cluster) -> None:
     behind = shared.run("serve", "cp", RATE_LIMITS="5 per day")  # the test is the trusted edge in front
     direct = shared.run("serve", "ap", RATE_LIMITS="5 per day", TRUSTED_PROXY_COUNT="0")
 
@@ -149,7 +149,7 @@ def test_a_forged_forwarded_for_does_not_help(shared: Cluster) -> None:
             assert [app.request("GET", path, token=None).status for _ in range(12)] == [200] * 12
 
 
-def test_unlimited_for_everybody(shared: Cluster) -> None:
+def test_an_unlimited_default_keeps_per_token_limits(shared: Cluster) -> None:
     app = shared.run("serve", "cp", RATE_LIMITS="unlimited")
     assert [app.read("k", token="writer").status for _ in range(150)] == [404] * 150
     assert [app.read("k", token="slow").status for _ in range(4)] == [404, 404, 404, 429], "a token's own limit holds"

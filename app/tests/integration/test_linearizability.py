@@ -28,12 +28,12 @@ REGIME_SEC = 0.15
 #: Long enough that a slow write is running when two readers come one after the other.
 INVERSION_SEC, INVERSION_DELAY = 0.6, 0.07
 SOUND_SEC, CONTROL_SEC = 20.0, 90.0
-#: So many writes at least, for which a slow machine takes longer.
+#: The minimum number of writes, and how long a slow machine may take to reach it.
 WRITES, SLOW_SEC = 150, 120.0
 
 
 class Rig:
-    """Three nodes, three instances, and a path of its own between each two of them."""
+    """Three nodes and three app instances, with a separate proxy for each instance-node pair."""
 
     def __init__(self, cluster: Cluster, proxies: Proxies, build: str | None, **settings: str) -> None:
         self.cluster = cluster
@@ -55,10 +55,10 @@ class Rig:
         return histories
 
     def change_lag(self, histories: Histories) -> None:
-        """A while of lag, of one of two kinds in turn."""
+        """Run one period of lag, alternating between random delays and a read inversion."""
         self.changes += 1
         if self.changes % 2:
-            self._anyhow()
+            self._random_delays()
             histories.writing = None
             time.sleep(REGIME_SEC)
         else:
@@ -66,8 +66,10 @@ class Rig:
             time.sleep(INVERSION_SEC)
 
     def _inversion(self) -> int:
-        """The textbook's case: a write has reached one node and is on its way to the others; one reader is near that
-        node, the next one is far from it. Returns the writing instance."""
+        """Set up a new-old inversion, and return the writing instance.
+
+        A write reaches one node early; one reader is near that node, and another far from it.
+        """
         writer, near, far = self.random.sample(range(INSTANCES), 3)
         reached = self.random.choice(list(self.cluster.nodes))
         for name in self.cluster.nodes:
@@ -76,7 +78,7 @@ class Rig:
             self.routes[far][name].delay = INVERSION_DELAY if name == reached else 0.0
         return writer
 
-    def _anyhow(self) -> None:
+    def _random_delays(self) -> None:
         """Every path gets a new delay; one node is behind for everybody."""
         behind = self.random.choice(list(self.cluster.nodes))
         for routes in self.routes:
@@ -114,7 +116,7 @@ def pause_node(rig: Rig) -> None:
 
 
 def cut_paths(rig: Rig) -> None:
-    """One instance from one node, another from two: what it had sent arrives late."""
+    """Briefly cut one instance off from one node, and another from two. Their requests arrive late."""
     one, other = rig.random.sample(rig.routes, 2)
     names = rig.random.sample(list(rig.cluster.nodes), 2)
     cut = [one[names[0]], other[names[0]], other[names[1]]]
@@ -126,7 +128,7 @@ def cut_paths(rig: Rig) -> None:
 
 
 def kill_worker(rig: Rig) -> None:
-    """The process that serves, not its parent: the parent starts another."""
+    """Kill an instance's worker, which its master then replaces."""
     app = rig.random.choice(rig.apps)
     found = subprocess.run(["ps", "-o", "pid=", "--ppid", str(app.process.pid)], capture_output=True, text=True)
     for pid in found.stdout.split():
@@ -140,8 +142,8 @@ def test_every_key_is_linearizable_under_lag_kills_pauses_and_cuts(cluster: Clus
     rig = Rig(cluster, proxies, None)
     histories = rig.clients()
     done: list[str] = []
-    began, next_fault = time.monotonic(), 0.0
-    while time.monotonic() < began + (SOUND_SEC if histories.outcomes["write 200"] >= WRITES else SLOW_SEC):
+    started, next_fault = time.monotonic(), 0.0
+    while time.monotonic() < started + (SOUND_SEC if histories.outcomes["write 200"] >= WRITES else SLOW_SEC):
         rig.change_lag(histories)
         if time.monotonic() > next_fault:
             fault = FAULTS[len(done) % len(FAULTS)]
@@ -172,12 +174,12 @@ def test_every_key_is_linearizable_under_lag_kills_pauses_and_cuts(cluster: Clus
 def test_negative_control_a_broken_build_is_caught(cluster: Cluster, proxies: Proxies, build: str) -> None:
     rig = Rig(cluster, proxies, build)
     histories = rig.clients()
-    began = time.monotonic()
+    started = time.monotonic()
     problem = None
-    while problem is None and time.monotonic() < began + CONTROL_SEC:
+    while problem is None and time.monotonic() < started + CONTROL_SEC:
         rig.change_lag(histories)
         problem = histories.problem()
-    seconds = time.monotonic() - began
+    seconds = time.monotonic() - started
     histories.stop()
     assert problem is not None, f"{build}: no violation in {seconds:.0f} s, {dict(histories.outcomes)}"
     print(f"{build}: found after {seconds:.1f} s, {sum(map(len, histories.ops.values()))} operations: {problem}")

@@ -1,7 +1,7 @@
-"""One node after the other goes wrong in each way a real Redis can, under a client that writes all the time.
+"""Injects each kind of Redis failure while a client writes continuously.
 
-For each: all requests are answered as the contract says, the breaker names the class of the failure, and when the cause
-is gone the node takes part again, the service not restarted. Two nodes wrong at once: refusals, never a false 200.
+With one faulty node, requests succeed, the breaker names the failure, and the node rejoins after the fix without a
+service restart. With two, requests are refused and never falsely acknowledged.
 """
 
 from __future__ import annotations
@@ -18,12 +18,12 @@ from cluster import PASSWORD, App, Cluster, Node, wait_for
 from lag_proxy import Proxies
 
 Change = Callable[[Node], None]
-#: Seconds for a node's answer. Who waited for the node that is wrong would wait so long; a busy machine takes less.
-PATIENT, AT_ONCE = 4, 2.0
+#: The network timeout, and a latency bound below it which shows that a request did not wait for the faulty node.
+TIMEOUT_SEC, FAST_SEC = 4, 2.0
 
 
 class Load:
-    """One client that writes keys of its own, one after the other, and remembers what it was told."""
+    """A client that writes unique keys sequentially and records the outcomes."""
 
     def __init__(self, app: App, size: int = 0) -> None:
         self._app, self._size = app, size
@@ -55,7 +55,7 @@ class Load:
         assert not self._thread.is_alive()
 
     def check(self) -> None:
-        """Nothing acknowledged is lost, nothing refused is there."""
+        """Assert that every acknowledged write is present and no refused one is."""
         for key in self.acknowledged:
             assert self._app.read(key).json["value"].rstrip(".") == key
         for key in self.refused:
@@ -78,7 +78,7 @@ def opened(app: App, node: str, reasons: set[str]) -> None:
     assert app.metric(f'circuit_breaker_state{{node="{node}"}}') >= 1
 
 
-def takes_part_again(cluster: Cluster, app: App, node: str) -> None:
+def assert_rejoins(cluster: Cluster, app: App, node: str) -> None:
     """Its breaker is closed, and with another node paused a write is acknowledged by it."""
     wait_for(f"{node} is back", lambda: breaker(app, node)["state"] == "CLOSED")
     other = next(n for n in cluster.nodes if n != node)
@@ -105,7 +105,7 @@ def snapshots_work(node: Node) -> None:
 
 
 def other_password(node: Node) -> None:
-    """Changed while connections are open; those are closed, as a restart of the node would."""
+    """Change the password and close the open connections, as a restart would."""
     node.client().execute_command("ACL", "SETUSER", "service", "resetpass", ">quite-another-password")
     node.client().execute_command("CLIENT", "KILL", "USER", "service")
 
@@ -140,16 +140,16 @@ FAULTS: dict[str, tuple[Change, Change, set[str]]] = {
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-def test_one_node_wrong_costs_nothing_and_two_are_refused(cluster: Cluster, fault: str) -> None:
+def test_one_faulty_node_fails_no_request_and_two_lose_the_quorum(cluster: Cluster, fault: str) -> None:
     begin, end, reasons = FAULTS[fault]
-    app = cluster.run("serve", "cp", NETWORK_TIMEOUT_SEC=str(PATIENT))
+    app = cluster.run("serve", "cp", NETWORK_TIMEOUT_SEC=str(TIMEOUT_SEC))
     load = Load(app)
     wait_for("writes", lambda: load.codes["ok"] > 20)
     begin(cluster.nodes["db_g1"])
     opened(app, "db_g1", reasons)
     wait_for("writes go on", lambda before=load.codes["ok"]: load.codes["ok"] > before + 20)
     assert set(load.codes) == {"ok"}, "one node wrong must cost no request"
-    assert load.slowest < AT_ONCE, "nor wait for it"
+    assert load.slowest < FAST_SEC, "nor wait for it"
     begin(cluster.nodes["db_g2"])
     opened(app, "db_g2", reasons)
     wait_for("refusals", lambda: load.codes["no_quorum"] > 5)
@@ -160,8 +160,8 @@ def test_one_node_wrong_costs_nothing_and_two_are_refused(cluster: Cluster, faul
     for name in ("db_g1", "db_g2"):
         end(cluster.nodes[name])
     wait_for("writes again", lambda: load.codes["ok"] > count + 20)
-    takes_part_again(cluster, app, "db_g1")
-    takes_part_again(cluster, app, "db_g2")
+    assert_rejoins(cluster, app, "db_g1")
+    assert_rejoins(cluster, app, "db_g2")
     load.stop()
     assert set(load.codes) <= {"ok", "no_quorum", "outcome_unknown"}
     load.check()
@@ -169,9 +169,9 @@ def test_one_node_wrong_costs_nothing_and_two_are_refused(cluster: Cluster, faul
     assert {e["last_failure"] for e in changes if e["new"] == "OPEN"} & reasons
 
 
-def test_oom(cluster: Cluster) -> None:
+def test_writes_survive_one_node_out_of_memory_but_not_two(cluster: Cluster) -> None:
     """Queries are allowed and stores refused. Half of all calls fail at most, so the breaker may stay closed."""
-    app = cluster.run("serve", "cp", NETWORK_TIMEOUT_SEC=str(PATIENT))
+    app = cluster.run("serve", "cp", NETWORK_TIMEOUT_SEC=str(TIMEOUT_SEC))
     load = Load(app)
     wait_for("writes", lambda: load.codes["ok"] > 20)
     cluster.nodes["db_g1"].client().config_set("maxmemory", 1)
@@ -187,14 +187,14 @@ def test_oom(cluster: Cluster) -> None:
     for name in ("db_g1", "db_g2"):
         cluster.nodes[name].client().config_set("maxmemory", 0)
     wait_for("writes again", lambda: load.codes["ok"] > count + 20)
-    takes_part_again(cluster, app, "db_g1")
+    assert_rejoins(cluster, app, "db_g1")
     load.stop()
     load.check()
 
 
-def test_loading(cluster: Cluster) -> None:
+def test_a_loading_node_opens_its_breaker_and_loses_no_write(cluster: Cluster) -> None:
     """A node that reads a long append-only file back answers LOADING for seconds."""
-    app, node = cluster.run("serve", "cp", NETWORK_TIMEOUT_SEC=str(PATIENT)), cluster.nodes["db_g1"]
+    app, node = cluster.run("serve", "cp", NETWORK_TIMEOUT_SEC=str(TIMEOUT_SEC)), cluster.nodes["db_g1"]
     fill = "for i = 1, 100000 do redis.call('HSET', 'cp:old' .. i, 't', '', 'k', 'v', 'v', 'x') end"
     client = node.client()
     client.connection_pool.connection_kwargs["socket_timeout"] = 30
@@ -211,7 +211,7 @@ def test_loading(cluster: Cluster) -> None:
     assert breaker(app, "db_g1")["last_failure"] == "loading", "it was still loading: raise the delay"
     wait_for("the loaded node is enough", lambda before=load.codes["ok"]: load.codes["ok"] > before + 20)
     cluster.nodes["db_g2"].start()
-    takes_part_again(cluster, app, "db_g1")
+    assert_rejoins(cluster, app, "db_g1")
     load.stop()
     assert set(load.codes) <= {"ok", "no_quorum", "outcome_unknown"}
     load.check()
@@ -225,10 +225,10 @@ def proxies() -> Iterator[Proxies]:
 
 
 @pytest.mark.alone
-def test_a_slow_node(cluster: Cluster, proxies: Proxies) -> None:
+def test_a_slow_node_does_not_delay_requests(cluster: Cluster, proxies: Proxies) -> None:
     paths = {name: proxies.path(node.port) for name, node in cluster.nodes.items()}
     nodes = ",".join(f"{n}=127.0.0.1:{p.port}" for n, p in paths.items())
-    app = cluster.run("serve", "cp", NODES=nodes, NETWORK_TIMEOUT_SEC=str(PATIENT))
+    app = cluster.run("serve", "cp", NODES=nodes, NETWORK_TIMEOUT_SEC=str(TIMEOUT_SEC))
     load = Load(app)
     wait_for("writes", lambda: load.codes["ok"] > 20)
     paths["db_g1"].delay = 0.8
@@ -241,7 +241,7 @@ def test_a_slow_node(cluster: Cluster, proxies: Proxies) -> None:
     assert set(load.codes) == {"ok"}
     assert load.slowest < 1.4
     paths["db_g1"].delay = 0.0
-    takes_part_again(cluster, app, "db_g1")
+    assert_rejoins(cluster, app, "db_g1")
     load.stop()
     load.check()
 
@@ -251,7 +251,7 @@ def log_size(node: Node) -> int:
 
 
 def fill_disk(node: Node, left: int) -> None:
-    """From ``left`` more bytes on no file of this process can grow, as on a full disk. Redis then ends itself."""
+    """Simulate a full disk: let the node's files grow by only ``left`` more bytes. Redis then exits."""
     assert node.process is not None
     limit = log_size(node) + left
     resource.prlimit(node.process.pid, resource.RLIMIT_FSIZE, (limit, limit))
@@ -262,7 +262,7 @@ def ended(node: Node) -> bool:
 
 
 def test_full_disks_lose_no_acknowledged_write(cluster: Cluster) -> None:
-    app = cluster.run("serve", "cp", NETWORK_TIMEOUT_SEC=str(PATIENT))
+    app = cluster.run("serve", "cp", NETWORK_TIMEOUT_SEC=str(TIMEOUT_SEC))
     load = Load(app, size=2000)
     wait_for("writes", lambda: load.codes["ok"] > 20)
     fill_disk(cluster.nodes["db_g1"], 50_000)
@@ -280,10 +280,10 @@ def test_full_disks_lose_no_acknowledged_write(cluster: Cluster) -> None:
     assert load.codes["ok"] == count
     for node in cluster.nodes.values():
         node.kill()
-        node.start()  # with room again; what was half written at the end was cut off by Redis before it ended
+        node.start()  # without the size limit; Redis truncated the partial write before exiting
     wait_for("writes again", lambda: load.codes["ok"] > count + 20)
     for name in cluster.nodes:
-        takes_part_again(cluster, app, name)
+        assert_rejoins(cluster, app, name)
     load.stop()
     assert set(load.codes) <= {"ok", "no_quorum", "outcome_unknown"}
     assert len(load.acknowledged) > 60
@@ -291,7 +291,7 @@ def test_full_disks_lose_no_acknowledged_write(cluster: Cluster) -> None:
 
 
 def test_a_truncated_log_keeps_the_node_down_and_the_service_up(cluster: Cluster) -> None:
-    app, node = cluster.run("serve", "cp", NETWORK_TIMEOUT_SEC=str(PATIENT)), cluster.nodes["db_g1"]
+    app, node = cluster.run("serve", "cp", NETWORK_TIMEOUT_SEC=str(TIMEOUT_SEC)), cluster.nodes["db_g1"]
     load = Load(app)
     wait_for("writes", lambda: load.codes["ok"] > 50)
     node.kill()
@@ -306,13 +306,13 @@ def test_a_truncated_log_keeps_the_node_down_and_the_service_up(cluster: Cluster
     assert set(load.codes) == {"ok"}
     log.write_bytes(whole)
     node.start()
-    takes_part_again(cluster, app, "db_g1")
+    assert_rejoins(cluster, app, "db_g1")
     load.stop()
     load.check()
 
 
 @pytest.mark.parametrize("fault", [*FAULTS, "OOM"])
-def test_ap_uses_another_node_while_its_own_is_wrong(cluster: Cluster, fault: str) -> None:
+def test_ap_uses_another_node_while_its_own_is_faulty(cluster: Cluster, fault: str) -> None:
     oom: tuple[Change, Change, set[str]] = (
         lambda n: n.client().config_set("maxmemory", 1),
         lambda n: n.client().config_set("maxmemory", 0),
@@ -335,9 +335,9 @@ def test_ap_uses_another_node_while_its_own_is_wrong(cluster: Cluster, fault: st
     wait_for("its own node again", lambda: app.write("k", "home").json.get("acks") == ["db_g1"])
 
 
-def test_negative_control_a_service_that_lies_about_a_majority_is_caught(cluster: Cluster) -> None:
-    """What `Load.check` is worth: a node that gives up acknowledged data behind the service's back is noticed."""
-    app = cluster.run("serve", "cp", NETWORK_TIMEOUT_SEC=str(PATIENT))
+def test_negative_control_a_lost_acknowledged_write_is_detected(cluster: Cluster) -> None:
+    """Deletes a key directly on the nodes, to show that ``Load.check`` can fail."""
+    app = cluster.run("serve", "cp", NETWORK_TIMEOUT_SEC=str(TIMEOUT_SEC))
     load = Load(app)
     wait_for("writes", lambda: load.codes["ok"] > 20)
     load.stop()

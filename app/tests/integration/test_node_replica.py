@@ -1,9 +1,9 @@
-"""A node that becomes a replica by mistake in a region that serves: an answer that does not count, not a failure."""
+"""A node of the active region that is mistakenly made a replica stops voting, but does not count as failing."""
 
 from __future__ import annotations
 
 from cluster import Cluster, Node, wait_for
-from test_node_faults import AT_ONCE, PATIENT, Load, breaker, takes_part_again
+from test_node_faults import FAST_SEC, TIMEOUT_SEC, Load, assert_rejoins, breaker
 
 
 def replica(node: Node) -> None:
@@ -14,15 +14,15 @@ def no_replica(node: Node) -> None:
     node.client().execute_command("REPLICAOF", "NO", "ONE")
 
 
-def test_one_costs_nothing_and_two_are_refused(cluster: Cluster) -> None:
-    app = cluster.run("serve", "cp", NETWORK_TIMEOUT_SEC=str(PATIENT))
+def test_one_accidental_replica_fails_no_request_and_two_lose_the_quorum(cluster: Cluster) -> None:
+    app = cluster.run("serve", "cp", NETWORK_TIMEOUT_SEC=str(TIMEOUT_SEC))
     load = Load(app)
     wait_for("writes", lambda: load.codes["ok"] > 20)
     replica(cluster.nodes["db_g1"])
     wait_for("seen", lambda: breaker(app, "db_g1")["guard"] == "replica")
     wait_for("writes go on", lambda before=load.codes["ok"]: load.codes["ok"] > before + 20)
     assert set(load.codes) == {"ok"}, "one node wrong must cost no request"
-    assert load.slowest < AT_ONCE, "nor wait for it"
+    assert load.slowest < FAST_SEC, "nor wait for it"
     replica(cluster.nodes["db_g2"])
     wait_for("refusals", lambda: load.codes["no_quorum"] > 5)
     assert not app.ready()
@@ -33,8 +33,8 @@ def test_one_costs_nothing_and_two_are_refused(cluster: Cluster) -> None:
     for name in ("db_g1", "db_g2"):
         no_replica(cluster.nodes[name])
     wait_for("writes again", lambda: load.codes["ok"] > count + 20)
-    takes_part_again(cluster, app, "db_g1")
-    takes_part_again(cluster, app, "db_g2")
+    assert_rejoins(cluster, app, "db_g1")
+    assert_rejoins(cluster, app, "db_g2")
     load.stop()
     assert set(load.codes) <= {"ok", "no_quorum", "outcome_unknown"}
     load.check()

@@ -100,7 +100,7 @@ def test_the_standby_takes_over(world, older, also):
 
 @pytest.mark.long
 @pytest.mark.parametrize(("release", "route"), [("this", "standby"), ("older", "standby"), ("older", "witness")])
-def test_one_worker_with_a_lease_prevents_it(world, older, release, route):
+def test_one_worker_with_a_lease_prevents_a_takeover(world, older, release, route):
     isolated = world.west.run("serve", "cp")
     leased = world.west.run("serve", "cp", **own_route(world, route), **(older if release == "older" else {}))
     world.west.run("replicate", "ap", **own_route(world, "standby"))  # it polls too, but serves nobody
@@ -115,7 +115,7 @@ def test_one_worker_with_a_lease_prevents_it(world, older, release, route):
 
 
 @pytest.mark.long
-def test_an_older_release_triggers_nothing(world, older):
+def test_a_lost_lease_in_an_older_release_triggers_no_takeover(world, older):
     app = world.west.run("serve", "cp", **older)
     world.arm()
     cut_outbound(world)

@@ -16,7 +16,7 @@ from pathlib import Path
 import pytest
 from cluster import TOKENS, App, Cluster, wait_for
 
-SEED = "1"  # the same requests every time; another one to look further
+SEED = "1"  # fixed for repeatability; change it to explore
 #: The defaults, and 412: a valid condition may be false.
 CONFIG = """[checks.positive_data_acceptance]
 expected-statuses = ["2xx", "3xx", "401", "403", "404", "409", "412", "429", "5xx"]
@@ -24,9 +24,9 @@ expected-statuses = ["2xx", "3xx", "401", "403", "404", "409", "412", "429", "5x
 
 
 def schemathesis(where: str, directory: Path, examples: int, *more: str) -> tuple[int, int, str]:
-    """(exit code, requests made, what it said). ``examples`` of each operation, besides those of the coverage phase.
+    """Run schemathesis and return (exit code, number of requests, output).
 
-    The token may write and is not an admin: nothing is forced open.
+    ``examples`` is per operation, on top of the coverage phase. The token is not an admin, so no breaker is forced.
     """
     command = [
         *(sys.executable, "-m", "schemathesis.cli", "run", where),
@@ -66,12 +66,12 @@ def indexed(shared: Cluster) -> None:
 def test_a_healthy_service_keeps_its_contract(
     shared: Cluster, tmp_path: Path, mode: str, examples: int, requests: int, data_format: str
 ) -> None:
-    # A deadline that a busy machine does not break: here any 5xx is a failure.
+    # A long timeout, because any 5xx fails this test, even on a busy machine.
     app = shared.run("serve", mode, RATE_LIMITS="unlimited", NETWORK_TIMEOUT_SEC="10", DATA_FORMAT=data_format)
     wait_for("the index is built", lambda: data_format == "1" or app.request("GET", "/v1/kv").status == 200)
-    code, made, said = schemathesis(f"http://127.0.0.1:{app.port}/openapi.json", tmp_path, examples)
-    assert code == 0, said
-    assert made > requests, said
+    code, made, output = schemathesis(f"http://127.0.0.1:{app.port}/openapi.json", tmp_path, examples)
+    assert code == 0, output
+    assert made > requests, output
     assert_unharmed(app)
 
 
@@ -85,11 +85,11 @@ def test_a_service_without_nodes_answers_only_errors_of_the_contract(
     wait_for("not ready", lambda: not app.ready())
     wait_for("refused at once", lambda: app.write("k", "v").seconds < 0.2)
     where = f"http://127.0.0.1:{app.port}/openapi.json"
-    # Here 5xx are right, if they are in the contract; and nothing can be accepted.
+    # Documented 5xx responses are expected here, and no request can succeed.
     off = ("--exclude-checks", "not_a_server_error,positive_data_acceptance")
-    code, made, said = schemathesis(where, tmp_path, 20, *off)
-    assert code == 0, said
-    assert made > 100, said
+    code, made, output = schemathesis(where, tmp_path, 20, *off)
+    assert code == 0, output
+    assert made > 100, output
     assert_unharmed(app)
     assert app.metric(f'app_requests_total{{mode="{mode}",operation="write",status="success"}}') == 0
 
@@ -99,16 +99,16 @@ def test_a_service_without_nodes_answers_only_errors_of_the_contract(
 )
 def test_negative_control_a_contract_that_is_not_kept_is_noticed(shared: Cluster, tmp_path: Path, lie: str) -> None:
     app = shared.run("serve", "cp", RATE_LIMITS="unlimited")
-    told = app.request("GET", "/openapi.json").json
+    spec = app.request("GET", "/openapi.json").json
     if lie == "body":
-        told["components"]["schemas"]["Written"]["required"].append("colour")
+        spec["components"]["schemas"]["Written"]["required"].append("colour")
     elif lie == "status":
-        for operation in told["paths"]["/read/{key}"].values():
+        for operation in spec["paths"]["/read/{key}"].values():
             del operation["responses"]["404"]
     else:
-        told["paths"]["/read/{key}"]["get"]["parameters"][0]["schema"] = {"type": "string", "pattern": "^\\u0007+$"}
-    (tmp_path / "lie.json").write_text(json.dumps(told))
+        spec["paths"]["/read/{key}"]["get"]["parameters"][0]["schema"] = {"type": "string", "pattern": "^\\u0007+$"}
+    (tmp_path / "lie.json").write_text(json.dumps(spec))
     lied_about = ("--include-path-regex", "^/(read|write)/")
-    code, _made, said = schemathesis("lie.json", tmp_path, 5, "--url", f"http://127.0.0.1:{app.port}", *lied_about)
-    assert code == 1, said
-    assert "FAILURES" in said
+    code, _made, output = schemathesis("lie.json", tmp_path, 5, "--url", f"http://127.0.0.1:{app.port}", *lied_about)
+    assert code == 1, output
+    assert "FAILURES" in output

@@ -1,4 +1,4 @@
-"""NODES is edited: two zones more, and away again. Majorities of different sets of nodes need not meet."""
+"""Adding or removing zones by editing NODES is refused, because majorities of different sets need not intersect."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def listed(cluster: Cluster, names: tuple[str, ...]) -> str:
 
 
 def refused(cluster: Cluster, names: tuple[str, ...], *command: str) -> tuple[int, str]:
-    """The exit code and the words of a command that is given these nodes; of `serve` only if it does not start."""
+    """Run a command with these NODES, and return its exit code and output. `serve` returns only if it is refused."""
     done = subprocess.run(
         [loaded(), "-m", "holdfast", *command],
         env=cluster.env("cp", NODES=listed(cluster, names)),
@@ -46,8 +46,8 @@ def started(cluster: Cluster, names: tuple[str, ...]) -> tuple[App | None, str]:
     """The service with these nodes, or why it does not start."""
     try:
         return cluster.run("serve", NODES=listed(cluster, names)), ""
-    except AssertionError as why:
-        return None, str(why)
+    except AssertionError as error:
+        return None, str(error)
 
 
 def write_all(app: App, value: str) -> None:
@@ -60,7 +60,7 @@ def guards(cluster: Cluster) -> list[dict[bytes, bytes]]:
     return [node.client().hgetall("holdfast:guard") for node in cluster.nodes.values()]
 
 
-def test_two_zones_leave_the_list_and_no_write_is_forgotten(five: Cluster) -> None:
+def test_removing_two_nodes_from_the_list_is_refused_and_loses_no_write(five: Cluster) -> None:
     app = five.run("serve")
     write_all(app, "old")
     for name in ("db_g1", "db_g2"):
@@ -69,17 +69,17 @@ def test_two_zones_leave_the_list_and_no_write_is_forgotten(five: Cluster) -> No
     write_all(app, "new")
     for name in ("db_g1", "db_g2"):
         five.nodes[name].start()
-    edited, said = started(five, THREE)
+    edited, output = started(five, THREE)
     if edited is not None:
         five.nodes["db_g3"].kill()
         wait_for("an answer", lambda: edited.read("k0").status == 200)
         assert [edited.read(key).json["value"] for key in KEYS] == ["new"] * len(KEYS)
-    assert "omits db_g4, db_g5" in said
-    assert "runbooks/change_zones.yml" in said
+    assert "omits db_g4, db_g5" in output
+    assert "runbooks/change_zones.yml" in output
     assert [app.read(key).json["value"] for key in KEYS] == ["new"] * len(KEYS)
 
 
-def test_two_zones_are_added_and_nothing_is_changed(cluster: Cluster) -> None:
+def test_adding_two_nodes_to_the_list_is_refused_and_changes_no_guard(cluster: Cluster) -> None:
     app = cluster.run("serve")
     write_all(app, "old")
     before = guards(cluster)
@@ -87,17 +87,17 @@ def test_two_zones_are_added_and_nothing_is_changed(cluster: Cluster) -> None:
         cluster.nodes[name] = Node(name, cluster.root / name)
         cluster.nodes[name].start()
     for command in (["bootstrap"], ["serve"], ["repair", "--all"]):
-        code, said = refused(cluster, FIVE, *command)
-        assert (code, "adds db_g4, db_g5" in said) == (2 if command == ["serve"] else 5, True), said
+        code, output = refused(cluster, FIVE, *command)
+        assert (code, "adds db_g4, db_g5" in output) == (2 if command == ["serve"] else 5, True), output
     assert guards(cluster) == [*before, {}, {}]
     assert app.read("k0").json["value"] == "old"
-    code, said = refused(cluster, (*THREE[:2], "db_g4"), "bootstrap")
-    assert (code, "adds db_g4 and omits db_g3" in said) == (5, True), said
+    code, output = refused(cluster, (*THREE[:2], "db_g4"), "bootstrap")
+    assert (code, "adds db_g4 and omits db_g3" in output) == (5, True), output
 
 
-def test_a_process_that_could_not_ask_does_not_serve_either(five: Cluster) -> None:
+def test_a_wrong_list_that_escapes_the_startup_check_still_cannot_serve(five: Cluster) -> None:
     write_all(five.run("serve"), "old")
-    five.nodes["db_g1"].client().flushall()  # it answers, and has nothing to say
+    five.nodes["db_g1"].client().flushall()  # reachable, but without a guard to compare
     for name in ("db_g2", "db_g3"):
         five.nodes[name].kill()
     edited = {mode: five.run("serve", mode, "db_g2", NODES=listed(five, THREE)) for mode in ("cp", "ap")}
@@ -109,7 +109,7 @@ def test_a_process_that_could_not_ask_does_not_serve_either(five: Cluster) -> No
     assert any("omits db_g4, db_g5" in entry.get("why", "") for entry in edited["cp"].entries())
 
 
-def test_nodes_of_an_older_release_are_given_the_record_while_they_serve(cluster: Cluster) -> None:
+def test_nodes_from_an_older_release_record_the_membership_while_serving(cluster: Cluster) -> None:
     for node in cluster.nodes.values():
         node.client().hdel("holdfast:guard", "nodes")
     app = cluster.run("serve")
@@ -132,8 +132,8 @@ def guards_of(cluster: Cluster, *names: str) -> list[dict[bytes, bytes]]:
     return [cluster.nodes[name].client().hgetall("holdfast:guard") for name in names]
 
 
-def test_nobody_records_a_list_while_a_node_is_blank(cluster: Cluster) -> None:
-    """It may be one that the edited list has added."""
+def test_the_membership_is_not_recorded_while_a_node_is_empty(cluster: Cluster) -> None:
+    """The empty node may have been added by a wrong edit of the list."""
     for node in cluster.nodes.values():
         node.client().hdel("holdfast:guard", "nodes")
     cluster.nodes["db_g3"].client().flushall()
@@ -149,14 +149,14 @@ def test_the_order_of_the_list_and_the_addresses_do_not_matter(cluster: Cluster)
     write_all(app, "old")
 
 
-def test_two_nodes_that_have_changed_places_are_refused(cluster: Cluster) -> None:
+def test_swapped_node_addresses_are_refused(cluster: Cluster) -> None:
     one, two, three = (cluster.nodes[n].port for n in THREE)
     nodes = f"db_g1=127.0.0.1:{two},db_g2=127.0.0.1:{one},db_g3=127.0.0.1:{three}"
     with pytest.raises(AssertionError, match=r"identifies it as db_g[12]"):
         cluster.run("serve", NODES=nodes)
 
 
-def test_a_promotion_gives_copies_of_an_older_release_the_record(regions: Regions) -> None:
+def test_a_promotion_records_the_membership_on_replicas_from_an_older_release(regions: Regions) -> None:
     for node in regions.west.nodes.values():
         node.client().hdel("holdfast:guard", "nodes")
     regions.in_step()

@@ -20,7 +20,7 @@ def token(tmp_path: Path, name: str = "boss") -> list[str]:
     return ["--token-file", str(path)]
 
 
-def test_killing_one_node_loses_no_cp_write_and_breaks_no_promise(cluster: Cluster, tmp_path: Path) -> None:
+def test_killing_one_node_loses_no_cp_write_and_causes_no_violation(cluster: Cluster, tmp_path: Path) -> None:
     apps = [cluster.run("serve", "cp", f"db_g{i}") for i in (1, 2)]
     out = tmp_path / "probe.jsonl"
     access = token(tmp_path)
@@ -44,7 +44,7 @@ def test_killing_one_node_loses_no_cp_write_and_breaks_no_promise(cluster: Clust
     assert len(seen) > 30, "readers read what other zones wrote"
 
 
-def test_ap_sessions_and_replication(cluster: Cluster, tmp_path: Path) -> None:
+def test_a_healthy_ap_run_has_no_losses_or_session_violations(cluster: Cluster, tmp_path: Path) -> None:
     apps = {z: cluster.run("serve", "ap", f"db_g{z}") for z in (1, 2)}
     for z in (1, 2, 3):
         cluster.run("replicate", "ap", f"db_g{z}")
@@ -76,7 +76,7 @@ def test_writes_that_vanish_from_a_node_are_found(cluster: Cluster, tmp_path: Pa
     assert 0 < recovery["rpo_seconds"] < 4
 
 
-def test_a_refused_token_is_no_outage_of_another_kind(cluster: Cluster, tmp_path: Path) -> None:
+def test_rate_limited_writes_are_reported_with_their_own_outcome(cluster: Cluster, tmp_path: Path) -> None:
     app = cluster.run("serve", "cp")
     out = tmp_path / "probe.jsonl"
     run(out, *target("a", "cp", app), *token(tmp_path, "slow"), "--rate", "20", "--duration", "2")

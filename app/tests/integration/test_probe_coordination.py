@@ -24,7 +24,7 @@ def probed(cluster: Cluster, place: Path, data_format: str, meanwhile=lambda _: 
 
 
 @pytest.mark.long
-def test_format_1_has_neither(shared: Cluster, tmp_path: Path) -> None:
+def test_format_1_runs_no_lock_or_counter(shared: Cluster, tmp_path: Path) -> None:
     assert probed(shared, tmp_path, "1") is None
 
 

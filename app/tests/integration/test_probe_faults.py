@@ -1,4 +1,4 @@
-"""The probe against servers that lose, hang, refuse, move: it must catch what is wrong and blame nobody for its own."""
+"""The probe against fake servers that lose writes, hang, refuse or move. It must not blame them for its own stalls."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ def lines(out: Path) -> list[dict[str, Any]]:
 
 
 def acknowledged(out: Path) -> list[dict[str, Any]]:
-    """The writes that were; on a busy machine the probe sends fewer than it was told to, and says so."""
+    """The acknowledged writes. On a busy machine the probe may send fewer than scheduled."""
     return [r for r in lines(out) if r.get("op") == "write" and r["outcome"] == "ok"]
 
 
@@ -88,7 +88,9 @@ def serve() -> Iterator[Callable[..., FakeService]]:
         fake.stop()
 
 
-def test_an_honest_server_is_found_honest(serve: Callable[..., FakeService], out: Path, tmp_path: Path) -> None:
+def test_a_correct_server_shows_no_losses_or_violations(
+    serve: Callable[..., FakeService], out: Path, tmp_path: Path
+) -> None:
     fake = serve()
     (tmp_path / "token").write_text("a-bearer-token\n")
     end = run(
@@ -146,7 +148,7 @@ def test_stale_answers_of_a_cp_server_are_caught(serve: Callable[..., FakeServic
 
 
 @pytest.mark.parametrize("said", [{}, {"read_your_writes": True}])
-def test_an_ap_session_that_misses_its_write_unsaid_is_caught(
+def test_an_undeclared_read_your_writes_miss_is_a_violation(
     serve: Callable[..., FakeService], out: Path, said: dict[str, bool]
 ) -> None:
     fake = serve()
@@ -158,7 +160,7 @@ def test_an_ap_session_that_misses_its_write_unsaid_is_caught(
 
 
 @pytest.mark.parametrize("found", [True, False])
-def test_ap_answers_are_judged_by_what_they_say(serve: Callable[..., FakeService], out: Path, found: bool) -> None:
+def test_declared_ap_staleness_is_not_a_violation(serve: Callable[..., FakeService], out: Path, found: bool) -> None:
     honest = serve()
     honest.extra = {"read_your_writes": False, "stale": True, "staleness_ms": None}
     honest.answer_read = lambda key, held: held if found or ":w" not in key else None
@@ -168,7 +170,7 @@ def test_ap_answers_are_judged_by_what_they_say(serve: Callable[..., FakeService
     assert ap["reads"]["session_declined"] > 5
 
 
-def test_outcomes_of_failures(serve: Callable[..., FakeService], out: Path) -> None:
+def test_each_kind_of_failure_gets_its_own_outcome(serve: Callable[..., FakeService], out: Path) -> None:
     fake = serve()
     process = start(out, "--target", f"a={fake.url}", "--rate", "50", "--duration", "0", "--timeout", "0.4")
     wait_for("acknowledged writes", lambda: len(fake.values) > 20)
@@ -197,7 +199,7 @@ def test_outcomes_of_failures(serve: Callable[..., FakeService], out: Path) -> N
     ), "nothing was sent twice"
 
 
-def test_a_paused_probe_blames_itself(serve: Callable[..., FakeService], out: Path) -> None:
+def test_a_paused_probe_reports_its_own_stall(serve: Callable[..., FakeService], out: Path) -> None:
     fake = serve()
     process = start(out, "--target", f"a={fake.url}", "--rate", "50", "--duration", "0")
     wait_for("acknowledged writes", lambda: len(fake.values) > 50)
@@ -221,7 +223,7 @@ def test_a_killed_probe_loses_at_most_the_last_line(serve: Callable[..., FakeSer
     fake = serve()
     process = start(out, "--target", f"a={fake.url}", "--rate", "100", "--duration", "0", "--timeout", "30")
     wait_for("acknowledged writes", lambda: len(fake.values) > 100)
-    fake.hang = True  # from here on none is answered, and none given up: there is no line but those of before
+    fake.hang = True  # later requests neither complete nor time out, so they log nothing
 
     def recorded() -> int:
         return len(acknowledged(out))
@@ -238,7 +240,7 @@ def test_a_killed_probe_loses_at_most_the_last_line(serve: Callable[..., FakeSer
     assert (result["ended"], result["damaged_lines"], result["verified"]) == ("killed", 1, True)
 
 
-def test_what_nobody_could_read_back_is_neither_present_nor_lost(serve: Callable[..., FakeService], out: Path) -> None:
+def test_unreadable_writes_are_neither_present_nor_lost(serve: Callable[..., FakeService], out: Path) -> None:
     fake = serve()
     run(out, "--target", f"a={fake.url}", "--rate", "20", "--duration", "1")
     fake.refuse = (503, b'{"status":"FAILURE","error":{"code":"no_quorum"}}')
@@ -260,16 +262,16 @@ def test_ap_is_lost_only_if_no_target_has_it(serve: Callable[..., FakeService], 
     assert verify(out, *both[:2], "--rounds", "1")["lost"] == count
 
 
-def test_a_zone_that_says_it_is_stale_may_yet_get_a_write(serve: Callable[..., FakeService], out: Path) -> None:
+def test_verify_waits_for_a_zone_that_reports_itself_stale(serve: Callable[..., FakeService], out: Path) -> None:
     has, behind = serve(), serve()
     behind.extra = {"stale": True, "staleness_ms": None}
     run(out, "--target", f"a/ap={has.url}", "--rate", "20", "--duration", "1")
     count = len(acknowledged(out))
     assert count > 5
     through = ("--target", f"a/ap={behind.url}", "--rounds", "1")
-    began = time.monotonic()
+    started = time.monotonic()
     assert verify(out, *through, "--wait", "0.5")["lost"] == count, "it had its time"
-    assert time.monotonic() - began > 0.5
+    assert time.monotonic() - started > 0.5
 
     def catch_up() -> None:
         behind.values.update(has.values)
@@ -281,12 +283,12 @@ def test_a_zone_that_says_it_is_stale_may_yet_get_a_write(serve: Callable[..., F
     assert counted["lost"] == counted["never_read"] == 0
     behind.values.clear()
     behind.extra = {"stale": False, "staleness_ms": 100}
-    began = time.monotonic()
+    started = time.monotonic()
     assert verify(out, *through, "--wait", "60")["lost"] == count
-    assert time.monotonic() - began < 30, "control: this answer is believed at once"
+    assert time.monotonic() - started < 30, "control: this answer is believed at once"
 
 
-def test_tls_and_the_name_in_the_certificate(serve: Callable[..., FakeService], tmp_path: Path) -> None:
+def test_tls_checks_the_ca_and_the_host_name(serve: Callable[..., FakeService], tmp_path: Path) -> None:
     ca = authority(tmp_path, "ca")
     cert, key = certificate(tmp_path, ca, "server", "IP:127.0.0.1")
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -303,21 +305,21 @@ def test_tls_and_the_name_in_the_certificate(serve: Callable[..., FakeService], 
         assert outcomes["refused_connection"] > 5
 
 
-def test_a_name_that_moves_is_followed_though_connections_are_kept(serve: Callable[..., FakeService]) -> None:
+def test_a_dns_change_is_followed_despite_open_connections(serve: Callable[..., FakeService]) -> None:
     old = serve("127.0.0.1")
     new = serve("127.0.0.2", old.port)
     where = ["127.0.0.1"]
 
-    looked: list[str] = []
+    lookups: list[str] = []
 
     def lookup(_host: str, _port: int) -> list[str]:
-        looked.append(where[0])
+        lookups.append(where[0])
         return list(where)
 
     async def known() -> None:
-        """The client has been told the present address: it had to look twice, as the first may be on its way."""
-        begun = looked.count(where[0])
-        while looked.count(where[0]) < begun + 2:
+        """Wait until the client has the current address. That takes two lookups, as one may be in flight."""
+        begun = lookups.count(where[0])
+        while lookups.count(where[0]) < begun + 2:
             await asyncio.sleep(0.02)
 
     async def scenario() -> None:
@@ -343,8 +345,8 @@ def test_a_name_that_moves_is_followed_though_connections_are_kept(serve: Callab
     asyncio.run(scenario())
 
 
-#: The plainest client there is: one connection, one request after the other at 200 a second, nothing noted down.
-#: Prints its user and system CPU time as a share of one core.
+#: A minimal baseline client: 200 sequential requests per second on one connection, without logging. Prints its CPU use
+#: as a fraction of one core.
 PLAIN_CLIENT = """
 import http.client, resource, ssl, sys, time
 scheme, host, port, ca = sys.argv[1:]
@@ -363,17 +365,17 @@ for i in range(1200):
     made.getresponse().read()
 print((spent() - before) / (time.monotonic() - begun))
 """
-#: The probe at 200 requests a second costs at most so many times that. Side by side, because the same work takes
-#: half as much CPU time again on a shared machine: 6 to 11 % of a core for the probe, 5 to 9 % for the plain client.
-MOST_TIMES_PLAIN = 1.6
+#: The probe's CPU limit as a multiple of the baseline's. It is relative because CPU time varies widely on a shared
+#: machine: 6 to 11 % of a core for the probe, 5 to 9 % for the baseline.
+MAX_CPU_RATIO = 1.6
 
 
 @pytest.mark.long
 @pytest.mark.parametrize("scheme", ["http", "https"])
-def test_cpu_and_memory_at_200_requests_a_second(
+def test_cpu_and_memory_are_bounded_at_200_requests_a_second(
     serve: Callable[..., FakeService], tmp_path: Path, scheme: str
 ) -> None:
-    """User and system CPU time beside the plainest client. The best of a few pairs counts: noise only adds."""
+    """Compares CPU time with the baseline client. The best of several runs counts, since noise only adds."""
     context, trust, ca_file = None, [], ""
     if scheme == "https":
         ca = authority(tmp_path, "ca")
@@ -394,8 +396,8 @@ def test_cpu_and_memory_at_200_requests_a_second(
         command = [sys.executable, "-c", PLAIN_CLIENT, scheme, host, port, ca_file]
         plain = float(subprocess.run(command, capture_output=True, text=True, check=True, timeout=60).stdout)
         pairs.append((probe["cpu_share"], plain))
-        if probe["cpu_share"] < plain * MOST_TIMES_PLAIN:
+        if probe["cpu_share"] < plain * MAX_CPU_RATIO:
             break
     print(f"{scheme}: (probe, plain client) {pairs} of a core, {probe['max_rss_kib']} KiB")
     assert all(share > 0.005 for share, _plain in pairs)
-    assert min(share / plain for share, plain in pairs) < MOST_TIMES_PLAIN
+    assert min(share / plain for share, plain in pairs) < MAX_CPU_RATIO

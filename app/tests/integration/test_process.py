@@ -16,31 +16,31 @@ from cluster import Cluster, Tls, free_port, wait_for
 from pki import authority, certificate
 
 
-def test_drain(shared: Cluster) -> None:
+def test_sigterm_fails_readiness_but_keeps_serving_while_draining(shared: Cluster) -> None:
     app = shared.run("serve", "cp", DRAIN_SEC="4")
     assert app.ready()
-    began = time.monotonic()
+    started = time.monotonic()
     app.process.send_signal(signal.SIGTERM)
     wait_for("not ready", lambda: not app.ready(), 2)
     health = app.request("GET", "/health", token=None)
     assert (health.status, health.json["reason"]) == (503, "draining")
     served = 0
-    while time.monotonic() - began < 2.5 and served < 50:
+    while time.monotonic() - started < 2.5 and served < 50:
         assert app.write("k", "while draining").status == 200
         served += 1
     assert served > 10
     assert app.process.wait(timeout=60) == 0
-    assert 4 <= time.monotonic() - began < 16
+    assert 4 <= time.monotonic() - started < 16
 
 
-def test_a_running_request_is_finished(cluster: Cluster) -> None:
+def test_sigterm_lets_a_running_request_finish(cluster: Cluster) -> None:
     app = cluster.run("serve", "cp", NETWORK_TIMEOUT_SEC="20", CIRCUIT_BREAKER_THRESHOLD="1000")
     app.write("k", "1")
     for name in ("db_g1", "db_g2"):
         cluster.nodes[name].signal(signal.SIGSTOP)
-    with ThreadPoolExecutor(1) as pool, cluster.nodes["db_g3"].client().monitor() as asked:
+    with ThreadPoolExecutor(1) as pool, cluster.nodes["db_g3"].client().monitor() as monitor:
         waiting = pool.submit(app.write, "k", "2")
-        while "cp:k" not in asked.next_command()["command"]:
+        while "cp:k" not in monitor.next_command()["command"]:
             assert not waiting.done()
         app.process.send_signal(signal.SIGTERM)
         time.sleep(0.5)
@@ -65,7 +65,7 @@ def test_serve_refuses_bad_settings_with_one_line(shared: Cluster, name: str, va
 
 
 def refused_start(command: str, env: dict[str, str]) -> str:
-    """The one line that a process which must not start ends with."""
+    """Assert that the command refuses to start, and return its one-line error."""
     done = subprocess.run(
         [sys.executable, "-m", "holdfast", command], env=env, capture_output=True, text=True, timeout=90
     )
@@ -84,49 +84,49 @@ def test_serve_refuses_a_bad_secret(shared: Cluster, tmp_path: Path, name: str, 
     (secrets / name).unlink()
     if content is not None:
         (secrets / name).write_text(content)
-    said = refused_start("serve", shared.env("cp") | {"SECRETS_DIR": str(secrets)})
-    assert f"secret {name}" in said
-    assert what in said
+    output = refused_start("serve", shared.env("cp") | {"SECRETS_DIR": str(secrets)})
+    assert f"secret {name}" in output
+    assert what in output
 
 
 @pytest.mark.parametrize("command", ["serve", "replicate"])
 def test_two_names_of_one_server_are_refused(shared: Cluster, command: str) -> None:
-    """By two addresses, which no comparison of the settings can see."""
+    """The addresses differ, so only the run id can reveal the duplicate."""
     ports = [node.port for node in shared.nodes.values()]
     nodes = f"db_g1=127.0.0.1:{ports[0]},db_g2=localhost:{ports[0]},db_g3=127.0.0.1:{ports[2]}"
-    said = refused_start(command, shared.env("ap") | {"NODES": nodes})
-    assert "db_g1" in said
-    assert "db_g2" in said
-    assert "same server" in said
+    output = refused_start(command, shared.env("ap") | {"NODES": nodes})
+    assert "db_g1" in output
+    assert "db_g2" in output
+    assert "same server" in output
     nodes = f"db_g1=127.0.0.1:{ports[0]},db_g2=127.0.0.1:{ports[0]}"
     assert "the same address" in refused_start(command, shared.env("ap") | {"NODES": nodes})
 
 
-def test_a_list_of_nodes_that_nobody_answers_at_is_refused(shared: Cluster) -> None:
+def test_startup_fails_if_no_node_responds(shared: Cluster) -> None:
     ports = [free_port() for _ in range(3)]
     nodes = ",".join(f"db_g{i}=127.0.0.1:{p}" for i, p in enumerate(ports, 1))
     names = "db_g1=nowhere.invalid:6379,db_g2=nowhere.invalid:6380,db_g3=nowhere.invalid:6381"
     envs = [shared.env("cp") | {"NODES": given} for given in (nodes, names)]
-    with ThreadPoolExecutor() as both:  # each waits for its nodes first
-        said, of_names = both.map(lambda env: refused_start("serve", env), envs)
-    assert "NODES: no node responded" in said
+    with ThreadPoolExecutor() as both:  # in parallel, since each waits for a timeout
+        output, of_names = both.map(lambda env: refused_start("serve", env), envs)
+    assert "NODES: no node responded" in output
     for i, port in enumerate(ports, 1):
-        assert f"db_g{i} at 127.0.0.1:{port}" in said
+        assert f"db_g{i} at 127.0.0.1:{port}" in output
     assert "db_g3 at nowhere.invalid:6381" in of_names
 
 
-def test_a_node_that_is_away_does_not_stop_the_start(cluster: Cluster) -> None:
+def test_unreachable_nodes_do_not_prevent_startup(cluster: Cluster) -> None:
     cluster.nodes["db_g2"].kill()
     cluster.nodes["db_g3"].kill()
     app = cluster.run("serve", "cp")
     assert app.read("k").code == "no_quorum"
-    away = [e["node"] for e in app.entries() if e["event"] == "NODE_AWAY_AT_START"]
-    assert set(away) == {"db_g2", "db_g3"}
+    unreachable = [e["node"] for e in app.entries() if e["event"] == "NODE_AWAY_AT_START"]
+    assert set(unreachable) == {"db_g2", "db_g3"}
     cluster.nodes["db_g2"].start()
     wait_for("serves", lambda: app.write("k", "v").status == 200)
 
 
-def test_memory_of_the_server(shared: Cluster) -> None:
+def test_a_worker_uses_under_100_mib(shared: Cluster) -> None:
     app = shared.run("serve", "cp")
     for i in range(200):
         app.write(f"m{i}", "x" * 1000)
@@ -155,7 +155,7 @@ def tls_cluster(tmp_path: Path, pki: Path) -> Iterator[Cluster]:
         cluster.stop()
 
 
-def test_mutual_tls(tls_cluster: Cluster, pki: Path) -> None:
+def test_mutual_tls_works_and_rejects_another_ca(tls_cluster: Cluster, pki: Path) -> None:
     cp, ap = tls_cluster.run("serve", "cp"), tls_cluster.run("serve", "ap")
     assert cp.write("k", "over tls").status == 200
     assert cp.read("k").json["value"] == "over tls"

@@ -1,5 +1,4 @@
-"""Bytes on a socket that no client library would send: each complete request gets an error of the contract, the process
-lives, and nothing of it reaches the log as anything but data."""
+"""Malformed raw HTTP: each complete request gets a documented error, the process survives, and no log line is forged."""
 
 from __future__ import annotations
 
@@ -25,29 +24,29 @@ def app(request: pytest.FixtureRequest, shared: Cluster) -> App:
 
 
 def exchange(app: App, raw: bytes, half_close: bool = True) -> bytes:
-    """Everything the server says until it closes; empty if it closes without a word. Fails if it does neither."""
+    """Send ``raw`` and return everything received until the server closes the connection. Fails on a timeout."""
     with socket.create_connection(("127.0.0.1", app.port), timeout=8) as connection:
         try:
             connection.sendall(raw)
             if half_close:
                 connection.shutdown(socket.SHUT_WR)
         except OSError:
-            pass  # it has answered and closed before it had read all
-        said = b""
+            pass  # the server responded and closed early
+        output = b""
         try:
             while part := connection.recv(65536):
-                said += part
+                output += part
         except ConnectionResetError:
             pass
-        return said
+        return output
 
 
-def first_answer(said: bytes, raw: bytes) -> tuple[int, dict[str, object]]:
-    """Status and JSON body of the first answer. Anything that is not a whole HTTP answer fails."""
-    head, found, rest = said.partition(b"\r\n\r\n")
+def first_response(output: bytes, raw: bytes) -> tuple[int, dict[str, object]]:
+    """The status and JSON body of the first response, which must be complete."""
+    head, found, rest = output.partition(b"\r\n\r\n")
     match = re.match(rb"HTTP/1\.\d (\d{3}) [^\r\n]*\r\n", head + b"\r\n")
-    assert found, f"cut answer: {said[:200]!r} to {raw[:300]!r}"
-    assert match, f"not an answer: {said[:200]!r} to {raw[:300]!r}"
+    assert found, f"cut answer: {output[:200]!r} to {raw[:300]!r}"
+    assert match, f"not an answer: {output[:200]!r} to {raw[:300]!r}"
     length = re.search(rb"(?i)\r\ncontent-length: *(\d+)", head)
     assert length, head
     body = rest[: int(length[1])]
@@ -56,7 +55,7 @@ def first_answer(said: bytes, raw: bytes) -> tuple[int, dict[str, object]]:
     return int(match[1]), json.loads(body) if is_json and body else {}
 
 
-def assert_of_the_contract(status: int, body: dict[str, object], raw: bytes) -> None:
+def assert_documented(status: int, body: dict[str, object], raw: bytes) -> None:
     assert status < 500, f"{status} {body} to {raw[:400]!r}"
     if status >= 400:
         assert body.get("status") == "FAILURE", (status, body, raw[:300])
@@ -152,10 +151,10 @@ BROKEN: dict[str, tuple[bytes, int | None]] = {
 def test_each_broken_request_gets_its_error(app: App, name: str) -> None:
     """A status of None: the server may choose which 4xx."""
     raw, wanted = BROKEN[name]
-    # Some clients wait for the answer with the connection open, so the end of input must not be what brings it.
-    said = exchange(app, raw, half_close=False)
-    status, body = first_answer(said, raw)
-    assert_of_the_contract(status, body, raw)
+    # Keep the connection open, as some clients do: the response must not depend on EOF.
+    output = exchange(app, raw, half_close=False)
+    status, body = first_response(output, raw)
+    assert_documented(status, body, raw)
     assert 400 <= status < 500
     assert wanted in (None, status), (status, body)
     assert app.request("GET", "/health/live", token=None).status == 200
@@ -167,7 +166,7 @@ def test_a_chunked_value_is_stored_whole_or_not_at_all(app: App) -> None:
     def post(size: int) -> tuple[int, dict[str, object]]:
         chunks = b"%x\r\n%b\r\n0\r\n\r\n" % (size, b"y" * size)
         raw = request(b"/write/chunked-fuzz", b"POST", b"Transfer-Encoding: chunked\r\n", chunks)
-        return first_answer(exchange(app, raw, half_close=False), b"")
+        return first_response(exchange(app, raw, half_close=False), b"")
 
     assert post(1048576)[0] == 200
     assert len(app.read("chunked-fuzz").json["value"]) == 1048576
@@ -185,10 +184,10 @@ def test_a_body_that_ends_early_is_not_stored(app: App) -> None:
         (b"Transfer-Encoding: chunked\r\n", b"4\r\nonly\r\n"),
     ):
         raw = request(b"/write/cut", b"POST", headers, body)
-        said = exchange(app, raw)
-        if said:
-            status, answer = first_answer(said, raw)
-            assert_of_the_contract(status, answer, raw)
+        output = exchange(app, raw)
+        if output:
+            status, answer = first_response(output, raw)
+            assert_documented(status, answer, raw)
             assert status == 400
         assert app.read("cut").json["value"] == "before", (headers, body)
 
@@ -247,17 +246,17 @@ def mutated(rnd: Random) -> bytes:
     return bytes(raw)
 
 
-def test_mutated_requests(app: App) -> None:
-    """Seeded. A request that was cut off may be closed without a word; whatever is answered is of the contract."""
+def test_mutated_requests_get_only_documented_responses(app: App) -> None:
+    """Seeded. The server may close a truncated request without responding."""
     rnd, statuses = Random(11), Counter()
     for _ in range(ROUNDS):
         raw = mutated(rnd)
-        said = exchange(app, raw)
-        if not said:
+        output = exchange(app, raw)
+        if not output:
             statuses["closed"] += 1
             continue
-        status, body = first_answer(said, raw)
-        assert_of_the_contract(status, body, raw)
+        status, body = first_response(output, raw)
+        assert_documented(status, body, raw)
         statuses[status] += 1
     print(dict(statuses))
     assert statuses[400] > ROUNDS / 10
@@ -271,6 +270,6 @@ def test_negative_control_of_the_log_check(app: App) -> None:
     with pytest.raises(AssertionError):
         assert_alive_and_clean(app)
     with pytest.raises(AssertionError):
-        first_answer(b"Traceback (most recent call last)", b"")
+        first_response(b"Traceback (most recent call last)", b"")
     with pytest.raises(AssertionError):
-        assert_of_the_contract(500, {}, b"")
+        assert_documented(500, {}, b"")

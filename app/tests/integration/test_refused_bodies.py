@@ -1,4 +1,4 @@
-"""A body that was refused is not read for ever, neither from a client that sends fast nor from one that drips."""
+"""The server stops reading a rejected body, whether the client sends it quickly or slowly."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import pytest
 from cluster import TOKENS, App, Cluster
 
 MIB = 1024 * 1024
-#: What a connection may take: twice the largest value, what is left at the end (4 MiB), and the kernel's buffers.
+#: The most that a client can send: twice the largest value, the final drain (4 MiB) and the kernel's buffers.
 BOUND = 24 * MIB
 OFFERED = 64 * MIB
 
@@ -47,15 +47,15 @@ def boundless(shared: Cluster) -> App:
 
 
 def send(app: App, case: str, goes_on: Callable[[int, float], bool], size: int, pause: float) -> tuple[int, float]:
-    """Send pieces of a body while ``goes_on(sent, seconds)`` and the server takes them; how many bytes, and seconds."""
+    """Send body chunks until the server closes or ``goes_on(sent, seconds)`` is false. Returns (bytes, seconds)."""
     token, kind, status = REFUSED[case]
     head = f"POST /write/refused HTTP/1.1\r\nHost: x\r\n{token}{kind}\r\n".encode()
     piece = b"%x\r\n%b\r\n" % (size, b"x" * size) if kind == CHUNKED else b"x" * size
-    sent, began, answer = 0, time.monotonic(), b""
+    sent, started, answer = 0, time.monotonic(), b""
     with socket.create_connection(("127.0.0.1", app.port), timeout=15) as connection:
         connection.sendall(head)
         try:
-            while goes_on(sent, time.monotonic() - began):
+            while goes_on(sent, time.monotonic() - started):
                 connection.sendall(piece)
                 sent += size
                 time.sleep(pause)
@@ -66,7 +66,7 @@ def send(app: App, case: str, goes_on: Callable[[int, float], bool], size: int, 
                     connection.settimeout(15)
         except OSError:  # it was closed
             assert answer.startswith(b"HTTP/1.1 " + status), answer
-        return sent, time.monotonic() - began
+        return sent, time.monotonic() - started
 
 
 def fast(app: App, case: str) -> int:
@@ -88,11 +88,11 @@ def test_a_fast_sender_of_chunks_is_cut_off_after_the_largest_value(app: App) ->
 
 
 @pytest.mark.parametrize("case", ["no token", "no token, chunked", "too large"])
-def test_a_sender_that_drips_is_cut_off(app: App, case: str) -> None:
+def test_a_slow_sender_is_cut_off(app: App, case: str) -> None:
     assert dripping(app, case, 15) < 10
 
 
 @pytest.mark.long
-def test_control_without_the_bound_all_is_read(boundless: App) -> None:
+def test_negative_control_without_the_limit_the_whole_body_is_read(boundless: App) -> None:
     assert fast(boundless, "no token") >= OFFERED
     assert dripping(boundless, "too large", 10) >= 10

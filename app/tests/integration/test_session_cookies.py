@@ -1,4 +1,4 @@
-"""Read-your-writes by cookie: records on the nodes, moved, lost, forged, rotated; and the clock they carry."""
+"""Read-your-writes with cookies: session records that move, get lost or are forged, key rotation, and their HLC."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ def cookie(reply: Reply) -> str | None:
     return value.partition(";")[0] if value else None
 
 
-def shown(value: str | None) -> dict[str, str]:
+def cookie_header(value: str | None) -> dict[str, str]:
     assert value is not None
     return {"Cookie": f"other=1; {value}"}
 
@@ -31,7 +31,7 @@ def honoured(app: App, key: str, headers: dict[str, str]) -> bool | None:
     return reply.json.get("read_your_writes")
 
 
-def test_a_write_gives_a_cookie_and_showing_it_keeps_the_record_longer(cluster: Cluster) -> None:
+def test_a_write_sets_a_cookie_and_using_it_extends_the_session(cluster: Cluster) -> None:
     app = cluster.run("serve", "ap")
     written = app.write("k", "1")
     text = written.headers["Set-Cookie"]
@@ -40,14 +40,14 @@ def test_a_write_gives_a_cookie_and_showing_it_keeps_the_record_longer(cluster: 
     (record,) = records(cluster, "db_g1")
     client = cluster.nodes["db_g1"].client()
     assert 0 < client.pttl(record) <= 60_000
-    first = app.read("k", headers=shown(cookie(written)))
+    first = app.read("k", headers=cookie_header(cookie(written)))
     assert first.json["read_your_writes"] is True
     assert "Max-Age=3600;" in first.headers["Set-Cookie"]
     assert cookie(first) == cookie(written)
     assert 60_000 < client.pttl(record) <= 3_600_000
-    again = app.read("k", headers=shown(cookie(written)))
+    again = app.read("k", headers=cookie_header(cookie(written)))
     assert (again.json["read_your_writes"], again.headers["Set-Cookie"]) == (True, None)
-    app.write("k2", "2", headers=shown(cookie(written)))
+    app.write("k2", "2", headers=cookie_header(cookie(written)))
     assert records(cluster, "db_g1") == [record], "the same session goes on"
     assert client.hget(record, "w:db_g1").endswith(b" 2")
     assert "read_your_writes" not in app.read("k").json, "who shows nothing is promised nothing"
@@ -65,12 +65,12 @@ def test_a_client_with_a_token_header_has_no_record(cluster: Cluster) -> None:
 
 def test_a_session_moves_to_another_zone(cluster: Cluster) -> None:
     here, there = cluster.run("serve", "ap", "db_g1"), cluster.run("serve", "ap", "db_g2")
-    headers = shown(cookie(here.write("k", "mine")))
+    headers = cookie_header(cookie(here.write("k", "mine")))
     answer = there.read("k", headers=headers).json
     assert (answer["value"], answer["source"], answer["read_your_writes"]) == ("mine", "db_g1", True)
     moved = there.write("k2", "also mine", headers=headers)
     assert cookie(moved).startswith("HOLDFAST_SESSION=db_g2~")  # type: ignore[union-attr]
-    headers = shown(cookie(moved))
+    headers = cookie_header(cookie(moved))
     missing = there.read("k", headers=headers)
     assert (missing.status, missing.json["read_your_writes"]) == (404, False), "no single node has both writes yet"
     cluster.run("replicate", "ap", "db_g2")
@@ -80,20 +80,20 @@ def test_a_session_moves_to_another_zone(cluster: Cluster) -> None:
     assert honoured(there, "k", headers) is True, "the old home is no longer needed"
 
 
-def test_a_record_that_cannot_be_had_is_not_forgotten(cluster: Cluster) -> None:
+def test_a_session_whose_record_is_unreachable_reports_no_read_your_writes(cluster: Cluster) -> None:
     here, there = cluster.run("serve", "ap", "db_g1"), cluster.run("serve", "ap", "db_g2")
-    headers = shown(cookie(here.write("k", "mine")))
+    headers = cookie_header(cookie(here.write("k", "mine")))
     there.write("k2", "x", headers={"X-Session-Token": ""})
     cluster.nodes["db_g1"].kill()
     wait_for("node gone", lambda: honoured(there, "k2", headers) is False)
     moved = there.write("k2", "y", headers=headers)
     assert moved.status == 200
-    assert honoured(there, "k2", shown(cookie(moved))) is False, "what was written on the lost node is not seen"
+    assert honoured(there, "k2", cookie_header(cookie(moved))) is False, "what was written on the lost node is not seen"
     fresh = there.write("k2", "z")
-    assert honoured(there, "k2", shown(cookie(fresh))) is True, "control: another session is not affected"
+    assert honoured(there, "k2", cookie_header(cookie(fresh))) is True, "control: another session is not affected"
 
 
-def test_forged_unknown_and_expired_sessions(cluster: Cluster) -> None:
+def test_forged_unknown_and_expired_sessions_are_not_honoured(cluster: Cluster) -> None:
     app = cluster.run("serve", "ap")
     real = cookie(app.write("k", "1"))
     assert real is not None
@@ -109,18 +109,18 @@ def test_forged_unknown_and_expired_sessions(cluster: Cluster) -> None:
         "y" * 5000,
     ):
         assert honoured(app, "k", {"Cookie": f"HOLDFAST_SESSION={forged}".encode().decode("latin-1")}) is False
-    assert honoured(app, "k", shown(real)) is True
+    assert honoured(app, "k", cookie_header(real)) is True
     cluster.nodes["db_g1"].client().delete(*records(cluster, "db_g1"))
-    assert honoured(app, "k", shown(real)) is False
-    later = app.write("k", "2", headers=shown(real))
+    assert honoured(app, "k", cookie_header(real)) is False
+    later = app.write("k", "2", headers=cookie_header(real))
     assert later.status == 200
-    assert honoured(app, "k", shown(real)) is False, "what the lost record held is not known"
+    assert honoured(app, "k", cookie_header(real)) is False, "what the lost record held is not known"
 
 
-def test_a_dead_incarnation_is_told_also_after_writes_under_the_new_one(cluster: Cluster) -> None:
+def test_a_session_with_writes_in_a_lost_incarnation_stays_unconfirmed_after_new_writes(cluster: Cluster) -> None:
     app = cluster.run("serve", "ap")
     first = app.write("k", "1")
-    headers, token = shown(cookie(first)), first.headers["X-Session-Token"]
+    headers, token = cookie_header(cookie(first)), first.headers["X-Session-Token"]
     cluster.nodes["db_g1"].client().hset("holdfast:guard", "incarnation", "restored")
     wait_for("followed", lambda: honoured(app, "k", headers) is False)
     assert app.write("k", "2", headers=headers).json["acks"] == ["db_g1"]
@@ -128,16 +128,18 @@ def test_a_dead_incarnation_is_told_also_after_writes_under_the_new_one(cluster:
     second = app.write("k", "3", headers={"X-Session-Token": token})
     assert honoured(app, "k", {"X-Session-Token": second.headers["X-Session-Token"]}) is False
     fresh = app.write("k", "4")
-    assert honoured(app, "k", shown(cookie(fresh))) is True, "control"
+    assert honoured(app, "k", cookie_header(cookie(fresh))) is True, "control"
 
 
 @pytest.mark.parametrize("kind", ["token", "cookie"])
 def test_a_session_goes_on_after_an_incarnation_has_ended(cluster: Cluster, kind: str) -> None:
-    """As after a change of region: it cannot be told of all its writes, but those made since are found in any zone."""
+    """As after a failover: read-your-writes cannot be confirmed, but newer writes are found from any zone."""
     here, there = (cluster.run("serve", "ap", z) for z in ("db_g1", "db_g2"))
 
     def of(reply: Reply) -> dict[str, str]:
-        return shown(cookie(reply)) if kind == "cookie" else {"X-Session-Token": reply.headers["X-Session-Token"]}
+        return (
+            cookie_header(cookie(reply)) if kind == "cookie" else {"X-Session-Token": reply.headers["X-Session-Token"]}
+        )
 
     headers = of(here.write("k", "old"))
     cluster.nodes["db_g1"].client().hset("holdfast:guard", "incarnation", "restored")
@@ -161,7 +163,7 @@ def test_a_session_never_writes_below_its_own_last_version(cluster: Cluster, kin
     first = here.write("k", "1")
     headers = {
         "token": {"X-Session-Token": first.headers["X-Session-Token"]},
-        "cookie": shown(cookie(first)),
+        "cookie": cookie_header(cookie(first)),
         "none": {},
     }[kind]
     second = there.write("k", "2", headers=headers)
@@ -181,7 +183,7 @@ def test_the_secret_key_is_rotated_with_an_overlap(cluster: Cluster, tmp_path: P
         if name == "overlap":
             (secrets / "secret_key_previous").write_text(SECRET_KEY)
         apps[name] = cluster.run("serve", "ap", SECRETS_DIR=str(secrets))
-    for headers in (shown(cookie(written)), {"X-Session-Token": written.headers["X-Session-Token"]}):
+    for headers in (cookie_header(cookie(written)), {"X-Session-Token": written.headers["X-Session-Token"]}):
         assert honoured(apps["overlap"], "k", headers) is True
         assert honoured(apps["abrupt"], "k", headers) is False
     renewed = apps["overlap"].write("k", "2", headers={"X-Session-Token": written.headers["X-Session-Token"]})

@@ -1,4 +1,4 @@
-"""`holdfast slow` beside real nodes, of which one is slow: it is named, whoever looks, and not the network to it."""
+"""`holdfast slow` on real nodes: from any host, it blames the slow node rather than the network path to it."""
 
 from __future__ import annotations
 
@@ -8,27 +8,27 @@ from collections.abc import Iterator
 
 import pytest
 from cluster import Cluster, program, wait_for
-from lag_proxy import Path as Way
+from lag_proxy import Path as Proxy
 from lag_proxy import Proxies
 
 SECONDS = "--seconds=0.5"
 
 
 @pytest.fixture
-def way(cluster: Cluster) -> Iterator[Way]:
-    """To db_g2. It takes connections at once, as a host does whose Redis is slow."""
+def proxy(cluster: Cluster) -> Iterator[Proxy]:
+    """A proxy to db_g2. It accepts connections immediately, like a host whose Redis is slow."""
     proxies = Proxies()
     yield proxies.path(cluster.nodes["db_g2"].port)
     proxies.stop()
 
 
-def slow(cluster: Cluster, way: Way, *arguments: str, told: str = "", **extra: str) -> str:
-    nodes = {name: node.port for name, node in cluster.nodes.items()} | {"db_g2": way.port}
+def slow(cluster: Cluster, proxy: Proxy, *arguments: str, stdin: str = "", **extra: str) -> str:
+    nodes = {name: node.port for name, node in cluster.nodes.items()} | {"db_g2": proxy.port}
     listed = ",".join(f"{name}=127.0.0.1:{port}" for name, port in nodes.items())
     done = subprocess.run(
         [*program(None), "slow", *arguments],
         env=cluster.env("cp", NODES=listed, **extra),
-        input=told,
+        input=stdin,
         capture_output=True,
         text=True,
         timeout=60,
@@ -37,53 +37,53 @@ def slow(cluster: Cluster, way: Way, *arguments: str, told: str = "", **extra: s
     return done.stdout
 
 
-def test_the_slow_node_is_named_from_one_host_and_from_all(cluster: Cluster, way: Way) -> None:
-    assert "No component visible" in slow(cluster, way, SECONDS)
-    way.delay = 0.1
-    said = slow(cluster, way, SECONDS)
-    assert "The node db_g2 is slow: a small read takes 2" in said
-    assert "* node" in said
+def test_the_slow_node_is_named_from_one_host_and_from_all(cluster: Cluster, proxy: Proxy) -> None:
+    assert "No component visible" in slow(cluster, proxy, SECONDS)
+    proxy.delay = 0.1
+    output = slow(cluster, proxy, SECONDS)
+    assert "The node db_g2 is slow: a small read takes 2" in output
+    assert "* node" in output
 
-    looks = {}
+    samples = {}
     for number in (1, 2, 3):
         containers = f"db_g{number} running x\napp_replicate exited x\n"
-        looks[f"a{number}"] = json.loads(slow(cluster, way, "--json", SECONDS, HOLDFAST_CONTAINERS=containers))
-        assert looks[f"a{number}"]["states"] == {f"db_g{number}": "votes", "app_replicate": "stopped"}
-    said = slow(cluster, way, "--of-hosts", told=json.dumps({"hosts": looks}))
-    assert "runbooks/find_slow.yml -i inventories/<env> -e out=a2/db_g2 " in said
-    plan = json.loads(slow(cluster, way, "--of-hosts", "--out=a2/db_g2", told=json.dumps({"hosts": looks})))
+        samples[f"a{number}"] = json.loads(slow(cluster, proxy, "--json", SECONDS, HOLDFAST_CONTAINERS=containers))
+        assert samples[f"a{number}"]["states"] == {f"db_g{number}": "votes", "app_replicate": "stopped"}
+    output = slow(cluster, proxy, "--of-hosts", stdin=json.dumps({"hosts": samples}))
+    assert "runbooks/find_slow.yml -i inventories/<env> -e out=a2/db_g2 " in output
+    plan = json.loads(slow(cluster, proxy, "--of-hosts", "--out=a2/db_g2", stdin=json.dumps({"hosts": samples})))
     assert plan == {"host": "a2", "nodes": ["db_g2"], "replicas": []}
 
 
-def test_a_replica_is_measured_by_what_it_answers_meanwhile(cluster: Cluster, way: Way) -> None:
+def test_an_app_instance_is_measured_by_the_requests_it_serves_during_the_run(cluster: Cluster, proxy: Proxy) -> None:
     app = cluster.run("serve")
     wait_for("serves", app.ready)
     url = f"--replica=app_cp_1=http://127.0.0.1:{app.port}"
     given = {"HOLDFAST_CONTAINERS": "app_cp_1 running x\n"}
-    asked = 0
+    sent = 0
 
     def answered() -> dict[str, float]:
-        """Whoever starts first: the look is repeated until it saw requests."""
-        nonlocal asked
+        """Send requests during one measurement. The caller repeats this until the two overlap."""
+        nonlocal sent
         command = [*program(None), "slow", "--json", SECONDS, url]
-        with subprocess.Popen(command, env=cluster.env("cp", **given), stdout=subprocess.PIPE, text=True) as looking:
-            while looking.poll() is None:
+        with subprocess.Popen(command, env=cluster.env("cp", **given), stdout=subprocess.PIPE, text=True) as process:
+            while process.poll() is None:
                 assert app.read("k").status == 404
-                asked += 1
-            assert looking.stdout is not None
-            figures: dict[str, float] = json.load(looking.stdout)["replicas"]["app_cp_1"]
+                sent += 1
+            assert process.stdout is not None
+            figures: dict[str, float] = json.load(process.stdout)["replicas"]["app_cp_1"]
         return figures if figures["requests"] else {}
 
     figures = wait_for("a look that saw requests", answered)
-    assert figures["requests"] <= asked
+    assert figures["requests"] <= sent
     assert 0 < figures["p50"] <= figures["p99"]
     assert figures["running"] >= 0
-    said = slow(cluster, way, SECONDS, f"--replica=app_cp_1=http://127.0.0.1:{way.target}", **given)
-    assert "no metrics" in said
+    output = slow(cluster, proxy, SECONDS, f"--replica=app_cp_1=http://127.0.0.1:{proxy.target}", **given)
+    assert "no metrics" in output
 
 
-def test_a_node_that_does_not_answer_is_no_slow_one(cluster: Cluster, way: Way) -> None:
+def test_a_dead_node_is_reported_as_not_responding(cluster: Cluster, proxy: Proxy) -> None:
     cluster.nodes["db_g3"].kill()
-    said = slow(cluster, way, SECONDS)
-    [row] = [line for line in said.splitlines() if line.split()[:2] == ["node", "db_g3"]]
+    output = slow(cluster, proxy, SECONDS)
+    [row] = [line for line in output.splitlines() if line.split()[:2] == ["node", "db_g3"]]
     assert row.endswith("not measured  not responding")

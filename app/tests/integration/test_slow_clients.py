@@ -42,7 +42,7 @@ def in_use(app: App) -> float:
 
 @pytest.fixture
 def connect() -> Iterator[Connect]:
-    """A client that sends this, and reads nothing."""
+    """Opens clients that send the given text and never read."""
     with ExitStack() as sockets:
 
         def connected(app: App, sent: str) -> socket.socket:
@@ -57,7 +57,7 @@ def connect() -> Iterator[Connect]:
 
 
 @pytest.mark.parametrize(("mode", "version"), [("cp", "1.1"), ("ap", "1.0")], ids=["fast path", "flask"])
-def test_readers_that_stall(shared: Cluster, connect: Connect, mode: str, version: str) -> None:
+def test_stalled_readers_do_not_exhaust_memory(shared: Cluster, connect: Connect, mode: str, version: str) -> None:
     # On a busy machine, the nodes need more than the default second to send 120 MiB.
     app = serve(shared, mode, NETWORK_TIMEOUT_SEC="3")
     if mode == "ap":  # a read falls back to another node if its own is slow, and nothing replicates here
@@ -79,7 +79,7 @@ def test_readers_that_stall(shared: Cluster, connect: Connect, mode: str, versio
 
 
 @pytest.mark.parametrize("framing", [f"Content-Length: {MIB}\r\n\r\n", "Transfer-Encoding: chunked\r\n\r\n100000\r\n"])
-def test_uploads_that_stall(shared: Cluster, connect: Connect, framing: str) -> None:
+def test_stalled_uploads_give_way_to_other_clients(shared: Cluster, connect: Connect, framing: str) -> None:
     app = serve(shared, "cp", NETWORK_TIMEOUT_SEC="0.5")
     uploads = [connect(app, f"POST /write/stalled HTTP/1.1\r\n{HEADERS}{framing}{'x' * 20_000}") for _ in range(60)]
     refusal = uploads[-1].recv(4096)
@@ -91,7 +91,7 @@ def test_uploads_that_stall(shared: Cluster, connect: Connect, framing: str) -> 
 
 @pytest.mark.long
 @pytest.mark.parametrize("mode", ["cp", "ap"])
-def test_many_large_writes_at_once(cluster: Cluster, mode: str) -> None:
+def test_excess_large_writes_are_rejected_within_the_memory_limit(cluster: Cluster, mode: str) -> None:
     app = serve(cluster, mode)
     with ThreadPoolExecutor(300) as pool:
         replies = list(pool.map(lambda _: try_write(app), range(300)))
@@ -109,7 +109,7 @@ def try_write(app: App) -> tuple[int, str | None, str | None] | None:
     return reply.status, reply.code, reply.json.get("reason")
 
 
-def test_clients_that_keep_up_wait_their_turn_and_a_hanging_node_keeps_no_replies_alive(cluster: Cluster) -> None:
+def test_large_requests_queue_and_a_hung_node_does_not_pin_their_replies(cluster: Cluster) -> None:
     app = serve(cluster, "cp", NETWORK_TIMEOUT_SEC="20")
     value = "x" * MIB
     with ThreadPoolExecutor(30) as pool:

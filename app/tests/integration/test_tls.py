@@ -1,4 +1,4 @@
-"""TLS over memory buffers: what a node's connection must do when the other side behaves, and when it does not."""
+"""TlsSocket against well-behaved and misbehaving peers."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ Serve = Callable[[ssl.SSLSocket], None]
 
 
 class Server:
-    """Accepts TLS connections, which must present a certificate, and does with each what it is told to."""
+    """A mutual TLS server that runs a given handler on each connection."""
 
     def __init__(self, root: Path) -> None:
         self.root = root
@@ -78,7 +78,7 @@ def reset(connection: ssl.SSLSocket) -> None:
     connection.close()
 
 
-def test_values_larger_than_a_record_and_than_a_buffer(server: Server) -> None:
+def test_a_value_larger_than_the_tls_buffers_round_trips(server: Server) -> None:
     client = server.connect(echo)
     client.sendall(LARGE[:200_000])
     assert all_of(client, 200_000) == LARGE[:200_000]
@@ -100,7 +100,7 @@ def test_a_slow_reader_gets_all_of_a_large_value(server: Server) -> None:
 
 
 @pytest.mark.parametrize("announced", [True, False])
-def test_the_end_reads_as_no_bytes(server: Server, announced: bool) -> None:
+def test_eof_reads_as_empty_with_or_without_close_notify(server: Server, announced: bool) -> None:
     def end(connection: ssl.SSLSocket) -> None:
         if announced:
             connection.settimeout(1)
@@ -134,7 +134,7 @@ def test_one_broken_connection_leaves_the_others_of_its_thread_alone(server: Ser
                 break
         except OSError:
             break
-    for attempt in range(3):  # a read that has to wait is where a note of the other's error would show
+    for attempt in range(3):  # a stale OpenSSL error would surface in a blocking read
         sound.sendall(b"%d" % attempt)
         assert all_of(sound, 1) == b"%d" % attempt
     broken.close()

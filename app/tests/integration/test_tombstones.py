@@ -1,4 +1,4 @@
-"""CP tombstones are collected from real nodes, when all of them are there; and nothing deleted comes back."""
+"""CP tombstones are collected only while all nodes are up, and deleted keys never reappear."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def up(node: Any) -> bool:
 
 
 def store(cluster: Cluster, name: str, key: str, tag: str, vouched: str = "") -> list[bytes]:
-    """A store as a process would send it that began long ago; what the node says of that register."""
+    """Simulate a long-delayed store, and return the node's reply for that register."""
     source = scripts.CP_STORE.source.decode()
     keys = ["holdfast:guard", "holdfast:cp", f"cp:{key}"]
     args = [*guard(cluster, name).expectation(), tag, "v", "from the past", vouched]
@@ -35,18 +35,18 @@ def store(cluster: Cluster, name: str, key: str, tag: str, vouched: str = "") ->
     return reply
 
 
-def collected(replicas: list[App]) -> float:
-    return sum(r.metric('tombstones_collected_total{mode="cp"}') for r in replicas)
+def collected(replicators: list[App]) -> float:
+    return sum(r.metric('tombstones_collected_total{mode="cp"}') for r in replicators)
 
 
 def test_deleted_keys_leave_all_nodes_and_an_old_store_does_not_bring_them_back(cluster: Cluster) -> None:
-    app, replicas = start(cluster)
+    app, replicators = start(cluster)
     app.write("keep", "this")
     before = [app.write(f"gone{i}", "value").json["version"] for i in range(40)]
     for i in range(40):
         assert app.delete(f"gone{i}").status == 200
     wait_for("only one register is left on each node", lambda: set(registers(cluster).values()) == {1})
-    wait_for("counted", lambda: collected(replicas) >= 40)
+    wait_for("counted", lambda: collected(replicators) >= 40)
     for name in cluster.nodes:
         assert store(cluster, name, "gone0", before[0])[0] == b"FLOOR"
         assert store(cluster, name, "gone0", before[0], "no such batch")[0] == b"FLOOR"
@@ -61,25 +61,25 @@ def test_deleted_keys_leave_all_nodes_and_an_old_store_does_not_bring_them_back(
     )
 
 
-def test_nothing_is_collected_while_a_node_is_away_and_it_goes_on_afterwards(cluster: Cluster) -> None:
-    app, replicas = start(cluster)
+def test_collection_pauses_while_a_node_is_down_and_then_resumes(cluster: Cluster) -> None:
+    app, replicators = start(cluster)
     app.write("first", "x")
     app.delete("first")
     wait_for("the first delete is collected", lambda: set(registers(cluster).values()) == {0})
-    wait_for("counted", lambda: collected(replicas) >= 1)
+    wait_for("counted", lambda: collected(replicators) >= 1)
     app.write("second", "x")
     cluster.nodes["db_g3"].kill()
     assert app.delete("second").status == 200
-    was = collected(replicas)
+    was = collected(replicators)
     time.sleep(4)
     assert registers(cluster) == {"db_g1": 1, "db_g2": 1}
-    assert collected(replicas) == was
+    assert collected(replicators) == was
     cluster.nodes["db_g3"].start()  # it still has the value: it missed the delete
     wait_for("collected from all nodes", lambda: registers(cluster) == dict.fromkeys(cluster.nodes, 0))
     assert app.read("second").code == "not_found"
 
 
-def test_a_value_below_the_floor_is_read_though_a_node_that_has_it_is_away(cluster: Cluster) -> None:
+def test_a_value_below_the_floor_is_readable_while_one_of_its_holders_is_down(cluster: Cluster) -> None:
     app, _ = start(cluster)
     cluster.nodes["db_g3"].kill()
     assert app.write("old", "value").status == 200  # db_g3 never hears of it
@@ -106,12 +106,12 @@ def test_a_lock_that_was_left_behind_is_taken_over(cluster: Cluster) -> None:
 
 
 def test_a_healed_node_gets_the_floor_and_an_old_disk_brings_nothing_back(cluster: Cluster) -> None:
-    app, replicas = start(cluster)
+    app, replicators = start(cluster)
     version = app.write("key", "x").json["version"]
     app.delete("key")
     wait_for("collected", lambda: set(registers(cluster).values()) == {0})
-    for replica in replicas:
-        replica.stop()
+    for replicator in replicators:
+        replicator.stop()
     client = cluster.nodes["db_g3"].client()
     client.hset("cp:key", mapping={"t": version, "k": "v", "v": "x"})  # as a restored disk would
     client.hdel("holdfast:cp", "floor")

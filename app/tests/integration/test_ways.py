@@ -1,4 +1,4 @@
-"""A request is answered, counted and audited alike by Flask's routes and on the server's fast path."""
+"""Flask and the fast path produce the same responses, metrics and audit lines."""
 
 from __future__ import annotations
 
@@ -79,17 +79,17 @@ class Seen:
     counted: str
 
 
-class Ways:
+class Paths:
     def __init__(self, runtime: Runtime, stream: io.StringIO) -> None:
         self.runtime, self.stream = runtime, stream
         runtime.counts.stop()
         self.flask = create_app(runtime, self._operations())
         operations = self._operations()
-        self.beside = create_app(runtime, operations)
+        self.fallback = create_app(runtime, operations)
         self.fast = make_handler(runtime, operations)
 
     def _operations(self) -> Operations:
-        """With counters of its own, which stay in memory: otherwise each way would see what the other has used up."""
+        """Give each path its own in-memory rate limit counters, so that they do not affect each other."""
         runtime = self.runtime
         runtime.counts = LimitCounts(runtime.nodes, runtime.settings.mode, b"s" * 32, 1.0)
         return Operations(runtime)
@@ -127,7 +127,7 @@ class Ways:
         after = self._counts()
         entries = [json.loads(line) for line in self.stream.getvalue().splitlines()]
         counted = ", ".join(sorted(f"{k} {v - before[k]:g}" for k, v in after.items() if v != before[k]))
-        return Seen(status, _known(headers), _known(json.loads(body)) if body else body, [_known(e) for e in entries],
+        return Seen(status, _normalized(headers), _normalized(json.loads(body)) if body else body, [_normalized(e) for e in entries],
                     counted)  # fmt: skip
 
     def _counts(self) -> dict[str, float]:
@@ -136,36 +136,36 @@ class Ways:
         return {m[1]: float(m[2]) for m in re.finditer(wanted, text, re.M)}
 
 
-#: Different each time: only that it is there, and of which kind, is compared.
-_FREE = ("version", "ts", "X-Session-Token", "staleness_ms", "acks", "Retry-After", "Set-Cookie")
+#: Fields that vary between requests. Only their presence and type are compared.
+_VOLATILE = ("version", "ts", "X-Session-Token", "staleness_ms", "acks", "Retry-After", "Set-Cookie")
 
 
-def _known(fields: dict[str, Any]) -> dict[str, Any]:
-    known = {n: type(v).__name__ if n in _FREE else v for n, v in fields.items() if n != "Content-Length"}
+def _normalized(fields: dict[str, Any]) -> dict[str, Any]:
+    known = {n: type(v).__name__ if n in _VOLATILE else v for n, v in fields.items() if n != "Content-Length"}
     return known | {"stale": "?"} if "stale" in known else known
 
 
 @pytest.fixture(params=["cp", "ap"])
-def ways(request: pytest.FixtureRequest, shared: Cluster) -> Iterator[Ways]:
+def paths(request: pytest.FixtureRequest, shared: Cluster) -> Iterator[Paths]:
     stream = io.StringIO()
     env = shared.env(request.param, MAX_VALUE_BYTES="1024", RATE_LIMITS="10 per day")
     runtime = Runtime(settings.load(env))
     runtime.start()
     logs.configure("ERROR", {}, stream)
     try:
-        yield Ways(runtime, stream)
+        yield Paths(runtime, stream)
     finally:
         runtime.stop()
 
 
-def test_both_ways_are_alike(ways: Ways) -> None:
+def test_flask_and_the_fast_path_behave_identically(paths: Paths) -> None:
     fast, limited = 0, 0
     for method, target, headers, body in TABLE:
-        through_flask = ways.by_wsgi(ways.flask, method, target, headers, body)
-        by_server = ways.by_fast(method, target, headers, body)
+        through_flask = paths.by_wsgi(paths.flask, method, target, headers, body)
+        by_server = paths.by_fast(method, target, headers, body)
         if by_server is None:
-            # As the server does, and the two count alike.
-            ways.by_wsgi(ways.beside, method, target, headers, body)
+            # Fall back to Flask as the server does, which keeps both sets of counters in step.
+            paths.by_wsgi(paths.fallback, method, target, headers, body)
         else:
             fast += 1
             assert by_server == through_flask, (method, target)
@@ -177,32 +177,32 @@ def test_both_ways_are_alike(ways: Ways) -> None:
     assert limited >= 2, "the table must reach a limit"
 
 
-def test_both_ways_tell_of_health_alike(ways: Ways) -> None:
+def test_both_paths_report_the_same_health(paths: Paths) -> None:
     def status(target: str) -> int:
-        through_flask = ways.by_wsgi(ways.flask, "GET", target, {}, b"")
-        assert ways.by_fast("GET", target, {}, b"") == through_flask
+        through_flask = paths.by_wsgi(paths.flask, "GET", target, {}, b"")
+        assert paths.by_fast("GET", target, {}, b"") == through_flask
         assert not through_flask.audit
         return through_flask.status
 
-    wait_for("it is ready", lambda: ways.runtime.not_ready() is None)
+    wait_for("it is ready", lambda: paths.runtime.not_ready() is None)
     assert (status("/health"), status("/health/live")) == (200, 200)
-    ways.runtime.drain()
+    paths.runtime.drain()
     assert (status("/health"), status("/health/live")) == (503, 200)
 
 
-def test_both_ways_count_in_the_same_counters(ways: Ways) -> None:
+def test_both_paths_share_rate_limit_counters(paths: Paths) -> None:
     for _ in range(3):
-        seen = ways.by_fast("GET", "/read/none", SLOW, b"")
+        seen = paths.by_fast("GET", "/read/none", SLOW, b"")
         assert seen is not None
         assert seen.status == 404
-    assert ways.by_wsgi(ways.beside, "GET", "/openapi.json", SLOW, b"").status == 429
-    assert ways.by_wsgi(ways.beside, "GET", "/read/none", SLOW, b"").status == 429
-    assert ways.by_wsgi(ways.flask, "GET", "/openapi.json", SLOW, b"").status == 200, "another app, other counters"
+    assert paths.by_wsgi(paths.fallback, "GET", "/openapi.json", SLOW, b"").status == 429
+    assert paths.by_wsgi(paths.fallback, "GET", "/read/none", SLOW, b"").status == 429
+    assert paths.by_wsgi(paths.flask, "GET", "/openapi.json", SLOW, b"").status == 200, "another app, other counters"
 
 
-def test_a_body_that_was_cut_off_is_not_stored(ways: Ways) -> None:
-    whole = ways.by_wsgi(ways.flask, "POST", "/write/cut", BOSS, b"whole")
+def test_a_body_that_was_cut_off_is_not_stored(paths: Paths) -> None:
+    whole = paths.by_wsgi(paths.flask, "POST", "/write/cut", BOSS, b"whole")
     assert whole.status == 200
-    cut = ways.by_wsgi(ways.flask, "POST", "/write/cut", BOSS | {"Content-Length": "9"}, b"half")
+    cut = paths.by_wsgi(paths.flask, "POST", "/write/cut", BOSS | {"Content-Length": "9"}, b"half")
     assert (cut.status, cut.body["error"]["code"]) == (400, "bad_request")
-    assert ways.by_wsgi(ways.flask, "GET", "/read/cut", BOSS, b"").body["value"] == "whole"
+    assert paths.by_wsgi(paths.flask, "GET", "/read/cut", BOSS, b"").body["value"] == "whole"

@@ -32,7 +32,7 @@ def shared_directories(app: App) -> list[Path]:
 
 
 def exchange(app: App, sent: bytes, answers: int = 1) -> tuple[bytes, socket.socket]:
-    """Send on a new connection; return what came when there were that many heads, and the open connection."""
+    """Send on a new connection and read ``answers`` responses. Returns them and the open connection."""
     connection = socket.create_connection(("127.0.0.1", app.port), timeout=30)
     connection.sendall(sent)
     got = b""
@@ -83,7 +83,7 @@ def test_an_open_breaker_shows_whichever_worker_is_asked(cluster: Cluster) -> No
     wait_for("open in all answers", open_everywhere)
 
 
-def test_the_shared_directory_goes_with_the_server(shared: Cluster) -> None:
+def test_the_shared_directory_is_private_and_removed_at_exit(shared: Cluster) -> None:
     app = shared.run("serve", "cp", WORKERS="2")
     assert len(shared_directories(app)) == 1
     made = shared_directories(app)[0]
@@ -100,7 +100,7 @@ def app(shared: Cluster) -> App:
     return made
 
 
-def test_a_connection_is_kept_over_short_and_full_requests(app: App) -> None:
+def test_a_connection_stays_open_across_fast_path_and_flask_requests(app: App) -> None:
     health = b"GET /health HTTP/1.1\r\nHost: x\r\n\r\n"
     post = b"POST /write/p HTTP/1.1\r\n" + AUTHORIZED + b"Content-Length: 3\r\n\r\nabc"
     chunked = b"POST /write/p HTTP/1.1\r\n" + AUTHORIZED + b"Transfer-Encoding: chunked\r\n\r\n3\r\nxyz\r\n0\r\n\r\n"
@@ -137,14 +137,14 @@ def test_a_worker_out_of_descriptors_accepts_again_once_clients_leave(app: App) 
         resource.prlimit(worker, resource.RLIMIT_NOFILE, limits)
 
 
-def test_close_is_closed(app: App) -> None:
+def test_connection_close_is_honoured(app: App) -> None:
     got, connection = exchange(app, READ.replace(b"Host: x", b"Host: x\r\nConnection: close"))
     with connection:
         assert b"Connection: close" in got
         assert connection.recv(1) == b""
 
 
-def test_a_body_in_pieces(app: App) -> None:
+def test_a_fragmented_body_is_stored_only_when_complete(app: App) -> None:
     with socket.create_connection(("127.0.0.1", app.port), timeout=30) as connection:
         for part in (b"POST /write/pieces HTTP/1.1\r\n", AUTHORIZED, b"Content-Length: 4\r\n\r\n", b"ab", b"cd"):
             connection.sendall(part)
@@ -155,14 +155,14 @@ def test_a_body_in_pieces(app: App) -> None:
     assert app.read("pieces").json["value"] == "abcd", "a client that left midway has written nothing"
 
 
-def test_idle_connections_do_not_delay_the_end(shared: Cluster) -> None:
-    app = shared.run("serve", "cp", NETWORK_TIMEOUT_SEC="20")  # what is running is waited for that long, and 5 s more
+def test_idle_connections_do_not_delay_shutdown(shared: Cluster) -> None:
+    app = shared.run("serve", "cp", NETWORK_TIMEOUT_SEC="20")  # which makes the graceful timeout at least 25 s
     _got, idle = exchange(app, READ.replace(b"/read/k", b"/read/none"))
     with idle:
         app.process.terminate()
-        began = time.monotonic()
+        started = time.monotonic()
         assert app.process.wait(timeout=60) == 0
-        assert time.monotonic() - began < 15
+        assert time.monotonic() - started < 15
         assert idle.recv(1) == b""
 
 
@@ -206,12 +206,12 @@ def test_slow_and_idle_clients_are_cut_off(shared: Cluster) -> None:
         port = int(env["LISTEN"].rpartition(":")[2])
 
         def seconds_until_closed(sent: bytes) -> float:
-            began = time.monotonic()
+            started = time.monotonic()
             with socket.create_connection(("127.0.0.1", port), timeout=60) as connection:
                 connection.sendall(sent)
                 while connection.recv(65536):
                     pass
-                return time.monotonic() - began
+                return time.monotonic() - started
 
         def up() -> bool:
             try:
@@ -230,7 +230,7 @@ def test_slow_and_idle_clients_are_cut_off(shared: Cluster) -> None:
         process.wait(timeout=60)
 
 
-#: The start of a worker, slowed down at one place; "fails": and ending there with an error.
+#: A server whose workers pause at the given stage of startup. With "fails", they then raise.
 _SLOW_START = """
 import os, sys, time
 from holdfast import settings
@@ -255,7 +255,7 @@ worker.run(settings.load(os.environ), Slow)
 
 
 @pytest.mark.parametrize("where", ["patch", "load", "fails"])
-def test_stopped_while_workers_start(shared: Cluster, where: str) -> None:
+def test_sigterm_during_worker_startup_exits_cleanly(shared: Cluster, where: str) -> None:
     env = shared.env("cp", WORKERS="2", NETWORK_TIMEOUT_SEC="20")
     command = [sys.executable, "-c", _SLOW_START, where]
     process = subprocess.Popen(command, env=env, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
@@ -266,9 +266,9 @@ def test_stopped_while_workers_start(shared: Cluster, where: str) -> None:
     directories = list(Path("/dev/shm").glob(f"holdfast-{process.pid}-*"))
     assert directories
     process.terminate()
-    said, _ = process.communicate(timeout=20)  # long before the master would kill workers that did not hear it
-    assert process.returncode == 0, said
-    assert said.count("Worker exiting") == 2, said
+    output, _ = process.communicate(timeout=20)  # shorter than the graceful timeout
+    assert process.returncode == 0, output
+    assert output.count("Worker exiting") == 2, output
     assert not any(d.exists() for d in directories)
 
 

@@ -21,7 +21,7 @@ from holdfast.probe.records import encode, stamp
 
 ROUND_TRIPS = {"ab": 0.04, "ac": 0.06, "bc": 0.08}
 NODES = {"a": "db_g1", "b": "db_g2", "c": "db_g3"}
-#: As a delay. Unlike `cut` it does not poll, which adds up with the connections that the lost zone's clients open.
+#: A delay that acts as a partition. `cut` polls, which gets costly with the lost zone's many connections.
 NEVER = 3600
 Lines = list[dict[str, Any]]
 

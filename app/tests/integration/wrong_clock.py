@@ -1,4 +1,4 @@
-"""A node whose clock tells another time: a proxy that shifts the clock readings in what it answers and is sent."""
+"""Simulates a node with a skewed clock, through a proxy that shifts the timestamps in requests and replies."""
 
 from __future__ import annotations
 

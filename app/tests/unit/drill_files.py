@@ -1,4 +1,4 @@
-"""Directories as a drill leaves them, made by hand, so that every number of a verdict can be checked."""
+"""Builds synthetic drill directories, so that tests know every expected result exactly."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def phase(number: int, title: str, start: float, end: float, **more: Any) -> dic
 
 
 def record(**more: Any) -> dict[str, Any]:
-    """A drill whose fault is 10 s after the probe's begin, switched from 12 to 15 s."""
+    """The record of a drill with its fault 10 s after the probe's start, and its switch from 12 to 15 s."""
     return {
         "format": 1,
         "runbook": "dr_failover",
@@ -57,7 +57,7 @@ def record(**more: Any) -> dict[str, Any]:
 
 
 def probe(*modes: str, gap: tuple[float, float] = (10, 16), seconds: int = 30) -> Lines:
-    """A write a second and face at 1, 2, ...; those due in ``gap`` were refused. Not verified, not ended."""
+    """A probe log with one write per second and mode, failing during ``gap``. Not yet ended or verified."""
     lines = Lines(*modes)
     for number in range(1, seconds + 1):
         for mode in modes or ("cp",):
@@ -67,7 +67,7 @@ def probe(*modes: str, gap: tuple[float, float] = (10, 16), seconds: int = 30) -
 
 
 def verified(lines: Lines, lost: dict[str, list[int]] | None = None) -> Lines:
-    """Every acknowledged write is there, but those in ``lost``."""
+    """Add verification records: every acknowledged write is present, except those in ``lost``."""
     lost = lost or {}
     for mode in [t["mode"] for t in lines.records[0]["targets"]]:  # type: ignore[index]
         acked = [

@@ -31,7 +31,7 @@ def command(*words: str) -> bytes:
 
 
 class FakeNode:
-    """``clock``: what the node and this machine take for the time."""
+    """``clock``: the time on both the node and this machine."""
 
     def __init__(self, place: Path, clock: float = START) -> None:
         self.data, self.store, self.clock = place / "data", place / "store", clock
@@ -39,7 +39,7 @@ class FakeNode:
         self.directory.mkdir(parents=True)
         self.facts: dict[str, Any] = {"keys": 1, "sentinel": None}
         self.marked, self.number = 0, 0
-        self.told: list[Damaged] = []
+        self.damaged: list[Damaged] = []
         self.base: Path | None = None
         self.on_answer: Callable[[], None] = lambda: None
         self._open()
@@ -69,9 +69,9 @@ class FakeNode:
     def restart(self) -> None:
         self.marked = 0
 
-    def look(self) -> None:
-        """As the watch does."""
-        with self.at_its_time():
+    def link_files(self) -> None:
+        """Hard-link the current AOF files, as `holdfast backup watch` does."""
+        with self.patched_clock():
             AofLinks(self.data, self.store).take()
 
     def begin_rewrite(self) -> None:
@@ -80,7 +80,7 @@ class FakeNode:
         kinds = ["b", "i"][-len(before) :]
         files = [f"file {name} seq 1 type {kind}" for name, kind in zip(before, kinds, strict=True)]
         self._list([*files, f"file {self.incr.name} seq 2 type i"])
-        self.look()
+        self.link_files()
 
     def end_rewrite(self) -> None:
         base = self.directory / f"x.{self.number}.base.rdb"
@@ -90,14 +90,14 @@ class FakeNode:
         for old in self.directory.glob("x.*"):
             if old not in (base, self.incr):
                 old.unlink()
-        self.look()
+        self.link_files()
 
-    def at_its_time(self) -> Any:
+    def patched_clock(self) -> Any:
         return mock.patch("time.time", side_effect=lambda: self.clock)
 
     def collect(self, census: Callable[[], dict[str, Any]] = dict) -> Set:
-        with self.at_its_time():
-            return Collector(self.data, self.store, "n", self._answer).run(census, self.told.append)[0]
+        with self.patched_clock():
+            return Collector(self.data, self.store, "n", self._answer).run(census, self.damaged.append)[0]
 
     def _answer(self) -> NodeFacts:
         clock = self.clock
@@ -105,11 +105,11 @@ class FakeNode:
         return NodeFacts(clock, dict(self.facts))
 
     def sets(self) -> list[Set]:
-        told: list[Damaged] = []
-        return backup_sets.load(self.store, told.append)
+        damaged: list[Damaged] = []
+        return backup_sets.load(self.store, damaged.append)
 
     def keys_at(self, to: int | None) -> set[str]:
-        """What a restore would have: read from the commands, which are the keys' only trace. Raises Refused."""
+        """The keys in a restore to time ``to``, parsed from the restored AOF's SET commands. Raises Refused."""
         plan = backup_plan.choose(self.sets(), to)
         with tempfile.TemporaryDirectory(dir=self.data.parent) as place:
             restore.restore(self.store, plan, Path(place) / "r", "x" * 32)

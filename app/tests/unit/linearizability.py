@@ -10,7 +10,7 @@ from collections import defaultdict, deque
 from dataclasses import dataclass
 
 INFINITY = float("inf")
-#: What a write can expect besides one value, or None.
+#: Values of ``Op.expects``, in addition to a specific value or None (absent).
 ANYTHING, ANY_VALUE = "<anything>", "<any value>"
 
 
@@ -67,7 +67,7 @@ def linearizable(history: list[Op]) -> bool:
         tried[left, held].append(used)
         first_end = min(certain[i].end for i in left)
         ready = [i for i in left if certain[i].start <= first_end and certain[i].fits(held)]
-        if observers := {i for i in ready if certain[i].kind != "write"}:  # they change nothing, so now is never wrong
+        if observers := {i for i in ready if certain[i].kind != "write"}:  # no side effects, so safe to order now
             queue.appendleft((left - observers, held, used))
             continue
         oldest = min((numbered[i] for i in left if i in numbered), default=None)

@@ -1,4 +1,4 @@
-"""Builds the records of a run by hand, one second after another, so that every number of a report can be checked."""
+"""Builds synthetic probe logs, so that tests know every number in the report exactly."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ LAYOUT = Layout("__drill:", "abc", 16)
 
 
 class Lines:
-    """``at`` is seconds since the begin of the run, everywhere."""
+    """A probe log. All ``at`` arguments are seconds since the start of the run."""
 
     def __init__(self, *modes: str) -> None:
         targets = [{"zone": "a", "mode": m, "url": "http://x", "writer": f"a-{m}"} for m in modes or ("cp",)]

@@ -167,7 +167,7 @@ def test_a_new_timeline_sorts_last_after_a_backward_clock_step(node: FakeNode):
     node._open()
     node._list([f"file {node.incr.name} seq 1 type i"])
     hold = AofLinks(node.data, node.store)
-    with node.at_its_time():
+    with node.patched_clock():
         taken = [hold.take() for _ in range(3)]
     assert [t.is_new for t in taken] == [True, False, False]
     assert len({t.line for t in taken}) == 1

@@ -115,7 +115,7 @@ def test_a_damaged_set_affects_only_its_own_time_range(node: FakeNode):
         node.keys_at(seconds[2])
     node.clock += 10
     node.collect()
-    assert [reason.path for reason in node.told] == [str(paths[4])]
+    assert [reason.path for reason in node.damaged] == [str(paths[4])]
     for name, code in (("list", 0), ("check", 5)):
         done, events = run(name, "--store", node.store)
         assert done == code

@@ -1,4 +1,4 @@
-"""What `verify` compares a restored directory with. No Redis runs."""
+"""`holdfast backup verify`: choosing the census and comparing keys with it, without a real Redis."""
 
 from __future__ import annotations
 
@@ -22,13 +22,13 @@ from holdfast.backup.sets import Base, Set
 OLD, NEW = moments.stamp(START) + "-aaaaaa", moments.stamp(START + 7200) + "-bbbbbb"
 
 
-def noted(line: str, at: float, sentinel: str | None = None) -> Set:
+def backup_with_census(line: str, at: float, sentinel: str | None = None) -> Set:
     about = {"path": f"census/{at}.gz", "bytes": 1, "sha256": "", "began": at - 10, "ended": at, "keys": 9}
     return Set(at + 10, "n", (line, "b", ("i",)), 0, (), (), (), (), None, {"census": about, "sentinel": sentinel})
 
 
-def test_what_was_there_before_a_restore_in_place_is_not_asked_for_after_it():
-    before, after = noted(OLD, START + 3600), noted(NEW, START + 7300)
+def test_a_census_from_before_an_in_place_restore_is_not_used_after_it():
+    before, after = backup_with_census(OLD, START + 3600), backup_with_census(NEW, START + 7300)
     assert backup_verify.pick([before, after], NEW, START + 7400).ended == START + 7300
     assert backup_verify.pick([before, after], OLD, START + 7400).ended == START + 3600
     with pytest.raises(Refused, match="no census"):
@@ -36,7 +36,7 @@ def test_what_was_there_before_a_restore_in_place_is_not_asked_for_after_it():
 
 
 class Restored:
-    """Answers as a restored node."""
+    """A fake ScratchNode that holds one key."""
 
     def __init__(self, version: str) -> None:
         self.version = version
@@ -72,12 +72,15 @@ def verdict(
     row = census.Row(key.encode(), "00000001.0000000000000001.a", kind, "c")
     monkeypatch.setattr(backup_verify, "ScratchNode", lambda _directory: Restored(version))
     monkeypatch.setattr(backup_verify.censuses, "rows", lambda *_what: iter([row]))
-    # The heartbeat of the older line is younger than what was restored: it is not asked for.
-    sets = [noted(OLD, START + 7000, str(int(START + 7000) * 1000)), noted(NEW, START + 7290, str(int(START) * 1000))]
+    # The old chain's heartbeat is newer than the restored one, and must be ignored.
+    sets = [
+        backup_with_census(OLD, START + 7000, str(int(START + 7000) * 1000)),
+        backup_with_census(NEW, START + 7290, str(int(START) * 1000)),
+    ]
     return backup_verify.verify(tmp_path, sets, Plan(to, newest, NEW, None, ()), tmp_path)
 
 
-def test_an_ap_version_of_after_the_moment_fails(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
+def test_an_ap_version_dated_after_the_restore_time_fails(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
     to = math.floor(START) + 7295
     at = f"00000001.{to * 1000 + 1000:012x}0000.db_g1"
     late = verdict(tmp_path, monkeypatch, "ap:a", at, to)
@@ -87,7 +90,7 @@ def test_an_ap_version_of_after_the_moment_fails(tmp_path: Path, monkeypatch: py
     for good in (
         verdict(tmp_path, monkeypatch, "ap:a", early, to),
         verdict(tmp_path, monkeypatch, "ap:a", at, to, newest=True),
-        verdict(tmp_path, monkeypatch, "cp:a", at, to),  # it counts, it tells no time
+        verdict(tmp_path, monkeypatch, "cp:a", at, to),  # CP tags are not checked as times
     ):
         assert (good.wrong_count, good.younger) == (0, 1)
 
@@ -102,10 +105,10 @@ def piece(incr: str, take: int) -> Part:
     return Part(incr, take, ())
 
 
-def test_a_directory_is_of_a_plan_if_both_end_in_the_same_place():
+def test_a_directory_matches_a_plan_if_both_end_at_the_same_aof_position():
     plan = Plan(7, False, "l", Base("l", "b.rdb", 1, "", 1), (piece("i", 100), piece("j", 50)))
     assert plan.matches(json.loads(json.dumps(plan.as_json())))
-    older = replace(plan, base=None, parts=(piece("h", 20), *plan.parts))  # of a damaged base the one before was used
+    older = replace(plan, base=None, parts=(piece("h", 20), *plan.parts))  # as if the latest base were damaged
     assert plan.matches(older.as_json())
     assert older.matches(plan.as_json())
     assert plan.matches(replace(plan, parts=(*plan.parts, piece("k", 0))).as_json())
@@ -121,7 +124,7 @@ def test_a_directory_is_of_a_plan_if_both_end_in_the_same_place():
     assert not plan.matches({})
 
 
-def test_verify_refuses_what_was_restored_to_another_moment(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
+def test_verify_refuses_a_directory_restored_to_a_different_time(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
     node = FakeNode(tmp_path)
     for number in range(3):
         node.write(f"k{number}")
@@ -129,15 +132,15 @@ def test_verify_refuses_what_was_restored_to_another_moment(tmp_path: Path, monk
         node.collect()
     to, into = int(START) + 10, tmp_path / "r"
     restore.restore(node.store, backup_plan.choose(node.sets(), to), into, "x" * 32)
-    told = json.loads((into / "restored.json").read_text())
-    assert (told["moment"], told["line"]) == (to, node.sets()[0].listing[0])
+    result = json.loads((into / "restored.json").read_text())
+    assert (result["moment"], result["line"]) == (to, node.sets()[0].listing[0])
     verify = ("verify", "--store", node.store, "--directory", into, "--to")
-    assert "no census" in run(*verify, moments.shown(to))[1][-1]["why"]  # as far as that it is the right one
+    assert "no census" in run(*verify, moments.shown(to))[1][-1]["why"]  # so the time check passed
     for other in (moments.shown(to + 10), "newest"):
         code, events = run(*verify, other)
         assert code == 4
         assert "not restored to" in events[-1]["why"]
-    # The newest of then is what it was when newer backups have come.
+    # A restore to "newest" stays valid after newer backups are taken.
     shutil.rmtree(into)
     restore.restore(node.store, backup_plan.choose(node.sets(), None), into, "x" * 32)
     node.clock += 10

@@ -28,7 +28,7 @@ def begin(proposer):
 
 
 def prepared(change, held, clocks=(NOW, NOW)):
-    """The proposer, its ballot, and what that stores."""
+    """Run a ballot's prepare phase. Returns the proposer, the ballot and the register that it stores."""
     proposer = queued(Proposal(change, held.tag))
     ballot = begin(proposer)
     sends = [ballot.on_reply(n, 1, Reply(held, held.tag, "", clock)) for n, clock in zip("ab", clocks, strict=True)]
@@ -75,7 +75,7 @@ def test_a_floor_alone_starts_no_ballot_so_format_1_stays_format_1():
 @pytest.mark.parametrize(
     ("found", "clock", "seals"), [(tag(1), NOW, True), (tag(2), NOW, False), (tag(1), NOW + SEAL_SKEW_MS + 1, False)]
 )
-def test_a_seal_needs_the_checked_register_and_the_right_time(found, clock, seals):
+def test_a_seal_requires_an_unchanged_register_and_an_accurate_clock(found, clock, seals):
     proposer, writer = queued(Proposal(None, tag(1), seal=True)), "1" * 28
     for _attempt in range(2):
         ballot = begin(proposer)

@@ -30,7 +30,7 @@ def test_stays_closed_below_the_threshold_and_below_half() -> None:
     assert mostly_fine.state is State.CLOSED
 
 
-def test_forgets_what_left_the_window() -> None:
+def test_failures_older_than_the_window_do_not_count() -> None:
     breaker = make()
     for i in range(4):
         breaker.record(False, float(i))
@@ -39,7 +39,7 @@ def test_forgets_what_left_the_window() -> None:
     assert breaker.status(12.5).failures == 2
 
 
-def test_says_why_the_last_failures_were_until_it_closes_again() -> None:
+def test_failure_reasons_are_reported_until_the_breaker_closes() -> None:
     breaker = make()
     for reason in ["timeout"] * 60 + ["connect"] * 4:
         breaker.record(False, 0.0, reason)
@@ -53,7 +53,7 @@ def test_says_why_the_last_failures_were_until_it_closes_again() -> None:
     assert breaker.status(4.0).reasons == {}
 
 
-def test_one_trial_per_probe_interval_decides() -> None:
+def test_an_open_breaker_allows_one_trial_per_interval_and_closes_on_success() -> None:
     changes: list[tuple[State, State]] = []
     breaker = make(changes)
     for _ in range(5):
@@ -101,7 +101,7 @@ def test_forced_open_sends_nothing_until_its_time_is_over() -> None:
     assert (breaker.state, breaker.allows(), breaker.status(11.0).forced) == (State.CLOSED, True, False)
 
 
-def test_forced_closed_lets_failing_calls_through_and_goes_back_to_its_own_state() -> None:
+def test_forced_closed_allows_failing_calls_until_the_override_expires() -> None:
     changes: list[tuple[State, State]] = []
     breaker = make(changes)
     breaker.force(State.CLOSED, 0.0, 60.0)
@@ -115,7 +115,7 @@ def test_forced_closed_lets_failing_calls_through_and_goes_back_to_its_own_state
     assert (breaker.state, breaker.allows()) == (State.OPEN, False)
 
 
-def test_released_after_forced_open_it_tries_at_once() -> None:
+def test_a_trial_is_due_immediately_after_a_forced_open_is_released() -> None:
     breaker = make()
     for _ in range(5):
         breaker.record(False, 1.0)

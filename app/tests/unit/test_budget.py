@@ -1,4 +1,4 @@
-"""The byte budget: who gets room, and where its size comes from."""
+"""The memory budget for large values: admission, eviction and sizing."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ def test_large_holders_leave_room_for_smaller_ones() -> None:
     assert budget.used == 0
 
 
-def test_a_value_above_the_whole_budget_passes_alone() -> None:
+def test_a_value_larger_than_the_budget_is_admitted_only_when_alone() -> None:
     budget: Budget[str] = Budget(100)
     assert budget.take("first", 500)
     assert not budget.take("second", 500)
@@ -47,7 +47,7 @@ def test_holders_are_evicted_only_when_room_is_needed() -> None:
         ("memory/memory.limit_in_bytes", "9223372036854771712\n", DEFAULT_LIMIT_BYTES),
     ],
 )
-def test_the_limit_is_the_containers(tmp_path: Path, name: str, text: str, limit: int) -> None:
+def test_the_memory_limit_is_read_from_the_cgroup(tmp_path: Path, name: str, text: str, limit: int) -> None:
     (tmp_path / "memory").mkdir()
     (tmp_path / name).write_text(text)
     assert container_limit(tmp_path) == limit

@@ -65,7 +65,7 @@ def test_a_member_that_still_holds_the_value_vouches_for_a_node_that_refused_it(
 
 
 @pytest.mark.parametrize("now", ["", NEW])
-def test_a_read_starts_over_when_the_member_does_not_hold_it_any_more(now: str) -> None:
+def test_a_read_restarts_when_the_vouching_member_no_longer_holds_the_tag(now: str) -> None:
     read, phase = reading()
     for _ in range(RESTARTS):
         ask = sent(read.on_reply("b", phase, refused("batch 1")))
@@ -79,7 +79,7 @@ def test_a_read_starts_over_when_the_member_does_not_hold_it_any_more(now: str) 
     assert read.decision.verdict is Verdict.NO_QUORUM
 
 
-def test_refusals_of_a_tombstone_are_no_acknowledgement() -> None:
+def test_a_floor_refusal_of_a_tombstone_is_not_an_acknowledgement() -> None:
     read = Read(NODES)
     read.start()
     read.on_reply("a", 1, Reply(Register(OLD, TOMBSTONE, None)))
@@ -91,7 +91,7 @@ def test_refusals_of_a_tombstone_are_no_acknowledgement() -> None:
     assert read.decision.verdict is Verdict.NO_QUORUM
 
 
-def test_an_acknowledgement_that_comes_while_a_member_is_asked_still_counts() -> None:
+def test_an_acknowledgement_that_arrives_during_vouching_counts() -> None:
     read, phase = reading()
     read.on_reply("b", phase, refused("batch 1"))
     read.on_reply("c", phase, Reply(VALUE_OLD))
@@ -145,7 +145,7 @@ def everywhere() -> dict[str, dict[str, tuple[str, str]]]:
     return {n: {"k": (OLD, TOMBSTONE)} for n in NODES}
 
 
-def test_a_tombstone_that_all_hold_or_lack_goes_from_all() -> None:
+def test_a_tombstone_is_collected_when_every_node_has_it_or_lacks_the_key() -> None:
     registers = everywhere()
     del registers["b"]["k"]
     fake = Fake(registers)
@@ -154,13 +154,13 @@ def test_a_tombstone_that_all_hold_or_lack_goes_from_all() -> None:
     assert set(fake.batch.values()) == {""}
 
 
-def test_a_node_that_cannot_vote_keeps_everything() -> None:
+def test_a_non_voting_node_blocks_collection() -> None:
     fake = Fake(everywhere())
     assert "not voting: c" in fake.run(members=2).why
     assert not fake.rounds
 
 
-def test_a_node_that_missed_the_delete_gets_it_and_the_tombstone_stays_for_now() -> None:
+def test_a_node_that_missed_the_delete_gets_the_tombstone_before_it_is_collected() -> None:
     registers = everywhere()
     registers["c"]["k"] = (str(Tag(1, 2, "0" * 28)), VALUE)
     fake = Fake(registers)
@@ -169,7 +169,7 @@ def test_a_node_that_missed_the_delete_gets_it_and_the_tombstone_stays_for_now()
     assert fake.run().count == 1
 
 
-def test_a_key_written_again_stays() -> None:
+def test_a_rewritten_key_is_not_collected() -> None:
     registers = everywhere()
     registers["c"]["k"] = (NEW, VALUE)
     assert Fake(registers).run().count == 0
@@ -177,7 +177,7 @@ def test_a_key_written_again_stays() -> None:
 
 
 @pytest.mark.parametrize("at", [2, 3])
-def test_a_lock_that_is_lost_before_the_last_look_stops_the_batch(at: int) -> None:
+def test_losing_a_lock_before_the_second_check_aborts_the_batch(at: int) -> None:
     fake = Fake(everywhere())
 
     def break_lock(number: int) -> None:

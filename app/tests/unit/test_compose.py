@@ -1,4 +1,4 @@
-"""compose.yaml, its scripts and the manual say the same things."""
+"""compose.yaml, its scripts and the manual are consistent with each other."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ def rules(text: str) -> list[str]:
     return match[1].replace("\\\n", " ").split()
 
 
-def test_the_acl_of_the_local_try_is_the_documented_one() -> None:
+def test_the_compose_acl_matches_the_documented_one() -> None:
     documented = rules((APP.parent / "docs/settings.md").read_text(encoding="utf-8"))
     assert "+evalsha" in documented
     assert rules((APP / "compose/redis/start-node.sh").read_text(encoding="utf-8")) == documented
@@ -45,8 +45,8 @@ SECRETS = {
 }
 
 
-def made(place: Path, env: bytes) -> dict[str, str]:
-    """What compose/make-secrets.sh makes of this .env, by file."""
+def make_secrets(place: Path, env: bytes) -> dict[str, str]:
+    """Run compose/make-secrets.sh on this .env, and return the secrets by file name."""
     shutil.copytree(APP / "compose", place / "compose")
     subprocess.run(["chmod", "-R", "go=", place], check=True)  # as a checkout made with umask 077
     (place / ".env").write_bytes(env)
@@ -55,9 +55,9 @@ def made(place: Path, env: bytes) -> dict[str, str]:
     return {path.name: path.read_text(encoding="ascii") for path in (place / ".secrets").iterdir()}
 
 
-def test_an_env_file_is_read_however_it_was_saved(tmp_path: Path) -> None:
+def test_env_file_parsing_tolerates_boms_crlf_quotes_and_spaces(tmp_path: Path) -> None:
     lines = [f"{name}={value}" for name, value in SECRETS.items()]
-    wanted = made(tmp_path / "plain", "\n".join(lines).encode() + b"\n")
+    wanted = make_secrets(tmp_path / "plain", "\n".join(lines).encode() + b"\n")
     assert wanted["redis_password"] == "2" * 64 + "\n"
     assert wanted["write_token"] == "4" * 64 + "\n"
     others = {
@@ -67,11 +67,11 @@ def test_an_env_file_is_read_however_it_was_saved(tmp_path: Path) -> None:
         "single-quotes": "\n".join(f"{name}='{value}'" for name, value in SECRETS.items()).encode(),
         "spaces": "\n".join(f" export {name} = {value}  # mine" for name, value in SECRETS.items()).encode(),
     }
-    assert {name for name, env in others.items() if made(tmp_path / name, env) != wanted} == set()
+    assert {name for name, env in others.items() if make_secrets(tmp_path / name, env) != wanted} == set()
 
 
 def test_the_containers_can_read_what_is_mounted_from_a_private_checkout(tmp_path: Path) -> None:
-    made(tmp_path, "\n".join(f"{name}={value}" for name, value in SECRETS.items()).encode())
+    make_secrets(tmp_path, "\n".join(f"{name}={value}" for name, value in SECRETS.items()).encode())
     mounted = set(re.findall(r"(?:\./|file: )([\w./]+)(?::/|})", (APP / "compose.yaml").read_text(encoding="utf-8")))
     assert {"compose/redis", ".secrets/api_tokens"} <= mounted
     for top in mounted:
@@ -81,12 +81,12 @@ def test_the_containers_can_read_what_is_mounted_from_a_private_checkout(tmp_pat
     assert (tmp_path / ".secrets").stat().st_mode & 0o077 == 0
 
 
-def test_an_env_file_in_another_encoding_is_refused_with_the_cure(tmp_path: Path) -> None:
+def test_a_utf16_env_file_is_rejected_with_advice(tmp_path: Path) -> None:
     with pytest.raises(AssertionError, match="save it as UTF-8"):
-        made(tmp_path, "\n".join(f"{name}={value}" for name, value in SECRETS.items()).encode("utf-16"))
+        make_secrets(tmp_path, "\n".join(f"{name}={value}" for name, value in SECRETS.items()).encode("utf-16"))
 
 
-def test_the_lock_names_no_index_and_has_hashes() -> None:
+def test_requirements_files_have_hashes_and_no_index_url() -> None:
     for name in ("requirements.txt", "requirements-build.txt"):
         lock = (APP / name).read_text(encoding="utf-8")
         assert "://" not in lock

@@ -1,4 +1,4 @@
-"""What is published must be true: OpenAPI against routes and errors, imports one way, scripts complete, the CLI."""
+"""Structural checks: OpenAPI error codes, import rules, Lua script loading, metrics and the CLI."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ def test_each_script_is_loaded_complete_and_has_its_shebang() -> None:
     for path in (PACKAGE / "nodes/lua").glob("[a-z]*.lua"):
         script = scripts.load(path.stem)
         assert script.source.startswith(b"#!lua")
-        # Only what must work on a node that cannot write any more is declared as reading; replicas answer it too.
+        # Only scripts that must run on a node that cannot write are declared read-only, since replicas run those too.
         reading = path.stem in ("region_compare_page", "region_compare_some")
         assert (b"no-writes" in script.source.split(b"\n")[0]) == reading
         assert b"-- include" not in script.source
@@ -82,7 +82,9 @@ def test_all_series_exist_from_the_start() -> None:
     assert "_created" not in text
 
 
-def test_hash_token(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> None:
+def test_hash_token_prints_a_digest_and_rejects_short_tokens(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
     monkeypatch.setattr("sys.stdin", io.StringIO("boss-token-00000001\n"))
     assert cli.main(["hash-token"]) == 0
     assert re.fullmatch(r"[0-9a-f]{64}\n", capsys.readouterr().out)

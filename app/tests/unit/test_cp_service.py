@@ -21,12 +21,12 @@ NAMES = ("a", "b", "c")
 
 
 class Nodes:
-    """Node a is gone, c is raised while a value is being stored, and b only after some more looks at the guards."""
+    """Node a is down. The epoch rises on c during the store, and on b only after ``polls`` guard refreshes."""
 
     names, full = NAMES, ()
 
-    def __init__(self, looks: int) -> None:
-        self.guards, self.left = GuardBook("east", NAMES), looks
+    def __init__(self, polls: int) -> None:
+        self.guards, self.left = GuardBook("east", NAMES), polls
         self.held = {name: Guard(MEMBER, "east", name, 1, 1, "") for name in ("b", "c")}
         for name in NAMES:  # a is remembered as it was last seen
             self.guards.learn(name, Guard(MEMBER, "east", name, 1, 1, ""))
@@ -69,20 +69,20 @@ class Registers:
             done(NotDone("another guard", certain=True))
 
 
-def write(looks: int, monkeypatch: pytest.MonkeyPatch) -> Any:
+def write(polls: int, monkeypatch: pytest.MonkeyPatch) -> Any:
     monkeypatch.setattr(service, "RedisRegisters", Registers)
-    return service.CpService(cast(Any, Nodes(looks)), timeout_sec=0.5).write("key", "value")
+    return service.CpService(cast(Any, Nodes(polls)), timeout_sec=0.5).write("key", "value")
 
 
-def test_it_waits_until_enough_nodes_have_the_new_epoch(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_write_waits_until_a_quorum_has_the_new_epoch(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(
         service, "time", SimpleNamespace(monotonic=lambda: 0.0, sleep=lambda _: None, time_ns=time.time_ns)
     )
     assert write(20, monkeypatch).acks == ("b", "c")
 
 
-def test_one_that_is_never_raised_ends_at_the_deadline(monkeypatch: pytest.MonkeyPatch) -> None:
-    began = time.monotonic()
+def test_a_write_times_out_if_the_epoch_raise_never_finishes(monkeypatch: pytest.MonkeyPatch) -> None:
+    started = time.monotonic()
     with pytest.raises(OutcomeUnknown):
         write(-1, monkeypatch)
-    assert time.monotonic() - began < 5
+    assert time.monotonic() - started < 5

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from drill_files import at, record, write
-from test_evidence_verdict import good, judged
+from test_evidence_verdict import good, run_report
 
 from holdfast.evidence.history import runs
 from holdfast.evidence.index_page import index_page
@@ -28,7 +28,7 @@ def test_the_rpo_target_limits_the_loss_window(tmp_path: Path, lost: dict, windo
     log = good("cp", "ap", lost=lost, gap=(15, 18))
     for target, expected in ((window - 0.1, 3), (window, 0)):
         link = record(fault={"kind": "link", "at": at(10)}, targets={"rpo_seconds": target})
-        code, result = judged(write(tmp_path / "run", link, log))
+        code, result = run_report(write(tmp_path / "run", link, log))
         assert code == expected
         assert (result["lost_acked_total"], result["loss_window_seconds"], result["rpo_seconds"]) == (2, window, rpo)
     assert f'holdfast_drill_loss_window_seconds{{runbook="dr_failover"}} {window}\n' in textfile(runs(tmp_path))
@@ -44,7 +44,7 @@ def test_an_older_record_has_a_window_only_without_losses_after_the_fault(tmp_pa
 
 @pytest.mark.parametrize("counts", [{"found": 31, "drill": 30, "recovered": 24, "left": 7, "conflict": 6}, {}])
 def test_the_headline_counts_recovered_writes(tmp_path: Path, counts: dict[str, int]) -> None:
-    judged(write(tmp_path, record(runbook="dr_failback", facts={"unreplicated_writes": counts}), good()))
+    run_report(write(tmp_path, record(runbook="dr_failback", facts={"unreplicated_writes": counts}), good()))
     shown = "".join(re.findall(r'id="unreplicated">([^<]*)', (tmp_path / "report.html").read_text()))
     assert [int(number) for number in re.findall(r"\d+", shown)] == [*counts.values()]
 

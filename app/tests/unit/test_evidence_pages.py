@@ -1,4 +1,4 @@
-"""The pages hold what they must, and nothing that was put into a record to harm; index and metrics over many runs."""
+"""The HTML reports, index and metrics: their content, and their escaping of hostile records."""
 
 from __future__ import annotations
 
@@ -64,7 +64,7 @@ class Page(HTMLParser):
 
 
 def evil(value: Any) -> Any:
-    """Every text and every name in a record turned hostile."""
+    """Prefix a record's strings and free-form keys with hostile markup."""
     if isinstance(value, dict):
         return {
             key if key in KEYS else EVIL + key: evil(part) if key not in KEPT else part for key, part in value.items()
@@ -78,13 +78,13 @@ KEPT = {"started", "ended", "verdict", "at", "format", "targets", "aims"}
 KEYS = set(record()) | {"at", "kind"} | set(phase(1, "x", 1, 2)) | {"task"}
 
 
-def made(directory: Path, **more: Any) -> Path:
+def make_report(directory: Path, **more: Any) -> Path:
     write(directory, record(**more), verified(ended(probe("cp", "ap")), {"cp": [8, 17]}))
     main(["evidence", "report", str(directory)])
     return directory
 
 
-def test_a_hostile_record_is_text(tmp_path: Path) -> None:
+def test_markup_in_a_record_is_escaped(tmp_path: Path) -> None:
     of = evil(record(verdict="failed", failed_task="t", aims={"rto_seconds": 3}))
     assert EVIL + "fencing" in of["facts"]
     lines = verified(ended(probe()))
@@ -101,10 +101,10 @@ def test_a_hostile_record_is_text(tmp_path: Path) -> None:
     assert not set(source) & set("\u202e\x00")
 
 
-def test_hostile_names_of_directories(tmp_path: Path) -> None:
+def test_markup_in_directory_names_is_escaped(tmp_path: Path) -> None:
     names = ["a\"onmouseover='x' b", "<b>", "javascript:alert(1)", "ü 100%#?", "\n# HELP x"]
     for name in names:
-        made(tmp_path / name, runbook=EVIL.replace("\ud800", ""))
+        make_report(tmp_path / name, runbook=EVIL.replace("\ud800", ""))
     write(tmp_path / "<i>broken", "{")
     assert main(["evidence", "index", str(tmp_path)]) == 0
     page = Page((tmp_path / "index.html").read_text())
@@ -112,8 +112,7 @@ def test_hostile_names_of_directories(tmp_path: Path) -> None:
     assert "<i>broken" in page.shown
 
 
-def test_the_hostility_would_be_seen() -> None:
-    """Control: what is markup already is not escaped, and the check sees it."""
+def test_negative_control_unescaped_markup_is_detected() -> None:
     Page(tag("p", EVIL)).check()
     with pytest.raises(AssertionError):
         Page(tag("p", Html("<img src=x onerror=y>"))).check()
@@ -123,8 +122,8 @@ def test_the_hostility_would_be_seen() -> None:
     assert text("a\x00\u202eb") == "a\ufffd\ufffdb"
 
 
-def test_what_a_report_shows(tmp_path: Path) -> None:
-    made(tmp_path / "d", reason="Why we did it", aims={"rto_seconds": 30})
+def test_a_report_shows_the_verdict_results_timeline_and_phases(tmp_path: Path) -> None:
+    make_report(tmp_path / "d", reason="Why we did it", aims={"rto_seconds": 30})
     source = (tmp_path / "d/report.html").read_text()
     page = Page(source)
     page.check()
@@ -145,7 +144,9 @@ def test_what_a_report_shows(tmp_path: Path) -> None:
     ("drill", "verdict"),
     [(True, "? Failed: not measured"), (False, "✓ Passed")],
 )
-def test_a_page_without_a_probe(tmp_path: Path, drill: bool, verdict: str) -> None:
+def test_without_a_probe_a_drill_is_shown_as_failed_and_another_run_as_passed(
+    tmp_path: Path, drill: bool, verdict: str
+) -> None:
     write(tmp_path / "d", record(drill=drill))
     main(["evidence", "report", str(tmp_path / "d")])
     page = Page((tmp_path / "d/report.html").read_text())
@@ -154,9 +155,11 @@ def test_a_page_without_a_probe(tmp_path: Path, drill: bool, verdict: str) -> No
 
 
 def several(root: Path) -> Path:
-    made(root / "20260301T100000Z-dr_failover", started=at(1), ended=at(25))
-    made(root / "20260302T100000Z-dr_failover", started=at(86400), ended=at(86500), targets={"rto_seconds": 5})
-    made(root / "20260303T100000Z-dr_failback", runbook="dr_failback", started=at(2 * 86400), ended=at(2 * 86400 + 50))
+    make_report(root / "20260301T100000Z-dr_failover", started=at(1), ended=at(25))
+    make_report(root / "20260302T100000Z-dr_failover", started=at(86400), ended=at(86500), targets={"rto_seconds": 5})
+    make_report(
+        root / "20260303T100000Z-dr_failback", runbook="dr_failback", started=at(2 * 86400), ended=at(2 * 86400 + 50)
+    )
     write(root / "20260304T100000Z-rotate", record(runbook="rotate", drill=False, started=at(3 * 86400)))
     write(root / "20260305T100000Z-dr_failback", record(runbook="dr_failback", started=at(4 * 86400), ended=None))
     write(root / "20260306T100000Z-dr_failover", '{"format": 1, "runbo')
@@ -166,7 +169,7 @@ def several(root: Path) -> Path:
     return root
 
 
-def test_the_index_lists_all_newest_first_also_the_broken(tmp_path: Path) -> None:
+def test_the_index_lists_all_runs_newest_first_including_broken_ones(tmp_path: Path) -> None:
     assert main(["evidence", "index", str(several(tmp_path))]) == 0
     source = (tmp_path / "index.html").read_text()
     page = Page(source)
@@ -190,7 +193,7 @@ def values(lines: str) -> dict[str, float]:
     }
 
 
-def test_metrics_are_of_the_newest_success_and_show_a_newer_failure(tmp_path: Path) -> None:
+def test_metrics_report_the_latest_passed_drill_and_any_later_failure(tmp_path: Path) -> None:
     out = tmp_path / "drills.prom"
     root = several(tmp_path / "evidence")
     assert main(["evidence", "metrics", str(root), "--out", str(out)]) == 0
@@ -225,7 +228,7 @@ def test_a_record_that_says_passed_but_was_never_measured_is_no_success(tmp_path
 
 
 def test_a_runbook_name_cannot_forge_a_metric(tmp_path: Path, capsys: Any) -> None:
-    made(tmp_path / "d", runbook='x"} 1\nholdfast_drill_rto_seconds{runbook="y\\')
+    make_report(tmp_path / "d", runbook='x"} 1\nholdfast_drill_rto_seconds{runbook="y\\')
     capsys.readouterr()
     assert main(["evidence", "metrics", str(tmp_path)]) == 0
     lines = capsys.readouterr().out.splitlines()
@@ -233,14 +236,14 @@ def test_a_runbook_name_cannot_forge_a_metric(tmp_path: Path, capsys: Any) -> No
     assert r'{runbook="x\"} 1\nholdfast_drill_rto_seconds{runbook=\"y\\"}' in "\n".join(lines)
 
 
-def test_an_empty_root_and_a_missing_one(tmp_path: Path, capsys: Any) -> None:
+def test_an_empty_root_is_accepted_and_a_missing_one_is_an_error(tmp_path: Path, capsys: Any) -> None:
     assert main(["evidence", "index", str(tmp_path)]) == 0
     assert "No runs" in (tmp_path / "index.html").read_text()
     assert main(["evidence", "metrics", str(tmp_path / "no")]) == 2
     assert "cannot be listed" in capsys.readouterr().err
 
 
-def test_durations_and_shares() -> None:
+def test_durations_and_percentages_are_formatted_for_display() -> None:
     shown = [duration(s) for s in (None, 0, 0.42, 0.999, 1, 12.04, 99.94, 99.96, 125, 900, 3599.6, 3725)]
     assert shown == ["–", "0 s", "0.42 s", "1 s", "1 s", "12 s", "99.9 s", "1 min 40 s", "2 min 5 s", "15 min", "1 h",
                      "1 h 2 min"]  # fmt: skip
@@ -248,12 +251,12 @@ def test_durations_and_shares() -> None:
 
 
 def test_the_numbers_on_standard_output_are_those_in_the_record(tmp_path: Path, capsys: Any) -> None:
-    made(tmp_path / "d")
-    said = json.loads(capsys.readouterr().out)
+    make_report(tmp_path / "d")
+    output = json.loads(capsys.readouterr().out)
     of = json.loads((tmp_path / "d/record.json").read_text())
     assert {k: of[k] for k in ("verdict", "rto_seconds", "rpo_seconds", "lost_acked_after_fault")} == {
         "verdict": "passed",
-        "rto_seconds": said["rto_seconds"],
-        "rpo_seconds": said["rpo_seconds"],
+        "rto_seconds": output["rto_seconds"],
+        "rpo_seconds": output["rpo_seconds"],
         "lost_acked_after_fault": 1,
     }

@@ -22,7 +22,7 @@ def report(root: Path, first: str = "2025-01-01", last: str = "2025-12-31", code
     return json.loads(path.read_text()) | {"page": path.with_suffix(".html").read_text()}
 
 
-def test_a_year_with_a_missing_quarter(tmp_path: Path) -> None:
+def test_a_quarter_without_a_drill_is_reported_as_a_gap(tmp_path: Path) -> None:
     year(tmp_path)
     found = report(tmp_path)
     assert [(gap["kind"], gap["from"], gap["to"], gap["days"]) for gap in found["gaps"]] == [
@@ -53,7 +53,7 @@ def test_a_year_with_a_missing_quarter(tmp_path: Path) -> None:
         {"runbook": "restore_drill", "drill": False, "arguments": {"host": "a1"}},
     ],
 )
-def test_runs_that_close_no_gap(tmp_path: Path, change: dict[str, Any]) -> None:
+def test_failed_or_partial_tests_do_not_close_a_gap(tmp_path: Path, change: dict[str, Any]) -> None:
     dated(tmp_path, "2025-06-01", **change)
     assert [gap["days"] for gap in report(tmp_path)["gaps"]] == [365, 365]
 
@@ -78,7 +78,9 @@ def test_damaged_and_missing_records_are_listed(tmp_path: Path) -> None:
     assert main(["evidence", "index", str(tmp_path)]) == 0
 
 
-def test_the_monitors_limit_is_reported(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_period_beyond_the_monitors_retention_is_marked_incomplete(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     year(tmp_path)
     monkeypatch.setattr(period, "MONITOR_RUNS", 2)
     assert report(tmp_path, first="2025-12-21")["incomplete_until"] == "2025-12-21"
@@ -92,7 +94,7 @@ def test_an_automatic_failover_is_an_incident_unless_drilled(tmp_path: Path, by:
     assert [(run["kind"], run["seconds"]) for run in report(tmp_path)["runs"]] == [(kind, 14)]
 
 
-def test_records_of_every_release(tmp_path: Path) -> None:
+def test_records_from_every_release_are_readable(tmp_path: Path) -> None:
     """The file has a failed run as each release's callback wrote it, and a drill as that release evaluated it."""
     for day, line in enumerate(Path(__file__).with_name("released_records.jsonl").read_text().splitlines(), 1):
         (run := tmp_path / str(day)).mkdir()

@@ -1,4 +1,4 @@
-"""heads.simple against gunicorn's own parser: what it accepts, the parser understands in the same way."""
+"""Compares fast_path.simple with gunicorn's parser, which must read every accepted request identically."""
 
 from __future__ import annotations
 
@@ -130,15 +130,15 @@ lines = st.one_of(
     body=st.binary(max_size=6),
 )
 @example("POST", "/write/k", "HTTP/1.1", ["Host: x", "Content-Length: 2"], "\r\n", b"abGET /")
-def test_never_understood_in_another_way(
+def test_the_fast_path_never_disagrees_with_gunicorn(
     method: str, target: str, version: str, headers: list[str], end: str, body: bytes
 ) -> None:
     head = end.join([f"{method} {target} {version}", "Host: x", *headers, "", ""])
     assert_same(head.encode("utf-8", "replace") + body)
 
 
-def test_the_comparison_can_fail() -> None:
-    """Negative control: a reader that ignores Transfer-Encoding ends the message elsewhere than the parser."""
+def test_negative_control_a_framing_difference_is_detected() -> None:
+    """A parser that ignores Transfer-Encoding finds a different end of the message."""
     smuggled = POST.replace(b"Content-Length: 3", b"Transfer-Encoding: chunked").replace(b"abc", b"0\r\n\r\n")
     careless = Head("POST", "/write/k", {}, smuggled.index(b"\r\n\r\n") + 4, 0, True)
     _method, _target, _headers, _body, follows, _keep = fully_parsed(smuggled)

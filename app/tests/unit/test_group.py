@@ -1,4 +1,4 @@
-"""Which requests leave as one call, and who hears what of its answer."""
+"""Which requests are grouped into one call, and how its reply is split among them."""
 
 from __future__ import annotations
 
@@ -16,12 +16,12 @@ from holdfast.nodes.guard import Guard
 OURS, OLD = ({node: Guard("member", "r", node, epoch, 1, "first") for node in "ab"} for epoch in (2, 1))
 
 
-def query(key: str, heard: list | None = None, **changes) -> Member:
-    def hear(node, what):
-        if heard is not None:
-            heard.append((key, node, what))
+def query(key: str, replies: list | None = None, **changes) -> Member:
+    def on_reply(node, what):
+        if replies is not None:
+            replies.append((key, node, what))
 
-    return replace(Member(scripts.CP_QUERY, key, ("value",), 1, ("a",), OURS, 1.0, hear, hear), **changes)
+    return replace(Member(scripts.CP_QUERY, key, ("value",), 1, ("a",), OURS, 1.0, on_reply, on_reply), **changes)
 
 
 def sent(*members: Member) -> list[Command]:
@@ -40,13 +40,13 @@ def sizes(commands: list[Command]) -> list[int]:
 
 
 def test_each_node_gets_one_call_and_each_member_its_own_part() -> None:
-    heard = []
-    calls = sent(query("1", heard, to=("a", "b"), deadline=2.0), query("2", heard, to=("a", "b")))
+    replies = []
+    calls = sent(query("1", replies, to=("a", "b"), deadline=2.0), query("2", replies, to=("a", "b")))
     for call, guard in zip(calls, OURS.values(), strict=True):
         assert call.args[2:] == (4, scripts.GUARD, scripts.CP_STATE, "1", "2", *guard.expectation(), "value", "value")
         assert (call.deadline, call.last_deadline) == (1.0, 2.0)
     calls[1].done(Answer([b"OK", b"t1", b"v", b"x", b"t2", b"d", b""]))
-    assert heard == [("1", "b", [b"t1", b"v", b"x"]), ("2", "b", [b"t2", b"d", b""])]
+    assert replies == [("1", "b", [b"t1", b"v", b"x"]), ("2", "b", [b"t2", b"d", b""])]
 
 
 def test_a_call_that_fails_counts_against_its_node_once_for_each_member() -> None:
@@ -56,30 +56,30 @@ def test_a_call_that_fails_counts_against_its_node_once_for_each_member() -> Non
     assert (breaker.allows(), breaker.status(0).failures, breaker.status(10).calls) == (False, 5, 0)
 
 
-def test_what_a_node_leaves_for_later_goes_alone_to_that_node() -> None:
-    heard = []
-    calls = sent(*(query(key, heard, to=("a", "b")) for key in "12"))
+def test_a_request_that_a_node_defers_is_resent_alone_to_that_node() -> None:
+    replies = []
+    calls = sent(*(query(key, replies, to=("a", "b")) for key in "12"))
     calls[1].done(Answer([b"OK", b"t1", b"v", b"large", b"LATER", b"", b""]))
-    assert heard == [("1", "b", [b"t1", b"v", b"large"])]
+    assert replies == [("1", "b", [b"t1", b"v", b"large"])]
     assert [call.args[5:] for call in calls[2:]] == [("2", *OURS["b"].expectation(), "value")]
 
 
 @pytest.mark.parametrize("outcome", [Failed("timeout", False), Failed("oom", True), Answer([b"GUARD", b""])])
-def test_what_befalls_the_call_befalls_all_and_nothing_is_sent_again(outcome) -> None:
-    heard = []
-    calls = sent(query("1", heard), query("2", heard))
+def test_a_failed_call_fails_all_its_members_without_a_retry(outcome) -> None:
+    replies = []
+    calls = sent(query("1", replies), query("2", replies))
     calls[0].done(outcome)
-    assert (heard, len(calls)) == ([("1", "a", outcome), ("2", "a", outcome)], 1)
+    assert (replies, len(calls)) == ([("1", "a", outcome), ("2", "a", outcome)], 1)
 
 
 @pytest.mark.parametrize(
     "other", [{"voters": OLD}, {"script": scripts.CP_STORE}, {"size": MAX_MEMBER_BYTES + 1}, {"to": ("b",)}]
 )
-def test_who_goes_alone(other) -> None:
+def test_incompatible_or_large_requests_are_not_grouped(other) -> None:
     assert sorted(sizes(sent(query("1"), query("2", **other), query("3")))) == [1, 2]
 
 
-def test_a_group_has_a_bound() -> None:
+def test_group_size_is_limited() -> None:
     assert sizes(sent(*(query(str(n)) for n in range(2 * MAX_MEMBERS + 1)))) == [MAX_MEMBERS, MAX_MEMBERS, 1]
 
 

@@ -27,7 +27,7 @@ def test_the_stored_form_round_trips(stored, kind, version):
 
 
 @pytest.mark.parametrize("stored", ["", "x", "v ", "v e=", "v e=soon", "v l=", "v x=1", b"\xff"])
-def test_anything_else_is_refused(stored):
+def test_a_malformed_kind_is_rejected(stored):
     with pytest.raises(ValueError):  # noqa: PT011
         kinds.parse(stored)
 

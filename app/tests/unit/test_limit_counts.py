@@ -1,4 +1,4 @@
-"""The shared counters without a network: the nodes are tables that keep the script's rule (the larger count stays)."""
+"""Shared rate limit counters, on fake nodes that keep the larger count as limit_count.lua does."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ class FakeNodes:
 
 
 def known(counts: LimitCounts, name: str) -> int:
-    """What the counter is at, without counting."""
+    """The counter's current total, without incrementing it."""
     count = counts._counts.get(name)
     return 0 if count is None or count.over(time.monotonic()) else count.mine + count.others
 
@@ -52,7 +52,7 @@ def make(nodes: FakeNodes, secret: bytes = b"s" * 32) -> LimitCounts:
     return LimitCounts(nodes, "cp", secret, 0.2)  # type: ignore[arg-type]
 
 
-def test_all_processes_choose_the_same_node_and_only_its_counters_move() -> None:
+def test_processes_agree_on_a_node_and_removing_one_moves_only_its_counters() -> None:
     keys = [f"k{i}" for i in range(300)]
     before = {k: choose(k, ["a", "b", "c"]) for k in keys}
     assert {k: choose(k, ["c", "b", "a"]) for k in keys} == before
@@ -116,7 +116,7 @@ class Clocks:
         monkeypatch.setattr(time, "time", lambda: self.wall)
         monkeypatch.setattr(time, "monotonic", lambda: self.monotonic)
 
-    def go_on(self, seconds: float) -> None:
+    def advance(self, seconds: float) -> None:
         self.wall += seconds
         self.monotonic += seconds
 
@@ -129,20 +129,20 @@ def clocks(monkeypatch: pytest.MonkeyPatch) -> Clocks:
     return Clocks(monkeypatch)
 
 
-def test_a_window_ends(clocks: Clocks) -> None:
+def test_a_counter_resets_when_its_window_ends(clocks: Clocks) -> None:
     one = make(FakeNodes())
     one.add("x", 60)
     left = one.ends("x") - clocks.wall
     assert 0 < left <= 60
-    clocks.go_on(left - 0.001)
+    clocks.advance(left - 0.001)
     assert one.add("x", 60) == 2
-    clocks.go_on(0.001)
+    clocks.advance(0.001)
     assert known(one, "x") == 0
     assert one.add("x", 60) == 1
     assert one.ends("x") == pytest.approx(clocks.wall + 60, abs=0.01)
 
 
-def test_a_wall_clock_that_steps_back_keeps_nobody_longer(clocks: Clocks) -> None:
+def test_a_backward_clock_step_does_not_extend_a_window(clocks: Clocks) -> None:
     nodes = FakeNodes()
     one, two = make(nodes), make(nodes)
     for counts in (one, two):
@@ -152,7 +152,7 @@ def test_a_wall_clock_that_steps_back_keeps_nobody_longer(clocks: Clocks) -> Non
     clocks.step(-7 * 3600)
     assert one.ends("x") - clocks.wall == pytest.approx(left), "Retry-After stays true"
     assert one.add("x", 3600) == 51, "the window goes on"
-    clocks.go_on(left)
+    clocks.advance(left)
     for counts in (one, two):
         assert known(counts, "x") == 0
         assert counts.add("x", 3600) == 1
@@ -163,15 +163,15 @@ def test_a_wall_clock_that_steps_back_keeps_nobody_longer(clocks: Clocks) -> Non
     assert nodes.longest <= 3600_000 + rate_counts.LINGER_MS
 
 
-def test_a_window_that_is_repeated_does_not_find_its_old_counts(clocks: Clocks) -> None:
+def test_a_window_repeated_after_a_clock_step_starts_from_zero(clocks: Clocks) -> None:
     nodes = FakeNodes()
     one, two = make(nodes), make(nodes)
     for counts in (one, two):
         counts.add("x", 3600, 50)
         counts.sync()
-    clocks.go_on(one.ends("x") - clocks.wall - 1)
+    clocks.advance(one.ends("x") - clocks.wall - 1)
     clocks.step(-600)
-    clocks.go_on(1)
+    clocks.advance(1)
     for _ in range(2):
         for counts in (one, two):
             counts.add("x", 3600)
@@ -230,7 +230,7 @@ def test_many_addresses_do_not_reset_the_limit_of_a_token() -> None:
 
 
 @pytest.mark.usefixtures("small")
-def test_an_address_that_was_dropped_finds_its_count_on_the_node() -> None:
+def test_an_evicted_address_recovers_its_count_from_the_node() -> None:
     nodes = FakeNodes()
     one = make(nodes)
     address = f"{rate_counts.ADDRESS}203.0.113.9/global/100/1/hour"

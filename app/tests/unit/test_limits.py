@@ -1,4 +1,4 @@
-"""Whom a request without a token is counted for."""
+"""How clients without a token are identified for rate limiting."""
 
 from __future__ import annotations
 
@@ -21,5 +21,5 @@ from holdfast.server.rate_limits import network_of
         ("not:an:address", "not:an:address"),
     ],
 )
-def test_an_ipv6_client_is_its_network(address: str, network: str) -> None:
+def test_ipv6_clients_are_identified_by_their_64_bit_prefix(address: str, network: str) -> None:
     assert network_of(address) == network

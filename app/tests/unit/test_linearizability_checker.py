@@ -23,11 +23,11 @@ FIRST = Op(0, 1, "write", "a", None, "1")
         ([expiry("a", 5), Op(6, 7, "read", None), Op(8, 9, "read", "a")], False),
     ],
 )
-def test_known_histories(rest, expected):
+def test_known_histories_get_the_expected_verdict(rest, expected):
     assert linearizable([FIRST, *rest]) == expected
 
 
-def test_its_shortcuts_agree_with_trying_every_order():
+def test_the_checker_agrees_with_a_brute_force_search():
     rnd, found = Random(1), []
     for _ in range(400):
         history = [_random_op(rnd, f"v{number}") for number in range(5)]

@@ -1,4 +1,4 @@
-"""The link to one node, against a node of a few lines: deadlines of its own for each batch, and a bounded queue."""
+"""NodeLink against a minimal fake node: per-batch deadlines and the bounded queue."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ LARGE = b"v" * 8_000_000
 
 
 class Node:
-    """Answers every command with OK. ``busy``: seconds it rests before it reads on, once it has seen a byte."""
+    """Replies OK to every command. ``busy``: seconds to stall before reading, once data has arrived."""
 
     def __init__(self) -> None:
         self.listener = socket.create_server(("127.0.0.1", 0))
@@ -70,8 +70,8 @@ def test_a_batch_is_sent_under_its_own_deadline(node: Node) -> None:
     link.stop()
 
 
-def test_large_commands_wait_for_a_node_up_to_a_bound(node: Node) -> None:
-    link = link_to(node)  # not started: a node that takes nothing
+def test_queued_large_commands_are_limited_by_size(node: Node) -> None:
+    link = link_to(node)  # not started, so the queue never drains
     outcomes: list[Answer | Failed] = []
     for _ in range(MAX_QUEUE_BYTES // len(LARGE) + 2):
         link.submit(plain_command(("SET", "k", LARGE), time.monotonic() + 60, outcomes.append))
@@ -85,7 +85,7 @@ def test_large_commands_wait_for_a_node_up_to_a_bound(node: Node) -> None:
     link.stop()
 
 
-def test_nobody_waits_for_a_slot_for_ever() -> None:
+def test_waiting_for_a_slot_times_out() -> None:
     slots, started = _Slots(1, 0.05), time.monotonic()
     with slots, pytest.raises(_Busy), slots:
         pass

@@ -23,7 +23,7 @@ class Wire:
         self.submit("hello")
         self.accept("hello")
         self.node.sendall(b"+OK\r\n")
-        self.heard(1)
+        self.results(1)
 
     def accept(self, first):
         self.node, self.reader = self.listener.accept()[0], hiredis.Reader()
@@ -47,7 +47,7 @@ class Wire:
             self.reader.feed(data)
         return command[0].decode()
 
-    def heard(self, count):
+    def results(self, count):
         return dict(self.outcomes.get(timeout=20) for _ in range(count))
 
 
@@ -71,33 +71,33 @@ def test_a_command_does_not_wait_for_earlier_replies(wire):
         while not wire.link._polling:
             time.sleep(0.001)
     wire.node.sendall(b":1\r\n:2\r\n:3\r\n")
-    assert wire.heard(3) == {"a": Answer(1), "b": Answer(2), "c": Answer(3)}
+    assert wire.results(3) == {"a": Answer(1), "b": Answer(2), "c": Answer(3)}
 
 
-def test_a_batch_times_out_by_itself_and_its_late_reply_goes_to_nobody(wire):
+def test_one_batch_can_time_out_alone_and_its_late_reply_is_discarded(wire):
     wire.send("a", 1.5)
     wire.send("b")
-    assert wire.heard(1) == {"a": LOST}
+    assert wire.results(1) == {"a": LOST}
     wire.node.sendall(b":1\r\n:2\r\n")
-    assert wire.heard(1) == {"b": Answer(2)}
+    assert wire.results(1) == {"b": Answer(2)}
 
 
 def test_a_broken_connection_leaves_every_batch_uncertain_and_repeats_none(wire):
     wire.send("a")
     wire.send("b")
     wire.node.close()
-    assert wire.heard(2) == dict.fromkeys("ab", Failed("reset", False))
+    assert wire.results(2) == dict.fromkeys("ab", Failed("reset", False))
 
 
 def test_a_hanging_node_is_sent_no_more_and_loses_its_connection(wire, monkeypatch):
     monkeypatch.setattr(link, "OVERLAP_UNTIL_SEC", 0.0)
     wire.send("a", 1.0)
     wire.submit("b")
-    assert (wire.received(), wire.heard(1)) == (None, {"a": LOST})
+    assert (wire.received(), wire.results(1)) == (None, {"a": LOST})
     wire.node.close()
     wire.accept("b")
     wire.node.sendall(b":2\r\n")
-    assert wire.heard(1) == {"b": Answer(2)}
+    assert wire.results(1) == {"b": Answer(2)}
 
 
 def test_an_unknown_script_is_loaded_once_and_all_its_calls_are_repeated_together(wire):
@@ -106,4 +106,4 @@ def test_an_unknown_script_is_loaded_once_and_all_its_calls_are_repeated_togethe
     wire.node.sendall(b"-NOSCRIPT\r\n-NOSCRIPT\r\n:3\r\n")
     assert [wire.received() for _ in range(3)] == ["SCRIPT", "a", "b"]
     wire.node.sendall(b"+sha\r\n:1\r\n-NOSCRIPT\r\n")
-    assert wire.heard(3) == {"a": Answer(1), "b": link.NO_SCRIPT, "c": Answer(3)}
+    assert wire.results(3) == {"a": Answer(1), "b": link.NO_SCRIPT, "c": Answer(3)}

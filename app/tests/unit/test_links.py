@@ -1,4 +1,4 @@
-"""Many questions at once, and procedures of many rounds."""
+"""``gather`` and ``drive``: concurrent requests and multi-round procedures."""
 
 from __future__ import annotations
 
@@ -11,24 +11,24 @@ import pytest
 from holdfast.nodes.links import drive, gather
 
 
-def test_answers_come_in_the_order_of_the_questions_and_late_ones_are_named() -> None:
+def test_gather_keeps_request_order_and_marks_late_results() -> None:
     timers: list[threading.Timer] = []
 
     def ask(seconds: float, done: Callable[[str], None]) -> None:
         timers.append(threading.Timer(seconds, done, [f"after {seconds}"]))
         timers[-1].start()
 
-    began = time.monotonic()
-    assert gather(ask, [0.2, 60, 0.0], began + 0.1, "late") == ["after 0.2", "late", "after 0.0"]
-    assert time.monotonic() - began < 30
+    started = time.monotonic()
+    assert gather(ask, [0.2, 60, 0.0], started + 0.1, "late") == ["after 0.2", "late", "after 0.0"]
+    assert time.monotonic() - started < 30
     timers[1].cancel()
 
 
-def test_nothing_asked_is_nothing_waited_for() -> None:
+def test_gather_without_requests_returns_immediately() -> None:
     assert gather(lambda _question, _done: None, [], time.monotonic() + 60, "late") == []
 
 
-def test_a_procedure_is_driven_to_its_end_and_its_errors_come_out() -> None:
+def test_drive_returns_the_generators_result_and_propagates_its_errors() -> None:
     def doubled_until(limit: int) -> Generator[int, int, str]:
         value = 1
         while value < limit:

@@ -31,7 +31,7 @@ def test_a_hostile_key_stays_one_line_and_no_level_silences_the_audit(stream: io
     assert entry["key"] == 'a\r\n{"event":"FORGED"}\u2028'
 
 
-def test_pseudonyms_are_stable_and_hide(stream: io.StringIO) -> None:
+def test_pseudonyms_are_stable_and_hide_keys_and_addresses(stream: io.StringIO) -> None:
     audit = Audit("s" * 32, True)
     audit.record("CP_READ", key="alice@example.org", client="10.0.0.1")
     assert "alice" not in stream.getvalue()

@@ -10,7 +10,7 @@ from holdfast.telemetry.logs import JsonLines
 SECOND = 1777630499
 
 
-def test_what_is_written_can_be_read():
+def test_every_timestamp_format_that_holdfast_writes_can_be_parsed():
     assert moments.shown(SECOND + 0.9) == "2026-05-01T10:14:59Z"
     assert moments.from_stamp(moments.stamp(SECOND + 0.125) + "-abcdef") == pytest.approx(SECOND + 0.125)
     audit_line = JsonLines("audit", {}).line(SECOND + 0.9, "INFO", "CP_WRITE", {})
@@ -45,7 +45,7 @@ def test_what_is_written_can_be_read():
         "1777630499750000000",
     ],
 )
-def test_the_usual_forms_mean_the_same_second(text):
+def test_common_timestamp_formats_parse_to_the_same_second(text):
     assert moments.parse(text) == SECOND
 
 
@@ -76,12 +76,12 @@ def test_seconds_may_be_left_out():
         ],
     ],
 )
-def test_what_is_ambiguous_is_refused_with_the_reason(text, why):
+def test_an_ambiguous_timestamp_is_rejected_with_the_reason(text, why):
     with pytest.raises(ValueError, match=why):
         moments.parse(text)
 
 
-def test_commands_refuse_it_with_an_example(capsys):
+def test_commands_reject_a_bad_timestamp_with_an_example(capsys):
     with pytest.raises(Refused, match="2026-05-01T10:14:59Z"):
         backup_command._target_time("yesterday", [])
     with pytest.raises(SystemExit):

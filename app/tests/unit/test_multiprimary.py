@@ -38,7 +38,9 @@ def test_staleness_is_lag_and_unknown_is_not_zero() -> None:
         (Position("i", 5, 1), "i", 7, [], Next.FULL_MERGE),
     ],
 )
-def test_judge(cursor: Position | None, incarnation: str, head: int, sequences: list[int], expected: Next) -> None:
+def test_a_gap_or_a_new_incarnation_triggers_a_full_merge(
+    cursor: Position | None, incarnation: str, head: int, sequences: list[int], expected: Next
+) -> None:
     assert next_action(cursor, incarnation, head, sequences) is expected
 
 
@@ -49,7 +51,7 @@ def test_trim_only_behind_the_slowest_known_peer() -> None:
     assert trim_point("i", []) == 0
 
 
-def test_unmet_session_writes() -> None:
+def test_unmet_names_the_origins_whose_session_writes_are_missing() -> None:
     session = Session({"a": ("ia", 3), "b": ("ib", 5)})
     peers = {"b": Position("ib", 5, 1)}
     assert unmet(session, "a", "ia", 3, peers) == set()
@@ -59,7 +61,7 @@ def test_unmet_session_writes() -> None:
     assert unmet(session, "a", "ia", 3, {"b": Position("dead", 9, 1)}) == {"b"}
 
 
-def test_a_batch_told_by_its_ends_and_count_is_judged_like_its_numbers() -> None:
+def test_gaps_are_detected_from_a_batchs_first_last_and_count() -> None:
     cursor = Position("i", 4, None)
     assert next_action(cursor, "i", 9, between(5, 7, 3)) is Next.APPLY
     assert next_action(cursor, "i", 9, between(5, 8, 3)) is Next.FULL_MERGE, "one is missing in between"

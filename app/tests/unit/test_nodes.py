@@ -50,7 +50,7 @@ def ask(nodes: Nodes, node: str, outcome: Answer | Failed, times: int) -> list[A
 
 
 def test_a_full_node_refuses_and_its_breaker_stays_closed(nodes: Nodes) -> None:
-    """It still answers reads, which the breaker would keep away."""
+    """A full node still serves reads, which an open breaker would block."""
     assert ask(nodes, "a", Failed("oom", True), 50) == [Failed("oom", True)] * 50
     status = nodes.breakers["a"].status(time.monotonic())
     assert (status.state, status.calls, status.failures) == (State.CLOSED, 50, 0)
@@ -58,7 +58,7 @@ def test_a_full_node_refuses_and_its_breaker_stays_closed(nodes: Nodes) -> None:
 
 
 @pytest.mark.parametrize("reason", ["timeout", "reset", "misconf", "loading", "auth", "protocol"])
-def test_every_other_failure_counts(nodes: Nodes, reason: str) -> None:
+def test_failures_other_than_oom_open_the_breaker(nodes: Nodes, reason: str) -> None:
     got = ask(nodes, "a", Failed(reason, True), 50)
     assert nodes.breakers["a"].state is State.OPEN
     assert got[-1] == Failed("breaker_open", True)

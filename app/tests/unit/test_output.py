@@ -1,4 +1,4 @@
-"""Standard output that nobody reads: nothing waits for it, audit lines are kept, the others are bounded and counted."""
+"""With blocked standard output, writes never block, audit lines are kept, and dropped log lines are counted."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def as_reopened(fd: int, _monkeypatch: pytest.MonkeyPatch) -> Output:
 
 
 def as_another_users(fd: int, monkeypatch: pytest.MonkeyPatch) -> Output:
-    """A pipe that cannot be opened anew."""
+    """Simulate a pipe that cannot be reopened through /proc."""
 
     def refuse(*_args: object) -> int:
         raise PermissionError
@@ -38,7 +38,7 @@ class Pipe:
         self.open = {reader, writer}
 
     def read(self, size: int = 65536) -> bytes:
-        """What is there, or nothing: who waits for a thread must not wait here."""
+        """Return the available bytes, or b"", without blocking for long."""
         ready, _, _ = select.select([self.reader], [], [], 0.02)
         return os.read(self.reader, size) if ready else b""
 
@@ -82,13 +82,13 @@ def fill(out: Output, stream: str = "audit", limit: int = 40_000) -> int:
 
 
 def test_no_audit_line_is_lost_and_the_order_stays(out: Output, pipe: Pipe) -> None:
-    began = time.monotonic()
+    started = time.monotonic()
     count = fill(out)
     assert count > AUDIT_ROOM // len(LINE), "the room, and what the pipe itself holds"
     assert not out.ready(0.0)
-    for i in range(1000):  # those that had begun
+    for i in range(1000):  # requests already in flight
         out.write("audit", f"{count + i:09d}{LINE[9:]}")
-    assert time.monotonic() - began < 30
+    assert time.monotonic() - started < 30
     got = pipe.read_all(out).decode().splitlines()
     assert [int(line[:9]) for line in got] == list(range(count + 1000))
     assert out.ready(0.0)
@@ -121,26 +121,26 @@ def test_a_request_waits_for_room(out: Output, pipe: Pipe) -> None:
     assert answers == [True]
 
 
-def test_what_happened_is_told_when_it_is_read_again(pipe: Pipe) -> None:
-    out, told = Output(pipe.writer), []
-    out.start(told.append)
+def test_a_blockage_is_reported_when_output_resumes(pipe: Pipe) -> None:
+    out, reports = Output(pipe.writer), []
+    out.start(reports.append)
     out.write("audit", LINE)
     time.sleep(0.05)
-    assert told == [], "nothing to tell of a line that was taken"
+    assert reports == [], "nothing to tell of a line that was taken"
     fill(out)
     assert not out.ready(0.0)
-    while not told:
+    while not reports:
         pipe.read()
-    assert (told[0]["refused"], told[0]["dropped"]) == (1, {"log": 0, "audit": 0})
+    assert (reports[0]["refused"], reports[0]["dropped"]) == (1, {"log": 0, "audit": 0})
 
 
-def test_a_reader_that_is_gone_is_waited_for_too(out: Output, pipe: Pipe) -> None:
+def test_lines_are_buffered_when_the_reader_is_gone(out: Output, pipe: Pipe) -> None:
     pipe.close(pipe.reader)
     out.write("audit", LINE)
     assert out.waiting == len(LINE)
 
 
-def test_flags_of_the_descriptor_itself_stay(out: Output, pipe: Pipe) -> None:
+def test_the_descriptors_flags_are_not_changed(out: Output, pipe: Pipe) -> None:
     """They are shared with other processes, such as a shell."""
     assert os.get_blocking(pipe.writer)
 
@@ -156,7 +156,7 @@ def test_a_file_is_appended_to(tmp_path: Path) -> None:
     assert path.read_text() == "before\n" + LINE + "other\n" + LINE
 
 
-def test_a_child_does_not_send_what_its_parent_holds(pipe: Pipe) -> None:
+def test_a_forked_child_does_not_write_its_parents_buffer(pipe: Pipe) -> None:
     out = Output(pipe.writer)
     fill(out)
     pid = os.fork()
@@ -166,14 +166,14 @@ def test_a_child_does_not_send_what_its_parent_holds(pipe: Pipe) -> None:
     assert out.waiting > 0
 
 
-def test_what_is_lost_at_the_end_is_said(pipe: Pipe, capfd: pytest.CaptureFixture[str]) -> None:
+def test_lines_lost_at_exit_are_reported_on_stderr(pipe: Pipe, capfd: pytest.CaptureFixture[str]) -> None:
     out = Output(pipe.writer)
     fill(out)
     out.finish(0.1)
     assert " audit and 0 log lines lost" in capfd.readouterr().err
 
 
-def test_control_a_plain_write_waits(pipe: Pipe) -> None:
+def test_negative_control_a_plain_write_blocks(pipe: Pipe) -> None:
     """Why ``sender`` is needed."""
     stuck = threading.Thread(target=lambda: [os.write(pipe.writer, LINE.encode()) for _ in range(8000)])
     stuck.start()

@@ -1,4 +1,4 @@
-"""Whether changed zones are worse: each rule with a case that it catches, and the nearest one that it lets pass."""
+"""The canary check. Each rule has a case that fails it and a borderline case that passes."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from holdfast.probe.report import NoRun
 
 
 class Zones(Lines):
-    """Like `Lines`, for the zones a and b on both faces: a hundred writes and as many reads of each."""
+    """A log for zones a and b in both modes, each with 100 writes and 100 reads."""
 
     def __init__(self, **more: dict[str, Any]) -> None:
         """``more``: by zone, how many of its requests are `failed`, `slow` or `wrong`, and its `stale_ms`."""
@@ -29,8 +29,8 @@ class Zones(Lines):
         for seq in range(1, 101):
             outcome = "unavailable" if seq <= failed else "ok"
             self.write(seq, float(seq), outcome, 0.4 if seq > 100 - slow else 0.02, mode)
-            told = {"staleness_ms": stale_ms} if mode == "ap" else {}
-            self.read(100, -1 if seq <= wrong else 100, 100.0 + seq, mode=mode, **told)
+            result = {"staleness_ms": stale_ms} if mode == "ap" else {}
+            self.read(100, -1 if seq <= wrong else 100, 100.0 + seq, mode=mode, **result)
         for record in self.records[-200:]:
             assert record is not None
             record |= {"zone": zone, "writer": f"{zone}-{mode}"}
@@ -52,11 +52,13 @@ def verdict(now: Zones, zones: tuple[str, ...] = ("a",), before: Zones | None = 
         ({"wrong": 1}, {"wrong": 1}, ""),
     ],
 )
-def test_what_fails_is_sure(a: dict[str, Any], b: dict[str, Any], worse: str) -> None:
+def test_more_failures_or_violations_are_a_conclusive_regression(
+    a: dict[str, Any], b: dict[str, Any], worse: str
+) -> None:
     found = verdict(Zones(a=a, b=b))
     assert (len(found.worse), found.sure) == ((2, True) if worse else (0, False))
-    for said, mode in zip(found.worse, ("AP", "CP"), strict=False):
-        assert said.startswith(f"{mode}: {worse}")
+    for output, mode in zip(found.worse, ("AP", "CP"), strict=False):
+        assert output.startswith(f"{mode}: {worse}")
 
 
 @pytest.mark.parametrize(
@@ -70,25 +72,27 @@ def test_what_fails_is_sure(a: dict[str, Any], b: dict[str, Any], worse: str) ->
         ({"stale_ms": 2500}, {"stale_ms": 2000}, 0),
     ],
 )
-def test_what_takes_longer_may_be_a_moment_of_the_machine(a: dict[str, Any], b: dict[str, Any], worse: int) -> None:
+def test_higher_latency_or_staleness_is_an_inconclusive_regression(
+    a: dict[str, Any], b: dict[str, Any], worse: int
+) -> None:
     found = verdict(Zones(a=a, b=b))
     assert (len(found.worse), found.sure) == (worse, False)
 
 
-def test_where_all_zones_are_changed_they_are_held_against_those_before() -> None:
+def test_latency_is_compared_with_the_baseline_only_if_all_zones_changed() -> None:
     slow = {"a": {"slow": 10}, "b": {"slow": 10}}
     assert "400 ms, versus 20 ms before" in verdict(Zones(**slow), ("a", "b"), Zones()).worse[0]
     assert not verdict(Zones(**slow), ("a", "b"), Zones(**slow)).worse
     assert not verdict(Zones(**slow), ("a",), Zones()).worse, "the machine has more to do than before"
 
 
-def test_a_change_of_one_zone_that_harms_all_is_seen() -> None:
+def test_the_baseline_reveals_a_change_that_harms_every_zone() -> None:
     all_fail = Zones(a={"failed": 50}, b={"failed": 50})
     assert not verdict(all_fail).worse, "the control: beside the others it looks as good"
     assert "0 of 400 before the change" in verdict(all_fail, before=Zones()).worse[0]
 
 
-def test_a_zone_that_nobody_reached_is_not_as_good() -> None:
+def test_a_zone_with_too_few_requests_does_not_pass() -> None:
     nobody = Zones()
     nobody.records = [line for line in nobody.records if line is None or line.get("zone") != "a"]
     assert verdict(nobody).worse == ("no requests went through the updated zones",)
@@ -102,18 +106,24 @@ def test_a_file_without_a_run_is_refused() -> None:
         stats_by_mode([None], None)
 
 
-def test_the_command_says_it_by_exit_code_and_figures(tmp_path: Any, capsys: pytest.CaptureFixture[str]) -> None:
+def test_the_command_reports_through_its_exit_code_and_statistics(
+    tmp_path: Any, capsys: pytest.CaptureFixture[str]
+) -> None:
     cases = {"good": Zones(), "slow": Zones(a={"slow": 10}), "broken": Zones(a={"failed": 50})}
     for name, zones in cases.items():
         (tmp_path / name).write_text("".join(json.dumps(line) + "\n" for line in zones.records))
 
     def ask(name: str, *more: str) -> tuple[int, str]:
         code = main(["probe", "judge", str(tmp_path / name), "--changed", "a", *more])
-        said = capsys.readouterr()
-        return code, said.out + said.err
+        output = capsys.readouterr()
+        return code, output.out + output.err
 
     assert [ask(name)[0] for name in cases] == [0, 4, 3]
     assert "changed: AP 200 requests, 50 failed, p99 20 ms, 100 ms stale; CP 200" in ask("broken")[1]
-    told = json.loads(ask("slow", "--json", "--before", str(tmp_path / "good"))[1])
-    assert (told["sure"], told["changed"]["cp"]["p99_ms"], told["before"]["cp"]["requests"]) == (False, 400.0, 400)
+    result = json.loads(ask("slow", "--json", "--before", str(tmp_path / "good"))[1])
+    assert (result["sure"], result["changed"]["cp"]["p99_ms"], result["before"]["cp"]["requests"]) == (
+        False,
+        400.0,
+        400,
+    )
     assert "with --before" in ask("good", "--changed", "b")[1]

@@ -1,4 +1,4 @@
-"""Which stale reads a loss explains: those of what is gone, also where a later write covers the trace; no others."""
+"""Which stale reads the report attributes to lost writes, including lost writes that were later overwritten."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ from test_probe_report import healthy
 @pytest.mark.parametrize(
     ("lost", "read_at", "explained"),
     [
-        ([7, 9], 11.0, 1),  # register 8 was acknowledged among those that are gone
+        ([7, 9], 11.0, 1),  # write 8 was acknowledged between the lost writes
         ([6, 7], 11.0, 1),  # right after them
         ([9, 10], 11.0, 1),  # right before them
-        ([2, 3], 11.0, 0),  # the loss was over: nothing explains that 8 was not seen
+        ([2, 3], 11.0, 0),  # the loss ended earlier, so it does not explain missing write 8
         ([7, 9], 8.5, 0),  # stale before the fault
         ([], 11.0, 0),
     ],
@@ -30,16 +30,16 @@ def test_a_lost_register_that_was_written_again_explains_stale_reads(
 @pytest.mark.parametrize(
     ("reads", "explained"),
     [
-        ([(8, 10.6), (0, 11.0)], 0),  # the new side showed it, then not: no loss takes back what was seen after it
+        ([(8, 10.6), (0, 11.0)], 0),  # the new region returned it, so it had survived
         ([(24, 10.6), (0, 11.0)], 0),  # or a later one
-        ([(8, 10.6), (0, 10.605)], 1),  # side by side
-        ([(8, 9.5), (0, 11.0)], 1),  # the last of the old side
+        ([(8, 10.6), (0, 10.605)], 1),  # concurrent reads
+        ([(8, 9.5), (0, 11.0)], 1),  # only the old region returned it
         ([(0, 11.0), (24, 11.5)], 1),
         ([(0, 10.6), (0, 11.0)], 2),
     ],
 )
 @pytest.mark.parametrize("gone", ["superseded", "lost"])
-def test_what_was_seen_after_the_loss_is_not_explained_by_it(
+def test_a_loss_does_not_explain_missing_a_write_that_was_read_after_recovery(
     reads: list[tuple[int, float]], explained: int, gone: str
 ) -> None:
     lines = healthy(10)
@@ -47,12 +47,12 @@ def test_what_was_seen_after_the_loss_is_not_explained_by_it(
         lines.read(8, seen, at)
     states = {"lost": [7, 9], "superseded": []} | {gone: [8] if gone == "superseded" else [7, 8, 9]}
     lines.verified(present=[s for s in range(1, 11) if s not in (7, 8, 9)], **states)
-    reads_said = lines.report()["modes"]["cp"]["reads"]
-    assert reads_said["stale"] == sum(seen == 0 for seen, _ in reads)
-    assert reads_said["stale_of_lost_writes"] == explained
+    counts = lines.report()["modes"]["cp"]["reads"]
+    assert counts["stale"] == sum(seen == 0 for seen, _ in reads)
+    assert counts["stale_of_lost_writes"] == explained
 
 
-def test_where_nothing_was_acknowledged_after_the_loss_it_is_not_over() -> None:
+def test_there_is_no_recovery_until_a_write_is_acknowledged_after_the_loss() -> None:
     lines = healthy(9)
     lines.write(10, 10.0, "timeout")
     lines.read(8, 8, 10.6)

@@ -26,7 +26,7 @@ from holdfast.probe.series import Intervals, Latencies, longest_gap
 from holdfast.server.responses import Found, as_json, failed
 
 
-def test_longest_gap() -> None:
+def test_the_longest_gap_includes_both_ends_of_the_range() -> None:
     assert longest_gap([], 5, 5) is None
     whole = longest_gap([], 0, 10)
     assert whole is not None
@@ -40,7 +40,7 @@ def test_longest_gap() -> None:
     assert (last.start, last.open) == (3, True)
 
 
-def test_percentiles_against_the_exact_ones() -> None:
+def test_percentiles_are_within_one_percent_of_the_exact_values() -> None:
     random = Random(5)
     values = [random.lognormvariate(1, 1.5) for _ in range(5000)]
     latencies = Latencies()
@@ -56,7 +56,7 @@ def test_percentiles_against_the_exact_ones() -> None:
     latencies.add(0.0)
 
 
-def test_covered_time() -> None:
+def test_overlapping_intervals_are_counted_once() -> None:
     covered = Intervals()
     for start, end in ((5, 6), (0, 2), (1, 3)):
         covered.add(start, end)
@@ -79,7 +79,7 @@ def test_layout_gives_every_write_its_key_and_its_own_value() -> None:
 
 
 @pytest.mark.parametrize("value", ["", "x", "abc:a-cp:", "abc:a-cp:9:", "old:a-cp:5:", "abc:b-cp:5:", "abc:a-cp:-5:"])
-def test_foreign_values(value: str) -> None:
+def test_a_value_that_this_run_did_not_write_is_foreign(value: str) -> None:
     assert LAYOUT.seen(LAYOUT.key("a-cp", 5), "a-cp", value) == -1
 
 
@@ -89,7 +89,7 @@ def test_a_register_is_not_written_again_while_a_write_may_be_under_way() -> Non
             assert Layout.registers_for(rate, timeout) * 4 / rate >= 2 * timeout
 
 
-def test_records_round_trip_and_damage() -> None:
+def test_records_round_trip_and_damaged_lines_decode_to_none() -> None:
     assert parse_time(stamp(1772359200.25)) == 1772359200.25
     assert parse_time("1772359200.25") == 1772359200.25
     for wrong in ("yesterday", "2026-03-01T10:00:00", "-5", "nan"):
@@ -100,7 +100,7 @@ def test_records_round_trip_and_damage() -> None:
     assert list(decode([line, '{"type":"x","b', "[]\n", "{}\n"])) == [{"type": "x", "b": 0}, None, None, None]
 
 
-def test_classification() -> None:
+def test_a_read_classifies_a_write_as_present_superseded_or_missing() -> None:
     acks = Acks()
     lines = Lines("ap")
     for seq in (4, 5, 68):
@@ -143,7 +143,7 @@ def whole(data: bytes, step: int) -> object:
 
 
 @pytest.mark.parametrize("step", [1, 3, 1000])
-def test_http_answers(step: int) -> None:
+def test_http_responses_are_parsed_in_any_chunk_size(step: int) -> None:
     head = b"HTTP/1.1 200 OK\r\nX-Session-Token: a.b\r\n"
     plain = whole(b"HTTP/1.1 100 Continue\r\n\r\n" + head + b"Content-Length: 5\r\n\r\nhello", step)
     assert (plain.status, plain.body, plain.reusable) == (200, b"hello", True)  # type: ignore[attr-defined]
@@ -160,12 +160,12 @@ def test_http_answers(step: int) -> None:
 @pytest.mark.parametrize(
     "data", [b"SSH-2.0\r\n\r\n", b"HTTP/1.1 x\r\n\r\n", b"y" * 70000, b"HTTP/1.1 200 OK\r\nContent-Length: x\r\n\r\n"]
 )
-def test_bytes_that_are_no_http(data: bytes) -> None:
+def test_malformed_http_responses_are_rejected(data: bytes) -> None:
     with pytest.raises(BadResponse):
         Parser().feed(data)
 
 
-def test_outcomes() -> None:
+def test_responses_map_to_outcomes() -> None:
     assert outcome(200, {"status": "SUCCESS"}) == "ok"
     assert outcome(200, parse(b"<html>")) == "http_200", "a page that is not the service is not a success"
     assert outcome(503, {"error": {"code": "no_quorum"}}) == "no_quorum"
@@ -178,7 +178,7 @@ def test_outcomes() -> None:
 
 
 @pytest.mark.parametrize(("promised", "declined", "violated"), [(False, 1, 0), (True, 0, 1), (None, 0, 1)])
-def test_a_session_read_of_nothing_is_judged_by_what_the_service_says(
+def test_an_empty_session_read_is_a_violation_unless_the_service_declined_the_guarantee(
     promised: bool | None, declined: int, violated: int
 ) -> None:
     with pytest.raises(NotFound) as missing:
@@ -192,12 +192,12 @@ def test_a_session_read_of_nothing_is_judged_by_what_the_service_says(
 
 
 @pytest.mark.parametrize("url", ["kv:5001", "ftp://kv", "https://u:p@kv", "https://kv/path", "http://:5", "http://h:x"])
-def test_bad_urls(url: str) -> None:
+def test_invalid_target_urls_are_rejected(url: str) -> None:
     with pytest.raises(SettingsError, match="--target"):
         parse_target(f"a={url}", "cp")
 
 
-def test_targets(tmp_path: Path) -> None:
+def test_targets_are_parsed_from_options_and_files(tmp_path: Path) -> None:
     assert parse_target("a/ap=https://kv", "cp").writer == "a-ap"
     assert Url.parse("https://[::1]:8").authority == "[::1]:8"
     assert Url.parse("https://kv").port == 443
@@ -259,12 +259,12 @@ def test_help_has_examples(capsys: pytest.CaptureFixture[str]) -> None:
     assert "holdfast probe run --target" in capsys.readouterr().out
 
 
-PRECEDENCE = """
+REALTIME_SCRIPT = """
 import os, sys, threading
-from holdfast.probe.schedule import precedence
+from holdfast.probe.schedule import request_realtime
 if sys.argv[1:]:
     os.setuid(int(sys.argv[1]))
-got, threads = precedence(), []
+got, threads = request_realtime(), []
 thread = threading.Thread(target=lambda: threads.append(os.sched_getscheduler(0)))
 thread.start()
 thread.join()
@@ -274,8 +274,8 @@ print(got, os.sched_getscheduler(0) & ~os.SCHED_RESET_ON_FORK == os.SCHED_RR, th
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root is given real-time priority")
 @pytest.mark.parametrize(("uid", "told"), [((), "realtime True True"), (("65534",), "normal False True")])
-def test_root_gets_precedence_for_the_main_thread_and_others_go_on_without(uid: tuple[str, ...], told: str) -> None:
+def test_only_root_gets_realtime_scheduling_and_only_for_the_main_thread(uid: tuple[str, ...], told: str) -> None:
     if not uid and subprocess.run(["chrt", "--rr", "1", "true"], check=False).returncode:
         pytest.skip("this cgroup has no real-time budget")
-    done = subprocess.run([sys.executable, "-c", PRECEDENCE, *uid], capture_output=True, text=True, check=True)
+    done = subprocess.run([sys.executable, "-c", REALTIME_SCRIPT, *uid], capture_output=True, text=True, check=True)
     assert done.stdout.strip() == told

@@ -1,4 +1,4 @@
-"""The report's definitions, each with the case that would show a wrong one."""
+"""Tests each definition in the probe's report with a case that a wrong definition would fail."""
 
 from __future__ import annotations
 
@@ -17,9 +17,9 @@ def healthy(count: int = 20, *modes: str) -> Lines:
     return lines
 
 
-def test_a_healthy_run() -> None:
+def test_a_healthy_run_has_full_availability_and_no_losses() -> None:
     lines = healthy()
-    lines.records[0]["cpu_seconds"] = 0.2  # starting is no part of the run
+    lines.records[0]["cpu_seconds"] = 0.2  # startup CPU time is excluded
     lines.read(5, 5, 6.0)
     lines.verified(present=list(range(1, 21)))
     lines.records.append({"type": "end", "m1": 1021.0, "reason": "duration", "cpu_seconds": 1.25, "max_rss_kib": 5})
@@ -99,7 +99,7 @@ def test_never_read_writes_make_the_rpo_a_lower_bound() -> None:
 
 
 def test_rto_counts_surviving_writes_only() -> None:
-    """The old side goes on acknowledging for four seconds what will be lost; then nothing; then the new side."""
+    """The old region acknowledges doomed writes for four seconds. After an outage, the new region serves."""
     lines = Lines()
     for seq, at in enumerate([1, 2, 3, 4, 5, 6, 7, 8, 9, 18, 19, 20], start=1):
         lines.write(seq, float(at))
@@ -128,7 +128,7 @@ def test_superseded_writes_do_not_end_an_outage() -> None:
     assert lines.report(fault=3.5)["modes"]["cp"]["recovery"]["rto_seconds"] == pytest.approx(9.01 - 3.5)
 
 
-def test_an_outage_that_never_ended() -> None:
+def test_an_outage_that_never_ends_is_reported_as_not_recovered() -> None:
     lines = healthy(5)
     for seq in range(6, 40):
         lines.write(seq, float(seq), "no_quorum")
@@ -197,7 +197,7 @@ def register_run() -> tuple[Lines, int, int]:
     return lines, first, second
 
 
-def test_a_cp_register_read() -> None:
+def test_an_older_or_foreign_value_in_a_cp_register_is_a_violation() -> None:
     lines, first, second = register_run()
     lines.read(second, second, 10.0, version="00000068", acked_version="00000068")
     assert lines.report()["modes"]["cp"]["violations"] == 0
@@ -230,7 +230,7 @@ def test_an_unknown_write_that_appears_late_is_legal_unless_its_version_is_older
     assert result["reads"]["late_unknown_writes_seen"] == 1 - violations
 
 
-def test_stale_reads_of_lost_writes_are_told_apart() -> None:
+def test_stale_reads_of_lost_writes_are_counted_separately() -> None:
     lines = healthy(10)
     lines.read(5, 0, 11.0)
     lines.read(6, 0, 11.1)
@@ -248,7 +248,7 @@ def test_stale_reads_of_lost_writes_are_told_apart() -> None:
         ({"stale": False, "staleness_ms": 100}, 0, 1),
     ],
 )
-def test_ap_staleness_is_judged_against_what_the_answer_says(
+def test_ap_staleness_is_a_violation_only_if_understated(
     fields: dict[str, object], admitted: int, understated: int
 ) -> None:
     lines = healthy(5, "ap")
@@ -271,7 +271,9 @@ def test_ap_last_writer_wins_is_not_stale() -> None:
     ("promised", "seen", "declined", "violated"),
     [(True, 5, 0, 0), (True, 0, 0, 1), (None, 0, 0, 1), (False, 0, 1, 0)],
 )
-def test_session_reads(promised: bool | None, seen: int, declined: int, violated: int) -> None:
+def test_a_stale_session_read_is_a_violation_unless_the_guarantee_was_declined(
+    promised: bool | None, seen: int, declined: int, violated: int
+) -> None:
     lines = healthy(5, "ap")
     lines.read(5, seen, 7.0, mode="ap", op="session_read", stale=True, read_your_writes=promised)
     reads = lines.report()["modes"]["ap"]["reads"]
@@ -302,7 +304,7 @@ def test_a_failure_without_a_stall_is_not_excused() -> None:
     assert lines.report()["modes"]["cp"]["operations"]["write"]["failed_while_the_probe_stalled"] == 0
 
 
-def test_modes_are_reported_apart() -> None:
+def test_modes_are_reported_separately() -> None:
     lines = healthy(5, "cp", "ap")
     lines.verified("ap", lost=[3])
     modes = lines.report(fault=5.0)["modes"]
@@ -328,7 +330,7 @@ def test_files_that_are_not_one_run_are_refused() -> None:
         report.add(double[1])
 
 
-def test_a_log_made_by_hand_gives_every_number() -> None:
+def test_a_synthetic_log_gives_the_expected_report() -> None:
     """Ten writes in ten seconds, of which each second, gap, loss, stale read and latency is known."""
     lines = Lines("ap")
     for seq, at, milliseconds in [(1, 0.0, 10), (2, 1.0, 20), (3, 2.0, 30), (5, 4.5, 40), (6, 8.0, 50), (7, 8.5, 1000)]:

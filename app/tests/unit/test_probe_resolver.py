@@ -21,8 +21,10 @@ NAME = "cp.kv.example"
 
 
 class Server(threading.Thread):
-    """Answers every A question with ``addresses`` and ``ttl``, AAAA ones with ``addresses6``; ``code``, ``flags`` as
-    told. ``stray``: an answer to another question is sent first."""
+    """A DNS server that answers A queries with ``addresses`` and AAAA queries with ``addresses6``.
+
+    ``code`` and ``flags`` set the header. ``stray``: first send a response with the wrong id.
+    """
 
     def __init__(self, addresses: list[str], ttl: int = 0) -> None:
         super().__init__(daemon=True)
@@ -51,7 +53,7 @@ class Server(threading.Thread):
 
     def answer(self, packet: bytes, addresses: list[str]) -> bytes:
         kind = struct.unpack(">H", packet[-4:-2])[0]
-        # First an alias: records of another kind are passed over.
+        # Start with a CNAME, which the resolver must skip.
         records = [struct.pack(">3HIH", 0xC00C, 5, 1, self.ttl, 2) + b"\xc0\x0c"] if addresses else []
         for address in addresses:
             data = socket.inet_pton(socket.AF_INET if kind == 1 else socket.AF_INET6, address)
@@ -75,7 +77,7 @@ def make() -> Iterator[type[Server]]:
         server.link.close()
 
 
-def test_both_families_are_found_and_other_records_passed_over(make: type[Server]) -> None:
+def test_a_and_aaaa_records_are_returned_and_others_skipped(make: type[Server]) -> None:
     server = make(["127.0.0.1", "127.0.0.2"])
     server.addresses6 = ["::1"]
     assert Resolver((server.at,))(NAME, 5001) == ["127.0.0.1", "127.0.0.2", "::1"]
@@ -93,7 +95,7 @@ def test_an_answer_is_kept_for_its_ttl_and_not_longer(make: type[Server]) -> Non
     assert resolver(NAME, 5001) == ["127.0.0.2"]
 
 
-def test_a_dead_server_costs_a_second_once(make: type[Server]) -> None:
+def test_a_dead_server_causes_only_one_timeout(make: type[Server]) -> None:
     dead, alive = make(["127.0.0.9"]), make(["127.0.0.1"])
     dead.silent = True
     resolver = Resolver((dead.at, alive.at))
@@ -119,7 +121,7 @@ def test_the_first_server_is_asked_first_and_the_second_not_at_all(make: type[Se
 @pytest.mark.parametrize(
     ("what", "value"), [("code", 5), ("code", 2), ("flags", 0x8600), ("flags", 0x0400), ("cut", 1)]
 )
-def test_a_server_that_cannot_say_is_passed_over(make: type[Server], what: str, value: int) -> None:
+def test_a_server_that_returns_an_error_is_skipped(make: type[Server], what: str, value: int) -> None:
     bad, good = make(["127.0.0.9"]), make(["127.0.0.1"])
     setattr(bad, what, value)
     assert Resolver((bad.at, good.at))(NAME, 1) == ["127.0.0.1"]
@@ -127,7 +129,7 @@ def test_a_server_that_cannot_say_is_passed_over(make: type[Server], what: str, 
         Resolver((bad.at,))(NAME, 1)
 
 
-def test_a_name_that_is_not_there_has_no_address_and_is_looked_up_again(make: type[Server]) -> None:
+def test_a_missing_name_is_not_cached(make: type[Server]) -> None:
     server = make([], ttl=60)
     resolver = Resolver((server.at,))
     for code in (3, 0):
@@ -139,13 +141,13 @@ def test_a_name_that_is_not_there_has_no_address_and_is_looked_up_again(make: ty
     assert resolver(NAME, 1) == ["127.0.0.1"]
 
 
-def test_the_answer_to_another_question_is_not_taken(make: type[Server]) -> None:
+def test_a_response_with_the_wrong_id_is_ignored(make: type[Server]) -> None:
     server = make(["127.0.0.1"])
     server.stray = True
     assert Resolver((server.at,))(NAME, 1) == ["127.0.0.1"]
 
 
-def test_what_a_server_keeps_no_port_for_is_an_error_at_once() -> None:
+def test_a_closed_port_fails_immediately() -> None:
     link = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
     link.bind(("127.0.0.1", 0))
     port = link.getsockname()[1]
@@ -155,13 +157,13 @@ def test_what_a_server_keeps_no_port_for_is_an_error_at_once() -> None:
 
 
 @pytest.mark.parametrize("packet", [b"", b"\0" * 11, b"\0\0\x84\0\0\1\0\1" + b"\0" * 4 + b"\x3f" + b"a" * 20])
-def test_rubbish_is_refused(packet: bytes) -> None:
+def test_malformed_packets_are_rejected(packet: bytes) -> None:
     with pytest.raises(BadReply):
         reply(packet, 1)
 
 
 @pytest.mark.parametrize("name", ["", "a..b", "a" * 64 + ".example", "k\u00e4se.example"])
-def test_names_that_cannot_be_asked_for(name: str) -> None:
+def test_invalid_names_are_rejected(name: str) -> None:
     with pytest.raises(BadReply):
         query(1, name, 1)
 
@@ -178,12 +180,12 @@ def test_servers_are_given_by_address(text: str, address: str, port: int) -> Non
 @pytest.mark.parametrize(
     "text", ["", "ns1.example", "192.0.2.1:", "192.0.2.1:0", "192.0.2.1:65536", "192.0.2.1:x", "[::1]x"]
 )
-def test_wrong_servers_are_named(text: str) -> None:
+def test_an_invalid_resolver_option_is_a_settings_error(text: str) -> None:
     with pytest.raises(SettingsError, match=r"--resolver"):
         make_access((), None, None, 3.0, [text])
 
 
-def test_the_option_reaches_the_clients() -> None:
+def test_the_resolver_option_selects_the_lookup_function() -> None:
     parser = argparse.ArgumentParser()
     add_arguments(parser)
     given = "run --out x --target a=http://cp.kv.example:1 --resolver 192.0.2.1 --resolver 192.0.2.2:54"

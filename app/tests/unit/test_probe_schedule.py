@@ -1,4 +1,4 @@
-"""The open-loop schedule, the watch over own stalls, and the addresses behind a name."""
+"""The open-loop schedule, stall detection and periodic DNS lookups."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ T = TypeVar("T")
 
 
 class Clock(selectors.SelectSelector):
-    """Time that goes on only where an event loop waits, or where a test says so; no stall of the machine is in it."""
+    """A virtual clock that advances only when the event loop waits or a test moves it, so machine load has no effect."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
         super().__init__()
@@ -57,7 +57,7 @@ def test_due_times_are_fixed_and_a_missed_one_is_late_not_left_out(clock: Clock)
     first = clock.run(scenario())
     assert [round(due - first, 6) for due, _ in started] == [round(i / 50, 6) for i in range(40)]
     late = [i for i, (_, late) in enumerate(started) if late]
-    # Due 5 to 24 passed during the stall; those of its last tenth could still be started in time.
+    # Requests 5 to 24 fell due during the stall. Those due in its last LATE_SEC still count as on time.
     assert late == list(range(5, 5 + len(late)))
     assert 0.4 - LATE_SEC - 0.03 < len(late) / 50 < 0.4 - LATE_SEC + 0.03
 
@@ -81,7 +81,7 @@ def test_streams_are_independent_and_stop_ends_them(clock: Clock) -> None:
     assert 9 <= counts[1] <= 11
 
 
-def test_a_stall_is_seen_and_its_absence_too(clock: Clock) -> None:
+def test_a_blocked_event_loop_is_reported_as_a_stall(clock: Clock) -> None:
     stalls: list[tuple[float, float, float]] = []
 
     async def scenario(block: float) -> None:

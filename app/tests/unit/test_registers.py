@@ -92,7 +92,7 @@ def test_deadline_in_phase_one_is_no_quorum_and_in_phase_two_unknown() -> None:
         ((SURE, reg(2), reg(2)), Verdict.SUCCESS),
     ],
 )
-def test_a_store_that_surely_happened_nowhere_is_no_quorum(
+def test_a_failed_store_is_no_quorum_only_if_every_node_definitely_refused(
     replies: tuple[Reply | NotDone, ...], verdict: Verdict
 ) -> None:
     operation = write()
@@ -184,7 +184,7 @@ def test_the_checker_sees_a_stale_read_and_accepts_a_pending_write() -> None:
     assert not linearizable(inversion)
 
 
-def test_the_same_tag_again_after_a_raised_epoch_can_still_succeed_but_never_be_a_refusal() -> None:
+def test_a_repeated_store_can_succeed_but_never_ends_in_no_quorum() -> None:
     operation = write()
     operation.on_reply("a", 1, reg(1))
     operation.on_reply("b", 1, reg(1))
@@ -198,7 +198,7 @@ def test_the_same_tag_again_after_a_raised_epoch_can_still_succeed_but_never_be_
     assert send is not None
     assert isinstance(send.request, Store)
     assert send.request.register == Register(tag(2, "1" * 28), VALUE, "new")
-    operation.on_reply("b", 2, reg(2))  # late, of the first try
+    operation.on_reply("b", 2, reg(2))  # a late reply to the first attempt
     operation.on_reply("b", send.phase, reg(2))
     assert operation.decision is None
     operation.on_reply("c", send.phase, reg(2))

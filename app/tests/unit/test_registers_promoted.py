@@ -1,4 +1,4 @@
-"""Reads of promoted copies that are not settled: all nodes, or a majority that has the present region epoch."""
+"""Reads of unsettled promoted nodes need all nodes, or a majority that shows the current region epoch."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def read(*replies: Reply | NotDone, nodes: tuple[str, ...] = NODES, unsettled: i
     return operation, send
 
 
-def test_a_majority_is_not_enough_and_all_are() -> None:
+def test_an_unsettled_read_waits_for_all_nodes() -> None:
     operation, send = read(reg(1, 1), reg(1, 1))
     assert (operation.decision, send) == (None, None)
     send = operation.on_reply("c", 1, reg(1, 2))
@@ -38,13 +38,13 @@ def test_a_majority_is_not_enough_and_all_are() -> None:
     assert operation.decision.register.value == "1.2"
 
 
-def test_control_settled_copies_need_a_majority() -> None:
+def test_a_settled_read_needs_only_a_majority() -> None:
     operation, _ = read(reg(1, 1), reg(1, 1), unsettled=0)
     assert operation.decision is not None
     assert operation.decision.register.value == "1.1"
 
 
-def test_the_present_epoch_in_a_majority_is_enough() -> None:
+def test_a_majority_suffices_if_its_tag_has_the_current_epoch() -> None:
     operation, _ = read(reg(2, 1), reg(2, 1))
     assert operation.decision is not None
     assert operation.decision.verdict is Verdict.SUCCESS
@@ -55,7 +55,7 @@ def test_the_present_epoch_in_a_majority_is_enough() -> None:
 
 
 @pytest.mark.parametrize("first", [0, 1, 2])
-def test_who_cannot_be_heard_makes_it_no_quorum_at_once(first: int) -> None:
+def test_one_refusal_fails_an_unsettled_read_immediately(first: int) -> None:
     replies: list[Reply | NotDone] = [reg(1, 1), reg(1, 1)]
     replies.insert(first, SURE)
     operation, _ = read(*replies)
@@ -64,14 +64,14 @@ def test_who_cannot_be_heard_makes_it_no_quorum_at_once(first: int) -> None:
     assert "all nodes" in operation.decision.reasons[-1]
 
 
-def test_one_that_is_silent_makes_it_no_quorum_at_the_deadline() -> None:
+def test_one_silent_node_fails_an_unsettled_read_at_the_deadline() -> None:
     operation, _ = read(reg(1, 1), reg(1, 1))
     operation.on_deadline()
     assert operation.decision is not None
     assert operation.decision.verdict is Verdict.NO_QUORUM
 
 
-def test_five_nodes_wait_for_the_present_epoch_beyond_a_majority() -> None:
+def test_with_five_nodes_a_read_waits_past_the_majority_for_a_current_tag() -> None:
     nodes = ("a", "b", "c", "d", "e")
     operation, send = read(reg(1, 1), SURE, reg(1, 1), reg(1, 1), nodes=nodes)
     assert (operation.decision, send) == (None, None)
@@ -80,7 +80,7 @@ def test_five_nodes_wait_for_the_present_epoch_beyond_a_majority() -> None:
     assert isinstance(send.request, Store)
 
 
-def test_a_write_needs_a_majority_only_and_is_above_all_of_before() -> None:
+def test_a_write_needs_only_a_majority_and_gets_the_new_epoch() -> None:
     operation = Write(NODES, 2, "1" * 28, VALUE, "new")
     operation.start()
     operation.on_reply("a", 1, reg(1, 7))

@@ -31,7 +31,7 @@ def env(tmp_path: Path) -> dict[str, str]:
     }
 
 
-def test_defaults(env: dict[str, str]) -> None:
+def test_optional_settings_have_defaults(env: dict[str, str]) -> None:
     loaded = settings.load(env)
     assert str(loaded.listen) == "0.0.0.0:8000"
     assert loaded.node_names == ("db_g1", "db_g2")
@@ -43,7 +43,7 @@ def test_defaults(env: dict[str, str]) -> None:
     assert settings.load(env | {"RELEASE": "3f2a91c2-5b1e0c"}).version == f"{__version__}-3f2a91c2-5b1e0c"
 
 
-def test_the_other_regions_nodes_bear_the_same_names(env: dict[str, str]) -> None:
+def test_peer_nodes_are_matched_by_name(env: dict[str, str]) -> None:
     peers = settings.load(env | {"PEER_NODES": "db_g2=o2:6379,db_g1=o1:6379"}).peers
     assert {n: str(a) for n, a in peers.items()} == {"db_g1": "o1:6379", "db_g2": "o2:6379"}
 
@@ -120,7 +120,7 @@ def test_secrets_are_the_same_however_they_were_saved(env: dict[str, str], save:
     assert settings.load(env) == wanted
 
 
-def test_a_mistake_in_the_tokens_is_named_by_its_line() -> None:
+def test_invalid_token_json_is_reported_with_its_line_number() -> None:
     with pytest.raises(SettingsError, match=r"JSON \(line 2: "):
         settings.parse_tokens('[{"name": "ops",\n}]')
 
@@ -141,7 +141,7 @@ def test_a_mistake_in_the_tokens_is_named_by_its_line() -> None:
         *(json.dumps([{**TOKEN, "prefixes": bad}]) for bad in ("a/", [], [""], [1], ["a\n"], ["\ud800"], ["k" * 513])),
     ],
 )
-def test_bad_tokens(tokens: str) -> None:
+def test_invalid_token_entries_are_rejected(tokens: str) -> None:
     with pytest.raises(SettingsError, match="api_tokens"):
         settings.parse_tokens(tokens)
 

@@ -1,4 +1,4 @@
-"""What the workers of an instance share, and what is forced there: several workers' breakers on one directory."""
+"""Breaker states and overrides, shared among an instance's workers through one directory."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ class Worker:
             breaker.expire(time.monotonic())
 
 
-def test_a_force_reaches_every_worker_also_a_later_one_and_is_audited_once(tmp_path: Path) -> None:
+def test_an_override_reaches_current_and_later_workers_and_is_audited_once(tmp_path: Path) -> None:
     one, two = Worker(tmp_path), Worker(tmp_path)
     two.tick()
     shown = one.admin.force("a", "OPEN", 1, "boss", "203.0.113.9")
@@ -59,13 +59,13 @@ def test_a_force_reaches_every_worker_also_a_later_one_and_is_audited_once(tmp_p
         for worker in (one, two, later):
             worker.tick()
     assert all(w.nodes.breakers["a"].state is State.CLOSED for w in (one, two, later))
-    told = [name for w in (one, two, later) for name, _fields in w.audit]
-    assert told == ["BREAKER_FORCED", "BREAKER_RELEASED"]
+    result = [name for w in (one, two, later) for name, _fields in w.audit]
+    assert result == ["BREAKER_FORCED", "BREAKER_RELEASED"]
     assert one.audit[0][1] == {"node": "a", "actor": "boss", "client": "203.0.113.9", "state": "OPEN", "seconds": 1}
     assert one.admin.view()["a"]["forced"] is None
 
 
-def test_auto_releases(tmp_path: Path) -> None:
+def test_auto_clears_an_override_in_all_workers(tmp_path: Path) -> None:
     one, two = Worker(tmp_path), Worker(tmp_path)
     one.admin.force("a", "CLOSED", 60, "boss", "c")
     two.tick()
@@ -111,14 +111,16 @@ def test_stale_broken_and_foreign_files_do_no_harm(tmp_path: Path, monkeypatch: 
     assert shared.workers() == []
 
 
-def test_a_board_that_cannot_be_used_stops_no_monitor(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
+def test_an_unusable_directory_is_logged_once_and_does_not_stop_the_monitor(
+    tmp_path: Path, caplog: pytest.LogCaptureFixture
+) -> None:
     one = Worker(tmp_path / "gone")
     one.tick()
     one.tick()
     assert [r.message for r in caplog.records] == ["BREAKER_BOARD_ERROR"], "once, not ten times a second"
 
 
-def test_an_expired_force_is_not_taken_up(tmp_path: Path) -> None:
+def test_an_expired_override_is_ignored(tmp_path: Path) -> None:
     SharedState(tmp_path).force("a", Force("OPEN", time.time() - 1, "boss"))
     assert json.loads((tmp_path / "forced.json").read_text())["a"]["state"] == "OPEN"
     one = Worker(tmp_path)
@@ -126,7 +128,7 @@ def test_an_expired_force_is_not_taken_up(tmp_path: Path) -> None:
     assert one.nodes.breakers["a"].state is State.CLOSED
 
 
-def test_parse() -> None:
+def test_override_requests_are_validated() -> None:
     assert parse({"state": "OPEN", "seconds": 3600}) == ("OPEN", 3600)
     assert parse({"state": "AUTO"}) == ("AUTO", 0)
     bad: list[Any] = [None, [], "OPEN", {}, {"state": "OPEN"}, {"state": "HALF_OPEN", "seconds": 1}, {"state": []}]

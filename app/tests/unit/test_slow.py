@@ -1,4 +1,4 @@
-"""`holdfast slow`: which part is named from what was measured, what may be taken out, and how texts are read."""
+"""`holdfast slow`: diagnosis, plans to take components out of service, and parsing of the measurements."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def took(average: float) -> dict[str, float]:
 
 
 def host(name: str) -> HostSample:
-    """One on which nothing is wrong."""
+    """A healthy host's sample."""
     return HostSample(
         "east",
         True,
@@ -38,11 +38,11 @@ def host(name: str) -> HostSample:
 
 
 def region(**changed: dict[str, Any]) -> dict[str, HostSample | None]:
-    """Three hosts, of which some have measured something else."""
+    """Samples of three hosts, with per-host overrides."""
     return {name: replace(host(name), **changed.get(name, {})) for name in NODES}
 
 
-def answers(longest: float, accepted: int = 100) -> dict[str, Any]:
+def client_report(longest: float, accepted: int = 100) -> dict[str, Any]:
     latency = {"count": accepted, "p50": 4.0, "max": longest}
     return {"cp": {"operations": {"write": {"offered": 100, "accepted": accepted, "latency_ms": latency}}}}
 
@@ -67,7 +67,7 @@ FAR = {"ways": {"db_g1": took(0.1), "db_g2": took(120), "db_g3": took(130)}}
         (dict.fromkeys(NODES, SLOW_READS) | {"b1": SLOW_READS | BUSY}, "b1", "CPU of b1"),
         ({"a1": slow_replica(300)}, "a1/app_cp_1", "300 ms, versus 6.0 ms"),
         ({"a1": slow_replica(12, 400, 700)}, "a1/app_cp_1", "in 700 ms"),
-        ({"a1": slow_replica(300), "b1": SLOW_DISK}, "b1/db_g2", "The disk"),  # others wait for it
+        ({"a1": slow_replica(300), "b1": SLOW_DISK}, "b1/db_g2", "The disk"),  # the root cause wins
         (
             {"a1": slow_replica(900), "b1": SLOW_DISK},
             "a1/app_cp_1",
@@ -76,14 +76,14 @@ FAR = {"ways": {"db_g1": took(0.1), "db_g2": took(120), "db_g3": took(130)}}
         ({"c1": {"edge": {"queue": 90, "connect": 1, "response": 6, "total": 97}}}, "c1", "The edge of c1"),
     ],
 )
-def test_the_part_that_others_wait_for_is_named(changed: dict[str, Any], out: str, said: str) -> None:
-    verdict = diagnose(parts(region(**changed), answers(400)))
+def test_the_root_cause_of_the_latency_is_named(changed: dict[str, Any], out: str, said: str) -> None:
+    verdict = diagnose(parts(region(**changed), client_report(400)))
     assert (verdict.out, said in verdict.what) == (out, True), verdict
     assert f"runbooks/find_slow.yml -i inventories/<env> -e out={out} -e '{{reason: " in verdict.next
 
 
-def test_a_zone_is_named_if_all_ways_to_it_are_slow() -> None:
-    """One end that is busy does not make a way slow."""
+def test_a_zone_is_named_if_all_network_paths_to_it_are_slow() -> None:
+    """A path is slow only if both of its ends measure that."""
     there = {n: {"ways": host(n).ways | {"db_g1": took(125)}} for n in ("b1", "c1")}
     verdict = diagnose(parts(region(a1=FAR, **there)))
     assert verdict.out == "a1"
@@ -94,43 +94,43 @@ def test_a_zone_is_named_if_all_ways_to_it_are_slow() -> None:
 @pytest.mark.parametrize(
     ("changed", "client", "said"),
     [
-        ({}, answers(20), "latency is 20 ms"),
-        ({"a1": slow_replica(50)}, answers(60), "Nothing is slow now"),  # eight times the others, and nobody notices
-        ({"a1": BUSY}, answers(20), "Nothing is slow now"),  # busy, and nobody waits
+        ({}, client_report(20), "latency is 20 ms"),
+        ({"a1": slow_replica(50)}, client_report(60), "Nothing is slow now"),  # 8 times its peers, but below the margin
+        ({"a1": BUSY}, client_report(20), "Nothing is slow now"),  # a busy CPU that delays nothing
         (
             {"b1": {"reads": {}}, "a1": {"reads": {}}, "c1": {"reads": {"db_g3": took(1)}}},
             {},
             "from a1/db_g1, b1/db_g2, and",
         ),
-        ({}, answers(900), "overloaded"),
-        ({}, answers(20, accepted=98), "fail (cp write)"),
+        ({}, client_report(900), "overloaded"),
+        ({}, client_report(20, accepted=98), "fail (cp write)"),
         ({}, {}, "not measured"),
     ],
 )
-def test_nothing_is_named_where_all_are_alike(changed: dict[str, Any], client: dict[str, Any], said: str) -> None:
+def test_no_component_is_named_if_none_stands_out(changed: dict[str, Any], client: dict[str, Any], said: str) -> None:
     verdict = diagnose(parts(region(**changed), client))
     assert verdict.slow is None
     assert said in verdict.what
 
 
-def test_a_second_slow_part_hides_none() -> None:
+def test_a_second_slow_component_does_not_mask_the_first() -> None:
     both = {"reads": {"db_g1": took(200), "db_g2": took(210), "db_g3": took(0.9)}}
     assert diagnose(parts(region(**dict.fromkeys(NODES, both)))).out == "b1/db_g2"
 
 
-def test_the_table_says_what_could_not_be_had() -> None:
+def test_the_table_shows_missing_measurements() -> None:
     west = replace(host("a1"), region="west", serves=False)
     looks = region(a1={"edge": {}, "nodes": {}, "host": {}}) | {"b1": None, "d1": west}
-    said = text(parts(looks), looks)
-    rows = [line.split() for line in said.splitlines()]
+    output = text(parts(looks), looks)
+    rows = [line.split() for line in output.splitlines()]
     assert ["edge", "a1/edge", "not", "measured", "no", "metrics"] in rows
-    assert "Not measured: b1 " in said
-    assert "Skipped: west" in said
-    assert "d1" not in said
+    assert "Not measured: b1 " in output
+    assert "Skipped: west" in output
+    assert "d1" not in output
     assert "No region is active" in text([], {"d1": west})
 
 
-def test_of_one_host_alone_the_next_command_asks_all() -> None:
+def test_a_single_host_run_suggests_the_runbook_for_all_hosts() -> None:
     verdict = diagnose(parts({HERE: replace(host("a1"), **SLOW_READS)}))
     assert "The node db_g2 is slow" in verdict.what
     assert "out=" not in verdict.next
@@ -145,7 +145,7 @@ def stopped(name: str, *containers: str) -> dict[str, Any]:
 ZONE = ("app_ap_1", "app_ap_2", "app_cp_1", "app_cp_2", "app_replicate")
 
 
-def test_a_part_may_go_while_others_do_its_work() -> None:
+def test_a_redundant_component_can_be_taken_out() -> None:
     assert take_out("a1/app_cp_1", region()).replicas == ("app_cp_1",)
     assert take_out("a1/db_g1", region()).nodes == ("db_g1",)
     zone = take_out("a1", region())
@@ -168,18 +168,20 @@ def test_a_part_may_go_while_others_do_its_work() -> None:
         ("a1", region(a1={"serves": False}), "east is not the active"),
     ],
 )
-def test_a_part_that_is_needed_or_unknown_stays(part: str, looks: dict[str, HostSample | None], said: str) -> None:
-    with pytest.raises(Refused) as why:
+def test_a_required_or_unknown_component_cannot_be_taken_out(
+    part: str, looks: dict[str, HostSample | None], said: str
+) -> None:
+    with pytest.raises(Refused) as reason:
         take_out(part, looks)
-    assert said in str(why.value)
+    assert said in str(reason.value)
 
 
-def test_what_is_not_out_does_not_come_back() -> None:
+def test_returning_a_running_component_is_refused() -> None:
     with pytest.raises(Refused, match="a1 is not out"):
         return_to_service("a1", region())
 
 
-def test_tries_without_an_answer_count_with_their_time() -> None:
+def test_timed_out_attempts_count_towards_the_average() -> None:
     assert summarize_times([1, 1, 2500, 1], 1) == {"average": 625.75, "median": 1, "worst": 2500, "tried": 4, "lost": 1}
     assert summarize_times([2500, 2500], 2) == {"unanswered": 2}
 
@@ -193,7 +195,7 @@ app_requests_running {}
 """
 
 
-def test_a_replica_is_judged_by_what_it_answered_meanwhile() -> None:
+def test_instance_latency_covers_only_requests_between_the_two_scrapes() -> None:
     before, after = METRICS.format(1000, 1000, 1000, 5, 0), METRICS.format(1050, 1100, 1100, 9, 3)
     figures = readings.replica(before, after)
     assert figures["p99"] == pytest.approx(98.2)
@@ -201,13 +203,13 @@ def test_a_replica_is_judged_by_what_it_answered_meanwhile() -> None:
     assert readings.replica(after, after) == {"requests": 0, "running": 3}
 
 
-def test_what_the_host_says_of_its_nodes() -> None:
-    said = (
+def test_node_statistics_from_the_host_are_parsed() -> None:
+    output = (
         "db_g1\ndb_g1 events fork 1797974461 30 120 aof-fsync-always 1797974462 150 300 \ndb_g1 slow 7 \n"
         "db_g1 rewriting 1\ndb_g1 sync 2560 bytes (2.6 kB, 2.5 KiB) copied, 0.0123 s, 208 kB/s\n"
         "db_g2\ndb_g2 events \ndb_g2 slow \ndb_g2 sync dd: failed to open '/data/.slow': No space left on device\n"
     )
-    assert readings.nodes(said) == {
+    assert readings.nodes(output) == {
         "db_g1": {
             "event fork": 120,
             "event aof-fsync-always": 300,
@@ -219,7 +221,7 @@ def test_what_the_host_says_of_its_nodes() -> None:
     }
 
 
-def test_the_busiest_disk_and_what_the_machine_below_took() -> None:
+def test_disk_utilization_steal_and_pressure_are_parsed() -> None:
     disks = "8 0 sda 1 2 3 4 5 6 7 8 0 {} 9\n7 0 loop0 1 2 3 4 5 6 7 8 0 {} 9\n"
     assert readings.busy(disks.format(100, 0), disks.format(1600, 3000), 3) == 50
     assert readings.processor("cpu 0 0 0 0 0 0 0 0 0 0\n", "cpu 50 0 25 5 0 0 0 20 0 0\ncpu0 1\ncpu1 1\n") == {
@@ -233,10 +235,10 @@ def test_latency_that_the_distance_explains_is_not_slow() -> None:
     def sites(far_ms: int, cp_ms: int) -> Any:
         near = {"ways": {"db_g1": took(far_ms), "db_g2": took(5), "db_g3": took(5)}}
         far = {"ways": dict.fromkeys(NODES.values(), took(far_ms))} | slow_replica(cp_ms)
-        return parts(region(a1=far, b1=near, c1=near), answers(700))
+        return parts(region(a1=far, b1=near, c1=near), client_report(700))
 
     assert diagnose(sites(80, 6)).out == "a1"
     assert diagnose(sites(80, 250)).out == "a1/app_cp_1"
-    assert diagnose(sites(80, 250), 80).next == diagnose(parts(region(), answers(10))).next
+    assert diagnose(sites(80, 250), 80).next == diagnose(parts(region(), client_report(10))).next
     assert diagnose(sites(200, 250), 80).out == "a1"
     assert diagnose(sites(80, 900), 80).out == "a1/app_cp_1"

@@ -20,7 +20,7 @@ def test_tag_text_order_is_tag_order() -> None:
 
 
 @pytest.mark.parametrize("text", ["", "1.1.1", str(Tag(1, 1, W)).upper(), str(Tag(1, 1, W)) + "0"])
-def test_not_a_tag(text: str) -> None:
+def test_a_malformed_tag_is_rejected(text: str) -> None:
     with pytest.raises(ValueError, match="not a tag"):
         Tag.parse(text)
 
@@ -65,7 +65,7 @@ def test_version_round_trip_and_order() -> None:
         ("//read/k", ["", "read", "k"]),
     ],
 )
-def test_raw_segments(target: str, segments: list[str]) -> None:
+def test_paths_are_split_before_percent_decoding(target: str, segments: list[str]) -> None:
     assert raw_segments(target) == segments
 
 
@@ -73,7 +73,7 @@ def test_raw_segments(target: str, segments: list[str]) -> None:
     ("segment", "key"),
     [("a%2Fb", "a/b"), ("%C3%A9", "é"), ("\xc3\xa9", "é"), ("a+b", "a+b"), ("..", ".."), ("a" * 512, "a" * 512)],
 )
-def test_good_keys(segment: str, key: str) -> None:
+def test_valid_keys_are_decoded(segment: str, key: str) -> None:
     assert decode_key(segment) == key
 
 
@@ -81,12 +81,12 @@ def test_good_keys(segment: str, key: str) -> None:
     "segment",
     ["", "a" * 513, "%C3%A9" * 257, "%00", "a%0Ab", "%7F", "%C2%85", "%zz", "%", "%C3", "%ED%A0%80"],
 )
-def test_bad_keys(segment: str) -> None:
+def test_invalid_keys_are_rejected(segment: str) -> None:
     with pytest.raises(BadKey):
         decode_key(segment)
 
 
-def test_values() -> None:
+def test_values_are_checked_for_encoding_and_size() -> None:
     assert [is_text(value) for value in (b"", "é\n".encode(), b"\xff", b"\xed\xa0\x80")] == [True, True, False, False]
     assert decode_path_value("a%2Fb%0A", 10) == "a/b\n"
     with pytest.raises(BadValue):
