@@ -1,7 +1,7 @@
 # Holdfast on one machine, without Ansible and TLS: to try the service and to develop it.
 # bin/quickstart generates .env and .secrets/, and starts this. After that, plain `docker compose` commands work here.
 # CP answers on http://127.0.0.1:5001, AP on http://127.0.0.1:5002. `docker compose down -v` removes everything.
-# Not for production: three nodes on one disk survive nothing that the disk does not. Production is playbooks/site.yml.
+# Not for production: all three nodes share one disk. Production is playbooks/site.yml.
 name: holdfast-try
 
 x-logging: &logging
@@ -23,7 +23,7 @@ x-node: &node
     network: ${BUILD_NETWORK:-default}
     args:
       BASE_IMAGE: ${BASE_IMAGE:-debian:trixie-slim}
-  # Writes the ACL from the secret file, then goes on with the image's own redis-node.
+  # Writes the ACL from the secret file, then runs the image's own redis-node.
   entrypoint: [/bin/bash, /etc/redis/start-node.sh]
   networks: [nodes]
   secrets: [redis_password]
@@ -36,7 +36,7 @@ x-node: &node
       limits: {cpus: "0.50", memory: 384M, pids: 64}
       reservations: {cpus: "0.10", memory: 64M}
   healthcheck:
-    # Without a password Redis answers "-NOAUTH": it lives.
+    # Without a password Redis answers "-NOAUTH", which proves that it is up.
     test: [CMD, bash, -c, 'exec 3<>/dev/tcp/127.0.0.1/6379 && printf "PING\r\n" >&3 && read -r -t 2 -u 3 line && [ -n "$$line" ]']
     interval: 5s
     timeout: 3s
@@ -85,7 +85,7 @@ x-environment: &environment
   NODES: db_g1=db_g1:6379,db_g2=db_g2:6379,db_g3=db_g3:6379
   # The nodes' network is internal: it has no way out of this machine, and nothing on it is published.
   REDIS_TLS: "off"
-  # There is no edge here: nobody's X-Forwarded-For is believed.
+  # There is no edge here, so X-Forwarded-For is not trusted.
   TRUSTED_PROXY_COUNT: "0"
   LOG_LEVEL: ${LOG_LEVEL:-INFO}
   NETWORK_TIMEOUT_SEC: ${NETWORK_TIMEOUT_SEC:-1.0}

@@ -51,7 +51,7 @@ chmod 0700 .secrets
 rm -f .secrets/secret_key .secrets/redis_password .secrets/api_tokens .secrets/read_token .secrets/write_token .secrets/admin_token
 printf '%s\n' "$secret_key" > .secrets/secret_key
 printf '%s\n' "$redis_password" > .secrets/redis_password
-# For whoever tries the service; no container gets these.
+# Plain tokens for the user; no container gets these.
 printf '%s\n' "$read_token" > .secrets/read_token
 printf '%s\n' "$write_token" > .secrets/write_token
 printf '%s\n' "$admin_token" > .secrets/admin_token

@@ -2,7 +2,7 @@
 # Entry point of a node in compose.yaml: writes the ACL from the secret file into a tmpfs, then starts the node as the
 # image would. The rules are those of docs/settings.md; Redis is given the hash of the password only.
 set -euo pipefail
-# As the service reads it, whatever an editor put around it.
+# Strip any byte-order mark and surrounding whitespace, as the service does.
 shopt -s extglob
 password=$(</run/secrets/redis_password)
 password=${password#$'\xEF\xBB\xBF'}

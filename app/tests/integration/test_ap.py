@@ -122,7 +122,7 @@ def test_gap_and_new_incarnation_lead_to_a_full_merge(cluster: Cluster) -> None:
     origin.hset("holdfast:guard", "incarnation", "restored")
     wait_for("merge after the restore", lambda: second.metric('ap_full_merges_total{node="db_g1"}') == 2)
     wait_for("app follows", lambda: app.write("k0", "new").status == 200)
-    wait_for("goes on", lambda: contents(cluster, "db_g2")[b"ap:k0"][b"v"] == b"new")
+    wait_for("replication resumes", lambda: contents(cluster, "db_g2")[b"ap:k0"][b"v"] == b"new")
     assert second.metric('ap_full_merges_total{node="db_g1"}') == 2
 
 
@@ -134,7 +134,7 @@ def test_a_restarted_replicator_resumes_from_its_cursor_without_a_full_merge(clu
     for i in range(30):
         app.write(f"k{i}", str(i))
     second = cluster.run("replicate", "ap", "db_g2")
-    wait_for("all there", lambda: len(contents(cluster, "db_g2")) == 30)
+    wait_for("all keys replicated", lambda: len(contents(cluster, "db_g2")) == 30)
     wait_for("counted", lambda: second.metric('ap_replication_applied_total{node="db_g1"}') == 30)
     assert second.metric('ap_full_merges_total{node="db_g1"}') == 0
 
@@ -189,13 +189,13 @@ def test_a_session_token_gives_read_your_writes_across_zones(cluster: Cluster) -
     here, there = cluster.run("serve", "ap", "db_g1"), cluster.run("serve", "ap", "db_g2")
     token = here.write("k", "mine").headers["X-Session-Token"]
     answer = there.read("k", headers={"X-Session-Token": token}).json
-    assert answer["value"] == "mine", "without replication the origin is asked"
+    assert answer["value"] == "mine", "without replication the read goes to the origin"
     assert answer["source"] == "db_g1"
     assert answer["read_your_writes"] is True
     there.write("k2", "x")
     cluster.nodes["db_g1"].kill()
     wait_for(
-        "origin away",
+        "the origin is unreachable",
         lambda: there.read("k2", headers={"X-Session-Token": token}).json.get("read_your_writes") is False,
     )
 

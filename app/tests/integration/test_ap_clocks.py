@@ -31,7 +31,7 @@ def clocks(cluster: Cluster) -> Iterator[list[WrongClock]]:
 def test_writes_go_to_a_zone_whose_clock_is_good(cluster: Cluster, clocks: list[WrongClock]) -> None:
     app = start(cluster, clocks[0])
     assert app.write("k", "1").json["acks"] == ["db_g1"]
-    wait_for("judged", lambda: abs(app.metric('node_clock_offset_ms{node="db_g1"}')) < 100)
+    wait_for("the clock offset is measured", lambda: abs(app.metric('node_clock_offset_ms{node="db_g1"}')) < 100)
     clocks[0].ahead_ms = 1800  # below the drift itself, above 0.8 of it
     wait_for("known to be bad", lambda: app.metric('node_clock_good{node="db_g1"}') == 0)
     assert app.write("k", "2").json["acks"] == ["db_g2"]

@@ -81,5 +81,5 @@ def test_divergence_checks_continue_after_a_node_restart(cluster: Cluster) -> No
     node.kill()
     node.start()
     before = checks(replicators)
-    wait_for("checks go on", lambda: checks(replicators) >= before + 2)
+    wait_for("checks continue", lambda: checks(replicators) >= before + 2)
     assert repaired(replicators) == 0

@@ -94,7 +94,7 @@ def test_a_write_to_a_hung_node_with_an_unknown_clock_is_not_retried_elsewhere(c
         taken = wait_for("its breaker is open", lambda: app.write("k", "B").json.get("acks"), 15)
     finally:
         node.signal(signal.SIGCONT)
-    assert taken != ["db_g1"], "what is not sent at all goes on"
+    assert taken != ["db_g1"], "an unsent write falls back to another node"
 
 
 def test_full_nodes_take_writes_again_once_the_missing_zone_is_back(cluster: Cluster) -> None:
@@ -113,7 +113,7 @@ def test_full_nodes_take_writes_again_once_the_missing_zone_is_back(cluster: Clu
             number += 1
             assert time.monotonic() < deadline, "the nodes never became full"
         assert number > 20
-        assert apps[0].read("full-0").status == 200, "reads go on"
+        assert apps[0].read("full-0").status == 200, "reads still work"
     finally:
         away.signal(signal.SIGCONT)
     wait_for("room again", lambda: apps[0].write("after", "y").status == 200, pause=0.2)

@@ -35,7 +35,7 @@ def test_a_write_wakes_the_blocked_replicator(cluster: Cluster) -> None:
         wait_for("it waits at the origin", lambda: waited_at(cluster))
         pulled = counted(cluster, "xrange")
         looks = counted(cluster, "evalsha")
-        wait_for("some more of the looks of each second", lambda n=looks: counted(cluster, "evalsha") > n + 4)
+        wait_for("more periodic polls", lambda n=looks: counted(cluster, "evalsha") > n + 4)
         assert counted(cluster, "xrange") == pulled
         arrives(cluster, app, key)
     wait_for("it waits again", lambda: waited_at(cluster))
@@ -61,5 +61,5 @@ def test_the_replicator_polls_a_node_whose_acl_lacks_xread(cluster: Cluster) -> 
     wait_for("the wait is refused", lambda: counted(cluster, "xread", "rejected_calls"))
     arrives(cluster, app, "first")
     pulled = counted(cluster, "xrange")
-    wait_for("it goes on asking", lambda: counted(cluster, "xrange") > pulled + 20)
+    wait_for("polling continues", lambda: counted(cluster, "xrange") > pulled + 20)
     assert counted(cluster, "xread", "rejected_calls") < 10, "it does not try to wait after each of these"

@@ -136,10 +136,10 @@ def test_a_restored_disk_resurrects_no_deleted_key(cluster: Cluster) -> None:
     replicators.append(cluster.run("replicate", "ap", "db_g3", TOMBSTONE_GRACE_SEC=GRACE))
     merged = 'ap_full_merges_total{node="db_g3"}'
     wait_for("its peers have merged it", lambda: all(r.metric(merged) >= 2 for r in replicators[:2]))
-    wait_for("only what is alive is left", lambda: set(entries(cluster).values()) == {1})
+    wait_for("only live keys remain", lambda: set(entries(cluster).values()) == {1})
     assert [a.read("gone").status for a in apps] == [404] * 3
     assert [a.read("keep").json["value"] for a in apps] == ["y"] * 3
-    wait_for("all know what was collected", lambda: marks_agree(cluster))
+    wait_for("the collection marks agree", lambda: marks_agree(cluster))
 
 
 def marks_agree(cluster: Cluster) -> bool:

@@ -97,40 +97,40 @@ def test_a_restore_is_previewed_key_by_key(east: Restorable) -> None:
             other.terminate()
 
 
-@pytest.mark.parametrize("face", ["cp", "ap"])
+@pytest.mark.parametrize("mode", ["cp", "ap"])
 def test_a_backed_up_key_is_shown_and_replayed_as_an_ordinary_write(
-    east: Restorable, tmp_path: Path, face: str
+    east: Restorable, tmp_path: Path, mode: str
 ) -> None:
     cp, ap = start(east)
-    app = cp if face == "cp" else ap
+    app = cp if mode == "cp" else ap
     assert app.write("pre", "other").status == 200
     between, versions = first_and_second(east, cp, ap)
     east.collect()
     made, out = aside(east, between), tmp_path / "k.jsonl"
-    events = beside(east, app, extracts(east, made, "--mode", face, "--key", "k"), out)
+    events = beside(east, app, extracts(east, made, "--mode", mode, "--key", "k"), out)
     assert (events[0]["at_the_moment"]["value"], events[0]["now"]["value"]) == ("first", "second")
-    assert events[-1] == {"event": "BACKUP_BESIDE", "face": face, "moment": shown(between), "keys": 1, "differ": 1}
+    assert events[-1] == {"event": "BACKUP_BESIDE", "face": mode, "moment": shown(between), "keys": 1, "differ": 1}
     assert app.read("k").json["value"] == "second", "nothing was written"
     assert out.stat().st_mode & 0o777 == 0o600
-    assert replay(east, app, face, out)["replayed"] == 1
+    assert replay(east, app, mode, out)["replayed"] == 1
     again = app.read("k").json
     assert again["value"] == "first"
-    assert again["version"] > versions[face], "as an ordinary write"
-    assert replay(east, app, face, out)["already"] == 1, "again: nothing to do"
+    assert again["version"] > versions[mode], "as an ordinary write"
+    assert replay(east, app, mode, out)["already"] == 1, "again: nothing to do"
     assert app.write("k", "third").status == 200
-    assert replay(east, app, face, out)["changed"] == 1
-    assert app.read("k").json["value"] == "third", "whoever wrote since is not overwritten"
+    assert replay(east, app, mode, out)["changed"] == 1
+    assert app.read("k").json["value"] == "third", "a newer write is not overwritten"
 
-    events = beside(east, app, extracts(east, made, "--mode", face, "--prefix", ""), out)
+    events = beside(east, app, extracts(east, made, "--mode", mode, "--prefix", ""), out)
     assert {e["key"]: e["same"] for e in events[:-1]} == {"k": False, "deleted": False, "pre": True}
     assert events[-1]["differ"] == 2
-    assert replay(east, app, face, out)["replayed"] == 2
+    assert replay(east, app, mode, out)["replayed"] == 2
     assert app.read("deleted").json["value"] == "first"
-    assert app.read("new").json["value"] == "second", "what came later stays"
+    assert app.read("new").json["value"] == "second", "a newer key is kept"
     many = east.stores["db_g1"].run(
-        "extract", "--directory", made["db_g1"], "--face", face, "--prefix=", "--max-keys=2"
+        "extract", "--directory", made["db_g1"], "--face", mode, "--prefix=", "--max-keys=2"
     )
-    assert many.refused(f"more than 2 {face} keys")
+    assert many.refused(f"more than 2 {mode} keys")
 
 
 def test_key_restore_uses_the_newest_version_of_any_node_and_replays_no_delete(

@@ -110,7 +110,7 @@ def test_blocked_output_rejects_requests_and_loses_no_audit_line(app: PipedApp, 
     assert (refused.status, refused.code, refused.headers["Retry-After"]) == (503, "unavailable", "1")
     assert 0.9 * TIMEOUT_SEC < refused.seconds < 2.5 * TIMEOUT_SEC, "it waited for room, no longer than for a node"
     time.sleep(2 * MASTER_TIMEOUT + 1)
-    assert app.workers() == workers, "nobody was killed"
+    assert app.workers() == workers, "no worker was killed"
     assert app.request("GET", "/health/live", token=None).status == 200
     health = app.request("GET", "/health", token=None)
     assert (health.status, health.json["reason"]) == (503, "log_blocked")
@@ -121,12 +121,12 @@ def test_blocked_output_rejects_requests_and_loses_no_audit_line(app: PipedApp, 
         for key in node.client().scan_iter("cp:*", count=1000)
     }
     assert "refused" not in stored
-    assert stored - unknown == written, "what was not answered as written was not written"
+    assert stored - unknown == written, "rejected writes were not stored"
 
     app.read_on()
     wait_for("ready", app.ready)
     assert app.write("after", "v").status == 200
-    wait_for("told", lambda: any(b'"LOG_RESUMED"' in line for line in app.lines))
+    wait_for("LOG_RESUMED is logged", lambda: any(b'"LOG_RESUMED"' in line for line in app.lines))
     entries = [json.loads(line) for line in app.lines]
     assert {e["key"] for e in entries if e["event"] == "CP_COMMIT"} == written | {"after"}
     assert len([e for e in entries if e["event"] == "CP_READ"]) == filled.result()
@@ -141,7 +141,7 @@ def test_blocked_output_rejects_requests_and_loses_no_audit_line(app: PipedApp, 
 def test_shutdown_with_blocked_output_is_timely_and_reports_lost_lines(app: PipedApp) -> None:
     fill(app)
     app.process.terminate()
-    assert app.process.wait(timeout=TIMEOUT_SEC + 10) == 0, "so long a container is given"
+    assert app.process.wait(timeout=TIMEOUT_SEC + 10) == 0, "within a container's stop timeout"
     lost = re.search(r"(\d+) audit and \d+ log lines lost", app.errors.read_text())
     assert lost is not None
     assert int(lost[1]) > 2000

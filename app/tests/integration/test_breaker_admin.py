@@ -42,13 +42,13 @@ def test_a_forced_open_breaker_sends_nothing_until_it_expires(cluster: Cluster) 
     for i in range(10):
         assert app.write("k", str(i)).status == 200
     assert sent(cluster, "db_g3") == before
-    assert sent(cluster, "db_g1") > other, "control: the others were asked"
+    assert sent(cluster, "db_g1") > other, "control: the other nodes were called"
     view = shown(app, "db_g3")
     assert (view["state"], len(view["workers"])) == ("OPEN", 1)
     assert view["workers"][0]["state"] == "OPEN"
     wait_for("released by itself", lambda: shown(app, "db_g3")["state"] == "CLOSED")
     assert shown(app, "db_g3")["forced"] is None
-    wait_for("asked again", lambda: app.write("k", "x").status == 200 and sent(cluster, "db_g3") > before)
+    wait_for("the node is called again", lambda: app.write("k", "x").status == 200 and sent(cluster, "db_g3") > before)
     audit = wait_for("audit", lambda: len(result := [e for e in app.entries() if is_override_event(e)]) == 2 and result)
     assert [e["event"] for e in audit] == ["BREAKER_FORCED", "BREAKER_RELEASED"]
     assert {k: audit[0][k] for k in ("stream", "actor", "state", "seconds", "node")} == {
@@ -170,7 +170,7 @@ def test_the_breaker_command_sets_overrides_and_reports_errors(cluster: Cluster,
 
 def test_one_override_applies_to_both_workers(cluster: Cluster) -> None:
     app = cluster.run("serve", "cp", WORKERS="2")
-    wait_for("both there", lambda: len(shown(app, "db_g3")["workers"]) == 2)
+    wait_for("both workers are up", lambda: len(shown(app, "db_g3")["workers"]) == 2)
     force(app, "db_g3", "OPEN", 8)
     wait_for("both", lambda: [w["state"] for w in shown(app, "db_g3")["workers"]] == ["OPEN", "OPEN"])
     time.sleep(0.2)

@@ -112,7 +112,7 @@ def test_differences_are_classified_and_heal_reports_those_it_cannot_fix(cluster
 
     code, result = compare(cluster, "--heal")
     assert (code, result["healed"], result["problems"]) == (4, 5, {}), result
-    assert classes(result) == {"twins": "two_contents", "future": "parked"}, "what it cannot heal"
+    assert classes(result) == {"twins": "two_contents", "future": "parked"}, "these cannot be healed"
     assert result["differ"] == 2
     assert values(cluster, "cp:older") == [b"new"] * 3
     for key in ("cp:missed", "cp:minority", "ap:twins", "ap:lost"):
@@ -195,14 +195,14 @@ def caught_up(cluster: Cluster, zone: str) -> bool:
     return len(peers) == 2 and all(not text.endswith(b"-") for text in peers.values())
 
 
-@pytest.mark.parametrize("face", ["cp", "ap"])
+@pytest.mark.parametrize("mode", ["cp", "ap"])
 def test_a_healer_paused_between_read_and_write_resurrects_nothing(
-    cluster: Cluster, face: str, monkeypatch: pytest.MonkeyPatch
+    cluster: Cluster, mode: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """During the pause, the key is deleted and its tombstone is collected on all nodes."""
-    app = served(cluster)[face]
-    key = f"{face}:gone"
-    at = tag() if face == "cp" else version("db_g1")
+    app = served(cluster)[mode]
+    key = f"{mode}:gone"
+    at = tag() if mode == "cp" else version("db_g1")
     put(cluster, ZONES[:2], key, at)
     held = {z: Entry(at, "", "v") if z != "db_g3" else Entry() for z in ZONES}
     found = KeyResult(key.encode(), held, Difference("missed", ZONES[:2], ZONES[2:], ZONES[2:]))

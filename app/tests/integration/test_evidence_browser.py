@@ -47,7 +47,7 @@ def root(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def fits(browser: Browser, width: int) -> None:
     assert browser.evaluate(TOO_WIDE.replace("WIDTH", str(width))) == []
     assert browser.evaluate("document.documentElement.scrollWidth") == width
-    assert browser.evaluate("innerWidth") == width, "a phone makes its page wider for what does not fit"
+    assert browser.evaluate("innerWidth") == width, "overflow would widen a phone's viewport"
 
 
 @pytest.mark.parametrize("width", [PHONE, DESKTOP])
@@ -58,7 +58,7 @@ def test_a_passed_report_fits_the_screen_and_loads_no_resources(
     page = root / "20260301T100000Z-dr_failover" / "report.html"
     browser.open(page, width, dark)
     fits(browser, width)
-    assert browser.requests == [page.as_uri()], "it asks for nothing but itself"
+    assert browser.requests == [page.as_uri()], "the page loads no resources"
     assert browser.evaluate("document.querySelector('#verdict').innerText") == "✓ Passed"
     top = browser.evaluate("document.querySelector('.verdict').getBoundingClientRect().bottom")
     assert top < 844, "the verdict is on the first screen, even under a long reason"
@@ -67,7 +67,7 @@ def test_a_passed_report_fits_the_screen_and_loads_no_resources(
     assert sorted(w > 0 for w in widths) == [False, True], "one drawing, the one for this width"
     assert max(widths) > 0.8 * min(width, 1000)
     small = "Math.min(...[...document.querySelectorAll('svg.timeline text')].map(t => t.getBoundingClientRect().height)"
-    assert browser.evaluate(f"{small}.filter(h => h > 0))") >= 11, "its words can be read"
+    assert browser.evaluate(f"{small}.filter(h => h > 0))") >= 11, "the labels are legible"
     names = browser.names("image")
     assert len(names) == 1
     assert names[0].startswith("Writes per second, 10:00:00 to 10:00:31 UTC")

@@ -174,7 +174,7 @@ def test_an_outage_is_reported_throughout_a_region_restore_and_clears_afterwards
         assert list(findings(east, **local)) == ["NoRegionServes"]
     east.adopt(3, "--to", shown(moment))
     wait_for("serves", lambda: app.read("k").status == 200)
-    wait_for("nothing is wrong", lambda: findings(east, **local) == {})
+    wait_for("no findings", lambda: findings(east, **local) == {})
 
 
 def test_a_node_with_a_corrupt_guard_is_reported_as_not_voting(cluster: Cluster) -> None:

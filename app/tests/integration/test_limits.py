@@ -93,11 +93,11 @@ def test_counts_survive_an_instance_restart_and_the_loss_of_a_node(cluster: Clus
     first.stop()
     again = cluster.run("serve", "cp", RATE_LIMITS="20 per day")
     for app in (again, other):  # each learns the total only after its own first request
-        assert refused_after(9, lambda app=app: app.read("k", token="writer").status), "20 are what nobody remembers"
+        assert refused_after(9, lambda app=app: app.read("k", token="writer").status), "the earlier 20 still count"
     lost = holders(cluster)[0]
     cluster.nodes[lost].kill()
     assert again.read("k", token="reader").status == 404
-    assert again.read("k", token="writer").status == 429, "what is known stays known"
+    assert again.read("k", token="writer").status == 429, "the count survives the node's loss"
     wait_for("on another node", lambda: again.read("k", token="reader").status == 404 and holders_alive(cluster, lost))
 
 
@@ -142,7 +142,7 @@ def test_a_forged_x_forwarded_for_does_not_evade_the_limit(shared: Cluster) -> N
         return [app.read("k", token=None, headers=h).status for h in headers]
 
     assert statuses(behind, "198.51.100.{}, 203.0.113.9") == [401] * 5 + [429] * 3
-    assert statuses(behind, "203.0.113.{}") == [401] * 8, "what the edge itself saw counts"
+    assert statuses(behind, "203.0.113.{}") == [401] * 8, "the address that the edge saw counts"
     assert statuses(direct, "203.0.113.{}") == [401] * 5 + [429] * 3
     for path in ("/health", "/health/live", "/metrics", "/circuit-breaker"):
         for app in (behind, direct):
@@ -163,7 +163,7 @@ def test_ipv6_clients_are_limited_by_their_network(shared: Cluster) -> None:
         return [app.request("GET", path, token=None, headers=h).status for h in seen]
 
     assert statuses("2001:db8:1:2::{}", "/read/k") == [401] * 5 + [429] * 3
-    assert statuses("2001:db8:1:2:{}::", "/openapi.json") == [429] * 8, "whichever way a request takes"
+    assert statuses("2001:db8:1:2:{}::", "/openapi.json") == [429] * 8, "also through Flask"
     assert statuses("2001:db8:1:{}::", "/read/k") == [401, 401, 429, *[401] * 5], "other networks are other clients"
 
 
@@ -190,4 +190,4 @@ def test_requests_from_many_addresses_reset_nobodys_limit(cluster: Cluster) -> N
     wait_for("known to the nodes", lambda: counted(cluster) == [6, 6])
     flood()
     assert app.read("k", token="writer").status == 429
-    assert refused_after(4, lambda: app.read("k", token=None, headers=mine).status), "what was dropped has come back"
+    assert refused_after(4, lambda: app.read("k", token=None, headers=mine).status), "the evicted count is recovered"

@@ -147,8 +147,8 @@ def test_one_faulty_node_fails_no_request_and_two_lose_the_quorum(cluster: Clust
     wait_for("writes", lambda: load.codes["ok"] > 20)
     begin(cluster.nodes["db_g1"])
     opened(app, "db_g1", reasons)
-    wait_for("writes go on", lambda before=load.codes["ok"]: load.codes["ok"] > before + 20)
-    assert set(load.codes) == {"ok"}, "one node wrong must cost no request"
+    wait_for("writes continue", lambda before=load.codes["ok"]: load.codes["ok"] > before + 20)
+    assert set(load.codes) == {"ok"}, "one faulty node must not fail any request"
     assert load.slowest < FAST_SEC, "nor wait for it"
     begin(cluster.nodes["db_g2"])
     opened(app, "db_g2", reasons)
@@ -176,7 +176,7 @@ def test_writes_survive_one_node_out_of_memory_but_not_two(cluster: Cluster) -> 
     wait_for("writes", lambda: load.codes["ok"] > 20)
     cluster.nodes["db_g1"].client().config_set("maxmemory", 1)
     wait_for("noticed", lambda: breaker(app, "db_g1")["last_failure"] == "oom")
-    wait_for("writes go on", lambda before=load.codes["ok"]: load.codes["ok"] > before + 20)
+    wait_for("writes continue", lambda before=load.codes["ok"]: load.codes["ok"] > before + 20)
     assert set(load.codes) == {"ok"}
     cluster.nodes["db_g2"].client().config_set("maxmemory", 1)
     wait_for("no more writes", lambda: load.codes["no_quorum"] + load.codes["outcome_unknown"] > 5)
@@ -232,12 +232,12 @@ def test_a_slow_node_does_not_delay_requests(cluster: Cluster, proxies: Proxies)
     load = Load(app)
     wait_for("writes", lambda: load.codes["ok"] > 20)
     paths["db_g1"].delay = 0.8
-    wait_for("writes go on", lambda before=load.codes["ok"]: load.codes["ok"] > before + 100)
+    wait_for("writes continue", lambda before=load.codes["ok"]: load.codes["ok"] > before + 100)
     assert breaker(app, "db_g1")["state"] == "CLOSED", "slow is not dead"
     assert load.slowest < 1.4, "the answer comes at the quorum"
     paths["db_g1"].delay = 6.0
     opened(app, "db_g1", {"timeout"})
-    wait_for("writes go on", lambda before=load.codes["ok"]: load.codes["ok"] > before + 20)
+    wait_for("writes continue", lambda before=load.codes["ok"]: load.codes["ok"] > before + 20)
     assert set(load.codes) == {"ok"}
     assert load.slowest < 1.4
     paths["db_g1"].delay = 0.0
@@ -269,7 +269,7 @@ def test_full_disks_lose_no_acknowledged_write(cluster: Cluster) -> None:
     wait_for("db_g1 has ended", lambda: ended(cluster.nodes["db_g1"]))
     assert "AOF" in (cluster.nodes["db_g1"].directory / "redis.log").read_text().splitlines()[-1]
     opened(app, "db_g1", {"connect", "reset"})
-    wait_for("writes go on", lambda before=load.codes["ok"]: load.codes["ok"] > before + 20)
+    wait_for("writes continue", lambda before=load.codes["ok"]: load.codes["ok"] > before + 20)
     assert set(load.codes) == {"ok"}
     for number, name in enumerate(("db_g2", "db_g3")):
         fill_disk(cluster.nodes[name], 40_000 + 1500 * number)
@@ -302,7 +302,7 @@ def test_a_truncated_log_keeps_the_node_down_and_the_service_up(cluster: Cluster
     assert node.process is not None
     assert node.process.wait(60) != 0, "a cut log must not load"
     opened(app, "db_g1", {"connect", "reset"})
-    wait_for("writes go on", lambda before=load.codes["ok"]: load.codes["ok"] > before + 20)
+    wait_for("writes continue", lambda before=load.codes["ok"]: load.codes["ok"] > before + 20)
     assert set(load.codes) == {"ok"}
     log.write_bytes(whole)
     node.start()

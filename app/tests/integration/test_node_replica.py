@@ -20,8 +20,8 @@ def test_one_accidental_replica_fails_no_request_and_two_lose_the_quorum(cluster
     wait_for("writes", lambda: load.codes["ok"] > 20)
     replica(cluster.nodes["db_g1"])
     wait_for("seen", lambda: breaker(app, "db_g1")["guard"] == "replica")
-    wait_for("writes go on", lambda before=load.codes["ok"]: load.codes["ok"] > before + 20)
-    assert set(load.codes) == {"ok"}, "one node wrong must cost no request"
+    wait_for("writes continue", lambda before=load.codes["ok"]: load.codes["ok"] > before + 20)
+    assert set(load.codes) == {"ok"}, "one faulty node must not fail any request"
     assert load.slowest < FAST_SEC, "nor wait for it"
     replica(cluster.nodes["db_g2"])
     wait_for("refusals", lambda: load.codes["no_quorum"] > 5)

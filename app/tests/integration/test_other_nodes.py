@@ -104,7 +104,9 @@ def test_a_wrong_list_that_escapes_the_startup_check_still_cannot_serve(five: Cl
     for name in ("db_g2", "db_g3"):
         five.nodes[name].start()
     for app in edited.values():
-        wait_for("it says why", lambda a=app: a.request("GET", "/health").json.get("reason") == "other_nodes")
+        wait_for(
+            "the reason is reported", lambda a=app: a.request("GET", "/health").json.get("reason") == "other_nodes"
+        )
         assert (app.read("k0").status, app.write("k0", "lost").code) == (503, "fenced")
     assert any("omits db_g4, db_g5" in entry.get("why", "") for entry in edited["cp"].entries())
 

@@ -38,7 +38,7 @@ def test_a_counter_that_is_wiped_behind_the_service_is_noticed(shared: Cluster, 
         assert report(out)["lock_and_counter"]["increments_lost"] == 0
         app = shared.apps[-1]
         assert app.delete(f"__drill:{lines(out)[0]['run']}:counter").status == 200
-        wait_for("it starts anew", lambda: increments().count(0) == 2)
+        wait_for("the counter restarts", lambda: increments().count(0) == 2)
 
     found = probed(shared, tmp_path, "2", wipe)
     assert found["increments_lost"] > 1

@@ -147,12 +147,12 @@ def test_stale_answers_of_a_cp_server_are_caught(serve: Callable[..., FakeServic
     assert verify(out)["lost"] == 0, "stale is not lost"
 
 
-@pytest.mark.parametrize("said", [{}, {"read_your_writes": True}])
+@pytest.mark.parametrize("extra", [{}, {"read_your_writes": True}])
 def test_an_undeclared_read_your_writes_miss_is_a_violation(
-    serve: Callable[..., FakeService], out: Path, said: dict[str, bool]
+    serve: Callable[..., FakeService], out: Path, extra: dict[str, bool]
 ) -> None:
     fake = serve()
-    fake.extra = said
+    fake.extra = extra
     fake.answer_read = lambda key, held: None if ":w" in key else held
     run(out, "--target", f"a/ap={fake.url}", "--rate", "40", "--duration", "2")
     ap = report(out)["modes"]["ap"]

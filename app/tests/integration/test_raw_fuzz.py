@@ -1,4 +1,4 @@
-"""Malformed raw HTTP: each complete request gets a documented error, the process survives, and no log line is forged."""
+"""Malformed raw HTTP: each request gets a documented error, the process survives, and no log line is forged."""
 
 from __future__ import annotations
 
@@ -212,7 +212,7 @@ def test_nothing_a_client_sends_forges_a_line_of_the_log(app: App) -> None:
         exchange(app, raw)
     assert_alive_and_clean(app)
     assert app.write("seen", "v").status == 200
-    assert any(e.get("key") == "seen" for e in app.entries()), "the log is the one that is looked at"
+    assert any(e.get("key") == "seen" for e in app.entries()), "control: the right log was checked"
 
 
 BASES = (

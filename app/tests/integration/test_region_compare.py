@@ -166,7 +166,7 @@ def test_replay_skips_and_reports_keys_changed_since_the_comparison(regions: Reg
     assert (code, result["result"], sorted(result["changed_keys"])) == (4, "changed", ["lost", "over"]), stderr
     assert (result["replayed"], result["already"]) == (3, 1)
     assert cp.read("over").json["value"] == cp.read("lost").json["value"] == "by a client"
-    assert ap.read("lost").code == "not_found", "no URL of that face was given"
+    assert ap.read("lost").code == "not_found", "no URL was given for that mode"
     # Control: without the read before the write the client's value is overwritten.
     code, result, stderr = replay(out, launch=(str(HERE / "broken_replay.py"),), cp=cp)
     assert (code, result["changed"]) == (0, 0), stderr
@@ -202,7 +202,7 @@ def test_replay_refuses_bad_arguments_tokens_and_files(regions: Regions, tmp_pat
         assert words in got[2]
     assert held(ap) == before[ap]
     written = {key for key, answer in held(cp).items() if answer != before[cp][key]}
-    assert len(written) <= 1, "nothing was written, but for the one line that showed a wrong epoch"
+    assert len(written) <= 1, "at most the write that revealed the wrong epoch"
 
 
 def test_compare_refuses_bad_arguments_and_unsuitable_regions(regions: Regions, tmp_path: Path) -> None:

@@ -150,7 +150,7 @@ def test_after_a_split_brain_the_chosen_region_keeps_its_acknowledged_writes(
     chosen, other = (regions.east, regions.west) if stays == "east" else (regions.west, regions.east)
     code, result, stderr = chosen.region("open", "--confirm", stays)
     assert (code, result["why"], result["epoch"]) == (0, "two_regions", 3), stderr
-    assert 0 < result["lost_seconds"] < 60, "what the other one wrote since they parted"
+    assert 0 < result["lost_seconds"] < 60, "the writes since the regions diverged"
     code, result, stderr = other.region("open", "--confirm", other.name)
     assert (code, f"{stays} has voting nodes" in stderr) == (6, True), stderr
     wait_for("it serves", apps[stays].ready)

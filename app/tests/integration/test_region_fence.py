@@ -77,7 +77,7 @@ def test_a_node_that_the_fence_did_not_reach_is_named_by_unfence(regions: Region
     )
     assert done.returncode == 0, done.stderr
     code, result, stderr = west.region("unfence", "--epoch", "2")
-    assert (code, set(result["nodes"].values())) == (0, {"member at 2"}), "the cure that was named"
+    assert (code, set(result["nodes"].values())) == (0, {"member at 2"}), "the suggested fix works"
 
 
 def test_unfence_gives_no_vote_to_a_node_that_was_stale_before_the_fence(regions: Regions) -> None:
@@ -182,7 +182,10 @@ def test_a_split_brain_at_one_epoch_fences_both_regions_until_an_operator_choose
         assert wait_for("closed", lambda a=app: health_reason(a) == "two_regions", WITHIN_SECONDS)
         assert app.write("k", "late").code == "fenced"
     for app in watches:
-        output = wait_for("said", lambda a=app: [e for e in a.entries() if e["event"] == "TWO_REGIONS_AT_ONE_EPOCH"])
+        output = wait_for(
+            "the split brain is logged",
+            lambda a=app: [e for e in a.entries() if e["event"] == "TWO_REGIONS_AT_ONE_EPOCH"],
+        )
         assert output[0]["level"] == "ERROR"
         assert "open_region.yml" in str(output[0]["cure"])
     wait_for("their nodes too", lambda: regions.west.states() + regions.east.states() == ["fenced"] * 6)
@@ -222,7 +225,7 @@ def test_a_repair_does_not_lift_a_fence_nor_take_over_from_the_region_that_serve
     for words in (("--all",), ("--all", "--confirm", "west")):
         code, result = repair(west, *words)
         assert (code, "region unfence --epoch 2" in result) == (8, True), result
-        assert "--confirm west" not in result, "nobody is led there"
+        assert "--confirm west" not in result, "the override is not suggested"
     assert {n: west.guard(n) for n in NAMES} == before
     for name in NAMES:  # remove the fence, as restoring an older backup would
         west.nodes[name].client().hset("holdfast:guard", mapping={"state": "recovering", "region_epoch": 1})
@@ -278,7 +281,7 @@ def test_status_knows_an_epoch_that_only_the_running_instance_has_seen(regions: 
     result = east.region("status", LISTEN=listen)[1]
     assert {(n["state"], n["region_epoch"]) for n in result["nodes"].values()} == {("fenced", 2)}
     assert result["epoch"] == 3
-    assert east.region("status")[1]["epoch"] == 2, "control: no instance is asked"
+    assert east.region("status")[1]["epoch"] == 2, "control: without an app instance"
     regions.fail_over(result["epoch"] + 1)
     assert wait_for("serves", lambda: app.write("k", "v").status == 200)
 
@@ -297,7 +300,7 @@ def test_a_lag_shows_although_the_clock_of_the_standby_is_behind(regions: Region
     listen = f"127.0.0.1:{app.port}"
     wait_for("shown by status", lambda: lag(LISTEN=listen) > 3)
     wait_for("and by replicate", lambda: pulls.metric('region_replication_lag_seconds{node="db_g1"}') > 3)
-    assert lag() == 0, "control: no instance is asked, and the clocks alone say so"
+    assert lag() == 0, "control: without an instance, only the clocks count"
     over = threading.Event()
 
     def beat() -> None:
@@ -333,7 +336,7 @@ def test_bootstrap_is_refused_while_the_other_region_is_active(regions: Regions)
     assert east.bootstrap()[0] == 6, "one that answers is enough"
     regions.to_west["db_g1"].cut = True
     code, report = east.bootstrap(NETWORK_TIMEOUT_SEC="1")
-    assert (code, report["changed"]) == (0, True), "nobody is there: a first start"
+    assert (code, report["changed"]) == (0, True), "a first start, with no other region"
     assert east.states() == ["member"] * 3
 
 

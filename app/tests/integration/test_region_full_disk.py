@@ -45,7 +45,7 @@ def test_rerunning_completes_the_promotion_once_disk_space_is_freed(regions: Reg
     regions.east.nodes[FULL].start()
     code, result, words = regions.east.region("promote", "--epoch", "2", "--reason", "a drill")
     assert (code, set(result["nodes"].values())) == (0, {"promoted"}), (result, words)
-    wait_for("every node is heard", lambda: app.read("k").status == 200)
+    wait_for("every node responds", lambda: app.read("k").status == 200)
     assert app.read("k").json["value"] == "acknowledged"
 
 

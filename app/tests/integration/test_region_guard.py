@@ -67,7 +67,7 @@ def test_a_standby_starts_waits_and_notices_its_promotion(regions: Regions) -> N
     assert (result["link"], result["state"]) == ("down", None)
     assert 2 < result["lag_seconds"] < 60, "as the instance remembers it"
     result = regions.east.region("status")[1]["nodes"]["db_g1"]
-    assert result["lag_seconds"] >= 60, "nobody remembers: the most it can be"
+    assert result["lag_seconds"] >= 60, "the worst case, with no known heartbeat"
     assert replicator.metric(lag) > 2
     for node in regions.east.nodes.values():
         node.client().config_set("masterauth", PASSWORD)
@@ -79,7 +79,7 @@ def test_a_standby_starts_waits_and_notices_its_promotion(regions: Regions) -> N
     known = 'data_staleness_known{node="db_g2"}'
     wait_for("an AP lag", lambda: beats.metric(known) == 1)
     assert regions.west.region("fence", "--epoch", "2", "--reason", "drill")[0] == 0
-    wait_for("none where nobody is served", lambda: beats.metric(known) == 0)
+    wait_for("the lag is unknown", lambda: beats.metric(known) == 0)
     before = datetime.now(UTC).isoformat(timespec="milliseconds")
     regions.fail_over(2)
     wait_for("both serve", lambda: cp.ready() and ap.ready())
@@ -88,7 +88,7 @@ def test_a_standby_starts_waits_and_notices_its_promotion(regions: Regions) -> N
     wait_for("settled", lambda: regions.east.states() == ["member"] * 3)
     wait_for("audited", lambda: events(replicator, "REGION_SETTLED"))
     held = wait_for("replicates", lambda: events(replicator, "REPLICATION_LEASE"))
-    assert held[0]["ts"] >= before, "held none while it was a standby"
+    assert held[0]["ts"] >= before, "no lease as a standby"
     assert not events(beats, "REGION_PROMOTED")
 
 
@@ -120,7 +120,7 @@ def test_fenced_nodes_reject_requests_until_they_are_unfenced(regions: Regions) 
     assert west.region("unfence", "--epoch", "4")[0] == 6
     regions.cut_regions()
     code, _result, stderr = west.region("unfence", "--epoch", "3")
-    assert (code, "--confirm west" in stderr) == (6, True), "the other region cannot be asked"
+    assert (code, "--confirm west" in stderr) == (6, True), "the other region is unreachable"
     regions.cut_regions(False)
     code, _result, stderr = west.region("unfence", "--epoch", "3")
     assert code == 0, stderr
@@ -221,9 +221,9 @@ def test_a_whole_region_that_was_off_serves_nothing_until_confirmed(regions: Reg
     finally:
         over.set()
         thread.join()
-    assert set(codes) <= {"no_quorum", "fenced"}, "not one write, not even in the first moment"
+    assert set(codes) <= {"no_quorum", "fenced"}, "no write succeeds, even at the start"
     assert regions.west.nodes["db_g1"].client().hget("cp:k", "v") == b"before"
-    assert wait_for("said", lambda: events(replicator, "REGION_UNCONFIRMED"))
+    assert wait_for("the split brain is logged", lambda: events(replicator, "REGION_UNCONFIRMED"))
     regions.cut_regions(False)
     wait_for("fenced by the other region's epoch", lambda: regions.west.states() == ["fenced"] * 3)
     assert regions.west.region("confirm", "--epoch", "1", "--confirm", "west")[0] == 6
@@ -244,7 +244,10 @@ def test_a_region_restarted_at_a_higher_epoch_than_the_active_one_waits_for_an_o
     restart(regions, *NAMES)
     app, replicator = regions.west.run("serve", "cp"), regions.west.run("replicate", "ap")
     fix = "split brain: db_g3 in the other region is voting at region epoch 2"
-    wait_for("said", lambda: any(fix in str(e["cure"]) for e in events(replicator, "REGION_UNCONFIRMED")))
+    wait_for(
+        "the split brain is logged",
+        lambda: any(fix in str(e["cure"]) for e in events(replicator, "REGION_UNCONFIRMED")),
+    )
     time.sleep(3)
     assert reason(app) == "unconfirmed"
     assert not events(replicator, "REGION_CONFIRMED")
@@ -257,10 +260,10 @@ def test_a_restarted_region_resumes_if_the_standby_was_not_promoted(regions: Reg
     regions.west.run("replicate", "ap")
     assert app.write("k", "before").status == 200
     restart(regions, *NAMES)
-    wait_for("replicas say so", lambda: app.read("k").status == 200)
+    wait_for("the replicas confirm the region", lambda: app.read("k").status == 200)
     regions.cut_regions()
     restart(regions, *NAMES)
-    wait_for("nobody is there", lambda: reason(app) == "unconfirmed")
+    wait_for("the region is unconfirmed", lambda: reason(app) == "unconfirmed")
     assert regions.west.region("confirm", "--epoch", "1")[0] == 6
     assert regions.west.region("confirm", "--epoch", "2", "--confirm", "west")[0] == 6
     code, _result, stderr = regions.west.region("confirm", "--epoch", "1", "--confirm", "west")
@@ -276,12 +279,12 @@ def test_a_delayed_confirmation_is_rejected(regions: Regions) -> None:
     wait_for("waits", lambda: reason(app) == "unconfirmed")
     regions.in_step()
     replicator = regions.west.run("replicate", "ap", launch=PAUSED, PAUSE_SEC="6")
-    wait_for("it saw replicas there", lambda: events(replicator, "PAUSED"))
+    wait_for("paused after seeing replicas", lambda: events(replicator, "PAUSED"))
     regions.cut_regions()
     for cable in regions.cables.values():
         cable.cut = True
     regions.fail_over(2)
-    wait_for("it goes on", lambda: events(replicator, "GOES_ON"))
+    wait_for("the command resumes", lambda: events(replicator, "GOES_ON"))
     time.sleep(3)
     assert not events(replicator, "REGION_CONFIRMED")
     assert app.write("k", "v").code == "fenced"
@@ -307,11 +310,11 @@ def test_a_new_instance_polls_the_other_region_before_its_first_response(
     started = time.monotonic()
     dark = regions.west.run("serve", "cp")
     assert wait_for("it cannot know", lambda: dark.write("k", "in the dark").status == 200, 5)
-    assert time.monotonic() - started < 15, "a region that is away keeps nobody from starting"
+    assert time.monotonic() - started < 15, "an unreachable region does not delay startup"
     regions.cut_regions(False)
     for cable in regions.to_east.values():
         cable.delay = 0.2
-    assert set(regions.west.states()) == {"member"}, "nobody is there to fence them"
+    assert set(regions.west.states()) == {"member"}, "no process is running to fence them"
     for mode in ("cp", "ap"):
         app = regions.west.run("serve", mode, NETWORK_TIMEOUT_SEC="3")
         assert app.write("k", "v").code == "fenced", "its first answer"

@@ -67,7 +67,7 @@ def test_after_a_total_power_cut_one_region_is_opened_and_the_other_lists_its_un
     assert (code, result["why"], result["unseen"], result["lost_seconds"]) == (0, "unconfirmed", list(NAMES), None), (
         stderr
     )
-    assert [west.guard(n) for n in NAMES] == guards, "it only says how"
+    assert [west.guard(n) for n in NAMES] == guards, "a dry run changes nothing"
     assert "unknown whether the other region was active" in result["lines"][-1]
     opened(west)
     wait_until_ready(*old)
@@ -96,7 +96,7 @@ def test_open_rolls_back_an_abandoned_switchover_and_resumes_after_a_kill(region
     assert west.region("fence", "--epoch", "2", "--reason", "planned", "--copies", "10")[0] == 0
     regions.detach()
     code, result, stderr = east.region("open", "--confirm", "east")
-    assert (code, "dr_failover.yml -e to=east" in stderr) == (6, True), "it holds copies"
+    assert (code, "dr_failover.yml -e to=east" in stderr) == (6, True), "the region holds replicas"
     code, result, stderr = west.region("open")
     assert (code, result["why"], result["lost_seconds"], result["epoch"]) == (0, "fenced", 0, 3), stderr
     assert "(planned)" in str(result["lines"])

@@ -25,7 +25,7 @@ def lag_behind(regions: Regions) -> None:
         regions.cables[name].cut = True
     assert app.write("k", "new").status == 200
     assert app.delete("gone").status == 200
-    wait_for("the copy of db_g3 has it", lambda: _holds(regions, "db_g3", "k", "new"))
+    wait_for("the replica of db_g3 has it", lambda: _holds(regions, "db_g3", "k", "new"))
     wait_for("and the delete", lambda: regions.east.nodes["db_g3"].client().hget("cp:gone", "k") == b"d")
     regions.west.kill_nodes()
     app.stop()
@@ -42,12 +42,12 @@ def test_a_write_that_reached_only_one_replica_is_readable_after_promotion(regio
     wait_for("serves", app.ready)
     regions.east.nodes["db_g3"].signal(signal.SIGSTOP)
     refused = app.read("k")
-    assert (refused.status, refused.code) == (503, "no_quorum"), "the one copy that knows cannot be heard"
+    assert (refused.status, refused.code) == (503, "no_quorum"), "the only node with the write is unreachable"
     assert "all nodes are required" in refused.json["error"]["message"]
     wait_for("a write needs a majority only", lambda: app.write("fresh", "1").status == 200)
-    assert app.read("fresh").json["value"] == "1", "and so does a read of what was written since"
+    assert app.read("fresh").json["value"] == "1", "a key written since is readable"
     regions.east.nodes["db_g3"].signal(signal.SIGCONT)
-    wait_for("hears all", lambda: app.read("k").status == 200)
+    wait_for("all nodes respond", lambda: app.read("k").status == 200)
     assert app.read("k").json["value"] == "new"
     assert app.read("gone").code == "not_found"
     assert app.write("k", "newer").json["version"].startswith("00000002.")
@@ -104,7 +104,7 @@ def test_a_node_excluded_from_settling_must_be_wiped_to_rejoin(regions: Regions)
     code, result, stderr = regions.east.region("settle", "--without", "db_g3")
     assert (code, result["settled"]) == (0, ["db_g1", "db_g2"]), stderr
     wait_for("reads again", lambda: app.read("k").status == 200)
-    assert app.read("k").json["value"] == "old", "what only db_g3 had is lost, as the operator accepted"
+    assert app.read("k").json["value"] == "old", "unreplicated writes of db_g3 are lost, as accepted"
     regions.east.nodes["db_g3"].start()
     regions.east.run("replicate", "ap")
     code, result, stderr = regions.east.region("settle")

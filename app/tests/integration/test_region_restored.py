@@ -127,7 +127,7 @@ def test_a_node_that_missed_the_restore_must_be_wiped_to_rejoin(east: Restorable
     east.bootstrap()
     assert "REPAIR_FINISHED" in east.command("repair", "db_g3")
     assert east.guard("db_g3")["state"] == "member"
-    assert east.guard("db_g3")["history"] == "3", "it tells copies of before from those of since, as its donors do"
+    assert east.guard("db_g3")["history"] == "3", "the repaired node inherits the history of its sources"
     assert east.holding("second") == []
     is_first(cp)
 

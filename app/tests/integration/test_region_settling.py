@@ -104,7 +104,7 @@ def test_a_killed_settle_is_completed_by_the_next_run(regions: Regions) -> None:
     first = subprocess.Popen(
         arguments, env=regions.east.env("cp"), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
     )
-    wait_for("it copies", lambda: regions.east.nodes["db_g1"].client().dbsize() > 2300, pause=0.002)
+    wait_for("settling is in progress", lambda: regions.east.nodes["db_g1"].client().dbsize() > 2300, pause=0.002)
     first.kill()
     first.wait()
     assert regions.east.states() == ["promoted"] * 3
@@ -153,4 +153,4 @@ def test_ap_replicas_with_different_lag_converge(regions: Regions) -> None:
     )
     wait_for("settled", lambda: regions.east.states() == ["member"] * 3)
     assert app.write("after", "1").status == 200
-    wait_for("replication goes on", lambda: all(regions.east.nodes[n].client().exists("ap:after") for n in NAMES))
+    wait_for("replication continues", lambda: all(regions.east.nodes[n].client().exists("ap:after") for n in NAMES))

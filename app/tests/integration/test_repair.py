@@ -104,7 +104,7 @@ def test_a_blank_node_is_healed_under_load_and_votes_again(cluster: Cluster) -> 
     assert len([k for k in held if k.startswith("cp:old")]) == 3000
     for away in ("db_g2", "db_g3"):
         cluster.nodes[away].kill()
-        wait_for("reads go on", lambda: app.read("old1").status == 200)
+        wait_for("reads still work", lambda: app.read("old1").status == 200)
         for key, count in seen["acknowledged"].items():
             assert int(app.read(key).json["value"]) >= count
         assert app.read("gone").status == 404
@@ -130,7 +130,7 @@ def test_a_killed_repair_succeeds_when_rerun(cluster: Cluster) -> None:
     assert guard(cluster, "db_g2")["state"] == "member"
     assert len([k for k in registers(cluster, "db_g2") if k.startswith("cp:old")]) == 6000
     cluster.nodes["db_g3"].kill()
-    wait_for("reads go on", lambda: app.read("old1").status == 200)
+    wait_for("reads still work", lambda: app.read("old1").status == 200)
     assert all(int(app.read(k).json["value"]) >= n for k, n in seen["acknowledged"].items())
 
 
@@ -324,6 +324,6 @@ def test_a_node_with_a_truncated_aof_does_not_start_until_fixed_and_can_then_be_
     code, lines = repair(cluster, "db_g1", "--suspect")
     assert (code, lines[0]["heal"]) == (0, ["db_g1"])
     cluster.nodes["db_g3"].kill()
-    wait_for("reads go on", lambda: app.read("k49").status == 200)
+    wait_for("reads still work", lambda: app.read("k49").status == 200)
     assert app.read("k0").json["value"] == "without it"
     assert len(registers(cluster, "db_g1")) == 50

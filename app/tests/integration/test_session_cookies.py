@@ -48,9 +48,9 @@ def test_a_write_sets_a_cookie_and_using_it_extends_the_session(cluster: Cluster
     again = app.read("k", headers=cookie_header(cookie(written)))
     assert (again.json["read_your_writes"], again.headers["Set-Cookie"]) == (True, None)
     app.write("k2", "2", headers=cookie_header(cookie(written)))
-    assert records(cluster, "db_g1") == [record], "the same session goes on"
+    assert records(cluster, "db_g1") == [record], "the session is reused"
     assert client.hget(record, "w:db_g1").endswith(b" 2")
-    assert "read_your_writes" not in app.read("k").json, "who shows nothing is promised nothing"
+    assert "read_your_writes" not in app.read("k").json, "no guarantee without a session"
 
 
 def test_a_client_with_a_token_header_has_no_record(cluster: Cluster) -> None:
@@ -88,7 +88,7 @@ def test_a_session_whose_record_is_unreachable_reports_no_read_your_writes(clust
     wait_for("node gone", lambda: honoured(there, "k2", headers) is False)
     moved = there.write("k2", "y", headers=headers)
     assert moved.status == 200
-    assert honoured(there, "k2", cookie_header(cookie(moved))) is False, "what was written on the lost node is not seen"
+    assert honoured(there, "k2", cookie_header(cookie(moved))) is False, "the lost node's write is missing"
     fresh = there.write("k2", "z")
     assert honoured(there, "k2", cookie_header(cookie(fresh))) is True, "control: another session is not affected"
 
@@ -114,7 +114,7 @@ def test_forged_unknown_and_expired_sessions_are_not_honoured(cluster: Cluster) 
     assert honoured(app, "k", cookie_header(real)) is False
     later = app.write("k", "2", headers=cookie_header(real))
     assert later.status == 200
-    assert honoured(app, "k", cookie_header(real)) is False, "what the lost record held is not known"
+    assert honoured(app, "k", cookie_header(real)) is False, "the session record was lost"
 
 
 def test_a_session_with_writes_in_a_lost_incarnation_stays_unconfirmed_after_new_writes(cluster: Cluster) -> None:
@@ -148,7 +148,7 @@ def test_a_session_goes_on_after_an_incarnation_has_ended(cluster: Cluster, kind
     headers = headers if kind == "cookie" else of(written)
     answer = there.read("k", headers=headers).json
     assert (answer.get("value"), answer["read_your_writes"]) == ("new", False), (
-        "nothing replicates: its origin is asked"
+        "without replication the read goes to the origin"
     )
     cluster.run("replicate", "ap", "db_g2")
     wait_for("copied", lambda: there.read("k").json.get("value") == "new")

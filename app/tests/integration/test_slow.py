@@ -74,7 +74,7 @@ def test_an_app_instance_is_measured_by_the_requests_it_serves_during_the_run(cl
             figures: dict[str, float] = json.load(process.stdout)["replicas"]["app_cp_1"]
         return figures if figures["requests"] else {}
 
-    figures = wait_for("a look that saw requests", answered)
+    figures = wait_for("a measurement that saw requests", answered)
     assert figures["requests"] <= sent
     assert 0 < figures["p50"] <= figures["p99"]
     assert figures["running"] >= 0

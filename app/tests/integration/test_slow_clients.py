@@ -71,7 +71,7 @@ def test_stalled_readers_do_not_exhaust_memory(shared: Cluster, connect: Connect
     assert peak_bytes(app) < WORKER_MAY_USE
     assert set(statuses) == {b"200", b"503"}
     assert app.write("small", "v").status == app.read("small").status == 200
-    got = wait_for("stalled clients make way", lambda: app.read("large").json.get("value"), REQUEST_SEC / 2)
+    got = wait_for("stalled clients are evicted", lambda: app.read("large").json.get("value"), REQUEST_SEC / 2)
     assert got == CYRILLIC
     for reader in readers:
         reader.close()
@@ -85,7 +85,7 @@ def test_stalled_uploads_give_way_to_other_clients(shared: Cluster, connect: Con
     refusal = uploads[-1].recv(4096)
     assert refusal.startswith(b"HTTP/1.1 503 ")
     assert app.write("other", "x" * 100_000).status == 200
-    wait_for("stalled clients make way", lambda: app.write("other", CYRILLIC).status == 200, REQUEST_SEC / 2)
+    wait_for("stalled clients are evicted", lambda: app.write("other", CYRILLIC).status == 200, REQUEST_SEC / 2)
     assert app.read("stalled").status == 404
 
 

@@ -102,7 +102,7 @@ def test_a_lock_that_was_left_behind_is_taken_over(cluster: Cluster) -> None:
     for node in cluster.nodes.values():
         node.client().hset("holdfast:cp", mapping={"batch": "dead", "locked": "1", "floor": ""})
     app.delete("key")
-    wait_for("collected all the same", lambda: set(registers(cluster).values()) == {0})
+    wait_for("collected despite the lock", lambda: set(registers(cluster).values()) == {0})
 
 
 def test_a_healed_node_gets_the_floor_and_an_old_disk_brings_nothing_back(cluster: Cluster) -> None:

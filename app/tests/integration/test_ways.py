@@ -127,8 +127,13 @@ class Paths:
         after = self._counts()
         entries = [json.loads(line) for line in self.stream.getvalue().splitlines()]
         counted = ", ".join(sorted(f"{k} {v - before[k]:g}" for k, v in after.items() if v != before[k]))
-        return Seen(status, _normalized(headers), _normalized(json.loads(body)) if body else body, [_normalized(e) for e in entries],
-                    counted)  # fmt: skip
+        return Seen(
+            status,
+            _normalized(headers),
+            _normalized(json.loads(body)) if body else body,
+            [_normalized(e) for e in entries],
+            counted,
+        )
 
     def _counts(self) -> dict[str, float]:
         text = self.runtime.metrics.exposition().decode()

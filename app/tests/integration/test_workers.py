@@ -51,7 +51,7 @@ def test_metrics_add_up_over_all_workers_and_survive_one(cluster: Cluster) -> No
     written = 'app_requests_total{mode="ap",operation="write",status="success"}'
     with ThreadPoolExecutor(8) as pool:
         assert {r.status for r in pool.map(lambda i: app.write(f"k{i}", "v"), range(60))} == {200}
-    assert [app.metric(written) for _ in range(6)] == [60.0] * 6, "every worker must tell the same"
+    assert [app.metric(written) for _ in range(6)] == [60.0] * 6, "every worker reports the same total"
     for name in ('data_staleness_ms{node="db_g2"}', 'circuit_breaker_state{node="db_g1"}', "ap_parked_entries"):
         app.metric(name)
     text = app.request("GET", "/metrics", token=None).body.decode()

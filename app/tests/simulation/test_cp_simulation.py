@@ -77,7 +77,7 @@ def test_a_failing_seed_replays_by_the_printed_command() -> None:
     assert problem.partition(": ")[2] in done.stdout
     assert "FAULT" in done.stdout
     fine = subprocess.run([*arguments[:-1]], cwd=root, capture_output=True, text=True)
-    assert fine.returncode == 0, "the same seed of the whole code is fine"
+    assert fine.returncode == 0, "the same seed passes without the control"
 
 
 def test_a_fault_counts_only_once_it_takes_effect() -> None:

@@ -79,7 +79,7 @@ def test_a_tombstone_on_all_nodes_is_marked_everywhere_and_then_dropped() -> Non
 
 
 @pytest.mark.parametrize(
-    ("looks", "reason"),
+    ("inspections", "reason"),
     [
         ({**FINE, "b": Failed("timeout")}, Reason.MEMBER_AWAY),
         (changed("b", held=((NEWER, "v"),)), Reason.NOT_EVERYWHERE),
@@ -96,8 +96,10 @@ def test_a_tombstone_on_all_nodes_is_marked_everywhere_and_then_dropped() -> Non
         (changed("b", positions={"c": Position("inc-c", 5, None)}), Reason.LAG),
     ],
 )
-def test_a_tombstone_is_kept_if_any_precondition_fails(looks: dict[str, NodeState | Failed], reason: Reason) -> None:
-    region = Region(looks)
+def test_a_tombstone_is_kept_if_any_precondition_fails(
+    inspections: dict[str, NodeState | Failed], reason: Reason
+) -> None:
+    region = Region(inspections)
     result = region.run()
     assert (result.count, result.reason) == (0, reason)
     assert result.why

@@ -108,8 +108,8 @@ def test_forced_closed_allows_failing_calls_until_the_override_expires() -> None
     for i in range(20):
         breaker.record(False, i * 0.1, "timeout")
         assert breaker.allows()
-    assert changes == [(State.CLOSED, State.OPEN)], "underneath it opened"
-    assert breaker.take_trial(10.0), "and goes on trying"
+    assert changes == [(State.CLOSED, State.OPEN)], "the automatic state opened"
+    assert breaker.take_trial(10.0), "trials continue"
     breaker.record_trial(False, 10.1, "timeout")
     breaker.expire(60.0)
     assert (breaker.state, breaker.allows()) == (State.OPEN, False)

@@ -46,7 +46,7 @@ def test_the_offset_is_unknown_without_two_precise_and_agreeing_references() -> 
     assert offset("n1", at(n1=9000, n2=0), DRIFT) is None, "one other clock proves nothing"
     assert offset("n1", at(n2=0, n3=0), DRIFT) is None, "it did not answer"
     slow = at(n1=9000, n2=0) | {"n3": Reading(0, 400)}
-    assert offset("n1", slow, DRIFT) is None, "a slow reading says too little"
+    assert offset("n1", slow, DRIFT) is None, "a slow reading is too imprecise"
     assert offset("n1", at(n1=0, n2=-4000, n3=4000), DRIFT) is None
     assert offset("n1", at(n1=0, n2=0, n3=1, n4=4000, n5=4001), DRIFT) is None, "two against two"
 

@@ -57,7 +57,7 @@ OLD, GONE = cp(9 * MINUTE), Entry()
 
 
 @pytest.mark.parametrize(
-    ("copies", "floor", "said"),
+    ("copies", "floor", "message"),
     [
         ((OLD, OLD, OLD), "", "alike"),
         ((OLD, OLD, GONE), "", "missed"),
@@ -75,12 +75,12 @@ OLD, GONE = cp(9 * MINUTE), Entry()
         ((OLD, replace(OLD, version="00000001.rot"), OLD), "", "damaged"),
     ],
 )
-def test_cp_differences_are_classified_by_cause(copies: tuple[Entry, ...], floor: str, said: str) -> None:
-    assert cause_of("cp", *copies, floor=floor) == said
+def test_cp_differences_are_classified_by_cause(copies: tuple[Entry, ...], floor: str, message: str) -> None:
+    assert cause_of("cp", *copies, floor=floor) == message
 
 
 @pytest.mark.parametrize(
-    ("copies", "known", "said"),
+    ("copies", "known", "message"),
     [
         ((ap(MINUTE), ap(MINUTE), GONE), {}, "missed"),
         ((ap(MINUTE), ap(MINUTE), GONE), {"lag": 3 * MINUTE}, "lag"),
@@ -98,8 +98,10 @@ def test_cp_differences_are_classified_by_cause(copies: tuple[Entry, ...], floor
         ((ap(MINUTE), ap(MINUTE), GONE), {"marks": Marks(7, 7)}, "missed"),
     ],
 )
-def test_ap_differences_are_classified_by_cause(copies: tuple[Entry, ...], known: dict[str, object], said: str) -> None:
-    assert cause_of("ap", *copies, **known) == said
+def test_ap_differences_are_classified_by_cause(
+    copies: tuple[Entry, ...], known: dict[str, object], message: str
+) -> None:
+    assert cause_of("ap", *copies, **known) == message
 
 
 def test_a_version_that_was_replaced_is_not_the_newest() -> None:

@@ -118,7 +118,7 @@ def test_an_entry_is_not_due_while_replication_may_still_deliver_it() -> None:
 
     assert judged(1_009_000)
     assert not judged(1_001_000), "caught up before the cutoff: its backlog is on the way"
-    assert judged(cutoff - divergence.STALLED_MS - 1), "it has not come for long: take it from who has it"
+    assert judged(cutoff - divergence.STALLED_MS - 1), "replication has stalled: repair from another node"
     assert not judged(None), "the first full merge will bring it"
     assert judged(None, answering=False)
     assert due(version(1, "n1"), "n1", cutoff, {}, up, lag), "the node's own lost entry"

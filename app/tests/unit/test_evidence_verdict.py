@@ -40,7 +40,7 @@ def test_a_drill_within_its_targets_passes_with_the_expected_rto(tmp_path: Path)
         "from the last acknowledged before to the first after"
     )
     assert result["measurement"]["moment_is"] == "fault"
-    assert result["facts"]["fencing"] == "edges closed", "what the runbook wrote stays"
+    assert result["facts"]["fencing"] == "edges closed", "the runbook's facts are kept"
 
 
 def test_writes_lost_before_and_after_the_fault_are_counted_separately(tmp_path: Path) -> None:
@@ -180,7 +180,7 @@ def test_several_switch_plays_count_as_one_phase(tmp_path: Path) -> None:
     assert result["reasons"] == ["not measured: the probe ended 3.0 s too early to observe the outcome"]
     phases[2]["ended"] = at(29)
     _, result = run_report(write(tmp_path / "e", record(phases=phases, fault=None), good(gap=(13, 16))))
-    assert result["rto_seconds"] == pytest.approx(4.0), "from 12, by way of 12.01, to 16.01"
+    assert result["rto_seconds"] == pytest.approx(4.0), "from 12.01 to 16.01"
 
 
 def test_the_write_outage_is_zero_when_no_write_failed(tmp_path: Path) -> None:

@@ -206,7 +206,7 @@ def test_a_node_with_a_different_recorded_membership_does_not_vote() -> None:
 def test_nodes_without_a_recorded_membership_vote_unless_another_node_contradicts_the_list() -> None:
     guard_book = book(*(guard(n) for n in NODES))
     assert set(guard_book.voters()) == set(NODES)
-    assert not guard_book.lacks_record("a"), "who would say so?"
+    assert not guard_book.lacks_record("a"), "no voter has a membership to copy"
     guard_book.learn("c", listing("c", *NODES))
     assert set(guard_book.voters()) == set(NODES)
     assert guard_book.lacks_record("a")

@@ -65,7 +65,7 @@ def test_the_fix_for_a_down_node_depends_on_the_cause(status: Status, broken: st
 
 
 @pytest.mark.parametrize(
-    ("said", "what", "next"),
+    ("message", "what", "next"),
     [
         ("# Error writing to the AOF file: No space left on device", "its disk is full", "playbooks/leftovers.yml"),
         ("# Can't recover from AOF write error when the AOF fsync policy is 'always'.", "disk", "playbooks/leftovers"),
@@ -77,8 +77,8 @@ def test_the_fix_for_a_down_node_depends_on_the_cause(status: Status, broken: st
         ("redis-node: refused to start: the data of a is gone", "missing", "restore_node.yml"),
     ],
 )
-def test_a_startup_failure_is_diagnosed_from_the_node_log(said: str, what: str, next: str) -> None:
-    _summary, by_code = diagnose(WEST | {"a": AWAY}, EAST, said, a=REFUSED)
+def test_a_startup_failure_is_diagnosed_from_the_node_log(message: str, what: str, next: str) -> None:
+    _summary, by_code = diagnose(WEST | {"a": AWAY}, EAST, message, a=REFUSED)
     assert list(by_code) == ["QuorumAtRisk", "NodeDiskWriteFailed a"]
     assert what in by_code["NodeDiskWriteFailed a"].what
     assert next in by_code["NodeDiskWriteFailed a"].next
@@ -169,9 +169,7 @@ def test_without_an_active_region_the_matching_runbook_is_suggested() -> None:
     assert alone.next == DRY_RUN.format("open_region", "west")
     _summary, by_code = diagnose(closed, gone)
     assert list(by_code) == ["RegionUnseen"], "it may serve"
-    assert by_code["RegionUnseen"].next == DRY_RUN.format("open_region", "west"), (
-        "it holds no copy that could be promoted"
-    )
+    assert by_code["RegionUnseen"].next == DRY_RUN.format("open_region", "west"), "it has no replica to promote"
     begun = {**EAST, "a": primary("a", "east", 2, RECOVERING, promoted_epoch=2)}
     assert diagnose(closed, begun)[1]["NoRegionServes"].next == DRY_RUN.format("dr_failover", "east")
     assert list(diagnose(WEST, gone)[1]) == ["RegionUnseen"], (

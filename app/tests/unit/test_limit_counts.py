@@ -151,7 +151,7 @@ def test_a_backward_clock_step_does_not_extend_a_window(clocks: Clocks) -> None:
     left = one.ends("x") - clocks.wall
     clocks.step(-7 * 3600)
     assert one.ends("x") - clocks.wall == pytest.approx(left), "Retry-After stays true"
-    assert one.add("x", 3600) == 51, "the window goes on"
+    assert one.add("x", 3600) == 51, "the window continues"
     clocks.advance(left)
     for counts in (one, two):
         assert known(counts, "x") == 0
@@ -176,7 +176,7 @@ def test_a_window_repeated_after_a_clock_step_starts_from_zero(clocks: Clocks) -
         for counts in (one, two):
             counts.add("x", 3600)
             counts.sync()
-    assert (known(one, "x"), known(two, "x")) == (3, 4), "shared, and without the 100 of before"
+    assert (known(one, "x"), known(two, "x")) == (3, 4), "shared, and without the earlier 100"
     assert one.ends("x") - clocks.wall == pytest.approx(600, abs=1)
 
 

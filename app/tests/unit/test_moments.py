@@ -54,7 +54,7 @@ def test_seconds_may_be_left_out():
 
 
 @pytest.mark.parametrize(
-    ("text", "why"),
+    ("text", "reason"),
     [
         ("2026-05-01T10:14:59", "no time zone"),
         ("2026-05-01 10:14:59.123", "no time zone"),
@@ -76,8 +76,8 @@ def test_seconds_may_be_left_out():
         ],
     ],
 )
-def test_an_ambiguous_timestamp_is_rejected_with_the_reason(text, why):
-    with pytest.raises(ValueError, match=why):
+def test_an_ambiguous_timestamp_is_rejected_with_the_reason(text, reason):
+    with pytest.raises(ValueError, match=reason):
         moments.parse(text)
 
 

@@ -84,7 +84,7 @@ def fill(out: Output, stream: str = "audit", limit: int = 40_000) -> int:
 def test_no_audit_line_is_lost_and_the_order_stays(out: Output, pipe: Pipe) -> None:
     started = time.monotonic()
     count = fill(out)
-    assert count > AUDIT_ROOM // len(LINE), "the room, and what the pipe itself holds"
+    assert count > AUDIT_ROOM // len(LINE), "the buffer plus the pipe's capacity"
     assert not out.ready(0.0)
     for i in range(1000):  # requests already in flight
         out.write("audit", f"{count + i:09d}{LINE[9:]}")
@@ -126,7 +126,7 @@ def test_a_blockage_is_reported_when_output_resumes(pipe: Pipe) -> None:
     out.start(reports.append)
     out.write("audit", LINE)
     time.sleep(0.05)
-    assert reports == [], "nothing to tell of a line that was taken"
+    assert reports == [], "no report without a blockage"
     fill(out)
     assert not out.ready(0.0)
     while not reports:

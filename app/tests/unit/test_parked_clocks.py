@@ -60,11 +60,11 @@ def test_slow_clock_readings_are_retried(monkeypatch: pytest.MonkeyPatch) -> Non
     assert nodes.asked == 12, "one round that counts no readings, and three until each node had answered quickly once"
 
 
-@pytest.mark.parametrize(("ahead", "said"), [(600, "is still 600 ms"), (-600, "is still -600 ms"), (400, "")])
-def test_the_fastest_reading_determines_the_offset(monkeypatch: pytest.MonkeyPatch, ahead: int, said: str) -> None:
+@pytest.mark.parametrize(("ahead", "message"), [(600, "is still 600 ms"), (-600, "is still -600 ms"), (400, "")])
+def test_the_fastest_reading_determines_the_offset(monkeypatch: pytest.MonkeyPatch, ahead: int, message: str) -> None:
     nodes = SlowNodes(monkeypatch, ahead, iter([0, 0, 0, 0, 800, 0, 1000, 0, 700]), 0)
     result = clock_error(command(nodes))
-    assert (said in result, bool(result)) == (True, bool(said)), result
+    assert (message in result, bool(result)) == (True, bool(message)), result
 
 
 def test_the_clock_check_fails_if_every_reading_is_slow(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -88,7 +88,7 @@ def test_latency_is_compared_with_the_baseline_only_if_all_zones_changed() -> No
 
 def test_the_baseline_reveals_a_change_that_harms_every_zone() -> None:
     all_fail = Zones(a={"failed": 50}, b={"failed": 50})
-    assert not verdict(all_fail).worse, "the control: beside the others it looks as good"
+    assert not verdict(all_fail).worse, "control: the other zones are equally bad"
     assert "0 of 400 before the change" in verdict(all_fail, before=Zones()).worse[0]
 
 

@@ -273,9 +273,9 @@ print(got, os.sched_getscheduler(0) & ~os.SCHED_RESET_ON_FORK == os.SCHED_RR, th
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root is given real-time priority")
-@pytest.mark.parametrize(("uid", "told"), [((), "realtime True True"), (("65534",), "normal False True")])
-def test_only_root_gets_realtime_scheduling_and_only_for_the_main_thread(uid: tuple[str, ...], told: str) -> None:
+@pytest.mark.parametrize(("uid", "expected"), [((), "realtime True True"), (("65534",), "normal False True")])
+def test_only_root_gets_realtime_scheduling_and_only_for_the_main_thread(uid: tuple[str, ...], expected: str) -> None:
     if not uid and subprocess.run(["chrt", "--rr", "1", "true"], check=False).returncode:
         pytest.skip("this cgroup has no real-time budget")
     done = subprocess.run([sys.executable, "-c", REALTIME_SCRIPT, *uid], capture_output=True, text=True, check=True)
-    assert done.stdout.strip() == told
+    assert done.stdout.strip() == expected

@@ -354,7 +354,7 @@ def test_a_synthetic_log_gives_the_expected_report() -> None:
         [9, 0, 0, 1],
     ]
     assert write["availability"] == pytest.approx(6 / 8)
-    assert write["latency_ms"]["p50"] == pytest.approx(30, rel=0.011), "refused and unanswered ones have none"
+    assert write["latency_ms"]["p50"] == pytest.approx(30, rel=0.011), "failed requests have no latency"
     assert write["latency_ms"]["p99"] == write["latency_ms"]["max"] == 1000
     assert lines.report()["modes"]["ap"]["longest_gap_in_accepted_writes"]["seconds"] == pytest.approx(8.05 - 4.54)
     assert ap["longest_gap_in_accepted_writes"]["seconds"] == pytest.approx(8.05 - 5.0), "from the fault on"

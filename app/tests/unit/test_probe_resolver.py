@@ -105,7 +105,7 @@ def test_a_dead_server_causes_only_one_timeout(make: type[Server]) -> None:
     asked = dead.asked
     for _ in range(2):
         assert resolver(NAME, 5001) == ["127.0.0.1"]
-    assert dead.asked == asked, "it is not asked first again"
+    assert dead.asked == asked, "the dead server is no longer tried first"
     # When the one that answered dies, the other is asked again.
     dead.silent, alive.silent = False, True
     assert resolver(NAME, 5001) == ["127.0.0.9"]

@@ -18,7 +18,7 @@ T = TypeVar("T")
 
 
 class Clock(selectors.SelectSelector):
-    """A virtual clock that advances only when the event loop waits or a test moves it, so machine load has no effect."""
+    """A virtual clock that advances only when the event loop waits or a test moves it, regardless of machine load."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
         super().__init__()
@@ -150,5 +150,5 @@ def test_names_are_looked_up_again_within_a_second_or_so() -> None:
         names.stop()
 
     asyncio.run(scenario())
-    assert moves == [["127.0.0.1"], ["127.0.0.2"]], "a failed lookup moves nobody"
+    assert moves == [["127.0.0.1"], ["127.0.0.2"]], "a failed lookup is not an address change"
     assert 0.9 < min(later - earlier for earlier, later in pairwise(asked)) < 1.3, "a busy machine only adds to it"

@@ -135,7 +135,7 @@ def test_fence_covers_the_primaries_and_requires_a_higher_epoch() -> None:
 
 def test_a_region_fences_itself_when_superseded_or_after_a_lasting_split_brain() -> None:
     own = {n: primary(n, epoch=2) for n in NAMES}
-    assert to_self_fence(own, "west", 2, 0) == {}, "beside it: not yet"
+    assert to_self_fence(own, "west", 2, 0) == {}, "not at the same epoch"
     closed = to_self_fence(own | {"c": primary("c", epoch=2, state=FENCED)}, "west", 2, 2)
     assert {n: (after.state, after.region_epoch) for n, (_, after) in closed.items()} == {
         "a": (FENCED, 2),
@@ -227,7 +227,7 @@ def test_unfence_is_refused_at_an_epoch_at_which_the_other_region_served() -> No
         with pytest.raises(RegionRefused, match=r"epoch 2.*fence --epoch 3, then unfence --epoch 3"):
             to_unfence(own, closed_at(2), "west", 2, confirmed)
     above = {n: replace(s, fenced_epoch=2) for n, s in fenced(3).items()}
-    assert len(to_unfence(above, closed_at(2), "west", 3, False)) == 3, "the cure"
+    assert len(to_unfence(above, closed_at(2), "west", 3, False)) == 3, "the suggested fix works"
     later = {n: primary(n, "east", 6, FENCED, fenced_from=MEMBER, fenced_epoch=5) for n in NAMES}
     with pytest.raises(RegionRefused, match="fence --epoch 6, then unfence --epoch 6"):
         to_unfence(above, later, "west", 3, True)
@@ -280,7 +280,7 @@ def test_an_interrupted_promotion_resumes() -> None:
 
 
 @pytest.mark.parametrize(
-    ("own", "peers", "without", "epoch", "cure"),
+    ("own", "peers", "without", "epoch", "fix"),
     [
         (EAST, fenced(), (), 2, "REPLICAOF NO ONE"),
         ({**DETACHED, "a": AWAY}, fenced(), (), 2, "--without a"),
@@ -304,9 +304,9 @@ def test_an_interrupted_promotion_resumes() -> None:
     ],
 )
 def test_an_unsafe_promotion_is_refused_with_a_fix(
-    own: dict[str, Status], peers: dict[str, Status], without: tuple[str, ...], epoch: int, cure: str
+    own: dict[str, Status], peers: dict[str, Status], without: tuple[str, ...], epoch: int, fix: str
 ) -> None:
-    with pytest.raises(RegionRefused, match=cure):
+    with pytest.raises(RegionRefused, match=fix):
         plan(own, peers, *without, epoch=epoch)
 
 

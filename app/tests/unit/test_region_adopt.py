@@ -64,7 +64,7 @@ def test_a_restored_replica_is_adopted() -> None:
 
 
 @pytest.mark.parametrize(
-    ("status", "why"),
+    ("status", "reason"),
     [
         (node("c", MEMBER), r"c was not restored \(member at epoch 1\)"),
         (node("c", RECOVERING), r"c was not restored \(recovering at epoch 1\)"),
@@ -78,8 +78,8 @@ def test_a_restored_replica_is_adopted() -> None:
         (restored("c", fault="loading"), "c: loading"),
     ],
 )
-def test_an_unrestored_or_unhealthy_node_is_refused_with_a_fix(status: Status, why: str) -> None:
-    with pytest.raises(RegionRefused, match=why) as refused:
+def test_an_unrestored_or_unhealthy_node_is_refused_with_a_fix(status: Status, reason: str) -> None:
+    with pytest.raises(RegionRefused, match=reason) as refused:
         plan(ALL | {"c": status})
     assert "--without c" in str(refused.value) or "first" in str(refused.value)
     assert set(plan(ALL | {"c": status}, "c").mark) == {"a", "b"}
@@ -98,7 +98,7 @@ def test_adoption_requires_an_epoch_above_every_guard() -> None:
             plan(own, "c", epoch=3, peers=peers)
         assert set(plan(own, "c", epoch=wanted, peers=peers).mark) == {"a", "b"}
     replicas = {n: replace(adopted(n, PROMOTED), role="replica") for n in NAMES}
-    assert plan({n: adopted(n, PROMOTED) for n in NAMES}, peers=replicas).done, "copies of what was adopted just now"
+    assert plan({n: adopted(n, PROMOTED) for n in NAMES}, peers=replicas).done, "replicas of the adopted data"
 
 
 def test_unrestored_members_at_the_target_epoch_do_not_count_as_adopted() -> None:

@@ -221,7 +221,7 @@ BARE = status("a", "east", 4, MEMBER, 2)
 
 
 @pytest.mark.parametrize(
-    ("own", "peers", "parted", "copied", "seen"),
+    ("own", "peers", "diverged", "copied", "seen"),
     [
         (OLD_WEST, PROMOTED_AT_2, 2, "abc", None),
         (OLD_WEST, PROMOTED_AT_2 | {"a": BARE}, 2, "bc", None),  # emptied and repaired since
@@ -241,16 +241,16 @@ BARE = status("a", "east", 4, MEMBER, 2)
     ],
 )
 def test_the_plan_finds_the_epoch_at_which_the_regions_diverged(
-    own: Any, peers: Any, parted: int, copied: str, seen: str | None
+    own: Any, peers: Any, diverged: int, copied: str, seen: str | None
 ) -> None:
     serving = planned(own, peers).serving
-    assert (serving.epoch, serving.diverged_epoch) == (4, parted)
+    assert (serving.epoch, serving.diverged_epoch) == (4, diverged)
     assert serving.copied_ms == dict.fromkeys(copied, 5)
     assert serving.seen_ms == (None if seen is None else dict.fromkeys(seen, 9))
 
 
 @pytest.mark.parametrize(
-    ("own", "peers", "words"),
+    ("own", "peers", "message"),
     [
         (WEST, dict.fromkeys(NAMES, AWAY), "no node in PEER_NODES"),
         (WEST, {n: status(n, "east", 2, RECOVERING) for n in NAMES}, "no node in PEER_NODES"),
@@ -262,8 +262,8 @@ def test_the_plan_finds_the_epoch_at_which_the_regions_diverged(
         ({n: replace(s, role="replica") for n, s in WEST.items()}, EAST, "overwritten"),
     ],
 )
-def test_compare_is_refused_unless_the_other_region_is_active_and_readable(own: Any, peers: Any, words: str) -> None:
-    with pytest.raises(RegionRefused, match=words):
+def test_compare_is_refused_unless_the_other_region_is_active_and_readable(own: Any, peers: Any, message: str) -> None:
+    with pytest.raises(RegionRefused, match=message):
         planned(own, peers)
 
 
@@ -326,14 +326,14 @@ class Reading(Replay):
         return now(NEW.version, "x")
 
 
-@pytest.mark.parametrize(("parted", "end"), [(2, "already"), (3, "changed")])
+@pytest.mark.parametrize(("diverged", "end"), [(2, "already"), (3, "changed")])
 def test_replay_uses_the_divergence_epoch_to_recognize_replayed_writes(
-    parted: int, end: str, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+    diverged: int, end: str, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     monkeypatch.setattr("holdfast.region.replay.make_access", lambda *_given: None)
     arguments = Namespace(classes=[], key=[], drills=False, ca_file=None, token_file=None, timeout=1, rate=1)
     arguments.resolver = None
-    replay = Reading(tmp_path, {"epoch": 3, "parted_epoch": parted}, arguments, ())
+    replay = Reading(tmp_path, {"epoch": 3, "parted_epoch": diverged}, arguments, ())
     assert asyncio.run(replay._one(line())) == end
 
 
@@ -341,7 +341,7 @@ def test_the_output_file_is_private_and_atomic_and_rejected_if_damaged(tmp_path:
     path = tmp_path / "lost.jsonl"
     out = LostFile(str(path))
     out.line({"face": "cp", "key": "a\nb\u2028ü", "version": OLD.version, "class": "safe", **line()})
-    assert not path.exists(), "it appears under its name when it is whole"
+    assert not path.exists(), "it is renamed into place only when complete"
     out.end({"type": "summary", "lines": 1})
     assert path.stat().st_mode & 0o777 == 0o600
     assert list(tmp_path.iterdir()) == [path]

@@ -45,7 +45,7 @@ def test_the_plan_gives_the_cause_epoch_and_data_loss_for_each_kind_of_outage() 
     assert (both.why, both.epoch, both.refusal, both.lost_seconds) == ("two_regions", 3, "", 121.0)
     assert "east acknowledged for up to 121 s until 1970-01-01T00:08:40Z" in both.lines[-1]
     there = opening("east", closed("east", served=2, until=520, **LATER), "west", closed(served=2), 2)
-    assert (there.refusal, there.lost_seconds) == ("", 101.0), "west went on after the copies had ended"
+    assert (there.refusal, there.lost_seconds) == ("", 101.0), "west served after replication stopped"
     assert "west's writes up to 1970-01-01T00:06:40Z" in there.lines[1]
     assert opening("west", closed(), "", {}, 2).refusal == "", "one region alone"
     doubtful = {n: primary(n, "east", 1, RECOVERING) for n in NAMES}
@@ -63,7 +63,7 @@ def test_the_plan_describes_every_node() -> None:
 
 
 @pytest.mark.parametrize(
-    ("own", "peers", "cure"),
+    ("own", "peers", "fix"),
     [
         ({n: primary(n) for n in NAMES}, REPLICAS, "west is already active at region epoch 1"),
         (
@@ -95,9 +95,9 @@ def test_the_plan_describes_every_node() -> None:
         (closed(served=2), closed("east", served=2, until=561, **LATER), "up to 162 s"),
     ],
 )
-def test_every_refusal_suggests_a_fix(own: dict[str, Status], peers: dict[str, Status], cure: str) -> None:
+def test_every_refusal_suggests_a_fix(own: dict[str, Status], peers: dict[str, Status], fix: str) -> None:
     found = west(own, peers, 3).refusal
-    assert re.search(cure, found), found
+    assert re.search(fix, found), found
 
 
 def test_the_accepted_data_loss_must_cover_the_estimate() -> None:
@@ -109,7 +109,7 @@ def test_the_accepted_data_loss_must_cover_the_estimate() -> None:
 def test_the_last_observed_epoch_of_an_unreachable_region_counts() -> None:
     assert "more recently, at region epoch 2" in west(closed(), GONE, foreign_epoch=2).refusal
     assert not west(closed(at=4, served=3), GONE, foreign_epoch=2).refusal, "that was before"
-    assert not west(closed(), REPLICAS, foreign_epoch=2).refusal, "it is seen, and holds copies"
+    assert not west(closed(), REPLICAS, foreign_epoch=2).refusal, "it is reachable, and holds replicas"
 
 
 def test_a_lost_node_can_be_excluded_if_a_quorum_remains() -> None:
@@ -123,7 +123,7 @@ def test_an_interrupted_opening_resumes_at_the_same_epoch() -> None:
     assert (found.begun, found.epoch, found.refusal) == (True, 3, "")
     assert list(history("west", half).nodes) == list(NAMES), "that node has no more than the others"
     closing = closed(at=2, served=2) | {"a": primary("a", epoch=2, confirmed=False)}
-    assert not west(closing, closed("east", served=2, **LATER)).begun, "it closed by itself, while a node was away"
+    assert not west(closing, closed("east", served=2, **LATER)).begun, "it fenced itself while a node was down"
 
 
 def test_a_promoted_but_unsettled_region_can_be_opened() -> None:

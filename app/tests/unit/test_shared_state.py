@@ -95,7 +95,7 @@ def test_the_worst_state_of_all_workers_is_shown(tmp_path: Path) -> None:
         assert other.pid in [w["pid"] for w in view["a"]["workers"]]
         assert view["b"]["state"] == "CLOSED"
         other.kill()
-    assert one.admin.view()["a"]["state"] == "CLOSED", "a dead worker is not asked"
+    assert one.admin.view()["a"]["state"] == "CLOSED", "a dead worker is ignored"
     assert not list(tmp_path.glob(f"worker-{other.pid}-*"))
 
 

@@ -59,7 +59,7 @@ FAR = {"ways": {"db_g1": took(0.1), "db_g2": took(120), "db_g3": took(130)}}
 
 
 @pytest.mark.parametrize(
-    ("changed", "out", "said"),
+    ("changed", "out", "message"),
     [
         (dict.fromkeys(NODES, SLOW_READS), "b1/db_g2", "210 ms, versus 0.6 ms"),
         (dict.fromkeys(NODES, SLOW_READS) | {"b1": SLOW_READS | SLOW_DISK}, "b1/db_g2", "The disk of b1/db_g2 is slow"),
@@ -76,9 +76,9 @@ FAR = {"ways": {"db_g1": took(0.1), "db_g2": took(120), "db_g3": took(130)}}
         ({"c1": {"edge": {"queue": 90, "connect": 1, "response": 6, "total": 97}}}, "c1", "The edge of c1"),
     ],
 )
-def test_the_root_cause_of_the_latency_is_named(changed: dict[str, Any], out: str, said: str) -> None:
+def test_the_root_cause_of_the_latency_is_named(changed: dict[str, Any], out: str, message: str) -> None:
     verdict = diagnose(parts(region(**changed), client_report(400)))
-    assert (verdict.out, said in verdict.what) == (out, True), verdict
+    assert (verdict.out, message in verdict.what) == (out, True), verdict
     assert f"runbooks/find_slow.yml -i inventories/<env> -e out={out} -e '{{reason: " in verdict.next
 
 
@@ -92,7 +92,7 @@ def test_a_zone_is_named_if_all_network_paths_to_it_are_slow() -> None:
 
 
 @pytest.mark.parametrize(
-    ("changed", "client", "said"),
+    ("changed", "client", "message"),
     [
         ({}, client_report(20), "latency is 20 ms"),
         ({"a1": slow_replica(50)}, client_report(60), "Nothing is slow now"),  # 8 times its peers, but below the margin
@@ -107,10 +107,12 @@ def test_a_zone_is_named_if_all_network_paths_to_it_are_slow() -> None:
         ({}, {}, "not measured"),
     ],
 )
-def test_no_component_is_named_if_none_stands_out(changed: dict[str, Any], client: dict[str, Any], said: str) -> None:
+def test_no_component_is_named_if_none_stands_out(
+    changed: dict[str, Any], client: dict[str, Any], message: str
+) -> None:
     verdict = diagnose(parts(region(**changed), client))
     assert verdict.slow is None
-    assert said in verdict.what
+    assert message in verdict.what
 
 
 def test_a_second_slow_component_does_not_mask_the_first() -> None:
@@ -154,7 +156,7 @@ def test_a_redundant_component_can_be_taken_out() -> None:
 
 
 @pytest.mark.parametrize(
-    ("part", "looks", "said"),
+    ("part", "samples", "message"),
     [
         ("a9", region(), "Unknown host a9"),
         ("a1/edge", region(), "edge. Choose one of db_g1, app_ap_1"),
@@ -169,11 +171,11 @@ def test_a_redundant_component_can_be_taken_out() -> None:
     ],
 )
 def test_a_required_or_unknown_component_cannot_be_taken_out(
-    part: str, looks: dict[str, HostSample | None], said: str
+    part: str, samples: dict[str, HostSample | None], message: str
 ) -> None:
     with pytest.raises(Refused) as reason:
-        take_out(part, looks)
-    assert said in str(reason.value)
+        take_out(part, samples)
+    assert message in str(reason.value)
 
 
 def test_returning_a_running_component_is_refused() -> None:
