@@ -273,9 +273,9 @@ def _evidence(arguments: argparse.Namespace) -> int:
 
 
 def _backup(arguments: argparse.Namespace) -> int:
-    """Exit codes: Code in backup/refusals.py."""
+    """Exit codes: Code in backup/errors.py."""
     if arguments.action == "beside":
-        from .backup.beside import execute as compare_keys
+        from .backup.compare_keys import execute as compare_keys
 
         return compare_keys(arguments)
     from .backup.command import execute

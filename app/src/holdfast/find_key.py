@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from . import settings
 from .errors import SettingsError
 from .escaping import printable
-from .region.walk import PAGE_KEYS, ReadFailed, Reads
+from .region.scan import PAGE_KEYS, ReadFailed, Reads
 from .telemetry import logs
 from .telemetry.audit import Audit
 

@@ -12,7 +12,7 @@ import pytest
 from backups import Backups, next_second, write
 from cluster import PASSWORD, Cluster, wait_for
 
-from holdfast.backup.refusals import Refused
+from holdfast.backup.errors import Refused
 from holdfast.backup.scratch_node import ScratchNode
 
 

@@ -16,8 +16,8 @@ from test_tombstones import guard
 
 from holdfast import settings
 from holdfast.ap.merging import Merger
+from holdfast.compare.classify import Difference, Entry, KeyResult
 from holdfast.compare.heal import Healer
-from holdfast.compare.judge import Difference, Entry, KeyResult
 from holdfast.cp.registers import Read
 
 HOUR_MS = 3_600_000

@@ -8,7 +8,7 @@ import pytest
 from cluster import COMMAND_TIMEOUT_SEC, SECRET_KEY, USUAL, Cluster, loaded, wait_for
 from test_ap import contents, converged, start
 from test_ap_divergence import BOUND, PERIOD
-from test_ap_twins import rot, told
+from test_ap_version_collisions import rot, told
 
 from holdfast.telemetry.audit import Audit
 

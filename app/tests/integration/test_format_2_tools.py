@@ -12,7 +12,7 @@ from backups import moment as shown
 from cluster import TOKENS, App, Cluster, wait_for
 from comparing import compare, replay
 from restored import Restorable
-from test_backup_looks import aside, beside, extracts
+from test_backup_preview import aside, beside, extracts
 from test_compare import HOUR_MS, classes, put, tag, values, version
 from test_compare import compare as compare_nodes
 from two_regions import NAMES, Regions

@@ -19,7 +19,7 @@ from pki import authority, certificate
 from restored import Restorable
 from two_regions import Regions
 
-from holdfast.health import reach as bare
+from holdfast.health import probe as bare
 from holdfast.health.judge import HUNG, REFUSED, SILENT
 from holdfast.settings import Address, load_redis
 

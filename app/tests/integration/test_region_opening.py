@@ -11,7 +11,7 @@ from comparing import compare
 from test_region_compare_epochs import cut, write
 from two_regions import NAMES, Region, Regions
 
-CUT_OFF = (str(Path(__file__).resolve().parent / "cut_off_opening.py"),)
+CUT_OFF = (str(Path(__file__).resolve().parent / "interrupted_opening.py"),)
 
 
 def opened(region: Region, *more: str) -> dict[str, object]:

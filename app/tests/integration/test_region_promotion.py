@@ -10,7 +10,7 @@ from cluster import loaded, wait_for
 from two_regions import NAMES, Regions
 
 HERE = Path(__file__).resolve().parent
-CUT_OFF = (str(HERE / "cut_off_promotion.py"),)
+CUT_OFF = (str(HERE / "interrupted_promotion.py"),)
 
 
 def lag_behind(regions: Regions) -> None:

@@ -17,10 +17,10 @@ from holdfast import cli
 from holdfast.backup import plan as backup_plan
 from holdfast.backup import restore
 from holdfast.backup import sets as backup_sets
-from holdfast.backup.aof_hold import AofLinks
+from holdfast.backup.aof_links import AofLinks
 from holdfast.backup.collect import Collector
+from holdfast.backup.errors import Damaged
 from holdfast.backup.node_facts import NodeFacts
-from holdfast.backup.refusals import Damaged
 from holdfast.backup.sets import Set
 
 START = 1_777_630_000.5

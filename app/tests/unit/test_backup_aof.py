@@ -6,7 +6,7 @@ import pytest
 
 from holdfast.backup import aof_files
 from holdfast.backup.aof_files import Manifest, parse_manifest, scan
-from holdfast.backup.refusals import Damaged
+from holdfast.backup.errors import Damaged
 
 
 def command(*words: bytes | str) -> bytes:

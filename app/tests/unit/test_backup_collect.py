@@ -11,13 +11,13 @@ import pytest
 from fake_node import START, FakeNode
 
 from holdfast import moments
-from holdfast.backup import clock_doubt, restore
-from holdfast.backup.aof_hold import AofLinks
-from holdfast.backup.clock_doubt import MARGIN_SEC, NewWrites
+from holdfast.backup import clock_steps, restore
+from holdfast.backup.aof_links import AofLinks
+from holdfast.backup.clock_steps import MARGIN_SEC, NewWrites
 from holdfast.backup.collect import Collector
+from holdfast.backup.errors import Refused
 from holdfast.backup.node_facts import NodeFacts
 from holdfast.backup.plan import Plan
-from holdfast.backup.refusals import Refused
 from holdfast.backup.sets import Base, Set
 
 NOW = 1_777_630_300.4
@@ -28,7 +28,7 @@ BEFORE = Set(NOW - 300, "n", (LINE, None, ("i",)), 0, (), (), (), ())
 def doubt(
     first: int | None, last: int | None, written: float = NOW, commands: int = 9, sets: tuple[Set, ...] = (BEFORE,)
 ):
-    return clock_doubt.ambiguous_range(sets, LINE, NOW, NewWrites(commands, written, first, last))
+    return clock_steps.ambiguous_range(sets, LINE, NOW, NewWrites(commands, written, first, last))
 
 
 SINCE, SECOND = NOW - 300, int(NOW)
@@ -203,7 +203,7 @@ def test_low_disk_space_drops_the_links_to_retired_files(tmp_path: Path, monkeyp
         held = hold.take()
     (directory / "x.1.incr.aof").unlink()
     assert hold.free_disk_space() == []
-    monkeypatch.setattr("holdfast.backup.aof_hold.KEEP_FREE", 1.1)
+    monkeypatch.setattr("holdfast.backup.aof_links.KEEP_FREE", 1.1)
     assert hold.free_disk_space() == ["x.1.incr.aof"]
     assert hold.names(held.line) == ["x.2.incr.aof"]
 

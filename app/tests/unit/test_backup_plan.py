@@ -12,7 +12,7 @@ import pytest
 from holdfast import moments
 from holdfast.backup import plan as backup_plan
 from holdfast.backup import prune
-from holdfast.backup.refusals import Refused
+from holdfast.backup.errors import Refused
 from holdfast.backup.sets import Base, Piece, Set
 
 START = 1_777_630_000

@@ -15,8 +15,8 @@ from holdfast import moments
 from holdfast.backup import census, restore
 from holdfast.backup import plan as backup_plan
 from holdfast.backup import verify as backup_verify
+from holdfast.backup.errors import Refused
 from holdfast.backup.plan import Part, Plan
-from holdfast.backup.refusals import Refused
 from holdfast.backup.sets import Base, Set
 
 OLD, NEW = moments.stamp(START) + "-aaaaaa", moments.stamp(START + 7200) + "-bbbbbb"

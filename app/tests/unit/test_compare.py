@@ -8,7 +8,7 @@ import pytest
 
 from holdfast.ap.collect import Marks
 from holdfast.ap.positions import Position
-from holdfast.compare.judge import (
+from holdfast.compare.classify import (
     FULL_REPAIR_KEYS,
     Difference,
     Entry,

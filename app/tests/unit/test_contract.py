@@ -20,7 +20,7 @@ PURE = (
     *("errors", "keys", "versions", "nodes/breaker", "nodes/guard"),
     *("cp/contract", "cp/registers", "ap/positions", "ap/sessions", "ap/collect", "ap/divergence", "nodes/status"),
     *("kinds", "listing", "cp/ballot", "cp/listing", "nodes/horizon", "tfstate/record", "tfstate/compression"),
-    *("escaping", "locks", "moments", "compare/judge", "compare/report"),
+    *("escaping", "locks", "moments", "compare/classify", "compare/report"),
 )
 
 

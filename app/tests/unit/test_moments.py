@@ -4,7 +4,7 @@ import pytest
 
 from holdfast import cli, moments
 from holdfast.backup import command as backup_command
-from holdfast.backup.refusals import Refused
+from holdfast.backup.errors import Refused
 from holdfast.telemetry.logs import JsonLines
 
 SECOND = 1777630499

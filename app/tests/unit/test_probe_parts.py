@@ -15,13 +15,13 @@ from probe_lines import LAYOUT, Lines
 from holdfast import cli
 from holdfast.errors import NotFound, SettingsError
 from holdfast.probe.acks import Acks, WriterLog
-from holdfast.probe.answers import outcome, parse, seen_fields
 from holdfast.probe.client import Url
 from holdfast.probe.http1 import BadResponse, Parser
 from holdfast.probe.ledger import Reader, Written
 from holdfast.probe.options import parse_target, read_targets
 from holdfast.probe.reads import ReadCheck
 from holdfast.probe.records import Layout, decode, encode, parse_time, stamp
+from holdfast.probe.responses import outcome, parse, seen_fields
 from holdfast.probe.series import Intervals, Latencies, longest_gap
 from holdfast.server.responses import Found, as_json, failed
 

@@ -334,7 +334,7 @@ def test_replay_uses_the_divergence_epoch_to_recognize_replayed_writes(
     arguments = Namespace(classes=[], key=[], drills=False, ca_file=None, token_file=None, timeout=1, rate=1)
     arguments.resolver = None
     replay = Reading(tmp_path, {"epoch": 3, "parted_epoch": diverged}, arguments, ())
-    assert asyncio.run(replay._one(line())) == end
+    assert asyncio.run(replay._replay_line(line())) == end
 
 
 def test_the_output_file_is_private_and_atomic_and_rejected_if_damaged(tmp_path: Path) -> None:

@@ -13,7 +13,7 @@ from holdfast.nodes.status import Status
 from holdfast.region.compare import Entry
 from holdfast.region.compare_command import CompareCommand
 from holdfast.region.compare_reader import Comparison, ServingUnread
-from holdfast.region.walk import ReadFailed
+from holdfast.region.scan import ReadFailed
 
 Node = dict[bytes, tuple[Entry, bytes]]
 SLOW = cp(1, 9).version

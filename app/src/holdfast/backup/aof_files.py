@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import BinaryIO
 
-from .refusals import Damaged
+from .errors import Damaged
 
 DIRECTORY = "appendonlydir"
 MANIFEST = "appendonly.aof.manifest"

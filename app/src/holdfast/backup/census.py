@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any, Protocol
 
 from . import sets as backup_sets
-from .refusals import Damaged
+from .errors import Damaged
 
 PREFIXES = ((b"cp:", "t"), (b"ap:", "ver"))
 #: Keys per request, which limits a reply to 16 MiB of values.

@@ -17,13 +17,13 @@ from pathlib import Path
 from typing import Any, BinaryIO
 
 from .. import moments
-from . import aof_files, clock_doubt
+from . import aof_files, clock_steps
 from . import sets as backup_sets
 from .aof_files import InvalidCommand, ScanResult
-from .aof_hold import KEEP_FREE, AofLinks, Held
-from .clock_doubt import NewWrites
+from .aof_links import KEEP_FREE, AofLinks, Held
+from .clock_steps import NewWrites
+from .errors import Damaged, Refused
 from .node_facts import NodeFacts
-from .refusals import Damaged, Refused
 from .sets import Base, Piece, Set
 
 #: Before copying resumes, this many bytes before the resume offset must still match the previous copy.
@@ -106,7 +106,7 @@ class Collector:
             manifests += [(timeline, base, incrs) for base, incrs in held.seen[timeline]]
             self._collect_timeline(timeline, sets, held, progress)
         progress.new.boot, progress.new.uptime = started
-        doubt = clock_doubt.ambiguous_range(sets, held.line, node.moment, progress.new)
+        doubt = clock_steps.ambiguous_range(sets, held.line, node.moment, progress.new)
         new_timeline = bool(sets) and sets[-1].listing[0] != held.line
         facts: dict[str, Any] = {
             **node.facts,

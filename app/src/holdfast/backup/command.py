@@ -22,11 +22,11 @@ from ..telemetry import logs
 from . import census, compare, extract, prune, restore, verify
 from . import plan as backup_plan
 from . import sets as backup_sets
-from .aof_hold import AofLinks, Watch
+from .aof_links import AofLinks, Watch
 from .collect import Collector, lock_store
+from .errors import Code, Damaged, Refused
 from .node_facts import NodeClient, NodeFacts
 from .plan import Plan
-from .refusals import Code, Damaged, Refused
 from .scratch_node import AttachedNode, ScratchNode
 
 #: The watcher polls at least this often, in case an inotify event is lost.

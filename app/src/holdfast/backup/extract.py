@@ -2,7 +2,7 @@
 
 A row is ``{"face", "key", "kind", "value", "version"}``, as in `region compare`; kind is "value" or "tombstone". It
 adds ``value_base64`` and ``expires`` where they apply, and ``tag`` if a CP ballot stored the write under a newer one. A
-single node may lack acknowledged writes, so backup/beside.py merges the extracts of all nodes by version.
+single node may lack acknowledged writes, so backup/compare_keys.py merges the extracts of all nodes by version.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from ..nodes import scripts
 from ..region.lost_writes import Content
 from .census import PREFIXES, NodeConnection
 from .compare import pages
-from .refusals import Refused
+from .errors import Refused
 
 #: Values per batch, for at most 16 MiB.
 VALUES = 16

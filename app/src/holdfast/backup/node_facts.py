@@ -12,7 +12,7 @@ from ..nodes.command import Answer, Failed
 from ..nodes.links import Links
 from ..settings import NodeSettings
 from . import aof_files
-from .refusals import Code, Refused
+from .errors import Code, Refused
 
 #: The `redis_node` role writes the node's name into this file.
 OWNER_FILE = ".node-id"

@@ -20,7 +20,7 @@ from itertools import pairwise
 from typing import Any
 
 from .. import moments
-from .refusals import Refused
+from .errors import Refused
 from .sets import Base, Piece, Set
 
 Marks = Callable[[Piece], tuple[tuple[int, int], ...]]

@@ -15,7 +15,7 @@ from .. import moments
 from . import plan as backup_plan
 from . import sets as backup_sets
 from .census import Census
-from .refusals import Damaged
+from .errors import Damaged
 from .sets import Set
 
 

@@ -22,8 +22,8 @@ from ..nodes.guard import RECOVERING
 from . import aof_files
 from . import sets as backup_sets
 from .aof_files import DIRECTORY, MANIFEST
+from .errors import Damaged, Refused
 from .plan import Plan
-from .refusals import Damaged, Refused
 
 #: Headroom for Redis's writes at startup and for file system overhead.
 SPARE_SHARE, SPARE_BYTES = 0.1, 16 * 1024 * 1024

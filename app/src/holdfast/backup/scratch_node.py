@@ -14,7 +14,7 @@ import time
 from pathlib import Path
 from typing import Any, BinaryIO
 
-from .refusals import Refused
+from .errors import Refused
 
 _OPTIONS = (
     *("--port", "0", "--daemonize", "no", "--save", "", "--appendonly", "yes", "--appendfsync", "always"),

@@ -3,7 +3,7 @@
     store/sets/<moment>.json      one per backup, with its own checksum
     store/files/<line>/<name>     a base: a hard link to the node's own file, which never changes
     store/files/<line>/<incr>.<from>-<to>   a piece of an incremental file: whole commands, never changed afterwards
-    store/held/                   hard links to what the next backup needs (aof_hold.py); not part of a backup
+    store/held/                   hard links to what the next backup needs (aof_links.py); not part of a backup
 
 Everything under sets/ and files/ is written once, so a tool that copies it off the host copies only what is new.
 """
@@ -20,7 +20,7 @@ from pathlib import Path
 from typing import Any
 
 from .. import moments
-from .refusals import Damaged, Refused
+from .errors import Damaged, Refused
 
 FORMAT = 1
 BLOCK = 1024 * 1024
@@ -70,7 +70,7 @@ class Set:
     ``listing``: the manifest at that time, as (timeline, base, incrs). ``reach``: the length of its last incr.
     ``seen``: every manifest since the previous set, in the same form.
     ``closed``: (timeline, incr, bytes) for files that have reached their final size.
-    ``doubt``: the (start, end) of a range with ambiguous or missing timestamps (clock_doubt.py).
+    ``doubt``: the (start, end) of a range with ambiguous or missing timestamps (clock_steps.py).
     ``facts``: node metadata for operators and `verify`.
     """
 

@@ -25,9 +25,9 @@ from ..nodes.guard import RECOVERING
 from ..versions import Version
 from . import census as censuses
 from .census import BATCH, Census, Row
+from .errors import Refused
 from .history import History
 from .plan import Plan
-from .refusals import Refused
 from .scratch_node import ScratchNode
 from .sets import Set
 

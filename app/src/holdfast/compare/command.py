@@ -17,12 +17,12 @@ from ..errors import SettingsError
 from ..nodes.guard import membership_mismatch
 from ..nodes.look import RegionNodes, with_current_members
 from ..nodes.status import Statuses
-from ..region.walk import Reads
+from ..region.scan import Reads
 from ..settings import NodeSettings
 from ..telemetry import logs
 from ..telemetry.audit import Audit
+from .classify import KeyResult, can_heal, readable
 from .heal import Healer
-from .judge import KeyResult, can_heal, readable
 from .reader import RECHECK_SEC, Differences
 from .report import Report, key_text
 

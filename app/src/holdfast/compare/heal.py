@@ -15,7 +15,7 @@ No node leaves the quorum, and only existing versions are written. This is safe 
 
 These are not healed: *parked* versions, which their origin must restamp once its clock is correct; CP keys with two
 values under one tag, because the right one cannot be determined; *damaged* keys; and keys missing from a node that
-needs a full repair (``judge.FULL_REPAIR_KEYS``).
+needs a full repair (``classify.FULL_REPAIR_KEYS``).
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ from ..errors import ServiceError
 from ..nodes.pool import Nodes
 from ..region.watch import PeerWatch
 from ..settings import Settings
-from .judge import CP, KeyResult
+from .classify import CP, KeyResult
 
 CONCURRENCY = 8
 #: During a tombstone collection nodes reject older entries, so failed keys are retried in small batches.

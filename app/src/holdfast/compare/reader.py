@@ -1,7 +1,7 @@
 """Finds the keys that differ between the nodes of a region: one full scan, then a second read of each mismatch.
 
 The nodes keep serving, so any concurrent write can cause a mismatch. Only keys that still differ after ``RECHECK_SEC``
-are classified (compare/judge.py). The load equals that of the divergence check: each page takes a millisecond or two
+are classified (compare/classify.py). The load equals that of the divergence check: each page takes a millisecond or two
 and is followed by a pause. Memory use is one digest per differing key.
 """
 
@@ -16,8 +16,8 @@ from ..ap.divergence_check import REST_SEC
 from ..ap.positions import parse_peers
 from ..kinds import is_gone
 from ..nodes import scripts
-from ..region.walk import Page, ReadFailed, Reads, Walk
-from .judge import Entry, KeyResult, NodeState, classify
+from ..region.scan import Page, ReadFailed, Reads, Walk
+from .classify import Entry, KeyResult, NodeState, classify
 
 RECHECK_SEC = 1.0
 BATCH_SIZE = 200
@@ -64,7 +64,7 @@ class Differences(Walk):
         if any(node not in self.unread for node in self._nodes[: self._nodes.index(page.node)]):
             return page.keys  # these keys are all missing from a node that was scanned earlier
         # An empty reply means that the node has the expected versions.
-        others = [reply[::3] for node, call in page.own.items() if (reply := self._answer(node, call))]
+        others = [reply[::3] for node, call in page.own.items() if (reply := self._reply(node, call))]
         versions = page.flat[1::4]
         return [key for i, key in enumerate(page.keys) if any(reply[i] != versions[i] for reply in others)]
 
@@ -76,7 +76,7 @@ class Differences(Walk):
         """Read these keys from all nodes and classify them."""
         states = {n: s for n in self._nodes if (s := self._node_state(n)) is not None}
         calls = {n: self._own.lookup(n, keys) for n in states}
-        rows = {n: reply for n, call in calls.items() if (reply := self._answer(n, call)) is not None}
+        rows = {n: reply for n, call in calls.items() if (reply := self._reply(n, call)) is not None}
         states = {n: states[n] for n in rows}
         results = []
         for i, key in enumerate(keys):

@@ -10,7 +10,7 @@ from typing import Any
 from ..escaping import printable
 from ..kinds import is_tombstone, parse_leniently
 from ..moments import shown
-from .judge import (
+from .classify import (
     AP,
     CLASSES,
     CP,

@@ -6,12 +6,12 @@ from typing import Any
 
 from .drill import LIMITS, Drill
 from .drill_tables import about, clients, facts, lock_and_counter, modes, phases, probe_details, repeat
+from .formatting import count, day, duration
 from .judge import NAMES, Evaluation, met
 from .markup import Child, Html, join, page, tag
 from .measure import Measurement
 from .style import STYLE
 from .timeline import graphs
-from .words import count, day, duration
 
 MEANING = {
     "rto_seconds": "Recovery time: the longest any client went without a durable write after the fault.",

@@ -8,9 +8,9 @@ from collections.abc import Iterator
 from typing import Any
 
 from .drill import PROBE, Drill
+from .formatting import clock, count, duration, percent, timestamp
 from .markup import Child, Html, join, table, tag
 from .measure import Measurement, ModeResult
-from .words import clock, count, duration, percent, timestamp
 
 MAX_FACTS = 500
 MAX_TEXT = 4000

@@ -5,11 +5,11 @@ from __future__ import annotations
 from urllib.parse import quote
 
 from .drill import LIMITS, PAGE, Drill
+from .formatting import count, day, duration, timestamp
 from .history import Run
 from .markup import Child, Html, join, page, table, tag
 from .style import STYLE
 from .trend import Point, trend
-from .words import count, day, duration, timestamp
 
 HEAD = ["Run", "Started", "Verdict", "RTO", "RPO", "Lost writes", "Note"]
 TITLE = "Drill and runbook history"

@@ -8,8 +8,8 @@ from typing import Any
 from ..probe.records import stamp
 from .clients import Client
 from .drill import LIMITS, Drill
+from .formatting import duration
 from .measure import Measurement, ModeResult
-from .words import duration
 
 PASSED, FAILED, NOT_MEASURED = 0, 3, 4
 NAMES = {

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 
+from .formatting import count, duration
 from .history import Run
 from .index_page import SIGNS, badge, trends
 from .markup import Child, Html, join, page, table, tag
 from .period import MONITOR_RUNS, VALID_DAYS, Json, has_findings
 from .style import PERIOD_STYLE, STYLE
-from .words import count, duration
 
 TESTS = {"drill": "recovery drill", "restore_test": "restore test of all nodes"}
 RULE = " ".join(f"A passed {TESTS[kind]} covers the next {days} days." for kind, days in VALID_DAYS.items())

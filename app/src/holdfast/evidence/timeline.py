@@ -9,9 +9,9 @@ import math
 from dataclasses import dataclass
 
 from .drill import Drill
+from .formatting import clock, count, duration
 from .markup import Html, join, tag
 from .measure import Measurement, ModeResult
-from .words import clock, count, duration
 
 STEPS = (1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 14400, 43200, 86400)
 BAND, FLAG, PLOT, STRIP, AXIS = 24.0, 20.0, 112.0, 14.0, 36.0

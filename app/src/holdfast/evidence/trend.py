@@ -6,8 +6,8 @@ import math
 from collections.abc import Callable
 from dataclasses import dataclass
 
+from .formatting import date, duration
 from .markup import Html, join, tag
-from .words import date, duration
 
 WIDTH, HEIGHT, LEFT, RIGHT, TOP, BOTTOM = 340.0, 132.0, 48.0, 10.0, 22.0, 20.0
 FLOOR = 0.1  # seconds; a log scale has no 0, so smaller values are drawn here

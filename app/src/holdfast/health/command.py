@@ -27,7 +27,7 @@ from .findings import Finding, deduplicate, detected
 from .judge import Side, judge
 from .outage import without_symptoms
 from .page import health_page
-from .reach import reach
+from .probe import reach
 from .report import Report, merge_reports
 
 #: Environment variables in which the host's `holdfast` wrapper passes the host's state (parsed in host.py).

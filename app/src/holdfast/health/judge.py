@@ -14,7 +14,7 @@ from ..region.switchover import too_late
 from .codes import CODES
 from .findings import WARNING, Finding, detected
 
-#: Results of a connection probe (reach.py). A TLS failure is reported as a message instead.
+#: Results of a connection probe (probe.py). A TLS failure is reported as a message instead.
 REFUSED, SILENT, HUNG = "refused", "silent", "hung"
 PLAYBOOK = "ansible-playbook {} -i inventories/<env>"
 DRY_RUN = PLAYBOOK.format("runbooks/{}.yml") + " --check -e to={} -e '{{reason: dry run during an incident}}'"

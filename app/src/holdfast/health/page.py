@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from ..escaping import printable
+from ..evidence.formatting import timestamp
 from ..evidence.markup import Child, Html, page, tag
 from ..evidence.style import STYLE
-from ..evidence.words import timestamp
 from .findings import CRITICAL, Finding
 from .report import EXIT_CRITICAL, EXIT_HEALTHY, EXIT_WARNING, Report, age, instruction
 

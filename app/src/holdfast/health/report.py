@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from ..escaping import printable
-from ..evidence.words import duration
+from ..evidence.formatting import duration
 from .findings import CRITICAL, Finding, deduplicate, detected
 from .host import differing_versions, image_of
 from .judge import HERE

@@ -13,7 +13,7 @@ from pathlib import Path
 
 from ..errors import SettingsError
 from .acks import Acks
-from .judge import ModeStats, evaluate, stats_by_mode, summary_line
+from .canary import ModeStats, evaluate, stats_by_mode, summary_line
 from .options import (
     Access,
     RunOptions,

@@ -14,10 +14,10 @@ from collections.abc import Callable
 from typing import Any
 from urllib.parse import quote
 
-from .answers import outcome, parse, text
 from .client import Client, NoResponse, Refused
 from .http1 import Response
 from .records import NO_ANSWER, OK, REFUSED_CONNECTION
+from .responses import outcome, parse, text
 
 LEASE_SEC, HOLD_SEC, PAUSE_SEC = 3, 0.5, 0.25
 LONG_LEASE_SEC = 3600

@@ -11,11 +11,11 @@ import time
 from typing import Any
 
 from .client import Client, Connection, Done, Refused, Url
-from .face import Sink, Workload
 from .ledger import Written
 from .names import OnDemandNames
 from .options import Access, RunOptions, Target
 from .records import OK, Layout
+from .workload import Sink, Workload
 
 #: Writes per second, at most. During an outage each costs a TLS handshake.
 RATE = 5.0

@@ -16,11 +16,11 @@ from .. import __version__
 from . import keep_alive
 from .client import Client, Url
 from .coordination import Coordination
-from .face import Workload
 from .ledger import Written
 from .options import RunOptions
 from .records import FORMAT, Layout, encode, stamp
 from .schedule import NORMAL, Schedule, StallWatch, Stream, request_realtime
+from .workload import Workload
 
 
 class Probe:

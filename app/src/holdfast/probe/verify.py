@@ -9,10 +9,10 @@ from dataclasses import dataclass, field
 from typing import Any, TextIO
 
 from .acks import Acks
-from .answers import outcome, parse, seen_fields
 from .client import Client, NoResponse, Refused, Url
 from .options import Access, Target
 from .records import LOST, NEVER_READ, NOT_FOUND, OK, STATES, Layout, encode, stamp
+from .responses import outcome, parse, seen_fields
 
 PARALLEL = 16
 

@@ -58,7 +58,7 @@ class Exit(IntEnum):
 
 
 class RegionCommand:
-    """``port``: that of the app instance in this container, if one runs. ``waited``: from ``lease.outwait``."""
+    """``port``: that of the app instance in this container, if one runs. ``waited``: from ``lease.await_expiry``."""
 
     def __init__(self, settings: NodeSettings, audit: Audit, port: int, waited: Statuses | None = None) -> None:
         self._port, self._waited = port, waited or {}

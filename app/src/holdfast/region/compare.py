@@ -2,14 +2,15 @@
 
 A version starts with the region epoch, so every write since the promotion has the promotion's epoch or a higher one.
 The active region's epoch may have risen since (through an unfence, a restore or a manual repair), so its nodes record
-the promotion's epoch (``Serving.parted``). For each key, the highest versions in the two regions are compared:
+the promotion's epoch (``ActiveRegion.diverged_epoch``). For each key, the highest versions in the two regions are
+compared:
 
 - *same*: the active region has the old region's version.
 - *superseded*: it has a higher version from before the promotion, or it had this one and overwrote it. Nothing is lost.
 - *moot*: the write is a delete and the active region has no value either, or the same value was written again.
 - *safe*: it has a lower version, and the key was not written since the promotion. An ordinary write restores it.
 - *undone*: it would be safe or a conflict, but the active region has since had a point-in-time restore
-  (``Serving.restored``, region/adoption.py), whose purpose may have been to undo this write.
+  (``ActiveRegion.restored``, region/adoption.py), whose purpose may have been to undo this write.
 - *conflict*: the key was written since the promotion, possibly without seeing the old value. Neither order is
   inherently right, so an operator decides. An absent key is also a conflict if tombstones from after the promotion have
   been collected, because it may have been written and then deleted.
@@ -25,8 +26,8 @@ majority, which intersects any ``len(names) - majority + 1`` nodes. ``SLACK_MS``
 of the operation. So a write from the last minute before replication stopped may be a false conflict.
 
 The *old* region may also be the one promoted last, if the other never stopped and the operator kept it after a split
-brain (``Serving.seen_ms``). The active region's writes then have no distinguishing epoch. They count as written since
-the promotion, unless the same heartbeats prove that the promoted replicas had them.
+brain (``ActiveRegion.seen_ms``). The active region's writes then have no distinguishing epoch. They count as written
+since the promotion, unless the same heartbeats prove that the promoted replicas had them.
 
 A node that was wiped and repaired does not know the promotion's epoch. If no node does, the lowest possible epoch is
 assumed (``_divergence_epoch``), which may also cause false conflicts.

@@ -23,8 +23,8 @@ from ..telemetry.audit import Audit
 from .compare import AP, CONFLICT, CP, DRILL_PREFIX, SAFE, UNDONE, Entry, Plan, plan
 from .compare_reader import Comparison, Lost, ServingUnread
 from .lost_writes import STDOUT, Content, LostFile, there_field
+from .scan import Reads
 from .serving import RegionRefused
-from .walk import Reads
 
 MIN_TIMEOUT_SEC = 2.0
 EXAMPLES = 10

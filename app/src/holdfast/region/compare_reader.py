@@ -1,6 +1,6 @@
 """Reads both regions for `holdfast region compare`: scans the old nodes, and looks up their keys on the active ones.
 
-walk.py describes the scan. Values are read only for lost writes. A page blocks an old, fenced node for a few
+scan.py describes the scan. Values are read only for lost writes. A page blocks an old, fenced node for a few
 milliseconds, and an active node for about one.
 """
 
@@ -13,7 +13,7 @@ from typing import Any
 from .. import kinds
 from .compare import CONFLICT, MOOT, SAME, SUPERSEDED, UNDONE, Classification, Entry, Plan, classify
 from .lost_writes import Content
-from .walk import DIGEST_MATCHES, Page, ReadFailed, Reads, Walk, digest, matching_indexes
+from .scan import DIGEST_MATCHES, Page, ReadFailed, Reads, Walk, digest, matching_indexes
 
 VALUE_BATCH_SIZE = 16
 
@@ -61,7 +61,7 @@ class Comparison(Walk):
 
     def _classify_page(self, page: Page) -> Iterator[Lost]:
         peers: Rows = {n: call.result() for n, call in page.peers.items()}
-        replies = {n: self._answer(n, call) for n, call in page.own.items()}
+        replies = {n: self._reply(n, call) for n, call in page.own.items()}
         own = {n: rows for n, rows in replies.items() if rows is not None}
         self.keys += len(page.keys)
         if not any(peers.values()) and not any(own.values()):  # every node's digest matches
@@ -86,7 +86,7 @@ class Comparison(Walk):
         peer_calls = {n: self._peers.lookup(n, keys) for n, rows in peers.items() if rows == DIGEST_MATCHES}
         own_calls = {n: self._own.lookup(n, keys) for n, rows in own.items() if rows == DIGEST_MATCHES}
         peers = peers | {n: call.result() for n, call in peer_calls.items()}
-        replies = own | {n: self._answer(n, call) for n, call in own_calls.items()}
+        replies = own | {n: self._reply(n, call) for n, call in own_calls.items()}
         return peers, {n: rows for n, rows in replies.items() if rows is not None}
 
     def _with_values(self, lost: list[tuple[bytes, Classification]]) -> Iterator[Lost]:
@@ -94,10 +94,10 @@ class Comparison(Walk):
             batch = [(k, j) for k, j in lost[at : at + VALUE_BATCH_SIZE] if self._is_new(k)]
             calls = [self._own.plain(j.nodes[0], *_read_value_command(k)) for k, j in batch]
             for (key, result), call in zip(batch, calls, strict=True):
-                stored = self._answer(result.nodes[0], call)
+                stored = self._reply(result.nodes[0], call)
                 for other in result.nodes[1:]:
                     if stored is None:
-                        stored = self._answer(other, self._own.plain(other, *_read_value_command(key)))
+                        stored = self._reply(other, self._own.plain(other, *_read_value_command(key)))
                 if stored is None:
                     continue  # no readable node has it any more, which ``unread`` reports
                 if stored[0] != result.old.version.encode():

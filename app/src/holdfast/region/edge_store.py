@@ -12,10 +12,10 @@ from email.utils import parsedate_to_datetime
 from urllib.parse import quote
 
 from ..errors import DATA_FORMAT, NO_KEY, NotSupported
-from ..probe.answers import outcome, parse
 from ..probe.client import Client
 from ..probe.http1 import Response
 from ..probe.records import NOT_FOUND, OK
+from ..probe.responses import outcome, parse
 from .lost_writes import ABSENT, Content
 
 

@@ -4,7 +4,7 @@ One node joins or leaves at a time, so every majority of the old set intersects 
 come before any removal. One change, starting from the set C:
 
 1. Claim: this run moves every node of C to a higher membership epoch.
-2. Level, if C has an even number of nodes: sync every key to all of them (repair/level.py).
+2. Sync, if C has an even number of nodes: sync every key to all of them (repair/sync.py).
 3. Fill, if a node joins: it gets the floor and the keys as in a repair, while it is *recovering* and not in C.
 4. Switch: the nodes of the new set record it under the next epoch, the joining node first. Each change is conditional
    on the claimed guard.
@@ -34,7 +34,6 @@ from dataclasses import dataclass, replace
 from ..cp.contract import NotDone
 from ..nodes.guard import LEFT, MEMBER, Guard, membership_matches, recorded, recorded_by
 from .heal import ATTEMPTS, fill, move
-from .level import sync_voters
 from .plan import (
     Code,
     Done,
@@ -51,6 +50,7 @@ from .plan import (
     ours,
     valid,
 )
+from .sync import sync_voters
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,6 +1,6 @@
 """`holdfast region promote` that kills a node (process ID VICTIM) after all are marked and before any is promoted.
 
-Usage: ``python cut_off_promotion.py region promote ...``.
+Usage: ``python interrupted_promotion.py region promote ...``.
 """
 
 import os

@@ -30,7 +30,7 @@ from ..region.lost_writes import Content, LostFile, there_field
 from ..tfstate.record import Record
 from ..versions import Version
 from .compare import milliseconds
-from .refusals import Code, Refused
+from .errors import Code, Refused
 
 #: Displayed values are truncated to this length. FILE has the full value.
 PREVIEW_CHARS = 60

@@ -1,4 +1,4 @@
-"""`holdfast region open`, killed after MOVES guard changes: ``python cut_off_opening.py region open ...``."""
+"""`holdfast region open`, killed after MOVES guard changes: ``python interrupted_opening.py region open ...``."""
 
 import os
 import signal

@@ -6,12 +6,12 @@ import time
 from random import Random
 from typing import Any, Protocol
 
-from .answers import outcome, parse, seen_fields, text
 from .client import Client, NoResponse, Refused, Result
 from .http1 import Response
 from .ledger import Choice, Reader, Written
 from .options import RunOptions, Target
 from .records import NO_ANSWER, OK, REFUSED_CONNECTION, UNSENT, Layout, stamp
+from .responses import outcome, parse, seen_fields, text
 
 #: Lower bound of the per-target concurrency limit. The limit exceeds rate * timeout, which a hung service holds open.
 MIN_IN_FLIGHT = 64

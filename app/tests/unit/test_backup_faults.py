@@ -13,8 +13,8 @@ import pytest
 from fake_node import START, FakeNode, command, run
 
 from holdfast.backup import sets as backup_sets
-from holdfast.backup.aof_hold import AofLinks, Watch
-from holdfast.backup.refusals import Refused
+from holdfast.backup.aof_links import AofLinks, Watch
+from holdfast.backup.errors import Refused
 
 
 @pytest.fixture

@@ -28,7 +28,7 @@ from pathlib import Path
 from .. import moments
 from . import aof_files
 from .aof_files import Manifest
-from .refusals import Refused
+from .errors import Refused
 
 TRIES = 200
 PAUSE_SEC = 0.01

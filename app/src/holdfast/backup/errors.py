@@ -15,7 +15,7 @@ class Code(IntEnum):
 
 
 class Refused(Exception):
-    """The command cannot proceed. ``cure`` is the fix, and ``code`` is the exit code."""
+    """The command cannot proceed. ``fix`` says what to do, and ``code`` is the exit code."""
 
     def __init__(self, cause: str, fix: str, code: Code = Code.REFUSED) -> None:
         super().__init__(f"{cause}. Fix: {fix}")

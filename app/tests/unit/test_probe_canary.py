@@ -9,7 +9,7 @@ import pytest
 from probe_lines import Lines
 
 from holdfast.cli import main
-from holdfast.probe.judge import Verdict, evaluate, stats_by_mode
+from holdfast.probe.canary import Verdict, evaluate, stats_by_mode
 from holdfast.probe.report import NoRun
 
 
