@@ -164,7 +164,7 @@ class FakePoller:
     def __init__(self, statuses: Any) -> None:
         self._statuses = statuses
 
-    def ask(self) -> FakePoller:
+    def poll(self) -> FakePoller:
         return self
 
     def wait(self) -> Any:
