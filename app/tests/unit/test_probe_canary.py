@@ -114,7 +114,7 @@ def test_the_command_reports_through_its_exit_code_and_statistics(
         (tmp_path / name).write_text("".join(json.dumps(line) + "\n" for line in zones.records))
 
     def ask(name: str, *more: str) -> tuple[int, str]:
-        code = main(["probe", "judge", str(tmp_path / name), "--changed", "a", *more])
+        code = main(["probe", "canary", str(tmp_path / name), "--changed", "a", *more])
         output = capsys.readouterr()
         return code, output.out + output.err
 

@@ -15,7 +15,9 @@ def add_arguments(health: argparse.ArgumentParser) -> None:
     health.epilog, health.formatter_class = EPILOG, argparse.RawDescriptionHelpFormatter
     health.add_argument("--json", action="store_true", help="print the report as JSON")
     health.add_argument(
+        "--combine-hosts",
         "--of-hosts",
+        dest="of_hosts",
         action="store_true",
         help="merge several hosts' reports from standard input (used by playbooks/health.yml)",
     )

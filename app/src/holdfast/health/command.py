@@ -81,7 +81,7 @@ def _merge_host_reports() -> Report:
         regions, errors = dict(document.get("regions", {})), dict(document.get("errors", {}))
         ignored = list(document.get("ignored", ()))
     except (ValueError, KeyError, TypeError, AttributeError) as error:
-        raise SettingsError(f"health --of-hosts: standard input is not a set of host reports ({error!r})") from None
+        raise SettingsError(f"health --combine-hosts: stdin is not a set of host reports ({error!r})") from None
     alerts = Report("", ())
     if not any(hosts.values()):  # otherwise a host has queried the monitors, which may be unreachable from here
         with ThreadPoolExecutor(8) as pool:
@@ -94,7 +94,7 @@ def _merge_host_reports() -> Report:
 
 
 def _check_deployment(environ: Mapping[str, str]) -> Report:
-    # Imported late: these need the Redis client, which a control machine that runs --of-hosts does not have.
+    # Imported late: these need the Redis client, which a control machine that runs --combine-hosts lacks.
     from ..nodes.look import RegionNodes, with_current_members
     from ..region.auto import assess
     from ..region.command import POLL_TIMEOUT_SEC, instance_observations

@@ -13,9 +13,9 @@ examples:
   holdfast probe run --target a/cp=http://10.0.1.1:5001 --target a/ap=http://10.0.1.1:5002 --rate 50 --out probe.jsonl
   holdfast probe verify probe.jsonl --ca-file ca.crt --token-file token
   holdfast probe report probe.jsonl --fault-at 2026-03-01T10:00:00Z --json
-  holdfast probe judge probe.jsonl --changed a --before earlier.jsonl
+  holdfast probe canary probe.jsonl --changed a --before earlier.jsonl
 exit codes: 0 finished (regardless of results), 2 usage or settings error; verify: 3 some writes could not be read back;
-judge: 3 the updated zones are worse, 4 they are slower or staler, which may be transient: measure again
+canary: 3 the updated zones are worse, 4 they are slower or staler, which may be transient: measure again
 """
 
 
@@ -52,7 +52,8 @@ def add_arguments(probe: argparse.ArgumentParser) -> None:
     report.add_argument("file", type=Path, help="log file from `run` and `verify`")
     report.add_argument("--fault-at", metavar="TIME", help="time of the fault: ISO 8601 with time zone, or Unix time")
     report.add_argument("--json", action="store_true", help="print JSON, including per-second data")
-    canary = commands.add_parser("judge", help="canary check: compare updated zones with the rest or a baseline")
+    canary = commands.add_parser("canary", aliases=["judge"], help="compare updated zones with the rest or a baseline")
+    canary.set_defaults(probe_command="canary")  # for either name
     canary.add_argument("file", type=Path, help="log file from `run`, after the change")
     canary.add_argument("--changed", action="append", required=True, metavar="ZONE", help="updated zone (repeatable)")
     canary.add_argument("--before", type=Path, metavar="FILE", help="baseline log file from before the change")

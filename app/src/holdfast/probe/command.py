@@ -35,7 +35,7 @@ from .verify import Verifier
 
 def execute(arguments: argparse.Namespace) -> int:
     """Raises SettingsError."""
-    commands = {"run": _run, "verify": _verify, "report": _report, "judge": _canary}
+    commands = {"run": _run, "verify": _verify, "report": _report, "canary": _canary}
     return commands[arguments.probe_command](arguments)
 
 

@@ -16,7 +16,9 @@ def add_arguments(parser: ArgumentParser) -> None:
     fence = actions.add_parser("fence", help="stop this region from serving")
     fence.add_argument("--reason", required=True, help="recorded in the audit log and the guards")
     fence.add_argument(
+        "--wait-for-replicas",
         "--copies",
+        dest="copies",
         type=_seconds,
         default=0.0,
         metavar="SEC",
@@ -94,7 +96,9 @@ def _add_compare(compare: ArgumentParser) -> None:
 
 def _add_replay(replay: ArgumentParser) -> None:
     replay.add_argument("file", metavar="FILE", help="output of `region compare` or `backup compare-keys`")
-    replay.add_argument("--of", metavar="REGION", help="require that FILE comes from this (old) region")
+    replay.add_argument(
+        "--from-region", "--of", dest="of", metavar="REGION", help="require that FILE comes from this (old) region"
+    )
     replay.add_argument("--url-cp", metavar="URL", help="CP endpoint of the active region; omit to skip CP writes")
     replay.add_argument("--url-ap", metavar="URL", help="AP endpoint of the active region; omit to skip AP writes")
     replay.add_argument("--ca-file", type=Path, help="CA certificate for https:// URLs")

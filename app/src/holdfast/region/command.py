@@ -120,7 +120,7 @@ class RegionCommand:
     def _fence(self, arguments: Namespace) -> int:
         epoch, reason = arguments.epoch, arguments.reason
         if arguments.copies and not self._settings.peers:
-            raise SettingsError("--copies waits for the other region's replicas, but PEER_NODES is empty")
+            raise SettingsError("--wait-for-replicas needs another region, but PEER_NODES is empty")
         outcome = self._fence_nodes(epoch, reason)
         result: dict[str, Any] = {"epoch": epoch, "fenced": outcome.fenced, "nodes": outcome.nodes}
         if outcome.left:

@@ -97,7 +97,7 @@ def _refusal_reason(summary: dict[str, Any], arguments: Namespace) -> str:
     if not summary.get("complete"):
         return f"{arguments.file} is incomplete ({summary.get('problem')}): rerun compare, --without any lost nodes"
     if arguments.of not in (None, summary.get("region")):
-        return f"{arguments.file} comes from region {summary.get('region')}, but --of is {arguments.of}"
+        return f"{arguments.file} comes from region {summary.get('region')}, but --from-region is {arguments.of}"
     return ""
 
 

@@ -35,13 +35,15 @@ def add_arguments(slow: argparse.ArgumentParser) -> None:
         "--edge", type=_url, metavar="URL", help="HAProxy metrics URL (default: this host's edge container)"
     )
     slow.add_argument(
+        "--combine-hosts",
         "--of-hosts",
+        dest="of_hosts",
         action="store_true",
         help="combine per-host results from stdin (used by runbooks/find_slow.yml)",
     )
     part = slow.add_mutually_exclusive_group()
-    part.add_argument("--out", metavar="PART", help="with --of-hosts: plan taking PART out of service")
-    part.add_argument("--back", metavar="PART", help="with --of-hosts: plan returning PART to service")
+    part.add_argument("--out", metavar="PART", help="with --combine-hosts: plan taking PART out of service")
+    part.add_argument("--back", metavar="PART", help="with --combine-hosts: plan returning PART to service")
 
 
 def _seconds(text: str) -> float:

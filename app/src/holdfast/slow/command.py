@@ -27,7 +27,7 @@ def execute(arguments: Namespace) -> int:
     """Return 0, or 3 if --out or --back was refused. Raises SettingsError."""
     if not arguments.of_hosts:
         if arguments.out or arguments.back:
-            raise SettingsError("slow: --out and --back require --of-hosts; use runbooks/find_slow.yml")
+            raise SettingsError("slow: --out and --back require --combine-hosts; use runbooks/find_slow.yml")
         return _show({HERE: _measure(arguments, os.environ)}, {}, arguments)
     samples, client = _read_stdin()
     if arguments.out or arguments.back:
@@ -69,7 +69,7 @@ def _read_stdin() -> tuple[dict[str, HostSample | None], Mapping[str, Any]]:
         }
         return samples, (document.get("client") or {}).get("modes", {})
     except (ValueError, KeyError, TypeError, AttributeError) as error:
-        raise SettingsError(f"slow --of-hosts: stdin does not contain per-host results ({error!r})") from None
+        raise SettingsError(f"slow --combine-hosts: stdin does not contain per-host results ({error!r})") from None
 
 
 def _measure(arguments: Namespace, environ: Mapping[str, str]) -> HostSample:
