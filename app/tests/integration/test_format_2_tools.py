@@ -12,7 +12,7 @@ from backups import moment as shown
 from cluster import TOKENS, App, Cluster, wait_for
 from comparing import compare, replay
 from restored import Restorable
-from test_backup_looks import aside, beside, extracts
+from test_backup_preview import aside, beside, extracts
 from test_compare import HOUR_MS, classes, put, tag, values, version
 from test_compare import compare as compare_nodes
 from two_regions import NAMES, Regions
@@ -145,7 +145,7 @@ def test_backups_restore_single_keys_and_the_region(east: Restorable, tmp_path: 
     east.fence(2)
     for name, directory in made.items():
         directory.rename(directory.with_name(f"{name}.used"))
-        east.put_back(name, between)
+        east.restore_to(name, between)
     east.adopt(3, "--to", shown(between))
     for mode, app in apps.items():
         items = wait_for("listed", lambda app=app: app.request("GET", "/v1/kv?values=true").json.get("items"))

@@ -19,7 +19,7 @@ from pki import authority, certificate
 from restored import Restorable
 from two_regions import Regions
 
-from holdfast.health import reach as bare
+from holdfast.health import probe as bare
 from holdfast.health.judge import HUNG, REFUSED, SILENT
 from holdfast.settings import Address, load_redis
 
@@ -170,11 +170,11 @@ def test_an_outage_is_reported_throughout_a_region_restore_and_clears_afterwards
     east.fence(2)
     assert "east was fenced at region epoch 2" in findings(east, **local)["NoRegionServes"]
     for name in east.nodes:
-        east.put_back(name, moment)
+        east.restore_to(name, moment)
         assert list(findings(east, **local)) == ["NoRegionServes"]
     east.adopt(3, "--to", shown(moment))
     wait_for("serves", lambda: app.read("k").status == 200)
-    wait_for("nothing is wrong", lambda: findings(east, **local) == {})
+    wait_for("no findings", lambda: findings(east, **local) == {})
 
 
 def test_a_node_with_a_corrupt_guard_is_reported_as_not_voting(cluster: Cluster) -> None:

@@ -24,7 +24,7 @@ def probed(cluster: Cluster, place: Path, data_format: str, meanwhile=lambda _: 
 
 
 @pytest.mark.long
-def test_format_1_has_neither(shared: Cluster, tmp_path: Path) -> None:
+def test_format_1_runs_no_lock_or_counter(shared: Cluster, tmp_path: Path) -> None:
     assert probed(shared, tmp_path, "1") is None
 
 
@@ -38,7 +38,7 @@ def test_a_counter_that_is_wiped_behind_the_service_is_noticed(shared: Cluster, 
         assert report(out)["lock_and_counter"]["increments_lost"] == 0
         app = shared.apps[-1]
         assert app.delete(f"__drill:{lines(out)[0]['run']}:counter").status == 200
-        wait_for("it starts anew", lambda: increments().count(0) == 2)
+        wait_for("the counter restarts", lambda: increments().count(0) == 2)
 
     found = probed(shared, tmp_path, "2", wipe)
     assert found["increments_lost"] > 1
@@ -75,5 +75,5 @@ def test_only_an_unplanned_failover_excuses_a_loss(
     planned = drill_files.record(runbook="dr_failback", fault={"kind": "none", "at": drill_files.at(10)})
     for record, passes in ((planned, planned_passes), (drill_files.record(), unplanned_passes)):
         run = drill.load(drill_files.write(tmp_path, record, log))
-        verdict = judge.judge(run, measure.measure(tmp_path / drill.PROBE, run))
+        verdict = judge.evaluate(run, measure.measure(tmp_path / drill.PROBE, run))
         assert (verdict.measured, verdict.verdict == "passed") == (True, passes), verdict.reasons

@@ -17,7 +17,7 @@ def promoted_onto_a_full_disk(regions: Regions) -> tuple[App, str]:
     app = regions.east.run("serve", "cp")
     regions.west.kill_nodes()
     west.stop()
-    regions.cut_loose()
+    regions.detach()
     fill_disk(regions.east.nodes[FULL], 5)
     code, result, stderr = regions.east.region("promote", "--epoch", "2", "--reason", "a drill")
     assert code == 3, (result, stderr)
@@ -45,7 +45,7 @@ def test_rerunning_completes_the_promotion_once_disk_space_is_freed(regions: Reg
     regions.east.nodes[FULL].start()
     code, result, words = regions.east.region("promote", "--epoch", "2", "--reason", "a drill")
     assert (code, set(result["nodes"].values())) == (0, {"promoted"}), (result, words)
-    wait_for("every node is heard", lambda: app.read("k").status == 200)
+    wait_for("every node responds", lambda: app.read("k").status == 200)
     assert app.read("k").json["value"] == "acknowledged"
 
 

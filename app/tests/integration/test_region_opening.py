@@ -11,7 +11,7 @@ from comparing import compare
 from test_region_compare_epochs import cut, write
 from two_regions import NAMES, Region, Regions
 
-CUT_OFF = (str(Path(__file__).resolve().parent / "cut_off_opening.py"),)
+CUT_OFF = (str(Path(__file__).resolve().parent / "interrupted_opening.py"),)
 
 
 def opened(region: Region, *more: str) -> dict[str, object]:
@@ -67,7 +67,7 @@ def test_after_a_total_power_cut_one_region_is_opened_and_the_other_lists_its_un
     assert (code, result["why"], result["unseen"], result["lost_seconds"]) == (0, "unconfirmed", list(NAMES), None), (
         stderr
     )
-    assert [west.guard(n) for n in NAMES] == guards, "it only says how"
+    assert [west.guard(n) for n in NAMES] == guards, "a dry run changes nothing"
     assert "unknown whether the other region was active" in result["lines"][-1]
     opened(west)
     wait_until_ready(*old)
@@ -94,9 +94,9 @@ def test_open_rolls_back_an_abandoned_switchover_and_resumes_after_a_kill(region
     west.run("replicate", "ap")
     write(app, "k", value="v")
     assert west.region("fence", "--epoch", "2", "--reason", "planned", "--copies", "10")[0] == 0
-    regions.cut_loose()
+    regions.detach()
     code, result, stderr = east.region("open", "--confirm", "east")
-    assert (code, "dr_failover.yml -e to=east" in stderr) == (6, True), "it holds copies"
+    assert (code, "dr_failover.yml -e to=east" in stderr) == (6, True), "the region holds replicas"
     code, result, stderr = west.region("open")
     assert (code, result["why"], result["lost_seconds"], result["epoch"]) == (0, "fenced", 0, 3), stderr
     assert "(planned)" in str(result["lines"])

@@ -19,13 +19,13 @@ from holdfast.ap import divergence
 from holdfast.ap.positions import Position
 from holdfast.cp import collect as cp
 from holdfast.cp.ballot import Proposal
-from holdfast.cp.contract import Ask, NotDone, Register
+from holdfast.cp.contract import GuardedRequest, NotDone, Register
 from holdfast.cp.proposer import Proposer
 from holdfast.cp.registers import Decision, Operation, Write
 from holdfast.nodes.guard import MEMBER, PROMOTED, Guard
 from holdfast.nodes.horizon import Checkpoint
 from holdfast.nodes.links import drive
-from holdfast.region.compare import Held
+from holdfast.region.compare import Entry
 from holdfast.region.settle import settle
 from holdfast.repair.heal import heal, readmit
 from holdfast.settings import TOMBSTONE_GRACE_SEC
@@ -68,10 +68,10 @@ class Region:
         held = self.cp[node]
         return Snapshot(self.now(), held.guard, held.kept(), copied(self.ap[node].memory), self.horizon_ms)
 
-    def held(self, mode: str, key: str) -> dict[str, Held]:
+    def held(self, mode: str, key: str) -> dict[str, Entry]:
         if mode == "cp":
-            return {n: Held(r.tag, r.kind) for n in NAMES if (r := self.cp[n].registers.get(key))}
-        return {n: Held(e[0], kind(e[1])) for n in NAMES if (e := self.ap[n].memory.values.get(key))}
+            return {n: Entry(r.tag, r.kind) for n in NAMES if (r := self.cp[n].registers.get(key))}
+        return {n: Entry(e[0], kind(e[1])) for n in NAMES if (e := self.ap[n].memory.values.get(key))}
 
     def floors(self) -> dict[str, str]:
         return {"cp": self.cp["a"].collection[0], "ap": self.ap["a"].memory.marks.floor}
@@ -103,7 +103,7 @@ class Region:
         sends = [operation.start()]
         for send in sends:
             for node in (n for n in reached if n in send.to):
-                reply = self.cp[node].execute(Ask(self.cp[node].guard, key, send.request_to(node)), "")
+                reply = self.cp[node].execute(GuardedRequest(self.cp[node].guard, key, send.request_to(node)), "")
                 sends += filter(None, [operation.on_reply(node, send.phase, reply)])
         operation.on_deadline()
         return operation.decision
@@ -132,15 +132,15 @@ class Region:
         steps = ap.collect(rows, self.members(), NAMES, grace_ms, expired=expired, horizon=horizon)
         return drive(steps, lambda wanted: [self._ap_step(self.ap[n], step) for n, step in wanted]).count
 
-    def _ap_step(self, node: ApNode, step: ap.Step) -> ap.Told:
+    def _ap_step(self, node: ApNode, step: ap.Step) -> ap.StepReply:
         incarnation = step.guard.incarnation
-        if isinstance(step, ap.Look):
-            return node.look(incarnation, step.keys)
+        if isinstance(step, ap.Inspect):
+            return node.inspect(incarnation, step.keys)
         if isinstance(step, ap.Mark):
             return node.raise_mark(incarnation, step.mark, step.floor)
         if isinstance(step, ap.Drop):
             return node.drop(incarnation, step.mark, step.rows)
-        node.apply(incarnation, "", "*", "", self.ap[step.source].some(step.keys))
+        node.apply(incarnation, "", "*", "", self.ap[step.source].lookup(step.keys))
         return ap.Done()
 
     def pull(self, node: str, origin: str) -> None:
@@ -156,7 +156,7 @@ class Region:
     def anti_entropy(self, node: str, other: str) -> None:
         rows = self.ap[other].digest_rows(self.now(), 0)
         missing = divergence.missing(rows, self.ap[node].ranks(row[0].decode() for row in rows))
-        entries = self.ap[other].some(entry.key.decode() for entry in missing)
+        entries = self.ap[other].lookup(entry.key.decode() for entry in missing)
         self.ap[node].apply(self.ap[node].memory.incarnation, other, "*", "", entries)
 
     def repair(self, node: str, backup: Snapshot | None = None) -> None:
@@ -180,7 +180,7 @@ class Region:
         target.settle(incarnation, marks)
 
     def promote(self, copies: dict[str, Snapshot]) -> None:
-        """Also the adoption of backups. A node without a copy starts empty. AP marks are not relied on."""
+        """Promote replicas or adopt backups. A node without a snapshot starts empty. Does not rely on AP marks."""
         for name, node in self.cp.items():
             node.guard = replace(node.guard, state=PROMOTED)
             if copy := copies.get(name):

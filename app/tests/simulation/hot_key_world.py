@@ -17,7 +17,7 @@ from greenlet import getcurrent, greenlet
 from nodes import SimNode
 
 from holdfast.cp import queues, service
-from holdfast.cp.contract import Ask, Condition, Prepare, Query
+from holdfast.cp.contract import Condition, GuardedRequest, Prepare, Query
 from holdfast.errors import NoQuorum, NotFound, OutcomeUnknown, PreconditionFailed
 from holdfast.nodes.guard import MEMBER, Guard, GuardBook
 
@@ -92,9 +92,17 @@ class HotKeyWorld:
             Mailbox(self.events).get(seconds)
 
     def execute(self, name, key, request):
-        return self.nodes[name].execute(Ask(self.nodes[name].guard, key, request), "")
+        return self.nodes[name].execute(GuardedRequest(self.nodes[name].guard, key, request), "")
 
-    def _send(self, zone, name, key, request, _deadline, done) -> None:
+    def _send(self, zone, to, request, receiver, phase) -> None:
+        def done(name, reply) -> None:
+            if receiver.wants(phase):
+                receiver.receive(name, phase, reply)
+
+        for name in to:
+            self._carry(zone, name, receiver.key, request, partial(done, name))
+
+    def _carry(self, zone, name, key, request, done) -> None:
         def one_way() -> float:
             return (name != zone) * self.round_trip / 2 + self.random.expovariate(2 / LOCAL_SEC)
 
@@ -106,7 +114,7 @@ class HotKeyWorld:
         self.events.at(one_way(), arrive)
 
     def contend(self, work, clients: int, seconds: float) -> HotKeyWorld:
-        """Each client repeats ``work``, beside one that only reads."""
+        """Each client repeats ``work``, while one extra client only reads."""
         self.run(lambda: self.workers[0].write(KEY, b"0") if work is not lock else None)
         self.until = self.events.now + seconds
 
@@ -123,10 +131,10 @@ class HotKeyWorld:
                     self.sleep(self.random.uniform(0.005, 0.01) * 2 ** min(conflicts, 5))  # as holdfast_client does
 
         def reader() -> None:
-            while (began := self.events.now) < self.until:
+            while (started := self.events.now) < self.until:
                 with suppress(NoQuorum, NotFound):
                     self._request(1, "read")
-                self.read_seconds.append(self.events.now - began)
+                self.read_seconds.append(self.events.now - started)
                 self.sleep(self.random.uniform(0, self.round_trip))
 
         errors = self.run(reader, *(partial(client, number % 3) for number in range(clients)))

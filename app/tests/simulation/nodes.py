@@ -1,7 +1,7 @@
-"""A simulated node: what the Lua scripts and ``appendfsync always`` do, one command at a time.
+"""A simulated node that models the Lua scripts and ``appendfsync always``, one command at a time.
 
-Every script compares the guard and the tag in the same step. Answers leave when everything executed before them is on
-disk; a crash takes what is not there yet, all of it or the last part.
+Each script checks the guard and the tag atomically. A reply is sent once all earlier writes are on disk. A crash loses
+a suffix of the unsynced writes.
 """
 
 from __future__ import annotations
@@ -13,41 +13,52 @@ from random import Random
 from events import Events
 
 from holdfast.cp.collect import Busy, Drop, Dropped, Held, Hold, Lock, Locked
-from holdfast.cp.contract import Ask, Differs, Floored, Listed, NotDone, Prepare, Query, Range, Reply, Store
+from holdfast.cp.contract import (
+    Floored,
+    GuardedRequest,
+    GuardMismatch,
+    Listed,
+    NotDone,
+    Prepare,
+    Query,
+    Range,
+    Reply,
+    Store,
+)
 from holdfast.cp.registers import EMPTY
 from holdfast.kinds import parse
 from holdfast.nodes.guard import RECOVERING, Guard
 from holdfast.repair.plan import (
     Compare,
+    Done,
+    DropKeys,
     Fetch,
     Fetched,
     Floor,
-    Forget,
-    Look,
+    Inspect,
     Merge,
-    Move,
-    Moved,
+    NodeState,
     Older,
     Page,
     Promise,
     Rows,
-    Seen,
     Step,
-    Told,
+    StepReply,
+    SwapGuard,
 )
 
 PAGE_KEYS = 2
 #: So that a slow clock is still above zero.
 CLOCK_AT_START = 1000
-Answer = Callable[[Told], None]
+Answer = Callable[[StepReply], None]
 
 
 @dataclass(frozen=True)
 class Group:
-    """Many requests in one atomic step; the guard is looked at once."""
+    """Several requests in one atomic step, with a single guard check."""
 
     guard: Guard
-    asks: tuple[Ask, ...]
+    asks: tuple[GuardedRequest, ...]
 
 
 class SimNode:
@@ -62,7 +73,7 @@ class SimNode:
         self.disk_stalls_until = 0.0
         self._events, self._controls = events, controls
         self._undo: list[Callable[[], None]] = []
-        self._waiting: list[tuple[Answer, Told]] = []
+        self._waiting: list[tuple[Answer, StepReply]] = []
         self._held: list[tuple[Step, str, Answer]] = []
         self._syncing = False
         self._boot = 0
@@ -87,11 +98,11 @@ class SimNode:
             if len(self._held) == 1:
                 events.at(self.paused_until - events.now, self._resume, self._boot)
             return
-        told = self.execute(request, process)
+        reply = self.execute(request, process)
         if "answers before the disk" in self._controls or not self._undo:
-            answer(told)
+            answer(reply)
             return
-        self._waiting.append((answer, told))
+        self._waiting.append((answer, reply))
         if not self._syncing:
             self._syncing = True
             stall = max(0.0, self.disk_stalls_until - events.now)
@@ -110,11 +121,11 @@ class SimNode:
             self._syncing = False
             waiting, self._waiting = self._waiting, []
             self._undo.clear()
-            for answer, told in waiting:
-                answer(told)
+            for answer, reply in waiting:
+                answer(reply)
 
     def crash(self) -> None:
-        """What is not on disk goes, from some point on."""
+        """Stop, losing a random suffix of the unsynced writes."""
         self.up = False
         kept = self._events.random.randint(0, len(self._undo))
         if kept < len(self._undo):
@@ -146,13 +157,13 @@ class SimNode:
         self.erase(guard)
         self.registers, self.collection, self.promises = dict(kept[0]), kept[1], dict(kept[2])
 
-    def execute(self, request: Step, process: str) -> Told:
-        if isinstance(request, Look):
-            return Seen(self.guard, not self.registers, self.run_id, self.collection[0], batch=self.collection[1])
-        if isinstance(request, Move):
+    def execute(self, request: Step, process: str) -> StepReply:
+        if isinstance(request, Inspect):
+            return NodeState(self.guard, not self.registers, self.run_id, self.collection[0], batch=self.collection[1])
+        if isinstance(request, SwapGuard):
             return self._move(request)
-        if not self._believed(request.guard, process):
-            return Differs(self.guard)
+        if not self._guard_matches(request.guard, process):
+            return GuardMismatch(self.guard)
         if isinstance(request, Page):
             return self._page(request)
         if isinstance(request, Compare):
@@ -162,25 +173,27 @@ class SimNode:
             return Fetched(len(keys), [(k, self.registers[k]) for k in keys if k in self.registers])
         if isinstance(request, Merge):
             guard = request.guard
-            told = [self._register(Ask(guard, k, Store(new, guard.incarnation))) for k, new in request.registers]
-            return next((t for t in told if isinstance(t, Floored)), Moved())
+            reply = [
+                self._register(GuardedRequest(guard, k, Store(new, guard.incarnation))) for k, new in request.registers
+            ]
+            return next((t for t in reply if isinstance(t, Floored)), Done())
         if isinstance(request, Promise):
             self._events.count("promises copied")
             if f"{'repair' if self.guard.state == RECOVERING else 'level'} without promises" not in self._controls:
                 for key, promise in request.promises:
                     self._promise(key, max(promise, self.promises.get(key, "")))
-            return Moved()
-        if isinstance(request, Ask):
+            return Done()
+        if isinstance(request, GuardedRequest):
             return self._register(request)
         if isinstance(request, Group):
             return tuple(self._register(ask) for ask in request.asks)
         return self._collect(request)
 
-    def _collect(self, request: Lock | Hold | Drop | Floor | Forget) -> Told:
+    def _collect(self, request: Lock | Hold | Drop | Floor | DropKeys) -> StepReply:
         floor, batch, locked = self.collection
         if isinstance(request, Floor):
             self._set_collection((max(floor, request.floor), batch, locked))
-            return Moved()
+            return Done()
         if isinstance(request, Lock):
             if locked and batch not in (request.batch, request.over):
                 return Busy(batch)
@@ -202,8 +215,8 @@ class SimNode:
                     self._events.dropped.setdefault((key, tag), self._events.now)
                 self._undo.append(lambda key=key, held=held: self._put(key, held))
                 self._put(key, EMPTY)
-        if isinstance(request, Forget):
-            return Moved()
+        if isinstance(request, DropKeys):
+            return Done()
         if batch == request.batch:
             self._set_collection((floor, batch, False))
         return Dropped(count)
@@ -213,7 +226,7 @@ class SimNode:
         self._undo.append(lambda: setattr(self, "collection", before))
         self.collection = collection
 
-    def _believed(self, guard: Guard, process: str) -> bool:
+    def _guard_matches(self, guard: Guard, process: str) -> bool:
         if "guard checked when connecting" in self._controls:
             link = (process, self._boot)
             if link in self._connected:
@@ -222,7 +235,7 @@ class SimNode:
                 self._connected.add(link)
         return guard == self.guard
 
-    def _register(self, ask: Ask) -> Told:
+    def _register(self, ask: GuardedRequest) -> StepReply:
         held, promise = self.registers.get(ask.key, EMPTY), self.promises.get(ask.key, "")
         floor, batch, locked = self.collection
         top = max(held.tag, promise, "" if "no floor" in self._controls else floor)
@@ -268,12 +281,12 @@ class SimNode:
         else:
             self.registers[key] = register
 
-    def _move(self, move: Move) -> Told:
+    def _move(self, move: SwapGuard) -> StepReply:
         if move.expected != self.guard or (move.expected is None and self.registers):
-            return Differs(self.guard)
+            return GuardMismatch(self.guard)
         if move.batch not in (None, self.collection[1]) and "collected beside a new node" not in self._controls:
             self._events.count("switch refused after a collection")
-            return Differs(self.guard)
+            return GuardMismatch(self.guard)
         before, collection = self.guard, self.collection
 
         def undo() -> None:
@@ -285,10 +298,10 @@ class SimNode:
             self.collection = (*collection[:2], False)
         if move.new.state == RECOVERING:
             self.collection = (collection[0], move.new.incarnation, False)
-        return Moved()
+        return Done()
 
-    def _page(self, page: Page) -> Told:
-        """SCAN: the order is that of a hash of this process; keys that come later never move others."""
+    def _page(self, page: Page) -> StepReply:
+        """Model SCAN: the order depends on a per-process hash, and adding keys never reorders the others."""
         keys = {*self.registers, *(key for key, promise in self.promises.items() if promise)}
         order = sorted((Random(f"{self.run_id}{key}").randrange(1, 1 << 30), key) for key in keys)
         after = [pair for pair in order if pair[0] > int(page.cursor)]

@@ -22,8 +22,8 @@ from ..nodes.guard import RECOVERING
 from . import aof_files
 from . import sets as backup_sets
 from .aof_files import DIRECTORY, MANIFEST
+from .errors import Damaged, Refused
 from .plan import Plan
-from .refusals import Damaged, Refused
 
 #: Headroom for Redis's writes at startup and for file system overhead.
 SPARE_SHARE, SPARE_BYTES = 0.1, 16 * 1024 * 1024
@@ -121,7 +121,7 @@ def _build(store: Path, plan: Plan, staging: Path, incarnation: str) -> int:
         written += _write(directory / name, chunks, trailer)
     _write(directory / MANIFEST, iter([aof_files.manifest_text(base, names).encode()]))
     backup_sets.sync_directory(directory)
-    _write(staging / METADATA_FILE, iter([(json.dumps(plan.told()) + "\n").encode()]))
+    _write(staging / METADATA_FILE, iter([(json.dumps(plan.as_json()) + "\n").encode()]))
     return written
 
 

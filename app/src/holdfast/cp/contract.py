@@ -1,11 +1,10 @@
-"""The contract between the algorithms and whatever stores registers (Redis in production, a simulator in tests).
+"""The interface between the CP algorithms and register storage (Redis in production, a simulator in tests).
 
-Nothing here is changed once it is made. What each request makes is not frozen all the same, which takes thrice as long.
+Treat all these objects as immutable. The per-request ones are not frozen only because that triples their creation time.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Protocol
 
@@ -35,10 +34,10 @@ class Condition:
 
 @dataclass(frozen=True, slots=True)
 class Query:
-    """Return the register, or (``want_value`` False) only a tag: the largest of its tag, its promise and the floor.
+    """Fetch the register or, without ``want_value``, only the maximum of its tag, its promise and the floor.
 
-    ``bare``: the register's own tag. For those who compare contents; a writer must see the other two.
-    ``clock``: with the node's clock, for a write that expires.
+    ``bare``: fetch the register's own tag instead. This is for comparing contents; writers need the maximum. ``clock``:
+    include the node's clock, for a write with a TTL.
     """
 
     want_value: bool
@@ -82,11 +81,11 @@ Request = Query | Store | Prepare | Range
 
 @dataclass(slots=True)
 class Reply:
-    """A voter's answer: its guard matched in the same atomic step, and what it says is on its disk.
+    """A voter's reply. Its guard was checked atomically with the request, and the reported state is on disk.
 
-    ``promise``: the largest ballot that it has seen for the key; a query may omit one that is not above the tag.
-    ``floor``: after a store, only if the node holds a larger tag. It stands in for promises that were collected.
-    ``clock_ms``: after a query, at least if it was asked for or the value expires; else 0.
+    ``promise``: the largest ballot seen for the key; a query may omit one that is not above the tag.
+    ``floor``: set after a store if the node holds a larger tag. It stands in for promises that were collected.
+    ``clock_ms``: set after a query if it was requested or the value has a TTL; otherwise it may be 0.
     """
 
     register: Register
@@ -129,8 +128,8 @@ class Floored(NotDone):
 
 
 @dataclass(frozen=True, slots=True)
-class Ask:
-    """A register's request, executed only under exactly this guard (also when it says *recovering*)."""
+class GuardedRequest:
+    """A request for one register that runs only under exactly this guard, which may be *recovering*."""
 
     guard: Guard
     key: str
@@ -138,19 +137,29 @@ class Ask:
 
 
 @dataclass(frozen=True, slots=True)
-class Differs:
-    """Refused: the guard is another one (None: there is none)."""
+class GuardMismatch:
+    """Refused because the node has a different guard (None: no guard)."""
 
     guard: Guard | None
+
+
+class Receiver(Protocol):
+    """The running operation. ``deadline``: seconds, monotonic."""
+
+    key: str
+    deadline: float
+
+    def wants(self, phase: int) -> bool:
+        """False once no reply to that phase can matter."""
+
+    def receive(self, node: str, phase: int, reply: Reply | NotDone) -> None: ...
 
 
 class Storage(Protocol):
     """What a majority register needs of its storage.
 
-    ``send`` never blocks on the network and calls ``done`` exactly once, from any thread, at the latest shortly after
-    ``deadline`` (seconds, monotonic).
+    ``send`` never blocks on the network. Each node's reply is received once, from any thread, at the latest shortly
+    after the deadline; one that is not wanted may be dropped.
     """
 
-    def send(
-        self, node: str, key: str, request: Request, deadline: float, done: Callable[[Reply | NotDone], None]
-    ) -> None: ...
+    def send(self, to: tuple[str, ...], request: Request, receiver: Receiver, phase: int) -> None: ...

@@ -27,7 +27,7 @@ from .findings import Finding, deduplicate, detected
 from .judge import Side, judge
 from .outage import without_symptoms
 from .page import health_page
-from .reach import reach
+from .probe import reach
 from .report import Report, merge_reports
 
 #: Environment variables in which the host's `holdfast` wrapper passes the host's state (parsed in host.py).
@@ -81,7 +81,7 @@ def _merge_host_reports() -> Report:
         regions, errors = dict(document.get("regions", {})), dict(document.get("errors", {}))
         ignored = list(document.get("ignored", ()))
     except (ValueError, KeyError, TypeError, AttributeError) as error:
-        raise SettingsError(f"health --of-hosts: standard input is not a set of host reports ({error!r})") from None
+        raise SettingsError(f"health --combine-hosts: stdin is not a set of host reports ({error!r})") from None
     alerts = Report("", ())
     if not any(hosts.values()):  # otherwise a host has queried the monitors, which may be unreachable from here
         with ThreadPoolExecutor(8) as pool:
@@ -94,20 +94,20 @@ def _merge_host_reports() -> Report:
 
 
 def _check_deployment(environ: Mapping[str, str]) -> Report:
-    # Imported late: these need the Redis client, which a control machine that runs --of-hosts does not have.
-    from ..nodes.look import RegionNodes, as_counted
+    # Imported late: these need the Redis client, which a control machine that runs --combine-hosts lacks.
+    from ..nodes.look import RegionNodes, with_current_members
     from ..region.auto import assess
     from ..region.command import POLL_TIMEOUT_SEC, instance_observations
     from ..region.witness import Witness
 
-    config = as_counted(settings.load_nodes(environ))
+    config = with_current_members(settings.load_nodes(environ))
     port = settings.load_listen(environ).port
     timeout = max(POLL_TIMEOUT_SEC, config.network_timeout_sec)
     monitoring = monitors.load(environ.get("SECRETS_DIR", "/run/secrets"), config.redis.ca_file)
     own, peers = (RegionNodes(nodes, config.redis, timeout) for nodes in (config.nodes, config.peers))
     witness = Witness(config, timeout)
     with own, peers, witness.links, ThreadPoolExecutor(32) as pool:
-        polls = own.ask(), peers.ask()
+        polls = own.poll(), peers.poll()
         view = pool.submit(witness.poll)
         queries = _query_monitors(pool, monitoring)
         breakers, beats = pool.submit(_fetch_breakers, port, POLL_TIMEOUT_SEC), pool.submit(instance_observations, port)

@@ -14,12 +14,9 @@ _SHEBANG = re.compile(r"\A#!.*\n")
 
 @dataclass(frozen=True, slots=True)
 class Script:
-    """``each``: arguments of one register, where a call may ask for many (nodes/group.py); else 0."""
-
     name: str
     source: bytes
     sha: bytes
-    each: int = 0
 
 
 def _read(name: str, included: set[str]) -> str:
@@ -31,16 +28,16 @@ def _read(name: str, included: set[str]) -> str:
     return _INCLUDE.sub(lambda m: _SHEBANG.sub("", _read(m[1], included)), text)
 
 
-def load(name: str, each: int = 0) -> Script:
+def load(name: str) -> Script:
     """The script ``lua/<name>.lua`` with each line ``-- include x`` replaced by ``lua/x.lua``."""
     source = _read(name, set()).encode()
-    return Script(name, source, hashlib.sha1(source, usedforsecurity=False).hexdigest().encode(), each)
+    return Script(name, source, hashlib.sha1(source, usedforsecurity=False).hexdigest().encode())
 
 
 GUARD_READ = load("guard_read")
 GUARD_RECORD = load("guard_record")
-CP_QUERY = load("cp_query", each=1)
-CP_STORE = load("cp_store", each=4)
+CP_QUERY = load("cp_query")
+CP_STORE = load("cp_store")
 CP_STORE_RESERVE = load("cp_store_reserve")
 CP_PREPARE = load("cp_prepare")
 CP_LIST = load("cp_list")
@@ -99,7 +96,7 @@ REPAIR_PROMISES = load("repair_promises")
 REPAIR_AP_PURGE = load("repair_ap_purge")
 REPAIR_AP_MARKS = load("repair_ap_marks")
 
-# Every key Holdfast uses, but for the index (lua/_index.lua). The ACL of the user `service` allows nothing else.
+# Every key Holdfast uses except the index (lua/_index.lua). The ACL of the user `service` allows no others.
 GUARD = "holdfast:guard"
 OUTBOX = "holdfast:outbox"
 AP_STATE = "holdfast:ap"
@@ -119,7 +116,7 @@ def cp_key(key: str) -> str:
 
 
 def cp_keys(key: str) -> list[str]:
-    """What cp_query and cp_store are given for one register."""
+    """The KEYS of cp_query and cp_store for one register."""
     return [GUARD, CP_STATE, cp_key(key)]
 
 

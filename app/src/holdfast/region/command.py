@@ -19,7 +19,7 @@ from enum import IntEnum
 from typing import Any
 
 from ..errors import SettingsError
-from ..nodes.guard import MEMBER, PROMOTED, VOTING, Guard, differing
+from ..nodes.guard import MEMBER, PROMOTED, VOTING, Guard, membership_mismatch
 from ..nodes.links import drive
 from ..nodes.look import RegionNodes
 from ..nodes.status import Status, Statuses, other_name, superseded_by, with_last_heartbeat
@@ -58,7 +58,7 @@ class Exit(IntEnum):
 
 
 class RegionCommand:
-    """``port``: that of the app instance in this container, if one runs. ``waited``: from ``lease.outwait``."""
+    """``port``: that of the app instance in this container, if one runs. ``waited``: from ``lease.await_expiry``."""
 
     def __init__(self, settings: NodeSettings, audit: Audit, port: int, waited: Statuses | None = None) -> None:
         self._port, self._waited = port, waited or {}
@@ -88,16 +88,16 @@ class RegionCommand:
             self._witness.links.stop()
 
     def _poll(self) -> tuple[dict[str, Status], dict[str, Status]]:
-        own_poll, peer_poll = self._own.ask(), self._peers.ask()
+        own_poll, peer_poll = self._own.poll(), self._peers.poll()
         own, peers = own_poll.wait(), peer_poll.wait()
         if any(s.reason == "timeout" for n, s in own.items() if n not in self._excluded):
-            own = self._own.ask(RETRY_TIMEOUT_SEC).wait()
+            own = self._own.poll(RETRY_TIMEOUT_SEC).wait()
         return own, peers
 
     def _status(self, _arguments: Namespace) -> int:
         own, peers, _epoch, foreign = self._poll_with_observations()
         status = document(self._settings, own, peers, foreign)
-        return self._finish(Exit.OK, status, differing((s.guard for s in own.values()), self._settings.nodes))
+        return self._finish(Exit.OK, status, membership_mismatch((s.guard for s in own.values()), self._settings.nodes))
 
     def _poll_with_observations(self) -> tuple[dict[str, Status], dict[str, Status], int, int]:
         """Return (own nodes, peers, highest known epoch, epoch at which the app instance saw the other region active).
@@ -120,7 +120,7 @@ class RegionCommand:
     def _fence(self, arguments: Namespace) -> int:
         epoch, reason = arguments.epoch, arguments.reason
         if arguments.copies and not self._settings.peers:
-            raise SettingsError("--copies waits for the other region's replicas, but PEER_NODES is empty")
+            raise SettingsError("--wait-for-replicas needs another region, but PEER_NODES is empty")
         outcome = self._fence_nodes(epoch, reason)
         result: dict[str, Any] = {"epoch": epoch, "fenced": outcome.fenced, "nodes": outcome.nodes}
         if outcome.left:
@@ -169,7 +169,7 @@ class RegionCommand:
 
     def _vote_or_poll(self, step: object) -> Statuses | None:
         if not isinstance(step, switchover.Vote):
-            return self._own.ask().wait()
+            return self._own.poll().wait()
         self._own.vote(step.epoch, step.value)
         return None
 
@@ -221,7 +221,7 @@ class RegionCommand:
         if ahead >= arguments.epoch:
             raise RegionRefused(f"{peer} in the other region is active at region epoch {ahead}")
         check_above(peers, self._region, arguments.epoch)
-        guards = {n: g for n, s in own.items() if (g := s.original(self._region, n)) is not None and g.state in VOTING}
+        guards = {n: g for n, s in own.items() if (g := s.own_guard(self._region, n)) is not None and g.state in VOTING}
         other = [n for n, g in guards.items() if g.region_epoch != arguments.epoch]
         if other or not guards:
             actual = guards[other[0]].region_epoch if other else "none"
@@ -252,7 +252,7 @@ class RegionCommand:
         if plan(own, peers).done or len(fenced_at(peers, other_name(self._region, peers), epoch)) == len(own):
             return
         claim = self._failover.run(lease.claim(self._region, epoch, lease.OPERATOR, without=without))
-        self._waited = self._failover.run(lease.outwait(claim, without))
+        self._waited = self._failover.run(lease.await_expiry(claim, without))
         if not self._waited:
             raise RegionRefused("a node became a replica again or is unreachable; run this again")
 
@@ -303,7 +303,7 @@ class RegionCommand:
 
     def _check_recorded(self, own: Statuses) -> None:
         """Refuse if NODES differs from the recorded membership, because old and new quorums might not intersect."""
-        reason = differing((s.guard for s in own.values()), self._settings.nodes)
+        reason = membership_mismatch((s.guard for s in own.values()), self._settings.nodes)
         if reason:
             raise RegionRefused(reason)
 
@@ -352,7 +352,7 @@ class RegionCommand:
 
     def _settled(self, epoch: int) -> bool:
         own, _peers = self._poll()
-        guards = [s.original(self._region, n) for n, s in own.items()]
+        guards = [s.own_guard(self._region, n) for n, s in own.items()]
         return any(g is not None and g.region_epoch == epoch and g.state == MEMBER for g in guards)
 
     def _settle(self, arguments: Namespace) -> int:

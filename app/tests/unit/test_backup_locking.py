@@ -13,8 +13,8 @@ from fake_node import START, FakeNode, run
 from holdfast.backup import collect
 from holdfast.backup import plan as backup_plan
 from holdfast.backup import sets as backup_sets
+from holdfast.backup.errors import Refused
 from holdfast.backup.node_facts import NodeFacts
-from holdfast.backup.refusals import Refused
 
 
 @pytest.fixture
@@ -71,7 +71,7 @@ def test_a_resynced_replica_is_refused_until_its_aof_is_rewritten(node: FakeNode
     node.facts["rewriting"] = True
     with pytest.raises(Refused, match="resynced") as refusal:
         node.collect()
-    assert "aof_rewrite_in_progress:0" in refusal.value.cure
+    assert "aof_rewrite_in_progress:0" in refusal.value.fix
     following.unlink()
     node.collect()  # so is an ordinary rewrite
 

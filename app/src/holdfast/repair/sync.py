@@ -7,17 +7,17 @@ safe.
 
 from __future__ import annotations
 
-from ..cp.contract import Ask, NotDone, Reply
+from ..cp.contract import GuardedRequest, NotDone, Reply
 from ..cp.registers import Read, Verdict
 from ..nodes.guard import Guard
 from .heal import ATTEMPTS
-from .plan import Code, Moved, Page, Progress, Promise, Rows, Steps, Stopped, older_on
+from .plan import Code, Done, Page, Progress, Promise, Rows, Steps, Stopped, older_on
 
 #: Keys read in one round; bounds the memory (a value has at most MAX_VALUE_BYTES).
 CHUNK = 16
 
 
-def level(voters: dict[str, Guard], progress: Progress) -> Steps[None]:
+def sync_voters(voters: dict[str, Guard], progress: Progress) -> Steps[None]:
     """Give each of ``voters`` (at least a majority) everything that any of them had at the start. Raises Stopped."""
     for source in voters:
         cursor, run_id, scanned, copied = "0", "", 0, 0
@@ -39,7 +39,7 @@ def _page(voters: dict[str, Guard], source: str, cursor: str) -> Steps[tuple[Row
         if isinstance(page, Rows):
             replies = (yield [(n, Promise(g, page.promises)) for n, g in others.items()]) if page.promises else []
             older = yield from older_on(others, page)
-            if older is not None and all(isinstance(t, Moved) for t in replies):
+            if older is not None and all(isinstance(t, Done) for t in replies):
                 return page, sorted({key for tags in older for key in tags})
     raise Stopped(Code.UNREACHABLE, "a node failed or was repaired during the key comparison; run this again")
 
@@ -50,7 +50,9 @@ def _spread(voters: dict[str, Guard], keys: list[str]) -> Steps[None]:
         sends = [(key, read.start()) for key, read in reads.items()]
         while sends:
             requests = [(key, node, send) for key, send in sends for node in send.to]
-            replies = yield [(node, Ask(voters[node], key, send.request_to(node))) for key, node, send in requests]
+            replies = yield [
+                (node, GuardedRequest(voters[node], key, send.request_to(node))) for key, node, send in requests
+            ]
             sends = []
             for (key, node, send), result in zip(requests, replies, strict=True):
                 reply = result if isinstance(result, Reply | NotDone) else NotDone("guard", True)
