@@ -1,4 +1,4 @@
-"""Loads settings as the service does at startup, and prints a refusal with the role's names.
+"""Loads the settings as the service does at startup, and prints any error with the role's variable names.
 
 Standard input: {settings, agent, tokens, token_limits}.
 """
@@ -13,17 +13,17 @@ from holdfast.errors import SettingsError
 from holdfast.settings import check_rate_limits, load, load_agent, parse_tokens
 
 given = json.load(sys.stdin)
-# The secrets themselves are looked at by preflight.yml: they are written to no disk here.
+# Placeholders keep the real secrets off the disk. preflight.yml validates those.
 stand_ins = {
     "secret_key": "k" * 32,
     "redis_password": "p" * 32,
     "api_tokens": json.dumps([{"name": "none", "role": "read", "sha256": "0" * 64}]),
 }
-with tempfile.TemporaryDirectory() as place:
+with tempfile.TemporaryDirectory() as directory:
     for name, content in stand_ins.items():
-        (Path(place) / name).write_text(content)
+        (Path(directory) / name).write_text(content)
     try:
-        environment = given["settings"] | {"APP_MODE": "ap", "REDIS_TLS": "off", "SECRETS_DIR": place}
+        environment = given["settings"] | {"APP_MODE": "ap", "REDIS_TLS": "off", "SECRETS_DIR": directory}
         load(environment)
         if "WITNESS" in environment:
             load_agent(environment | given["agent"] | {"LOCAL_NODES": environment["LOCAL_NODE"]})
@@ -31,6 +31,6 @@ with tempfile.TemporaryDirectory() as place:
         if given["token_limits"] not in ("", None):
             check_rate_limits("app_token_rate_limits", given["token_limits"])
     except SettingsError as problem:
-        said = str(problem).replace("LOCAL_NODE", "LOCAL_NODES").replace("secret api_tokens", "API_TOKENS")
+        message = str(problem).replace("LOCAL_NODE", "LOCAL_NODES").replace("secret api_tokens", "API_TOKENS")
         named = re.compile(r"\b[A-Z]+(_[A-Z]+)*\b(?= (is|contains|lists|gives|has)\b|,)")
-        print(named.sub(lambda it: f"app_{it[0].lower().replace('_sec', '_seconds')}", said))
+        print(named.sub(lambda it: f"app_{it[0].lower().replace('_sec', '_seconds')}", message))

@@ -1,5 +1,5 @@
-# Gives the nodes of a new region their identity, once. A blank node beside others becomes one that does not vote.
-# The other hosts get the image in their turn: writing it holds up a node's disk, which must not happen to a majority at once.
+# Assigns identities to the nodes of a new region, once. An empty node in an existing region becomes a non-voting node.
+# Only one host pulls the image here: a pull stalls the node's disk, which must not happen on a majority at once.
 - name: Choose the region's first available host
   ansible.builtin.set_fact:
     __app_bootstraps: "{{ inventory_hostname == app_nodes | map(attribute='host') | select('in', ansible_play_hosts) | first }}"
@@ -21,7 +21,7 @@
       changed_when: (__app_bootstrap.stdout | from_json).changed
       when: not ansible_check_mode
 
-    # Before any instance learns of the witness: until then it would need a lease. Exit code 2 is from an older release.
+    # Must precede any instance that knows the witness: without this record, it would need a lease. Older releases exit with 2.
     - name: Record that automatic failover is off, if the witness is new
       ansible.builtin.command:
         cmd: docker compose run --rm --no-deps --no-TTY --entrypoint holdfast app_cp_1 region auto off --if-new

@@ -1,4 +1,4 @@
-# As stop, and no request fails: each instance says that it is not ready, serves on until the edge has noticed, and ends what it has begun.
+# Like stop.yml, but no request fails: each instance reports not ready, serves until the edge notices, and finishes its requests.
 - name: Stop the containers gracefully
   ansible.builtin.command:
     argv: "{{ ['docker', 'compose', 'stop'] + (app_only or __app_services) }}"

@@ -1,8 +1,8 @@
-# Nodes that were started empty beside others that have data get their identity: then others may heal them (role restore, `repair`). Where all are new
-# nothing is done, as that is for `bootstrap`. Gives the fact __app_joined: the names of those to be healed, also of ones that an interrupted run has left.
+# Assigns identities to empty nodes in an existing region, so that they can be repaired (role restore, repair.yml). Does nothing if all
+# nodes are new: see bootstrap.yml. Sets __app_joined to the nodes that need repair, including any left by an interrupted run.
 - name: Read the nodes' guard states
   ansible.builtin.command: docker exec {{ item }} redis-cli --raw hget holdfast:guard state
-  loop: "{{ app_local_nodes | reject('in', app_changing_nodes) }}"  # those are filled when their turn comes
+  loop: "{{ app_local_nodes | reject('in', app_changing_nodes) }}"  # the membership change fills those
   register: __app_guards
   changed_when: false
 

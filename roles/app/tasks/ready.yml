@@ -1,5 +1,5 @@
-# A container may be healthy while its instance refuses clients, and the edge passes over it: so each is asked itself.
-# Where the region stands by, that is right.
+# Query each instance directly: its container can be healthy while it rejects clients, and the edge would route around it.
+# In a standby region, rejecting clients counts as ready.
 - name: Wait for each instance to be ready
   ansible.builtin.command:
     argv:
@@ -12,20 +12,20 @@
   loop: "{{ (app_only or __app_services) | select('match', 'app_(cp|ap)_') | list }}"
   register: __app_ready
   changed_when: false
-  failed_when: false  # the next task says what each answers
-  until: __app_ready.stdout | default('') is search(__app_well)
+  failed_when: false  # the next task reports each response
+  until: __app_ready.stdout | default('') is search(__app_ready_pattern)
   retries: 30
   delay: 1
 
 - name: Assert that each instance is ready
   ansible.builtin.assert:
-    that: __app_silent | length == 0
-    fail_msg: "Readiness check failed on {{ inventory_hostname }}: {{ __app_silent | join('; ') }}."
+    that: __app_not_ready | length == 0
+    fail_msg: "Readiness check failed on {{ inventory_hostname }}: {{ __app_not_ready | join('; ') }}."
     quiet: true
   vars:
-    __app_silent: >-
+    __app_not_ready: >-
       {%- set silent = [] -%}
-      {%- for one in __app_ready.results if one.stdout | default('') is not search(__app_well) -%}
+      {%- for one in __app_ready.results if one.stdout | default('') is not search(__app_ready_pattern) -%}
       {%- set answer = one.stdout_lines | default([]) | last | default('nothing', true) | truncate(200) -%}
       {%- set _ = silent.append(one.item ~ ' is running but not ready and returned: ' ~ answer) -%}
       {%- endfor -%}

@@ -50,13 +50,13 @@
         cmd: >-
           set -o pipefail; docker ps --all --filter name=^app_ --format {% raw %}'{{.Names}} {{.Status}}'{% endraw %} | sed '/(healthy)/d'
           | while read -r name status; do echo "$name ($status): $(docker logs --tail 1 "$name" 2>&1 | cut -c 1-300)"; done
-      register: __app_said
+      register: __app_last_logs
       changed_when: false
 
     - name: Report the containers that failed to start
       ansible.builtin.fail:
         msg: >-
-          The service failed to start on {{ inventory_hostname }}. {{ __app_said.stdout_lines | join('. ') or ansible_failed_result.msg | default('') }}.
+          The service failed to start on {{ inventory_hostname }}. {{ __app_last_logs.stdout_lines | join('. ') or ansible_failed_result.msg | default('') }}.
           The other instances keep running. See `docker logs CONTAINER` on the host.
 
 # After app_replicas is lowered. Each surplus instance drains before it stops.
@@ -64,7 +64,7 @@
   ansible.builtin.command: >-
     docker ps --all --format {% raw %}{{.Names}}{% endraw %} --filter label=com.docker.compose.project=holdfast
     --filter label=com.docker.compose.oneoff=False --filter name=^app_ --filter name=^failover$
-  register: __app_there
+  register: __app_existing
   changed_when: false
   when: not ansible_check_mode
 

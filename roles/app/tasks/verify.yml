@@ -1,4 +1,4 @@
-# What runs is what was meant, is healthy, has logged no error since it was started, and counts the requests that it answers.
+# Verifies that each instance runs the expected version, is healthy, has logged no error since startup, and counts its requests.
 - name: Read the containers' versions and status
   ansible.builtin.command: docker ps --all --filter name=^app_ --format {% raw %}'{{.Names}} {{.Label "io.holdfast.version"}} {{.Status}}'{% endraw %}
   register: __app_containers

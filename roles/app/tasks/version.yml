@@ -1,9 +1,9 @@
-# Gives the fact __app_version: {given, wanted}, which version this host was given, and which one its variables come to. Changes nothing.
+# Sets __app_version: `given` is the version deployed on this host, `wanted` the one that its variables define. Changes nothing.
 - name: Read the deployed Compose file
   ansible.builtin.command: cat /opt/holdfast/app.yaml
   register: __app_given
   changed_when: false
-  failed_when: __app_given.rc not in [0, 1]  # 1: nothing yet
+  failed_when: __app_given.rc not in [0, 1]  # 1: not deployed yet
   check_mode: false
 
 - name: Record the deployed and the desired version

@@ -5,7 +5,7 @@ __app_services: >-
 # Runbooks that stop or drain the service leave the failover agent running.
 __app_agent: "{{ ['failover'] if app_witness else [] }}"
 
-# What may be replaced at the same time: the faces do not depend on each other, and each has its other replicas meanwhile.
+# Batches of containers that can be replaced together: one instance per mode, while the mode's other instances serve.
 __app_steps: >-
   {%- set steps = [] -%}
   {%- for number in range(1, app_replicas | int + 1) -%}
@@ -13,7 +13,7 @@ __app_steps: >-
   {%- endfor -%}
   {{ steps }}
 
-# One for each of the zone's nodes; the first has the short name.
+# One replicator per local node. The first has no suffix.
 __app_replicators: "{{ ['app_replicate'] + app_local_nodes[1:] | map('regex_replace', '^', 'app_replicate_') | list }}"
 
 __app_tokens: >-
@@ -25,14 +25,14 @@ __app_secrets:
   - {name: redis_password, content: "{{ app_redis_password }}"}
   - {name: api_tokens, content: "{{ __app_tokens | to_nice_json }}"}
 
-# For `holdfast health`, which reads it anew each time: no container is replaced for it.
+# `holdfast health` reads this file on every run, so a change needs no container restart.
 __app_monitors: {name: monitors.json, content: "{{ app_monitors | to_json if app_monitors else '' }}"}
 
-# Changes when a secret changes; Compose then replaces the containers. The certificate is read anew for each connection.
+# Changes with any secret, so that Compose recreates the containers. Omits the certificate, which is reread for each connection.
 __app_hash: "{{ __app_secrets | map(attribute='content') | join('|') | hash('sha256') }}"
 
-# What GET /health says of an instance that serves, or of one whose region stands by.
-__app_well: '"status": ?"READY"|"reason": ?"standby"'
+# Matches the GET /health response of an instance that is ready, or in a standby region.
+__app_ready_pattern: '"status": ?"READY"|"reason": ?"standby"'
 
-# Replicas of an earlier app_replicas. `docker stop` waits for each as long as its Compose file said.
-__app_surplus: "{{ __app_there.stdout_lines | difference(__app_services + __app_agent) }}"
+# Instances left over after app_replicas was lowered. `docker stop` uses the grace period that each was created with.
+__app_surplus: "{{ __app_existing.stdout_lines | difference(__app_services + __app_agent) }}"
