@@ -1,4 +1,4 @@
-# A rule for a directory that is not there would stop the loading of all that follow.
+# A rule that watches a missing directory would stop all later rules from loading.
 - name: Create the watched directories
   ansible.builtin.file:
     path: "{{ item.path }}"

@@ -1,4 +1,4 @@
-# Before the package, which starts the service: on a kernel of somebody else that would only leave a failed unit.
+# Mask first, because the package starts auditd, which fails on a shared kernel and leaves a failed unit.
 - name: Mask auditd on hosts that share a kernel
   ansible.builtin.file:
     src: /dev/null
