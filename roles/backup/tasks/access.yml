@@ -1,4 +1,4 @@
-# What holdfast-restic needs to reach the repository, in __backup_access_directory, beside the files __backup_access_more.
+# Writes the credentials for holdfast-restic, and the files in __backup_access_more, to __backup_access_directory.
 - name: Create the directory for restic's credentials
   ansible.builtin.file:
     path: "{{ __backup_access_directory }}"

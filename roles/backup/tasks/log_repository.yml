@@ -1,4 +1,5 @@
-# A repository for the host's audit log, within that of its nodes, so that the same server and the same keys do for both. Role logs fills it.
+# Creates the repository for role logs' audit log archive. It lies inside the host's backup repository, so the same server and credentials
+# work for both.
 - name: Install restic
   ansible.builtin.import_tasks: restic.yml
 

@@ -1,5 +1,5 @@
-# 10: there is none yet. Any other failure (a wrong password, no answer) is one. Left alone, restic asks for a quarter of an hour. Without a lock of its own
-# it also answers while the operations host prunes, and leaves nothing there in check mode.
+# Exit code 10 means that the repository does not exist yet. Any other error (wrong password, no response) is fatal. Without the timeout,
+# restic retries for 15 minutes. --no-lock works while the operations host prunes, and writes nothing in check mode.
 - name: Check whether the repository can be opened
   ansible.builtin.command:
     argv: "{{ ['timeout', __backup_open_seconds | string] + __backup_restic + ['--no-lock', 'cat', 'config'] }}"

@@ -1,4 +1,4 @@
-# The operations host's part.
+# Sets up the operations host: the repository server, retention and restore drills.
 - name: Run preflight checks
   ansible.builtin.include_tasks: server_preflight.yml
   when: not preflight_passed | default(false) | bool

@@ -1,4 +1,4 @@
-# restic's own server, where it is the repository.
+# Configures restic's REST server, for rest: repositories.
 - name: Check whether the repository server has its certificate
   ansible.builtin.stat:
     path: /etc/holdfast/tls/backup/tls.crt

@@ -1,13 +1,13 @@
-# Who may write to which repository. If it does not find the user, htpasswd ends without having read the password, and whoever hands it over would meet a
-# broken pipe: cat reads it then.
+# Each host has a user that can write only to its own repository. For an unknown user, htpasswd exits without reading the password, so cat
+# drains stdin to prevent a broken pipe.
 - name: Verify each host's password on the server
   ansible.builtin.shell:
     cmd: htpasswd -v -i /etc/restic-rest-server/users.htpasswd {{ item | quote }}; known=$?; cat > /dev/null; exit $known
     stdin: "{{ (backup_server_secret ~ '/' ~ item) | hash('sha256') }}"
   loop: "{{ backup_server_users | union(backup_server_log_hosts) }}"
-  register: __backup_known
+  register: __backup_password_checks
   changed_when: false
-  failed_when: __backup_known.rc not in [0, 1, 2, 3, 6]
+  failed_when: __backup_password_checks.rc not in [0, 1, 2, 3, 6]
   check_mode: false
   no_log: true
   when: not (ansible_check_mode and __backup_server_packages is changed)
@@ -16,7 +16,7 @@
   ansible.builtin.command: htpasswd -B -i /etc/restic-rest-server/users.htpasswd {{ item.item | quote }}
   args:
     stdin: "{{ (backup_server_secret ~ '/' ~ item.item) | hash('sha256') }}"
-  loop: "{{ __backup_known.results | rejectattr('skipped', 'defined') | rejectattr('rc', 'eq', 0) }}"
+  loop: "{{ __backup_password_checks.results | rejectattr('skipped', 'defined') | rejectattr('rc', 'eq', 0) }}"
   changed_when: true
   no_log: true
   notify: Restart the repository server

@@ -1,4 +1,4 @@
-# Before a region's first start. Empty nodes would serve clients, and their snapshots would take the place of the real ones as the newest.
+# Refuses a region's first start if it has backups: empty nodes would serve clients, and their snapshots would become the newest.
 - name: Look for the host's snapshots on the operations host
   ansible.builtin.command:
     argv: [ls, "{{ backup_server_directory }}/{{ inventory_hostname }}/snapshots"]

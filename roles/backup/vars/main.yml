@@ -1,13 +1,13 @@
-# A host's password at the server. It cannot be turned back into the secret, nor into another host's password.
+# The host's password for the REST server. The hash reveals neither the secret nor another host's password.
 __backup_user_password: "{{ (backup_server_secret ~ '/' ~ inventory_hostname) | hash('sha256') }}"
 
-# rest, s3 or sftp, and how each is written.
+# The repository type (rest, s3 or sftp), and the URL pattern of each.
 __backup_kind: "{{ backup_repository.split(':') | first }}"
 __backup_forms:
   rest: '^rest:https://[^/@]+/?$'
   s3: '^s3:https://[^/@\s]+/[a-z0-9][a-z0-9.-]+(/[^/?#\s]+)*/?$'
   sftp: '^sftp:(//[A-Za-z0-9._-]+@[A-Za-z0-9.-]+(:[0-9]+)?//[^/\s]\S*|[A-Za-z0-9._-]+@[A-Za-z0-9.-]+:/\S*)$'
-# Each host has a repository of its own in it.
+# Each host has its own repository below this URL.
 __backup_repository_base: "{{ backup_repository | regex_replace('/+$', '') }}"
 __backup_repository_url: >-
   {{ __backup_repository_base | regex_replace('^rest:https://', 'rest:https://' ~ inventory_hostname ~ ':' ~ __backup_user_password ~ '@')
@@ -15,12 +15,12 @@ __backup_repository_url: >-
 __backup_repository_within: ""
 
 __backup_sftp_user: "{{ backup_repository | regex_replace('^sftp:(//)?', '') | regex_replace('@.*$', '') }}"
-__backup_sftp_place: "{{ (backup_repository ~ '@').split('@')[1].split('/') | first }}"
-__backup_sftp_host: "{{ __backup_sftp_place.split(':') | first }}"
-__backup_sftp_port: "{{ (__backup_sftp_place ~ ':').split(':')[1] or '22' }}"
+__backup_sftp_address: "{{ (backup_repository ~ '@').split('@')[1].split('/') | first }}"
+__backup_sftp_host: "{{ __backup_sftp_address.split(':') | first }}"
+__backup_sftp_port: "{{ (__backup_sftp_address ~ ':').split(':')[1] or '22' }}"
 __backup_host_key: '^(ssh-(ed25519|rsa)|ecdsa-sha2-nistp[0-9]+) AAAA[A-Za-z0-9+/]+=*( .*)?$'
 
-# holdfast-restic, and the files with which it reaches the repository. On the operations host there is neither URL nor password among them: it has many.
+# The wrapper holdfast-restic and its credential files. The operations host uses many repositories, so it omits URL and password.
 __backup_programs: /usr/local/lib/holdfast
 __backup_access_directory: /etc/holdfast/backup/restic
 __backup_access_more:
@@ -80,7 +80,7 @@ __backup_server_settings:
   image: "{{ __backup_restore_image }}"
   metrics_directory: "{{ backup_metrics_directory }}"
 
-# Named after what it is made of, so that it is built again when that changes.
+# Tagged with a hash of its inputs, so that it is rebuilt when they change.
 __backup_restore_image: >-
   holdfast/restore:{{ (backup_image ~ lookup('ansible.builtin.file', role_path ~ '/files/image/Dockerfile')) | hash('sha256') | truncate(12, true, '', 0) }}
 
@@ -91,7 +91,7 @@ __backup_server_more_packages:
   s3: []
   sftp: [openssh-client]
 
-# What the repositories hold, and what of it a drill would restore: [{host, node, at}].
+# The newest backups as [{host, node, at}], the errors of unreadable repositories, and the backups that the drill selects.
 __backup_newest: "{{ __backup_list.stdout_lines | map('from_json') | selectattr('event', 'eq', 'BACKUP_NEWEST') | list }}"
 __backup_unread: "{{ __backup_list.stdout_lines | map('from_json') | selectattr('event', 'eq', 'REPOSITORY_TROUBLE') | map(attribute='why') | list }}"
 __backup_drilled: >-
