@@ -1,4 +1,4 @@
-"""Networks as sshd takes them."""
+"""The filter `ssh_networks`: converts networks to the form that sshd accepts."""
 
 from __future__ import annotations
 
@@ -7,9 +7,9 @@ from collections.abc import Callable
 
 
 def ssh_networks(networks: list[str]) -> list[str]:
-    """10.0.0.0/24 of 10.0.0.5/24, which nft takes and sshd refuses.
+    """Clears host bits (10.0.0.5/24 becomes 10.0.0.0/24), which nft accepts but sshd rejects.
 
-    IPv4 once more as part of IPv6: where systemd holds the port (ssh.socket), sshd sees such a client so, and compares no further.
+    Also adds the IPv4-mapped form of each IPv4 network: with ssh.socket, sshd sees and matches IPv4 clients only in that form.
     """
     found = []
     for network in (ipaddress.ip_network(text, strict=False) for text in networks):

@@ -37,7 +37,7 @@ Settings = dict[str, list[str]]
 
 
 def parse(text: str) -> Settings:
-    """Of a drop-in or of `sshd -T`, which uses an old name for prohibit-password."""
+    """Parses a drop-in, or the output of `sshd -T`, which uses an old name for prohibit-password."""
     settings: Settings = {}
     for name, *values in filter(None, map(str.split, text.replace("without-password", "prohibit-password").splitlines())):
         settings.setdefault(name.lower(), []).extend(values)
@@ -75,7 +75,7 @@ def main() -> None:
     module = AnsibleModule(argument_spec={"user": {"type": "str", "required": True}}, supports_check_mode=True)
     user, config, sshd = module.params["user"], read(CONFIG), module.get_bin_path("sshd", required=True)
 
-    # The files, which may hold edits that the running server has not loaded yet. A rollback of our drop-in would not undo those.
+    # sshd -T reads the files, so it shows edits that the server has not loaded yet. Rolling back our drop-in would not undo those.
     code, output, error = module.run_command([sshd, "-T", "-C", f"user={user}"])
     effective, ours, obstacle = parse(output), parse(config), ""
     if code != 0:

@@ -11,7 +11,7 @@
 - name: Read the current kernel settings
   ansible.builtin.command:
     argv: [sysctl, --all, --pattern, "^({{ __baseline_kernel | map('regex_escape') | map('replace', '\\*', '[^.]+') | join('|') }})$"]
-  register: __baseline_kernel_in_force
+  register: __baseline_kernel_current
   changed_when: false
   check_mode: false
 

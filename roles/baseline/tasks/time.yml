@@ -1,4 +1,4 @@
-# Either the servers that are given, or Debian's pool: of both together the pool would outvote the servers.
+# Use either the configured servers or Debian's pool. With both, the pool would outvote the servers.
 - name: Write the time servers
   ansible.builtin.template:
     src: chrony.sources.j2
@@ -19,8 +19,8 @@
 - name: Enable or disable Debian's NTP pool
   ansible.builtin.replace:
     path: /etc/chrony/chrony.conf
-    regexp: "{{ '^(pool .*debian.*)$' if baseline_ntp_servers else '^' ~ __baseline_instead ~ '(pool .*)$' }}"
-    replace: "{{ __baseline_instead if baseline_ntp_servers else '' }}\\1"
+    regexp: "{{ '^(pool .*debian.*)$' if baseline_ntp_servers else '^' ~ __baseline_disabled_prefix ~ '(pool .*)$' }}"
+    replace: "{{ __baseline_disabled_prefix if baseline_ntp_servers else '' }}\\1"
   notify: Restart the time service
 
 # Leases tolerate clock rates that differ by 1/7. By default chrony slews by up to 1/12, and two hosts may do so in opposite directions.
