@@ -40,7 +40,7 @@ pending: {type: list, returned: survey, description: What has not finished switc
 
 FORMAT_FILE = Path("/etc/holdfast/data_format")
 COMPOSE_FILE = Path("/opt/holdfast/app.yaml")
-#: What role docker_engine puts there on a new host.
+#: The empty Compose file that role docker_engine creates on a new host.
 PLACEHOLDER = b"services: {}\n"
 RECOVERY_FILE = Path("/etc/holdfast/recovery.json")
 EDGE_FILE = Path("/etc/holdfast/edge/haproxy.cfg")
@@ -62,7 +62,7 @@ def redis(node: str, *command: str) -> str | None:
 
 
 def index_mark(node: str) -> str:
-    """Only format 2 sets it, and it travels with backups and replication. Its value is `complete` once keys can be listed."""
+    """The key index's state: `complete` once keys can be listed. Only format 2 sets it, and backups and replicas carry it."""
     return redis(node, "hget", "holdfast:cp", "index") or ""
 
 
@@ -133,8 +133,8 @@ def main() -> None:
     if not re.fullmatch("[1-9]", text):
         module.fail_json(msg=f"{FORMAT_FILE} does not contain a format's number. Copy the file from another zone's host.")
     current = max(int(text), given["at_least"])
-    if given["image"] and (why := refusal(given["image"], current, given["limited_clients"], given["tfstate"])):
-        module.fail_json(msg=why)
+    if given["image"] and (reason := refusal(given["image"], current, given["limited_clients"], given["tfstate"])):
+        module.fail_json(msg=reason)
     if current > int(text) and not module.check_mode:
         write(current)
     module.exit_json(

@@ -1,4 +1,4 @@
-# For the switch. Sets __data_format_host. Changes nothing.
+# Checks that the deployment can switch to format 2. Sets __data_format_host. Changes nothing.
 - name: Check that every zone is reachable
   ansible.builtin.assert:
     that: __data_format_missing | length == 0
