@@ -1,5 +1,5 @@
 #!/usr/bin/python
-"""Asks name servers what they answer for the public names, over UDP; a server that does not answer is a result, not an error."""
+"""Queries name servers for Holdfast's DNS records over UDP. A server that does not answer is a result, not an error."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 DOCUMENTATION = """
 module: dns_failover_ask
-short_description: What name servers answer for cp, ap and epoch of a domain
+short_description: Queries name servers for a domain's cp, ap and epoch records
 description: Changes nothing. Fails only on wrong arguments.
 options:
   domain: {type: str, required: true, description: Name of the zone.}
@@ -40,12 +40,12 @@ CODES = {1: "format error", 2: "server failure", 3: "no such name", 5: "refused:
 
 
 class NoAnswer(Exception):
-    """The text says why."""
+    """The query failed. The message gives the reason."""
 
 
-def question(number: int, name: str, kind: str) -> bytes:
+def question(query_id: int, name: str, kind: str) -> bytes:
     labels = b"".join(bytes([len(label)]) + label.encode("ascii") for label in name.split("."))
-    return struct.pack(">6H", number, 0, 1, 0, 0, 0) + labels + b"\0" + struct.pack(">2H", TYPES[kind], 1)
+    return struct.pack(">6H", query_id, 0, 1, 0, 0, 0) + labels + b"\0" + struct.pack(">2H", TYPES[kind], 1)
 
 
 def skip_name(packet: bytes, at: int) -> int:
@@ -75,21 +75,21 @@ def parse(packet: bytes, kind: str) -> list[str]:
     return found
 
 
-def ask(server: str, port: int, name: str, kind: str, seconds: float) -> list[str]:
+def query(server: str, port: int, name: str, kind: str, seconds: float) -> list[str]:
     """Raises NoAnswer."""
     family = socket.AF_INET6 if ":" in server else socket.AF_INET
     problem = f"no answer within {seconds:g} s, three times"
     for _ in range(3):
-        number = int.from_bytes(os.urandom(2), "big")
+        query_id = int.from_bytes(os.urandom(2), "big")
         try:
-            with socket.socket(family, socket.SOCK_DGRAM) as link:
-                link.connect((server, port))
-                link.send(question(number, name, kind))
+            with socket.socket(family, socket.SOCK_DGRAM) as connection:
+                connection.connect((server, port))
+                connection.send(question(query_id, name, kind))
                 end = time.monotonic() + seconds
                 while (left := end - time.monotonic()) > 0:
-                    link.settimeout(left)
-                    packet = link.recv(4096)
-                    if packet[:2] == number.to_bytes(2, "big"):
+                    connection.settimeout(left)
+                    packet = connection.recv(4096)
+                    if packet[:2] == query_id.to_bytes(2, "big"):
                         return sorted(parse(packet, kind))
         except TimeoutError:
             continue
@@ -101,16 +101,16 @@ def ask(server: str, port: int, name: str, kind: str, seconds: float) -> list[st
     raise NoAnswer(problem)
 
 
-def look(server: str, port: int, domain: str, seconds: float) -> dict[str, Any]:
+def query_server(server: str, port: int, domain: str, seconds: float) -> dict[str, Any]:
     result: dict[str, Any] = {"server": server, "answers": False, "region": "", "epoch": -1, "cp": [], "ap": [], "problem": ""}
     try:
-        held = ask(server, port, f"epoch.{domain}", "TXT", seconds)
-        region, epoch = held[0].split(" ") if len(held) == 1 else ("", "")
+        records = query(server, port, f"epoch.{domain}", "TXT", seconds)
+        region, epoch = records[0].split(" ") if len(records) == 1 else ("", "")
         result |= {"region": region, "epoch": int(epoch)}
-        for face in ("cp", "ap"):
-            result[face] = ask(server, port, f"{face}.{domain}", "A", seconds) + ask(server, port, f"{face}.{domain}", "AAAA", seconds)
-    except NoAnswer as problem:
-        return result | {"problem": str(problem)}
+        for mode in ("cp", "ap"):
+            result[mode] = query(server, port, f"{mode}.{domain}", "A", seconds) + query(server, port, f"{mode}.{domain}", "AAAA", seconds)
+    except NoAnswer as error:
+        return result | {"problem": str(error)}
     except ValueError:
         return result | {"problem": f"epoch.{domain} holds no region and epoch"}
     return result | {"answers": True}
@@ -127,7 +127,7 @@ def main() -> None:
         supports_check_mode=True,
     )
     p = module.params
-    module.exit_json(changed=False, answers=[look(server, p["port"], p["domain"], p["timeout_seconds"]) for server in p["servers"]])
+    module.exit_json(changed=False, answers=[query_server(server, p["port"], p["domain"], p["timeout_seconds"]) for server in p["servers"]])
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 #!/usr/bin/python
-"""Lands gdnsd's configuration, its zone and the region they name as one step: all of it is served afterwards, or what was before."""
+"""Installs gdnsd's configuration, zone and active region as one transaction. On failure, the previous files are served."""
 
 from __future__ import annotations
 
@@ -21,20 +21,20 @@ from ansible.module_utils.dns_failover_moves import Held, Refused, Taken, next_h
 
 DOCUMENTATION = """
 module: dns_failover_serve
-short_description: Serves a zone by gdnsd for the region that is held, or moves it to another region
+short_description: Serves the zone with gdnsd for the stored region, or moves it to another region
 description:
-  - Refuses an epoch below the one held, and another region under the same epoch.
-  - Without a move it serves what it holds, unless another name server is known to hold a higher epoch. Then it takes over that one.
-  - Files land only after gdnsd has checked them. What gdnsd does not take over is put back.
+  - Refuses an epoch below the stored one, and another region at the same epoch.
+  - Without a move it keeps the stored region, unless another name server has a higher epoch. Then it adopts that one.
+  - Files are installed only after gdnsd has validated them, and are rolled back if gdnsd fails to load them.
 options:
   domain: {type: str, required: true, description: Name of the zone.}
   config: {type: str, required: true, description: Text of gdnsd's configuration.}
-  zone: {type: str, required: true, description: "Text of the zone; @region@ and @epoch@ stand for what is held."}
+  zone: {type: str, required: true, description: "Text of the zone, with the placeholders @region@ and @epoch@."}
   region: {type: str, required: true, description: "The region to move to, or the one to begin with."}
   epoch: {type: int, required: true, description: "Its epoch."}
-  moves: {type: bool, required: true, description: "Whether to move to region and epoch; else they count only where nothing is held yet."}
+  moves: {type: bool, required: true, description: Whether to move to region and epoch. Otherwise they are only initial values.}
   switchover: {type: bool, default: false, description: "Until the next move, answer with whichever region has healthy edges."}
-  known_region: {type: str, default: "", description: "What a name server answers that may be ahead of this one; empty: nothing is known."}
+  known_region: {type: str, default: "", description: The region of the name server with the highest epoch; empty if unknown.}
   known_epoch: {type: int, default: -1, description: "Its epoch."}
 author: Holdfast
 """
@@ -56,8 +56,10 @@ taken_epoch: {type: int, returned: "when the epoch was refused", description: Th
 
 GDNSD = Path("/etc/gdnsd")
 HELD = Path("/etc/holdfast/dns_failover")
-RUNNING, AT_ITS_GATE = ("active", "reloading"), "activating"
-SPLIT = f"write it to {HELD}/state.json on the server that has the wrong one, then run playbooks/names.yml with --limit for that server."
+RUNNING, ACTIVATING = ("active", "reloading"), "activating"
+CONFLICT_FIX = (
+    f"write it to {HELD}/state.json on the server that has the wrong one, then run playbooks/names.yml with --limit for that server."
+)
 
 
 def read_held(path: Path) -> Held | None:
@@ -75,72 +77,72 @@ def read_held(path: Path) -> Held | None:
 
 @contextlib.contextmanager
 def alone(directory: Path) -> Iterator[None]:
-    """One at a time, whoever it is."""
+    """Holds an exclusive lock on the directory."""
     with (directory / ".lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         yield
 
 
-class Landing:
-    """New contents of several files: all written beside their places first, then renamed into them, with a way back."""
+class FileUpdate:
+    """Updates several files, with rollback. All are written under temporary names before any is renamed into place."""
 
     def __init__(self, contents: dict[Path, str]) -> None:
         self.before = {path: path.read_text() if path.is_file() else None for path in contents}
         self.changed = {path: text for path, text in contents.items() if text != self.before[path]}
 
-    def _beside(self, path: Path, what: str) -> Path:
+    def _temporary(self, path: Path, what: str) -> Path:
         return path.parent / f".{path.name}.{what}"  # gdnsd reads no file that begins with a dot
 
     def write(self) -> None:
-        """Raises OSError, and then nothing is in its place: a full disk shows here."""
+        """Raises OSError, such as for a full disk, after restoring the old files."""
         try:
             for path, text in self.changed.items():
-                new = self._beside(path, "new")
+                new = self._temporary(path, "new")
                 with new.open("w") as out:
                     out.write(text)
                     out.flush()
                     os.fsync(out.fileno())
                 new.chmod(0o644)
-                self._beside(path, "old").unlink(missing_ok=True)
+                self._temporary(path, "old").unlink(missing_ok=True)
                 if path.exists():
-                    os.link(path, self._beside(path, "old"))  # the way back takes no room
+                    os.link(path, self._temporary(path, "old"))  # a hard link, so the rollback needs no disk space
             for path in self.changed:
-                os.replace(self._beside(path, "new"), path)
+                os.replace(self._temporary(path, "new"), path)
         except OSError:
-            self.put_back()
+            self.roll_back()
             raise
 
-    def put_back(self) -> None:
+    def roll_back(self) -> None:
         for path in self.changed:
-            old = self._beside(path, "old")
+            old = self._temporary(path, "old")
             if old.exists():
                 os.replace(old, path)
             elif self.before[path] is None:
                 path.unlink(missing_ok=True)
-        self.tidy()
+        self.clean_up()
 
-    def tidy(self) -> None:
+    def clean_up(self) -> None:
         for path in self.changed:
             for what in ("new", "old"):
-                self._beside(path, what).unlink(missing_ok=True)
+                self._temporary(path, what).unlink(missing_ok=True)
 
 
 def run(*command: str) -> str:
-    """What it said. Raises Refused with that when it failed."""
+    """Returns the command's output. Raises Refused with the output if it fails."""
     done = subprocess.run(command, capture_output=True, text=True, timeout=60)
-    said = (done.stderr + done.stdout).strip()
+    output = (done.stderr + done.stdout).strip()
     if done.returncode != 0:
-        raise Refused(f"{command[0]} {command[-1]} failed: {said}")
-    return said
+        raise Refused(f"{command[0]} {command[-1]} failed: {output}")
+    return output
 
 
 def unit_state() -> str:
-    """As systemd says: active; activating while it waits at its gate, because another name server is ahead."""
+    """gdnsd's ActiveState. It is `activating` while dns-failover-gate blocks the start."""
     return run("systemctl", "show", "--property=ActiveState", "--value", "gdnsd")
 
 
-def take_over(state: str, action: str, moves: bool) -> None:
-    """Have gdnsd serve the files that are in their places now. Raises Refused, TimeoutExpired."""
+def load_files(state: str, action: str, moves: bool) -> None:
+    """Makes gdnsd serve the installed files. Raises Refused or TimeoutExpired."""
     if state in RUNNING:
         run("gdnsdctl", "-t", "20", action)
     elif moves:
@@ -148,15 +150,15 @@ def take_over(state: str, action: str, moves: bool) -> None:
 
 
 def check(domain: str, config: str, zone: str) -> None:
-    """Raises Refused when gdnsd would not take them."""
+    """Raises Refused if gdnsd rejects the configuration or the zone."""
     candidate = Path(tempfile.mkdtemp(dir=HELD, prefix=".candidate-"))
     try:
         (candidate / "zones").mkdir()
         (candidate / "config").write_text(config)
         (candidate / "zones" / domain).write_text(zone)
         run("gdnsd", "-c", str(candidate), "-S", "checkconf")
-    except Refused as problem:
-        raise Refused(f"gdnsd rejects the new files, so nothing was changed. Correct the dns_failover_* variables. {problem}") from None
+    except Refused as error:
+        raise Refused(f"gdnsd rejects the new files, so nothing was changed. Correct the dns_failover_* variables. {error}") from None
     finally:
         shutil.rmtree(candidate, ignore_errors=True)
 
@@ -165,44 +167,44 @@ def serve(given: dict[str, Any], check_mode: bool, unit: Callable[[], str] = uni
     """Raises Refused, OSError."""
     config_file, zone_file, state_file = GDNSD / "config", GDNSD / "zones" / given["domain"], HELD / "state.json"
     held = read_held(state_file)
-    region, epoch = next_held(held, given, "this server", SPLIT)
+    region, epoch = next_held(held, given, "this server", CONFLICT_FIX)
     zone = given["zone"].replace("@region@", region).replace("@epoch@", str(epoch))
     # Stored, because a deployment after an interrupted switchover must not send clients back to the old region.
     switchover = given.get("switchover") or ((region, epoch) == held and json.loads(state_file.read_text()).get("switchover"))
     if switchover:
         zone = re.sub(r"\d+/1 DYNA \w+!", "1/1 DYNA metafo!", zone)
     state = json.dumps({"region": region, "epoch": epoch} | ({"switchover": True} if switchover else {})) + "\n"
-    landing = Landing({state_file: state, config_file: given["config"], zone_file: zone})
-    # What gdnsd was last told to load, so that a run that was cut off in between is made good by the next one.
+    update = FileUpdate({state_file: state, config_file: given["config"], zone_file: zone})
+    # The checksum of what gdnsd last loaded, so that the next run completes one that was interrupted before the reload.
     loaded_file = HELD / "loaded"
     loaded = hashlib.sha256((given["config"] + zone).encode()).hexdigest() + "\n"
     stale = not loaded_file.is_file() or loaded_file.read_text() != loaded
     diff = [
-        {"before": landing.before[path] or "", "after": text, "before_header": str(path), "after_header": str(path)}
-        for path, text in landing.changed.items()
+        {"before": update.before[path] or "", "after": text, "before_header": str(path), "after_header": str(path)}
+        for path, text in update.changed.items()
     ]
-    result = {"changed": bool(landing.changed or stale), "region": region, "epoch": epoch, "switchover": bool(switchover), "diff": diff}
-    now = unit()
-    if given["moves"] and now not in (*RUNNING, AT_ITS_GATE):
+    result = {"changed": bool(update.changed or stale), "region": region, "epoch": epoch, "switchover": bool(switchover), "diff": diff}
+    active_state = unit()
+    if given["moves"] and active_state not in (*RUNNING, ACTIVATING):
         raise Refused("gdnsd is not running on this server. Start it: systemctl start gdnsd.")
     if not result["changed"]:
         return result
     check(given["domain"], given["config"], zone)
     if check_mode:
         return result
-    landing.write()
-    action = "replace" if config_file in landing.changed or not landing.changed else "reload-zones"
+    update.write()
+    action = "replace" if config_file in update.changed or not update.changed else "reload-zones"
     try:
-        take_over(now, action, given["moves"])
+        load_files(active_state, action, given["moves"])
         loaded_file.write_text(loaded)
-    except (Refused, OSError, subprocess.TimeoutExpired) as problem:
-        landing.put_back()
+    except (Refused, OSError, subprocess.TimeoutExpired) as error:
+        update.roll_back()
         with contextlib.suppress(Refused, subprocess.TimeoutExpired):
-            take_over(now, action, moves=False)
+            load_files(active_state, action, moves=False)
         raise Refused(
-            f"{problem}. The change was rolled back and the old records are still served. Check `journalctl -u gdnsd`, then try again."
+            f"{error}. The change was rolled back and the old records are still served. Check `journalctl -u gdnsd`, then try again."
         ) from None
-    landing.tidy()
+    update.clean_up()
     return result
 
 
@@ -224,12 +226,12 @@ def main() -> None:
     try:
         with alone(HELD):
             result = serve(module.params, module.check_mode)
-    except Taken as problem:
-        module.fail_json(msg=str(problem), taken_epoch=problem.held)
-    except Refused as problem:
-        module.fail_json(msg=str(problem))
-    except OSError as problem:
-        what = f"{problem.filename or f'A file in {GDNSD} or {HELD}'} cannot be written ({problem.strerror}), so nothing was changed."
+    except Taken as error:
+        module.fail_json(msg=str(error), taken_epoch=error.held)
+    except Refused as error:
+        module.fail_json(msg=str(error))
+    except OSError as error:
+        what = f"{error.filename or f'A file in {GDNSD} or {HELD}'} cannot be written ({error.strerror}), so nothing was changed."
         module.fail_json(msg=f"{what} Free some disk space (`df -h /etc`), then try again.")
     module.exit_json(**result)
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python
-"""Holds the public names on a primary name server elsewhere, by signed dynamic updates (RFC 2136): all of it in one step, or nothing."""
+"""Maintains Holdfast's DNS records on an external primary name server, with atomic, signed dynamic updates (RFC 2136)."""
 
 from __future__ import annotations
 
@@ -24,18 +24,20 @@ except ImportError:
 
 DOCUMENTATION = """
 module: dns_failover_update
-short_description: Has a primary name server answer for the region that is held, or moves the names to another region
+short_description: Updates the DNS records on a primary name server for its current region, or moves them to another region
 description:
-  - Refuses an epoch below the one held, and another region under the same epoch. The update has the TXT record of epoch.<domain>, exactly
-    as it was read, as its prerequisite, so that the server itself refuses it when somebody was faster. Then all is read and decided anew.
-  - cp, ap and epoch are replaced in one update, which the server takes as a whole or not at all.
-  - Without a move it keeps what is held. Everything is signed and goes over TCP. In check mode, and where nothing changes, an update is
-    sent that changes nothing, so that a key that the server does not take, or that may not change the names, shows.
+  - >-
+    Refuses an epoch below the current one, and another region at the same epoch. The TXT record of epoch.<domain>, as read, is the update's
+    prerequisite, so the server rejects the update after a concurrent change. The module then starts over.
+  - cp, ap and epoch are replaced in one atomic update.
+  - >-
+    Without a move it keeps the current region. All messages are signed and use TCP. In check mode, or if nothing changes, it sends a no-op
+    update to verify that the key is valid and authorized.
 options:
   server: {type: str, required: true, description: Address of the primary name server.}
   port: {type: int, default: 53, description: Its TCP port.}
   zone: {type: str, required: true, description: The zone that the names are in.}
-  domain: {type: str, required: true, description: "What cp, ap and epoch stand before."}
+  domain: {type: str, required: true, description: "The parent domain of cp, ap and epoch."}
   key_name: {type: str, required: true, description: Name of the TSIG key.}
   key_algorithm: {type: str, default: hmac-sha256, description: Its algorithm.}
   key_secret: {type: str, required: true, description: "Its secret, in base64."}
@@ -43,11 +45,11 @@ options:
   addresses: {type: dict, required: true, description: "For each region the addresses of the edges to answer with, IPv4 and IPv6."}
   region: {type: str, required: true, description: "The region to move to, or the one to begin with."}
   epoch: {type: int, required: true, description: "Its epoch."}
-  moves: {type: bool, required: true, description: "Whether to move to region and epoch; else they count only where nothing is held yet."}
-  known_region: {type: str, default: "", description: "What a name server answers that may be ahead; empty: nothing is known."}
+  moves: {type: bool, required: true, description: Whether to move to region and epoch. Otherwise they are only initial values.}
+  known_region: {type: str, default: "", description: The region of the name server with the highest epoch; empty if unknown.}
   known_epoch: {type: int, default: -1, description: "Its epoch."}
-  others: {type: list, elements: str, default: [], description: Other name servers of the zone; asked until they answer a change too.}
-  wait_seconds: {type: float, default: 10, description: For how long at most. One that is late is named by a warning and fails nothing.}
+  others: {type: list, elements: str, default: [], description: "The zone's other name servers, polled until they have the change."}
+  wait_seconds: {type: float, default: 10, description: How long to poll them. A late server causes only a warning.}
 author: Holdfast
 """
 EXAMPLES = """
@@ -70,21 +72,21 @@ behind: {type: list, returned: success, description: Those of others that do not
 taken_epoch: {type: int, returned: "when the epoch was refused", description: The one that is held; a move needs a higher one.}
 """
 
-#: For one answer; and how often to look again when somebody was faster, or an answer got lost.
+#: The timeout per response, and the number of attempts after a concurrent change or a lost response.
 SECONDS, TRIES = 5.0, 4
-FACES, TYPES = ("cp", "ap"), ("A", "AAAA")
-#: What a face may not have beside its addresses, and they themselves; with a record of each kind that no face has.
-NEVER = {"CNAME": "nobody.invalid.", "A": "0.0.0.0", "AAAA": "::"}
-SPLIT = "write it to the TXT record of epoch on the primary by hand, then run playbooks/names.yml."
+MODES, TYPES = ("cp", "ap"), ("A", "AAAA")
+#: The record types that an update replaces for cp and ap, each with a value that never occurs, for the no-op update.
+DUMMY_RECORDS = {"CNAME": "nobody.invalid.", "A": "0.0.0.0", "AAAA": "::"}
+CONFLICT_FIX = "write it to the TXT record of epoch on the primary by hand, then run playbooks/names.yml."
 Records = dict[str, dict[str, tuple[int, list[str]]]]
 
 
 class Lost(Exception):
-    """No answer came, so nobody knows what became of what was asked."""
+    """There was no response, so the request's outcome is unknown."""
 
 
 class Primary:
-    """The primary name server. What is asked of it is signed and goes over TCP; so is what it answers, or it does not count."""
+    """A client for the primary name server. Requests use TCP and TSIG, and only signed responses are trusted."""
 
     def __init__(self, given: dict[str, Any]) -> None:
         self._where = f"{given['server']} (dns_failover_update_server)"
@@ -96,12 +98,12 @@ class Primary:
         return dns.name.from_text(f"{label}.{self._domain}")
 
     def _exchange(self, message: Any) -> Any:
-        """The answer, whatever its code. Raises Refused, Lost."""
+        """Returns the response, whatever its rcode. Raises Refused or Lost."""
         message.use_tsig(self._key)
         try:
             answer = dns.query.tcp(message, self._server, timeout=SECONDS, port=self._port)
-        except (OSError, EOFError, dns.exception.Timeout) as problem:
-            raise Lost(f"{self._where} does not answer on TCP port {self._port}: {str(problem) or type(problem).__name__}.") from None
+        except (OSError, EOFError, dns.exception.Timeout) as error:
+            raise Lost(f"{self._where} does not answer on TCP port {self._port}: {str(error) or type(error).__name__}.") from None
         except dns.tsig.PeerBadKey:
             raise Refused(
                 f"{self._where} does not know the key {self._key.name} with {self._key.algorithm} (dns_failover_update_key_name and "
@@ -116,28 +118,28 @@ class Primary:
                 f"The clocks of {self._where} and this host are more than {message.tsig[0].fudge} s apart, so TSIG signatures are invalid. "
                 "Check `chronyc tracking` on this host, and that server's clock."
             ) from None
-        except dns.exception.DNSException as problem:
-            raise Refused(f"{self._where} sent a malformed response: {problem}. Check that it is a name server.") from None
+        except dns.exception.DNSException as error:
+            raise Refused(f"{self._where} sent a malformed response: {error}. Check that it is a name server.") from None
         if not answer.had_tsig and answer.rcode() == dns.rcode.NOERROR:
             raise Refused(f"{self._where} answered without a signature, so the response cannot be trusted. Check that it supports TSIG.")
         return answer
 
-    def _ask(self, label: str, kind: str) -> tuple[int, list[Any]]:
-        """(TTL, records); no records where there are none."""
+    def _query(self, label: str, kind: str) -> tuple[int, list[Any]]:
+        """Returns (TTL, records), or (0, []) if there are none."""
         question = dns.message.make_query(self._name(label), kind)
         question.flags &= ~dns.flags.RD
         answer = self._exchange(question)
         code = answer.rcode()
         if code not in (dns.rcode.NOERROR, dns.rcode.NXDOMAIN) or not answer.flags & dns.flags.AA:
-            said = dns.rcode.to_text(code) if code != dns.rcode.NOERROR else "not authoritative"
+            status = dns.rcode.to_text(code) if code != dns.rcode.NOERROR else "not authoritative"
             raise Refused(
-                f"{self._where} has no zone for {question.question[0].name} ({said}). Create the zone there, or correct the address."
+                f"{self._where} has no zone for {question.question[0].name} ({status}). Create the zone there, or correct the address."
             )
         found = answer.get_rrset(answer.answer, self._name(label), question.question[0].rdclass, question.question[0].rdtype)
         return (found.ttl, list(found)) if found else (0, [])
 
     def held(self) -> Held | None:
-        _, records = self._ask("epoch", "TXT")
+        _, records = self._query("epoch", "TXT")
         if not records:
             return None
         texts = [b"".join(record.strings).decode("ascii", "replace") for record in records]
@@ -150,20 +152,20 @@ class Primary:
         return region, int(epoch)
 
     def records(self) -> Records:
-        """{cp, ap: {A, AAAA: (TTL, addresses)}}, as they are."""
-        found: Records = {face: {} for face in FACES}
-        for face in FACES:
+        """The current records as {cp, ap: {A, AAAA: (TTL, addresses)}}."""
+        found: Records = {mode: {} for mode in MODES}
+        for mode in MODES:
             for kind in TYPES:
-                ttl, records = self._ask(face, kind)
-                found[face][kind] = (ttl, sorted(record.to_text() for record in records))
+                ttl, records = self._query(mode, kind)
+                found[mode][kind] = (ttl, sorted(record.to_text() for record in records))
         return found
 
     def wanted(self, addresses: list[str]) -> Records:
         split = {"A": sorted(a for a in addresses if ":" not in a), "AAAA": sorted(a for a in addresses if ":" in a)}
-        return {face: {kind: (self._ttl if split[kind] else 0, split[kind]) for kind in TYPES} for face in FACES}
+        return {mode: {kind: (self._ttl if split[kind] else 0, split[kind]) for kind in TYPES} for mode in MODES}
 
     def update(self, held: Held | None, new: Held, addresses: list[str], changes: bool) -> bool:
-        """One update: all of it, if ``held`` is what is held. False: it is not. Raises Refused, Lost."""
+        """Sends one atomic update. Returns False if the server's region and epoch are no longer ``held``. Raises Refused or Lost."""
         message = dns.update.Update(self._zone)
         epoch = self._name("epoch")
         if held is None:
@@ -171,43 +173,43 @@ class Primary:
         else:
             message.present(epoch, "TXT", f'"{held[0]} {held[1]}"')
         if changes:
-            for face in FACES:
-                for kind in NEVER:
-                    message.delete(self._name(face), kind)
+            for mode in MODES:
+                for kind in DUMMY_RECORDS:
+                    message.delete(self._name(mode), kind)
                 for address in addresses:
-                    message.add(self._name(face), self._ttl, "AAAA" if ":" in address else "A", address)
+                    message.add(self._name(mode), self._ttl, "AAAA" if ":" in address else "A", address)
             message.delete(epoch, "TXT")
             message.add(epoch, self._ttl, "TXT", f'"{new[0]} {new[1]}"')
-        else:  # removes what is never there: that changes nothing, and the server refuses whoever may not
-            for face in FACES:
-                for kind, never in NEVER.items():
-                    message.delete(self._name(face), kind, never)
+        else:  # deleting records that never exist changes nothing, but still needs authorization
+            for mode in MODES:
+                for kind, dummy in DUMMY_RECORDS.items():
+                    message.delete(self._name(mode), kind, dummy)
             message.delete(epoch, "TXT", '"-"')
         code = self._exchange(message).rcode()
         if code in (dns.rcode.NXRRSET, dns.rcode.YXRRSET, dns.rcode.NXDOMAIN, dns.rcode.YXDOMAIN):
             return False
         if code == dns.rcode.NOERROR:
             return True
-        cures = {
+        fixes = {
             dns.rcode.REFUSED: f"it must let the key {self._key.name} update A, AAAA, CNAME and TXT of cp, ap and epoch.{self._domain} "
             "(BIND: update-policy or allow-update)",
             dns.rcode.NOTAUTH: f"it is not the primary of {self._zone}: correct dns_failover_update_server or dns_failover_update_zone",
             dns.rcode.NOTZONE: f"the names are not in the zone {self._zone}: correct dns_failover_update_zone",
             dns.rcode.SERVFAIL: "check its log; BIND must be able to write the zone's journal",
         }
-        fix = cures.get(code, "check its log")
+        fix = fixes.get(code, "check its log")
         raise Refused(f"{self._where} rejected the update with {dns.rcode.to_text(code)}, and nothing was changed. Fix: {fix}.")
 
 
 def apply(primary: Primary, given: dict[str, Any], check_mode: bool) -> dict[str, Any]:
-    """Raises Refused. What became of an update whose answer was lost is found out by reading again."""
+    """Reads and updates the records. After a lost response, rereads them to learn the outcome. Raises Refused."""
     unsure, lost = False, ""
     for number in range(TRIES):
         time.sleep(0.3 * number)
         sends = False
         try:
             held, before = primary.held(), primary.records()
-            new = next_held(held, given, "the primary", SPLIT)
+            new = next_held(held, given, "the primary", CONFLICT_FIX)
             addresses = given["addresses"].get(new[0], [])
             if not addresses:
                 raise Refused(
@@ -217,10 +219,10 @@ def apply(primary: Primary, given: dict[str, Any], check_mode: bool) -> dict[str
             changes = (held, before) != (new, after)
             sends = changes and not check_mode
             if primary.update(held, new, addresses, sends):
-                # An update of before whose answer was lost counts as this run's change.
+                # An earlier attempt whose response was lost counts as a change.
                 return {"changed": changes or unsure, "region": new[0], "epoch": new[1], "diff": difference(held, before, new, after)}
-        except Lost as problem:
-            lost, unsure = str(problem), unsure or sends
+        except Lost as error:
+            lost, unsure = str(error), unsure or sends
     if unsure:
         raise Refused(f"{lost} It is not known whether the update was applied. Fix the connection, then run the same command to resume.")
     if lost:
@@ -231,15 +233,15 @@ def apply(primary: Primary, given: dict[str, Any], check_mode: bool) -> dict[str
 def difference(held: Held | None, before: Records, new: Held, after: Records) -> dict[str, str]:
     def text(epoch: Held | None, records: Records) -> str:
         lines = [f"epoch TXT {epoch[0]} {epoch[1]}"] if epoch else []
-        for face, kinds in records.items():
-            lines += [f"{face} {ttl} {kind} {address}" for kind, (ttl, addresses) in kinds.items() for address in addresses]
+        for mode, kinds in records.items():
+            lines += [f"{mode} {ttl} {kind} {address}" for kind, (ttl, addresses) in kinds.items() for address in addresses]
         return "".join(f"{line}\n" for line in lines)
 
     return {"before": text(held, before), "after": text(new, after)}
 
 
 def behind(others: list[str], port: int, domain: str, new: Held, seconds: float, sleep: Callable[[float], None] = time.sleep) -> list[str]:
-    """Those that do not answer ``new`` (or a later epoch) within ``seconds``: they have not fetched the zone yet."""
+    """The servers that do not reach the epoch of ``new`` within ``seconds``, because they have not transferred the zone yet."""
     end, late = time.monotonic() + seconds, list(others)
     question = dns.message.make_query(f"epoch.{domain}", "TXT")
     while late:
@@ -285,10 +287,10 @@ def main() -> None:
     p = module.params
     try:
         result = apply(Primary(p), p, module.check_mode)
-    except Taken as problem:
-        module.fail_json(msg=str(problem), taken_epoch=problem.held)
-    except Refused as problem:
-        module.fail_json(msg=str(problem))
+    except Taken as error:
+        module.fail_json(msg=str(error), taken_epoch=error.held)
+    except Refused as error:
+        module.fail_json(msg=str(error))
     late = []
     if result["changed"] and not module.check_mode:
         late = behind(p["others"], p["port"], p["domain"], (result["region"], result["epoch"]), p["wait_seconds"])

@@ -1,4 +1,4 @@
-"""What name servers are to hold, and when a move is refused: the same for every provider, and the only place that decides it."""
+"""Decides which region and epoch a name server stores, and when a move is refused. Shared by all DNS providers."""
 
 from __future__ import annotations
 
@@ -9,44 +9,44 @@ Held = tuple[str, int]
 
 
 class Refused(Exception):
-    """Nothing was changed, or all of it was put back. The text is cause and cure."""
+    """Nothing was changed, or everything was rolled back. The message gives the cause and the fix."""
 
 
 class Taken(Refused):
-    """The epoch is not above ``held``, which is another move's: only an operator can say that the names shall move all the same."""
+    """The requested epoch is not above ``held``, which another move has used. Only an operator may override that."""
 
     def __init__(self, text: str, held: int) -> None:
         super().__init__(text)
         self.held = held
 
 
-def next_held(held: Held | None, given: dict[str, Any], holder: str, cure: str) -> Held:
-    """What to hold from now on. Raises Refused, Taken.
+def next_held(held: Held | None, given: dict[str, Any], holder: str, fix: str) -> Held:
+    """The region and epoch to store next. Raises Refused or Taken.
 
-    ``given``: the module's region, epoch, moves, known_region and known_epoch. For the texts: ``holder``, who holds ``held``,
-    and ``cure``, what to do with the region that serves, when two are held under one epoch.
+    ``given`` has the module's region, epoch, moves, known_region and known_epoch. The other two arguments are for error messages:
+    ``holder`` names the server that stores ``held``, and ``fix`` says how to resolve two regions at one epoch.
     """
     wanted = given["region"], given["epoch"]
     known = (given["known_region"], given["known_epoch"]) if given["known_region"] else None
-    return _move(held, wanted, holder) if given["moves"] else _keep(held, wanted, known, holder, cure)
+    return _move(held, wanted, holder) if given["moves"] else _keep(held, wanted, known, holder, fix)
 
 
-def _keep(held: Held | None, begin: Held, known: Held | None, holder: str, cure: str) -> Held:
-    """When nobody asks for a move. Who was away during one, or is new, takes over what another name server knows."""
+def _keep(held: Held | None, initial: Held, known: Held | None, holder: str, fix: str) -> Held:
+    """Without a move, keep the stored state. A server that is new or missed a move adopts the newer state of another."""
     if known is None:
-        return held or begin
+        return held or initial
     if held is None or held[1] < known[1]:
         return known
     if held[1] == known[1] and held[0] != known[0]:
         raise Refused(
             f"{holder.capitalize()} holds region {held[0]} and another name server region {known[0]}, both at epoch {held[1]}. "
-            f"Find out which region is active; {cure}"
+            f"Find out which region is active; {fix}"
         )
     return held
 
 
 def _move(held: Held | None, wanted: Held, holder: str) -> Held:
-    """A region is left only for a higher epoch, so that of two operators one is told."""
+    """Changing the region requires a higher epoch, so that one of two concurrent moves fails."""
     _, epoch = wanted
     if held is None:
         raise Refused(f"{holder.capitalize()} holds no region yet. Run playbooks/names.yml first.")

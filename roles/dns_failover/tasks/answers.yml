@@ -1,4 +1,4 @@
-# What this server answers, asked on the server itself.
+# Verifies this name server's answers by querying it locally.
 - name: Query this name server
   dns_failover_ask:
     domain: "{{ dns_failover_domain }}"
@@ -15,7 +15,7 @@
       - (__dns_failover_answer.cp + __dns_failover_answer.ap) | difference(__dns_failover_expected) | length == 0
     fail_msg: >-
       {{ inventory_hostname }} answers incorrectly for {{ dns_failover_domain }}: {{ __dns_failover_answer.problem or 'region ' ~ __dns_failover_answer.region ~
-      ', addresses ' ~ ((__dns_failover_answer.cp + __dns_failover_answer.ap) | unique | join(', ') or 'none') }}. {{ __dns_failover_look.wrong }}, and check
+      ', addresses ' ~ ((__dns_failover_answer.cp + __dns_failover_answer.ap) | unique | join(', ') or 'none') }}. {{ __dns_failover_hint.wrong }}, and check
       that dns_failover_regions lists the region that this server holds.
     quiet: true
   vars:

@@ -1,4 +1,4 @@
-# The watch, which looks at the edges, starts itself anew when this file changes.
+# The health checker restarts itself when this file changes.
 - name: Install the edges' CA certificate
   ansible.builtin.copy:
     content: "{{ lookup('given_pem', dns_failover_ca_file) }}"

@@ -11,7 +11,7 @@
 - name: Install the edges' CA certificate
   ansible.builtin.import_tasks: authority.yml
 
-# The watch starts itself anew when one of these three files changes.
+# The health checker restarts itself when its script, its settings or the CA certificate changes.
 - name: Install the health checker
   ansible.builtin.copy:
     src: dns-failover-watch
@@ -61,7 +61,7 @@
     group: root
     mode: "0644"
 
-# The region is the one this server holds, or the one of a name server that is ahead; the initial one counts only where nobody holds one yet.
+# Keeps this server's region, unless another name server has a higher epoch. The initial region applies only if no server has one.
 - name: Validate and install the configuration and zone
   dns_failover_serve:
     domain: "{{ dns_failover_domain }}"

@@ -1,4 +1,4 @@
-# Not started by its package, which would listen on every address with no zone.
+# policy_rc_d stops the package from starting gdnsd, which would listen on every address without a zone.
 - name: Install gdnsd
   ansible.builtin.apt:
     name: gdnsd

@@ -1,5 +1,5 @@
-# Asked from the control machine, so that a host that is gone is a result as well:
-# __dns_failover_observed = {server, answers (bool), region, epoch (-1: unknown), cp, ap, problem}.
+# Queries from the control machine, so that a host that is down yields a result too.
+# Sets __dns_failover_observed: {server, answers (bool), region, epoch (-1: unknown), cp, ap, problem}.
 - name: Query this name server from the control machine
   dns_failover_ask:
     domain: "{{ dns_failover_domain }}"

@@ -47,7 +47,7 @@
   ansible.builtin.import_tasks: observe_there.yml
   when: not __dns_failover_observed.answers
 
-# Its start gate keeps it from coming back with the old region.
+# Safe, because dns-failover-gate keeps the server from starting with the old region.
 - name: Skip a name server that is not running, unless it is the last
   when: not __dns_failover_observed.answers and __dns_failover_any_answers
   block:

@@ -1,7 +1,7 @@
 - name: Install the dependencies
   ansible.builtin.import_tasks: rfc2136_install.yml
 
-# The region is the one that the primary holds; the initial one counts only where it holds none yet. A key that it does not take shows here.
+# Keeps the primary's current region; the initial region applies only if it has none. A rejected TSIG key fails here.
 - name: Update the DNS records on the primary
   dns_failover_update:
     server: "{{ dns_failover_update_server }}"

@@ -1,4 +1,4 @@
-# From the host it runs on, over the network. Records what they agree on as __dns_failover_agreed: {region, epoch}.
+# Queries all name servers from this host. Sets __dns_failover_agreed to the {region, epoch} that they agree on.
 - name: Check whether a drill has isolated this server
   ansible.builtin.stat:
     path: /etc/holdfast/firewall/isolation.nft
@@ -28,7 +28,7 @@
     fail_msg: >-
       Not every name server answers for {{ dns_failover_domain }}:
       {{ __dns_failover_asked.answers | rejectattr('answers') | map(attribute='server') | join(', ') | default('one returns no address', true) }}.
-      {{ __dns_failover_look.missing }}, or remove it from dns_failover_asked_servers.
+      {{ __dns_failover_hint.missing }}, or remove it from dns_failover_asked_servers.
     quiet: true
 
 - name: Check that they agree
@@ -36,7 +36,7 @@
     that: __dns_failover_seen | length == 1
     fail_msg: >-
       The name servers disagree: {% for a in __dns_failover_asked.answers %}{{ a.server }} says {{ a.region }}, epoch {{ a.epoch }}; {% endfor %}
-      {{ __dns_failover_look.differs }}
+      {{ __dns_failover_hint.differs }}
     quiet: true
   vars:
     __dns_failover_seen: >-

@@ -1,11 +1,11 @@
 __dns_failover_providers: [gdnsd, rfc2136]
-# Who is asked when it matters what this host's move came to.
+# The server to query to verify this host's DNS change.
 __dns_failover_own_server: "{{ dns_failover_update_server if dns_failover_provider == 'rfc2136' else dns_failover_bind_address }}"
 __dns_failover_public_server: "{{ dns_failover_update_server if dns_failover_provider == 'rfc2136' else dns_failover_public_address }}"
 __dns_failover_asked_servers: "{{ dns_failover_asked_servers | dns_failover_routed(dns_failover_routes) }}"
-# What to look at when an answer is missing, wrong, or not that of the others.
-__dns_failover_look: "{{ __dns_failover_looks[dns_failover_provider] }}"
-__dns_failover_looks:
+# Troubleshooting hints for an answer that is missing, is wrong, or differs between servers.
+__dns_failover_hint: "{{ __dns_failover_hints[dns_failover_provider] }}"
+__dns_failover_hints:
   gdnsd:
     missing: >-
       If it was down during a failover, run `holdfast-deploy names -i INVENTORY`. Otherwise check `systemctl status gdnsd` and the firewall rule for
@@ -20,7 +20,7 @@ __dns_failover_label: "[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?"
 __dns_failover_key_label: "[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?"
 __dns_failover_octet: "(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])"
 __dns_failover_v4: "^({{ __dns_failover_octet }}\\.){3}{{ __dns_failover_octet }}$"
-# Short and in lower case, as gdnsd itself writes it: by that the health check knows which edge it looks at.
+# Compressed and lowercase, as gdnsd writes it, because health results are matched to edges by this text.
 __dns_failover_v6: "^(?=.*:)[0-9a-f:]+$"
 __dns_failover_edges: "{{ dns_failover_regions.values() | flatten }}"
 __dns_failover_wrong_edges: >-
@@ -38,7 +38,7 @@ __dns_failover_addresses: >-
 __dns_failover_zones_left_out: >-
   {{ dns_failover_left_out | map('string') | list + dns_failover_left_out | select('match', '^[0-9]+$') | map('int') | list }}
 
-# For each region the addresses to answer with, where nobody looks at the edges and only people leave some out.
+# {region: addresses} for rfc2136, which has no health checks: all edges except those in dns_failover_left_out.
 __dns_failover_answered: >-
   {%- set answered = {} -%}
   {%- for region, edges in dns_failover_regions.items() -%}
@@ -47,7 +47,7 @@ __dns_failover_answered: >-
   {%- set _ = answered.update({region: addresses}) -%}
   {%- endfor -%}
   {{ answered }}
-# Each address that is looked at, with the zone that must answer and the name that its certificate must hold.
+# The health check targets: address, expected zone, and the name that the certificate must cover.
 __dns_failover_watched: >-
   {%- set watched = [] -%}
   {%- for edge in __dns_failover_edges -%}
@@ -59,11 +59,11 @@ __dns_failover_watched: >-
   {{ watched }}
 __dns_failover_other_servers: >-
   {{ dns_failover_name_servers | map(attribute='address') | dns_failover_routed(dns_failover_routes) | reject('equalto', dns_failover_bind_address) | list }}
-# The one that is ahead, and all that are as far ahead as it is.
+# The name server with the highest epoch, and all servers at that epoch.
 __dns_failover_highest: >-
   {{ dns_failover_known | sort(attribute='epoch') | last | default({'region': '', 'epoch': -1}, true) }}
-__dns_failover_rivals: "{{ dns_failover_known | selectattr('epoch', 'equalto', __dns_failover_highest.epoch) }}"
-# For reach.
+__dns_failover_newest: "{{ dns_failover_known | selectattr('epoch', 'equalto', __dns_failover_highest.epoch) }}"
+# For reach.yml.
 __dns_failover_observations: "{{ ansible_play_hosts | map('extract', hostvars, '__dns_failover_observed') | list }}"
 __dns_failover_any_answers: "{{ __dns_failover_observations | map(attribute='answers') is any }}"
 __dns_failover_unreached: "{{ ansible_play_hosts_all | difference(__region_answers.answering) }}"
