@@ -1,5 +1,5 @@
-# One host after the other, whatever the play does at once: for about a second of its start nobody reaches the ports of the host's containers. The service
-# asks a node that was away again after two seconds.
+# One host at a time: published ports are unreachable for about a second while Docker starts. The sleep covers the two seconds that the
+# service waits before it retries an unreachable node.
 - name: Restart the engine
   ansible.builtin.shell: |
     set -e

@@ -47,8 +47,8 @@ already: {type: list, returned: always, description: "Addresses that are already
 
 Network = ipaddress.IPv4Network | ipaddress.IPv6Network
 CONFIGURATION = Path("/etc/docker/daemon.json")
-DOCKERS = re.compile(r"docker0|br-[0-9a-f]{12}")
-#: The engine's own choice, in its order.
+DOCKER_INTERFACE = re.compile(r"docker0|br-[0-9a-f]{12}")
+#: Docker's default address pools, in allocation order.
 POOLS: list[dict[str, Any]] = [
     *({"base": f"172.{number}.0.0/16", "size": 16} for number in range(17, 32)),
     {"base": "192.168.0.0/16", "size": 20},
@@ -56,30 +56,30 @@ POOLS: list[dict[str, Any]] = [
 NAMES_SEC = 5
 
 
-class Wrong(Exception):
-    """What cannot be used; the text says what to do."""
+class InvalidConfig(Exception):
+    """daemon.json is unusable. The message gives the fix."""
 
 
 def configured(path: Path) -> dict[str, Any]:
-    """Raises Wrong."""
+    """Parses daemon.json, which may be missing. Raises InvalidConfig."""
     try:
         found = json.loads(path.read_text() or "{}")
     except FileNotFoundError:
         return {}
-    except ValueError as problem:
-        raise Wrong(f"{path} is not valid JSON ({problem}), so Docker will not start. Fix or remove the file.") from None
+    except ValueError as error:
+        raise InvalidConfig(f"{path} is not valid JSON ({error}), so Docker will not start. Fix or remove the file.") from None
     if not isinstance(found, dict):
-        raise Wrong(f"{path} is not a JSON object, so Docker will not start. Fix or remove the file.")
+        raise InvalidConfig(f"{path} is not a JSON object, so Docker will not start. Fix or remove the file.")
     return found
 
 
 def routes() -> tuple[dict[str, Network], list[Network]]:
-    """Direct ones: to Docker's networks, by interface, and to all others."""
+    """The directly routed networks: Docker's by interface, and all others."""
     listed = subprocess.run(["ip", "-json", "-4", "route", "show"], capture_output=True, text=True, check=True).stdout
     dockers, others = {}, []
     for route in json.loads(listed or "[]"):
         if "gateway" not in route and "dev" in route and (known := network(route["dst"])):
-            if DOCKERS.fullmatch(route["dev"]):
+            if DOCKER_INTERFACE.fullmatch(route["dev"]):
                 dockers[route["dev"]] = known
             else:
                 others.append(known)
@@ -94,7 +94,7 @@ def name_servers(path: Path = Path("/etc/resolv.conf")) -> list[Network]:
 
 
 def chosen(settings: dict[str, Any], bridge: bool, others: int, avoided: Iterable[Network]) -> list[Network]:
-    """What the engine takes for its own bridge, if that is missing, and for so many other networks."""
+    """Predicts the subnets that Docker allocates for its default bridge (if `bridge`) and for `others` more networks."""
     found = [ipaddress.ip_network(settings["bip"], strict=False)] if settings.get("bip") else []
     count, avoided = others + (bridge or bool(found)), [each for each in avoided if each.version == 4]
     for pool in settings.get("default-address-pools") or POOLS:
@@ -115,7 +115,7 @@ def network(text: str) -> Network | None:
 
 
 def resolved(names: Iterable[str]) -> dict[str, list[Network]]:
-    """What the host's resolver says within some seconds; one that is silent holds nobody up for longer."""
+    """Resolves the names in parallel, omitting those that fail or take longer than NAMES_SEC."""
     found: dict[str, list[Network]] = {}
 
     def ask(name: str) -> None:
@@ -125,17 +125,17 @@ def resolved(names: Iterable[str]) -> dict[str, list[Network]]:
         except OSError:
             return
 
-    asking = [threading.Thread(target=ask, args=[name], daemon=True) for name in set(names)]
-    for thread in asking:
+    threads = [threading.Thread(target=ask, args=[name], daemon=True) for name in set(names)]
+    for thread in threads:
         thread.start()
     end = time.monotonic() + NAMES_SEC
-    for thread in asking:
+    for thread in threads:
         thread.join(max(0.0, end - time.monotonic()))
     return dict(found)
 
 
 def ssh_client() -> list[str]:
-    """Where this very run comes from, as the host sees it: from the environment of the processes above this one, for sudo takes it away."""
+    """The client address of this SSH connection. Read from the ancestor processes, because sudo drops SSH_CONNECTION."""
     process = os.getpid()
     while process > 1:
         try:
@@ -149,8 +149,8 @@ def ssh_client() -> list[str]:
     return []
 
 
-def hidden(reached: list[dict[str, Any]], taken: Iterable[Network]) -> list[dict[str, Any]]:
-    """What lies within these networks. One that is wider than Docker's, such as 172.16.0.0/12, says nothing of who is in it."""
+def shadowed(reached: list[dict[str, Any]], taken: Iterable[Network]) -> list[dict[str, Any]]:
+    """The entries that lie inside a `taken` network. A wider one, such as 172.16.0.0/12, is ignored: its hosts may be anywhere."""
     given = [(entry, str(text)) for entry in reached for text in entry["networks"] if text]
     names = resolved(text for _, text in given if network(text) is None)
     found = []
@@ -159,19 +159,19 @@ def hidden(reached: list[dict[str, Any]], taken: Iterable[Network]) -> list[dict
             for dockers in taken:
                 if address.version == dockers.version and address.subnet_of(dockers):  # type: ignore[arg-type]
                     found.append({"address": text, "name": entry["name"], "network": str(dockers), "needed": bool(entry.get("needed"))})
-    return [one for place, one in enumerate(found) if one not in found[:place]]
+    return [one for index, one in enumerate(found) if one not in found[:index]]
 
 
 def look(
-    settings: dict[str, Any], others: int, reached: list[dict[str, Any]], there: dict[str, Network], avoided: list[Network]
+    settings: dict[str, Any], others: int, reached: list[dict[str, Any]], existing: dict[str, Network], avoided: list[Network]
 ) -> dict[str, list[dict[str, Any]]]:
-    """What is refused, and what is hidden already: ``there`` are Docker's networks by interface."""
-    missing = max(0, others - len(there.keys() - {"docker0"}))
-    to_come = hidden(reached, chosen(settings, "docker0" not in there, missing, [*avoided, *there.values()]))
-    already = hidden(reached, there.values())
+    """The module's results `refused` and `already`. ``existing`` has Docker's current networks by interface."""
+    missing = max(0, others - len(existing.keys() - {"docker0"}))
+    future = shadowed(reached, chosen(settings, "docker0" not in existing, missing, [*avoided, *existing.values()]))
+    already = shadowed(reached, existing.values())
     lost = {one["address"] for one in already if one["needed"]}
-    undecided = [one for one in hidden(reached, chosen(settings, True, others, avoided)) if one["address"] in lost]
-    return {"refused": [one for one in to_come if one not in already + undecided] + undecided, "already": already}
+    recurring = [one for one in shadowed(reached, chosen(settings, True, others, avoided)) if one["address"] in lost]
+    return {"refused": [one for one in future if one not in already + recurring] + recurring, "already": already}
 
 
 def main() -> None:
@@ -185,10 +185,10 @@ def main() -> None:
     reached = [*given["reached"], {"name": "this SSH connection", "networks": ssh_client()}]
     try:
         settings = configured(CONFIGURATION) | given["settings"]
-        there, direct = routes()
-        found = look(settings, given["networks"], reached, there, direct + name_servers())
-    except (Wrong, ValueError, KeyError, TypeError) as problem:
-        module.fail_json(msg=str(problem))
+        existing, direct = routes()
+        found = look(settings, given["networks"], reached, existing, direct + name_servers())
+    except (InvalidConfig, ValueError, KeyError, TypeError) as error:
+        module.fail_json(msg=str(error))
         return
     module.exit_json(changed=False, **found)
 

@@ -6,8 +6,8 @@
     group: root
     mode: "0755"
 
-# Without docker-proxy, which ends with the engine, containers reach the ports of their own host also while the engine is down. Where somebody has turned this
-# off in the kernel (it is on by default), only docker-proxy lets them reach any.
+# docker-proxy stops with the engine. Without the proxy, containers reach their host's published ports even while the engine is down, but
+# only if this kernel setting is on (the default). If it is off, the proxy is required.
 - name: Check whether bridged traffic passes through iptables
   ansible.builtin.command: cat /proc/sys/net/bridge/bridge-nf-call-iptables
   register: __docker_engine_bridged
@@ -22,7 +22,7 @@
   failed_when: __docker_engine_found.rc not in [0, 1]
   check_mode: false
 
-# What a host has of its own stays, unless it is decided here. A file that says the same in other words is left alone: each change restarts the engine.
+# Keeps the host's own settings unless this role overrides them. Compares parsed JSON, because every rewrite restarts the engine.
 - name: Write the engine's configuration
   ansible.builtin.copy:
     content: "{{ __docker_engine_wanted | to_nice_json }}\n"

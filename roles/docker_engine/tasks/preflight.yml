@@ -17,14 +17,14 @@
     settings: "{{ __docker_engine_networks }}"
     networks: "{{ 1 if docker_engine_compose_files else 0 }}"
     reached: "{{ docker_engine_reached }}"
-  register: __docker_engine_hidden
+  register: __docker_engine_shadowed
   check_mode: false
 
 - name: Assert that Docker's networks overlap no known address
   ansible.builtin.assert:
-    that: __docker_engine_hidden.refused | length == 0
+    that: __docker_engine_shadowed.refused | length == 0
     fail_msg: >-
-      Docker's networks would overlap addresses in use: {% for one in __docker_engine_hidden.refused %}{{ one.network }} contains {{ one.address }}
+      Docker's networks would overlap addresses in use: {% for one in __docker_engine_shadowed.refused %}{{ one.network }} contains {{ one.address }}
       ({{ one.name }}); {% endfor %}{{ inventory_hostname }} would be cut off from them. Set docker_engine_address_pools and docker_engine_bip
       (group_vars/all/docker_engine.yml) to unused ranges, such as [{base: 10.201.0.0/16, size: 24}] and 10.201.0.1/24.
     quiet: true
@@ -32,6 +32,6 @@
 - name: Warn about existing overlaps
   ansible.builtin.debug:
     msg: >-
-      {% for one in __docker_engine_hidden.already %}{{ one.address }} ({{ one.name }}) is inside Docker's network {{ one.network }}; {% endfor %}
+      {% for one in __docker_engine_shadowed.already %}{{ one.address }} ({{ one.name }}) is inside Docker's network {{ one.network }}; {% endfor %}
       {{ inventory_hostname }} cannot reach them. See roles/docker_engine/README.md to recreate the networks.
-  when: __docker_engine_hidden.already | length > 0
+  when: __docker_engine_shadowed.already | length > 0

@@ -1,11 +1,11 @@
-# For roles that replace containers. A run that was killed may leave its Compose at work, and a new container that has not got its name yet
-# (<12 hexadecimal digits>_<name>), at which the next Compose fails. It never ran: the one that it was to replace is still there, or is made anew.
+# For roles that recreate containers. A killed run may leave Compose running, and a container with a temporary name (<12 hex digits>_<name>)
+# that makes the next Compose run fail. That container never ran and is safe to remove: the original still exists, or will be recreated.
 - name: Wait for an interrupted run's Compose process
   ansible.builtin.command: pgrep --full 'docker-compose compose .* up '
-  register: __docker_engine_at_work
+  register: __docker_engine_compose_running
   changed_when: false
-  failed_when: __docker_engine_at_work.rc not in [0, 1]
-  until: __docker_engine_at_work.rc == 1
+  failed_when: __docker_engine_compose_running.rc not in [0, 1]
+  until: __docker_engine_compose_running.rc == 1
   retries: 90
   delay: 1
 

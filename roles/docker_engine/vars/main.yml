@@ -1,6 +1,6 @@
 __docker_engine_wanted_packages: >-
   {{ ['docker.io', 'docker-cli', 'docker-compose', 'iptables'] + (['docker-buildx'] if docker_engine_builds_images | bool else []) }}
-# Of daemon.json: what is decided of the networks. mtu alone is that of Docker's own bridge.
+# The network settings for daemon.json. `mtu` covers only the default bridge, so default-network-opts repeats it.
 __docker_engine_networks: >-
   {{ ({'default-address-pools': docker_engine_address_pools} if docker_engine_address_pools else {})
      | combine({'bip': docker_engine_bip} if docker_engine_bip else {})
