@@ -14,7 +14,7 @@ def _status(report: Record) -> Record:
 
 
 def _problems(edge: Record, report: Record | None) -> list[str]:
-    """What is wrong as seen from one zone. Every zone is asked, because the link between two survivors may be down."""
+    """The problems that one zone reports. Every zone is checked, because the link between two survivors may be down."""
     host = edge["host"]
     if not report or not (status := _status(report)):
         return [f"{host} does not report its status"]

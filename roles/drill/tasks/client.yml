@@ -3,12 +3,12 @@
   ansible.builtin.shell:
     cmd: |
       set -euo pipefail
-      rm -f {{ __drill_look | quote }}
-      {{ (__drill_run + ['--rate=10', '--read-rate=10', '--duration=2', '--out=' ~ __drill_look]) | map('quote') | join(' ') }} > /dev/null
-      {{ (__drill_python + ['probe', 'report', __drill_look, '--json']) | map('quote') | join(' ') }} | {{ __drill_all_accepted | map('quote') | join(' ') }}
+      rm -f {{ __drill_out | quote }}
+      {{ (__drill_run + ['--rate=10', '--read-rate=10', '--duration=2', '--out=' ~ __drill_out]) | map('quote') | join(' ') }} > /dev/null
+      {{ (__drill_python + ['probe', 'report', __drill_out, '--json']) | map('quote') | join(' ') }} | {{ __drill_all_accepted | map('quote') | join(' ') }}
     executable: /bin/bash
   vars:
-    __drill_look: "{{ drill_directory }}/verify.jsonl"
+    __drill_out: "{{ drill_directory }}/verify.jsonl"
   register: __drill_seen
   delegate_to: localhost
   become: false

@@ -17,8 +17,8 @@
 
     - name: Read back every acknowledged write
       ansible.builtin.command:
-        # The client has stopped, so nothing is measured any more: as fast as the service answers. After a promotion the zones copy their
-        # whole AP data from each other, and while they do each says that it is stale.
+        # The measurement is over, so read at full speed. --wait covers the full AP sync after a promotion, during which every zone reports
+        # stale data.
         argv: "{{ __drill_python + ['probe', 'verify', __drill_file, '--rate=2000', '--wait=' ~ __drill_verify_wait_seconds] + __drill_client_arguments }}"
       register: __drill_verified
       changed_when: false
@@ -26,7 +26,7 @@
       retries: 3
       delay: 2
 
-    # 3: a target was missed; 4: it was not measured. The page beside the record says why in full.
+    # 3: a target was missed; 4: it was not measured. The report in the evidence directory has the details.
     - name: Evaluate the drill
       ansible.builtin.command:
         argv: "{{ __drill_python + ['evidence', 'report', '--running', drill_directory] }}"

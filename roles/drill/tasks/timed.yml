@@ -1,4 +1,4 @@
-# Gives the fact __drill_times: what the client of `times` saw, as `holdfast probe report` says it; empty where there was none or it could not begin.
+# Sets __drill_times to the `holdfast probe report` of the probe from times.yml. It is empty if no probe ran.
 - name: Wait for the probe to finish
   ansible.builtin.shell:
     cmd: |

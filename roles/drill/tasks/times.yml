@@ -1,4 +1,4 @@
-# A client reads and writes through the public names for some seconds, beside the tasks that follow. `timed` reads what it saw.
+# Starts a short background probe that reads and writes through DNS. timed.yml collects its results.
 - name: Start a five-second probe
   ansible.builtin.shell:
     cmd: |

@@ -1,4 +1,4 @@
-# For the host of the zone, after zone_plan.yml.
+# Takes the zone down. Run on that zone's host, after zone_plan.yml.
 - name: Register the rollback
   ansible.builtin.set_stats:
     data:

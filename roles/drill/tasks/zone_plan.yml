@@ -19,10 +19,10 @@
   ansible.builtin.command: holdfast region status
   register: __drill_status
   changed_when: false
-  failed_when: false  # the plan names the host
+  failed_when: false  # the plan reports a host that failed
   check_mode: false
 
-# The host asks its own edge, which may present a certificate for another name.
+# No certificate check: the host queries its own edge, whose certificate may be for another name.
 - name: Read the health of each zone's edge
   ansible.builtin.uri:
     url: "{{ item }}/health"
@@ -31,7 +31,7 @@
     timeout: 5
   loop: "{{ drill_health_urls }}"
   register: __drill_health
-  failed_when: false  # the plan names the edge
+  failed_when: false  # the plan reports an edge that failed
   check_mode: false
 
 - name: Share the results with the other hosts

@@ -5,7 +5,7 @@ __drill_client_arguments: >-
 __drill_run: >-
   {{ __drill_python + ['probe', 'run', '--target', 'cp/cp=' ~ drill_urls.cp, '--target', 'ap/ap=' ~ drill_urls.ap] + __drill_client_arguments }}
 __drill_replay_urls: ["--url-cp", "{{ drill_replay_urls.cp }}", "--url-ap", "{{ drill_replay_urls.ap }}"]
-# Prints the outcomes of the writes on each face; exit code 1 unless every one was accepted.
+# Prints the write outcomes of each mode, and exits with 1 unless every write was accepted.
 __drill_all_accepted:
   - "{{ ansible_playbook_python }}"
   - -c
@@ -24,11 +24,11 @@ __drill_route_problem: >-
   the control machine reaches no edge ({{ drill_edge_addresses | join(', ') }}, port {{ drill_edge_port | int }}). A jump host carries only SSH.
   Set each host's public_address and allow this machine in your security groups (holdfast-deploy ports), or run from a machine in the hosts' network.
 
-# What differs in a zone drill, for which zone_plan.yml has set the fact __drill_zone_plan.
-__drill_of_zone: "{{ __drill_zone_plan is defined }}"
+# The settings that differ in a zone drill, which is recognized by the fact from zone_plan.yml.
+__drill_is_zone_drill: "{{ __drill_zone_plan is defined }}"
 __drill_measuring_run: >-
-  {{ __drill_python + ['probe', 'run'] + __drill_zone_plan.probe_options + __drill_client_arguments if __drill_of_zone else __drill_run }}
-__drill_writers: "{{ __drill_zone_plan.writers if __drill_of_zone else ['cp-cp', 'ap-ap'] }}"
-__drill_fault_record: "{{ {'kind': drill_fault} | combine({'zone': drill_zone | string} if __drill_of_zone else {}) }}"
+  {{ __drill_python + ['probe', 'run'] + __drill_zone_plan.probe_options + __drill_client_arguments if __drill_is_zone_drill else __drill_run }}
+__drill_writers: "{{ __drill_zone_plan.writers if __drill_is_zone_drill else ['cp-cp', 'ap-ap'] }}"
+__drill_fault_record: "{{ {'kind': drill_fault} | combine({'zone': drill_zone | string} if __drill_is_zone_drill else {}) }}"
 # AP reports stale answers for as long as a zone is down, so waiting for fresh ones would be in vain.
-__drill_verify_wait_seconds: "{{ 5 if __drill_of_zone else 120 }}"
+__drill_verify_wait_seconds: "{{ 5 if __drill_is_zone_drill else 120 }}"
