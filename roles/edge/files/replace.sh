@@ -1,15 +1,15 @@
 #!/bin/bash
-# Replaces the zone's edge by what its Compose file says now, and refuses no connection meanwhile: the old edge must let go of its ports before the new
-# one can have them, so a stand-in of the new kind takes what arrives in between. If that one does not get healthy, the old edge is left alone.
-# The running edge is compared with the file, so a run that failed or was killed after it had written the file is made up for.
+# Recreates the zone's edge from its Compose file without refusing a connection. The old edge must release its ports before the new one can
+# bind them, so a stand-in with the new configuration serves in between. If the stand-in does not become healthy, the old edge stays.
+# The script compares the running container with the file, so it also completes a run that was interrupted after writing the file.
 #   replace.sh ADDRESS[,ADDRESS...] CP_PORT AP_PORT
 set -euo pipefail
 cd /opt/holdfast
 stand_in=edge_stand_in
 
 remove_stand_in() {
-    nft delete table ip holdfast_edge 2> /dev/null || true  # there is none
-    docker stop --time 35 "$stand_in" > /dev/null 2>&1 || true  # it ends what it has begun; there is none
+    nft delete table ip holdfast_edge 2> /dev/null || true  # may not exist
+    docker stop --time 35 "$stand_in" > /dev/null 2>&1 || true  # lets requests finish; may not exist
     docker rm --force "$stand_in" > /dev/null 2>&1 || true
 }
 
@@ -18,14 +18,14 @@ give_up() {
     exit 1
 }
 
-made_from=$(docker ps --filter name='^edge$' --format '{{.Label "com.docker.compose.config-hash"}}')
-[ -n "$made_from" ] || exit 0  # none runs, so nobody is refused
-remove_stand_in  # of a run that was killed
+running_hash=$(docker ps --filter name='^edge$' --format '{{.Label "com.docker.compose.config-hash"}}')
+[ -n "$running_hash" ] || exit 0  # no edge is running, so no stand-in is needed
+remove_stand_in  # left by a killed run
 wanted=$(docker compose config --hash edge)
-[ "$wanted" != "edge $made_from" ] || exit 0
+[ "$wanted" != "edge $running_hash" ] || exit 0
 trap remove_stand_in EXIT
 
-# Ports on the loopback address: Docker then lets connections to them through to the container.
+# Docker forwards traffic only to published ports, so publish them on loopback.
 docker compose run --detach --no-deps --name "$stand_in" --publish 127.0.0.1::5001 --publish 127.0.0.1::5002 edge > /dev/null ||
     give_up "Docker failed to start the new edge."
 for _ in {1..60}; do
@@ -40,7 +40,7 @@ fi
 
 published="ip daddr { $1 }"
 [ "$1" != 0.0.0.0 ] || published="fib daddr type local"
-# New connections only, and before Docker's own translation (priority -100).
+# Redirect new connections to the stand-in, ahead of Docker's DNAT (priority -100).
 nft --file - << RULES
 table ip holdfast_edge {
     chain arriving {
@@ -50,6 +50,6 @@ table ip holdfast_edge {
     }
 }
 RULES
-sleep 1  # what has arrived at the old edge is taken before it closes its ports
+sleep 1  # let the old edge accept its pending connections before it closes its ports
 docker compose up --detach --no-deps --wait edge
 echo "The edge is replaced."

@@ -1,5 +1,5 @@
-# As fence, and no request fails: the edge takes no new connection, answers what was asked, and ends within half a minute. It stays stopped across a reboot,
-# until unfence. Clients must not be sent here any more.
+# Like fence.yml, but no request fails: the edge stops accepting connections, finishes its requests and exits within 30 seconds. It stays
+# stopped, even across a reboot, until unfence.yml. Direct clients elsewhere first.
 - name: Stop the edge gracefully
   ansible.builtin.command:
     cmd: docker compose stop edge

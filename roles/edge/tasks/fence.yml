@@ -1,4 +1,4 @@
-# Nobody gets in any more, and who is in is cut off; it stays so across a reboot, until unfence.
+# Stops the edge at once, dropping its connections. It stays stopped, even across a reboot, until unfence.yml.
 - name: Stop the edge and drop its connections
   ansible.builtin.command:
     cmd: timeout 20 docker compose stop --timeout 0 edge

@@ -1,4 +1,4 @@
-# On the control machine, where the files are: what clients would refuse is refused here, before anything changes.
+# Validates the custom certificate on the control machine, to reject before any change what clients would reject.
 - name: Assert that the key, trust file and server names are set
   ansible.builtin.assert:
     that: edge_key_file != '' and edge_trust_file != '' and edge_server_names | length > 0
