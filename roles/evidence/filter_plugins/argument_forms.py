@@ -1,4 +1,4 @@
-"""Runbook arguments as people type and paste them, in the one form that roles and hosts take.
+"""Filters that normalize typed or pasted runbook arguments to the form that roles and hosts expect.
 
 Each filter returns what it does not recognize unchanged, so that the refusal can quote it.
 Roles that use these filters link to this file: a search path in ansible.cfg would be missing from users' own configurations.
@@ -21,7 +21,7 @@ AMOUNT = re.compile(r"(\d+(?:\.\d+)?) ?(d|h|min|m|sec|s|$) ?")
 
 
 def utc_timestamp(given: object) -> str:
-    """As 2026-05-01T10:14:59Z. YAML and JSON may have made a number or a datetime of ``given``."""
+    """Formats a time like 2026-05-01T10:14:59Z. YAML or JSON may already have turned ``given`` into a number or a datetime."""
     return str(given) if timestamp_error(given) else moments.shown(moments.parse(str(given)))
 
 
@@ -29,13 +29,13 @@ def timestamp_error(given: object) -> str:
     """Why ``given`` is not a timestamp, and how to write one; '' if it is."""
     try:
         moments.parse(str(given))
-    except ValueError as why:
-        return f"{why}: {moments.CURE}."
+    except ValueError as error:
+        return f"{error}: {moments.CURE}."
     return ""
 
 
 def duration_seconds(given: object) -> float | str:
-    """Of 600, 600s, "600 s", 10m or 1h30m."""
+    """Parses a duration such as 600, 600s, "600 s", 10m or 1h30m."""
     text = str(given).strip()
     if not text or AMOUNT.sub("", text):
         return text
@@ -43,7 +43,7 @@ def duration_seconds(given: object) -> float | str:
 
 
 def node_names(given: object, nodes: list[dict[str, Any]]) -> list[str]:
-    """Of a list, or of text with commas, spaces or brackets. A host of ``nodes`` stands for its nodes; <host>/<node> for that node."""
+    """Parses a list, or text with commas, spaces or brackets. A host expands to its nodes, and <host>/<node> to that node."""
     words = re.findall(r"""[^\s,'"\[\]]+""", str(given or ""))
     known = {node["name"] for node in nodes}
     names: list[str] = []
@@ -54,7 +54,7 @@ def node_names(given: object, nodes: list[dict[str, Any]]) -> list[str]:
 
 
 def run_name(given: object) -> str:
-    """Also of the path of a run's record, and of the directory in which a restore kept a node's data."""
+    """Extracts a run's name, also from the path of its record or of a data directory that it saved."""
     found = re.findall(r"\d{8}T\d{6}Z-\w+", str(given))
     return found[-1] if found else str(given)
 

@@ -25,7 +25,5 @@ def evidence_printable(value: Any) -> Any:
 
 
 class FilterModule:
-    """Ansible's way to find the filters."""
-
     def filters(self) -> dict[str, Any]:
         return {"evidence_option": evidence_option, "evidence_printable": evidence_printable}

@@ -1,5 +1,5 @@
 #!/usr/bin/python
-"""The newest drills, whoever ran them, as one file for node_exporter's textfile collector."""
+"""Merges the latest drill results of all operators into one file for node_exporter's textfile collector."""
 
 from __future__ import annotations
 
@@ -17,8 +17,8 @@ DOCUMENTATION = """
 module: drill_metrics
 short_description: Merges one control machine's latest drill metrics into the shared textfile
 description:
-  - Each runbook keeps its newest drill and its newest drill that passed, by when they ended, whichever control machine brought them.
-  - The file is replaced at once, under an flock of its directory, so no scrape sees half of it and of two runs neither's numbers are lost.
+  - Keeps each runbook's latest drill and latest passed drill, by end time, from any control machine.
+  - The file is replaced atomically under an flock of its directory, so scrapes see no partial file and concurrent runs lose nothing.
 options:
   directory: {type: path, required: true, description: Directory of the textfile collector; made when it is not there.}
   text: {type: str, required: true, description: What `holdfast evidence metrics` printed.}
@@ -29,7 +29,7 @@ RETURN = "path: {type: str, returned: success, description: The file.}"
 
 FILE = "holdfast_drills.prom"
 SERIES = re.compile(r'(holdfast_drill_\w+)\{runbook="((?:[^"\\]|\\.)*)"\} ([0-9.]+)')
-#: What belongs together: the moment that decides, and the numbers of that drill.
+#: Metrics that are merged as a unit: the timestamp that decides which drill is newer -> that drill's other metrics.
 GROUPS = {
     "holdfast_drill_last_success_timestamp_seconds": (
         "holdfast_drill_rto_seconds",
@@ -38,56 +38,56 @@ GROUPS = {
     ),
     "holdfast_drill_last_run_timestamp_seconds": ("holdfast_drill_last_run_success",),
 }
-#: A moment further ahead is a wrong clock's, and would stand for ever.
+#: A timestamp further in the future comes from a wrong clock, and would never be superseded.
 MAX_AHEAD_SECONDS = 3600
 Drills = dict[tuple[str, str], dict[str, str]]
 
 
 def read(text: str, now: float) -> Drills:
-    """(deciding metric, runbook) -> value by metric. What is no such line, or from a clock that is ahead, is left out."""
+    """Returns {(timestamp metric, runbook): {metric: value}}. Ignores other lines, and drills from the future."""
     found: dict[str, dict[str, str]] = {}
     for line in text.splitlines():
         if match := SERIES.fullmatch(line):
             found.setdefault(match[2], {})[match[1]] = match[3]
     drills: Drills = {}
     for runbook, values in found.items():
-        for moment, others in GROUPS.items():
-            if moment in values and float(values[moment]) <= now + MAX_AHEAD_SECONDS:
-                drills[moment, runbook] = {name: values[name] for name in (moment, *others) if name in values}
+        for time_metric, others in GROUPS.items():
+            if time_metric in values and float(values[time_metric]) <= now + MAX_AHEAD_SECONDS:
+                drills[time_metric, runbook] = {name: values[name] for name in (time_metric, *others) if name in values}
     return drills
 
 
-def merge(there: str, brought: str, now: float) -> str:
-    newest = read(there, now)
-    for (moment, runbook), values in read(brought, now).items():
-        held = newest.get((moment, runbook))
-        if held is None or float(values[moment]) >= float(held[moment]):
-            newest[moment, runbook] = values
+def merge(existing: str, incoming: str, now: float) -> str:
+    newest = read(existing, now)
+    for (time_metric, runbook), values in read(incoming, now).items():
+        current = newest.get((time_metric, runbook))
+        if current is None or float(values[time_metric]) >= float(current[time_metric]):
+            newest[time_metric, runbook] = values
     lines = []
-    for moment, others in GROUPS.items():
-        for metric in (moment, *others):
-            lines += [line for line in brought.splitlines() if re.match(rf"# (HELP|TYPE) {metric} ", line)]
+    for time_metric, others in GROUPS.items():
+        for metric in (time_metric, *others):
+            lines += [line for line in incoming.splitlines() if re.match(rf"# (HELP|TYPE) {metric} ", line)]
             lines += [
                 f'{metric}{{runbook="{runbook}"}} {values[metric]}'
-                for (of, runbook), values in sorted(newest.items())
-                if of == moment and metric in values
+                for (group, runbook), values in sorted(newest.items())
+                if group == time_metric and metric in values
             ]
     return "\n".join(lines) + "\n"
 
 
-def land(directory: Path, brought: str) -> bool:
-    """Whether the file changed. Raises OSError, and ValueError for a text without metrics; then the old one stands."""
-    if missing := [moment for moment in GROUPS if f"# TYPE {moment} " not in brought]:
+def land(directory: Path, incoming: str) -> bool:
+    """Returns whether the file changed. Raises OSError, or ValueError if the metrics are missing, and then keeps the old file."""
+    if missing := [time_metric for time_metric in GROUPS if f"# TYPE {time_metric} " not in incoming]:
         raise ValueError(f"the input lacks {' and '.join(missing)}")
     directory.mkdir(parents=True, exist_ok=True)
     with contextlib.ExitStack() as stack:
-        number = os.open(directory, os.O_RDONLY | os.O_DIRECTORY)
-        stack.callback(os.close, number)
-        fcntl.flock(number, fcntl.LOCK_EX)
+        descriptor = os.open(directory, os.O_RDONLY | os.O_DIRECTORY)
+        stack.callback(os.close, descriptor)
+        fcntl.flock(descriptor, fcntl.LOCK_EX)
         path = directory / FILE
-        there = path.read_text(errors="replace") if path.exists() else ""
-        merged = merge(there, brought, time.time())
-        if merged == there:
+        existing = path.read_text(errors="replace") if path.exists() else ""
+        merged = merge(existing, incoming, time.time())
+        if merged == existing:
             return False
         handle, new = tempfile.mkstemp(prefix=f".{FILE}.", dir=directory)  # the collector reads *.prom only
         try:
@@ -108,9 +108,9 @@ def main() -> None:
     directory = Path(module.params["directory"])
     try:
         changed = land(directory, module.params["text"])
-    except (OSError, ValueError) as problem:
-        why = problem.strerror if isinstance(problem, OSError) else problem
-        module.fail_json(msg=f"{directory / FILE} cannot be written: {why}. The previous file is unchanged.")
+    except (OSError, ValueError) as error:
+        reason = error.strerror if isinstance(error, OSError) else error
+        module.fail_json(msg=f"{directory / FILE} cannot be written: {reason}. The previous file is unchanged.")
     module.exit_json(changed=changed, path=str(directory / FILE))
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python
-"""The lock of runbooks on a host: who acts there now, and since when nothing was heard of them."""
+"""A host's runbook lock, which records the current run and its last heartbeat."""
 
 from __future__ import annotations
 
@@ -111,9 +111,9 @@ def main() -> None:
         folder.mkdir(mode=0o755, exist_ok=True)
     with contextlib.ExitStack() as stack:
         if folder.is_dir():
-            number = os.open(folder, os.O_RDONLY | os.O_DIRECTORY)
-            stack.callback(os.close, number)
-            fcntl.flock(number, fcntl.LOCK_EX)
+            descriptor = os.open(folder, os.O_RDONLY | os.O_DIRECTORY)
+            stack.callback(os.close, descriptor)
+            fcntl.flock(descriptor, fcntl.LOCK_EX)
         result = act(module.params, module.check_mode)
     if module.params["state"] == "renewed" and not result["taken"] and not module.check_mode:
         holder = f"{result['lock']['holder']} ({result['lock']['runbook']})" if result["lock"] else "nobody (it was released)"

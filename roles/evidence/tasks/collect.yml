@@ -1,4 +1,4 @@
-# They reach the monitors with the next exchange of run records.
+# Downloads the records that hosts write by themselves. The monitors get them with the next exchange of run records.
 - name: Download the records of automatic failovers
   share_records:
     local: "{{ evidence_directory }}"

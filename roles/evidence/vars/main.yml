@@ -1,5 +1,5 @@
-# What the callback plugin holdfast_evidence says about this run: name, runbook, operator, pid, the names of what is given
-# with -e, and gate: that no phase begins after one that failed. Empty where it is not enabled.
+# Set by the callback plugin holdfast_evidence, and empty without it: the run's name, runbook, operator and pid, the names of its extra
+# variables, and `gate`, which confirms that no phase starts after a failed one.
 __evidence_run: "{{ lookup('ansible.builtin.env', 'HOLDFAST_RUN') | default('{}', true) | from_json }}"
 
 __evidence_checkout_file: "{{ evidence_lock_file | dirname }}/deployed.json"
