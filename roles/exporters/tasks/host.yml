@@ -1,4 +1,4 @@
-# An interrupted run may have written its settings and not restarted it: then it would go on without TLS.
+# An interrupted run may have written the settings without restarting the exporter, leaving it without TLS.
 - name: Check whether the node exporter is installed and running with its current settings
   ansible.builtin.shell:
     cmd: |
@@ -27,7 +27,7 @@
     mode: "0755"
   loop: "{{ [''] + (['/containers', '/containers/tls', '/nodes'] if exporters_containers else []) }}"
 
-# Read at each request, so that renewed ones need no restart here. The containers have those of role pki.
+# The exporter rereads these for each request, so a renewal needs no restart. The containers mount role pki's files directly.
 - name: Write the exporter's certificate and key
   ansible.builtin.copy:
     src: "/etc/holdfast/tls/monitoring/{{ item }}"

@@ -1,13 +1,13 @@
-# As role pki writes it; a common name has room for 64 characters.
+# The common names of the monitors' certificates, truncated to 64 characters as in role pki.
 __exporters_allowed: >-
   {{ exporters_monitors | map(attribute='name') | map('regex_replace', '^', 'monitoring.') | map('truncate', 64, true, '', 0) | join(' ') }}
 
-# redis_exporter looks for a node's password under the address with which it is asked to read it.
+# redis_exporter looks up each node's password by its target URL.
 __exporters_passwords: >-
   {%- set found = {} -%}
   {%- for node in exporters_nodes -%}
   {%- set _ = found.update({'rediss://metrics@' ~ node.address ~ ':' ~ node.port: exporters_redis_password}) -%}
   {%- endfor -%}
   {{ found }}
-# Changes when a password does; Compose then replaces the container, which reads them at its start.
+# Changes with any password, so that Compose recreates the container, which reads passwords only at startup.
 __exporters_hash: "{{ __exporters_passwords | to_json | hash('sha256') }}"
