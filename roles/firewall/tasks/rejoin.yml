@@ -1,4 +1,4 @@
-# The inverse of isolate. What was cut stays cut: clients connect anew.
+# Undoes isolate.yml. Dropped connections are not restored, so clients must reconnect.
 - name: Remove the isolation rules file
   ansible.builtin.file:
     path: /etc/holdfast/firewall/isolation.nft

@@ -1,4 +1,4 @@
-# The new rules hold only if a new connection from the control machine gets through them; else a timer on the host takes them back.
+# Keeps the new rules only if the control machine can open a new connection. Otherwise a timer on the host rolls them back.
 - name: Save the current rules for rollback
   ansible.builtin.shell:
     cmd: |

@@ -1,9 +1,9 @@
 __firewall_octet: "(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])"
 __firewall_v4: "({{ __firewall_octet }}\\.){3}{{ __firewall_octet }}(/(3[0-2]|[12]?[0-9]))?"
-# Loosely; nft looks closer.
+# A loose pattern. nft does the strict validation.
 __firewall_v6: "[0-9a-fA-F]*:[0-9a-fA-F:]+(/(12[0-8]|1[01][0-9]|[1-9]?[0-9]))?"
 __firewall_network: "^({{ __firewall_v4 }}|{{ __firewall_v6 }})$"
-# What the loaded table carries as its comment, to tell whether it is the one that is written.
+# Stored as the table's comment, to detect whether the loaded rules are current.
 __firewall_hash: "{{ lookup('ansible.builtin.template', 'rules.nft.j2') | hash('sha256') }}"
 __firewall_wrong_networks: >-
   {{ (firewall_admin_networks + firewall_openings | map(attribute='from') | flatten | reject('in', ['any', 'containers']))
