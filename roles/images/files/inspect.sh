@@ -1,11 +1,11 @@
 #!/bin/sh
-# Runs inside an image, as any user, and writes only to /tmp. Prints, separated by tabs, what the image holds and what should not stay so:
+# Runs inside an image, as any user, and writes only to /tmp. Prints its packages and their pending updates, separated by tabs:
 #   deb      name version architecture       a Debian package
 #   python   name version                    a Python package under /opt
 #   pending  name version candidate          Debian has a security update or a point release of it
-#   below    name version fixed              it lies below one of the fixed versions given as name=version arguments
-# Exit 3: the image has no source of security updates, so nothing can be said about them.
-# Everything reads /dev/null, for the script itself comes in by standard input.
+#   below    name version fixed              it is older than a fixed version given as a name=version argument
+# Exit 3: the image has no source of security updates, so they cannot be checked.
+# Every command reads from /dev/null, because the script itself arrives on standard input.
 set -eu
 cd /  # the image's working directory may be closed to this user
 

@@ -26,7 +26,5 @@ def cyclonedx(lines: list[str], name: str, image_id: str) -> dict[str, object]:
 
 
 class FilterModule:
-    """Ansible's way to find the filter."""
-
     def filters(self) -> dict[str, object]:
         return {"cyclonedx": cyclonedx}

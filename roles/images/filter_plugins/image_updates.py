@@ -41,7 +41,7 @@ def image_updates(names: Sequence[str], locked: Lock, left: Versions, contents: 
 
 
 def redis_series(output: str) -> str:
-    """Such as 8.0, within which Redis keeps its file formats. Empty for an image without Redis."""
+    """The Redis release series, such as 8.0, within which file formats are stable. Empty for an image without Redis."""
     return "".join(re.findall(r"(?m)^deb\tredis-server\t(?:\d+:)?(\d+\.\d+)", output))
 
 

@@ -13,7 +13,7 @@
       ansible.builtin.command: timeout 60 docker pull --quiet {{ images_base | quote }}
       register: __images_pull
       changed_when: __images_pull.rc == 0
-      # 124 is the time-out: a network that swallows the request. Both lead to the next task, which fails where it cannot build either.
+      # 124 is a timeout, as on a network that drops the request. After any failed pull, the next task builds the image instead.
       failed_when: __images_pull.rc not in [0, 1, 124]
 
     - name: Build the base image from Debian's packages

@@ -1,4 +1,5 @@
-# The registry is empty, as its host was replaced, and another host has the recorded image: it comes from there, under the same digest. No host has to change.
+# Refills an empty registry, after its host was replaced, from a host that has the recorded image. The digest stays the same, so no host
+# needs a redeployment.
 - name: Find a host that has the image
   ansible.builtin.command: docker image inspect --format {% raw %}{{.Id}}{% endraw %} {{ images_locked[image.name] }}
   delegate_to: "{{ item }}"
@@ -9,7 +10,7 @@
   changed_when: false
   failed_when: __images_holder.rc not in [0, 1]
 
-# The name stays on that host: with it Docker would forget the digest, too.
+# Leave the tag on that host: removing it would make Docker forget the digest too.
 - name: Push the image from that host
   ansible.builtin.shell:
     cmd: |

@@ -1,4 +1,4 @@
-# For one image that is on the host (images_checked: {name, reference}): what it holds, and that nothing of it is known to be unsafe.
+# Writes the SBOM of one local image (images_checked: {name, reference}) and checks it for known vulnerabilities.
 - name: List the image's packages and pending updates
   ansible.builtin.command:
     argv: "{{ __images_shell + [images_checked.reference, '-s', '--']

@@ -22,7 +22,7 @@
 - name: Choose the images to build
   ansible.builtin.set_fact:
     __images_wanted: >-
-      {{ images_list | map(attribute='name') | reject('in', __images_there) | reject('in', __images_left) }}
+      {{ images_list | map(attribute='name') | reject('in', __images_up_to_date) | reject('in', __images_rolled_back) }}
 
 - name: Report images that are skipped after a rollback
   ansible.builtin.debug:
@@ -30,6 +30,6 @@
       {{ item.key }} is not built: its sources are those of version {{ item.value.version }}, which was rolled back at {{ item.value.left.at }}
       ({{ item.value.left.why }}). Hosts keep the recorded image. To retry that version, run
       runbooks/deploy.yml -e to={{ item.value.version }} -e 'reason="retry after a rollback"'
-  loop: "{{ __images_left | dict2items | rejectattr('key', 'in', __images_there) }}"
+  loop: "{{ __images_rolled_back | dict2items | rejectattr('key', 'in', __images_up_to_date) }}"
   loop_control:
     label: "{{ item.key }}"

@@ -1,4 +1,4 @@
-# Hosts run images_recorded from now on: for runs that go back to a version, or come back to it.
+# Pins images_recorded in the lock file, for runs that roll back or return to a known version.
 - name: Record the images' digests
   ansible.builtin.copy:
     content: "{{ __images_header ~ (images_locked | combine(images_recorded.images, {'sources': __images_sources_now}) | to_nice_yaml) }}"

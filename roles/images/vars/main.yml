@@ -5,15 +5,15 @@ __images_ignored: (^|/)(build|tests|benchmarks|__pycache__|\.secrets|\.[a-z_]+_c
 __images_archive: >-
   {{ lookup('ansible.builtin.env', 'TMPDIR') | default('/tmp', true) }}/holdfast-{{ image.name }}-{{ __images_hashes[image.name][:12] }}.tar.gz
 
-# So that they fail for what has a fix, and only for that.
+# Make the scanners fail only for vulnerabilities that have a fix.
 __images_scanner_arguments:
   trivy: [image, --quiet, --exit-code, "1", --ignore-unfixed, --severity, "HIGH,CRITICAL"]
   grype: [--quiet, --only-fixed, --fail-on, high]
 
 __images_header: "# Which image each service runs, by digest. Written by playbooks/images.yml.\n"
 
-# Images whose sources here are those of a version from which a run went back: they are not built again, as another one runs.
-__images_left: >-
+# Images whose current sources belong to a rolled-back version. They are not rebuilt, so that the rollback stays in effect.
+__images_rolled_back: >-
   {%- set left = {} -%}
   {%- for one in images_left -%}
   {%- for name, hash in one.sources.items() if name in images_locked and __images_hashes[name] | default('') == hash
@@ -23,22 +23,22 @@ __images_left: >-
   {%- endfor -%}
   {{ left }}
 
-# Images that the registry has, made from the sources here.
-__images_there: >-
+# Images that are in the registry and were built from the current sources.
+__images_up_to_date: >-
   {{ __images_present.results | selectattr('status', 'eq', 200) | map(attribute='item.name')
      | intersect(images_locked.sources | default({}) | dict2items | intersect(__images_hashes | dict2items) | map(attribute='key')) }}
 
-# Of compare: images that the registry should have, as their sources are the recorded ones and so is the registry.
+# For compare.yml: images that are missing although their sources and the registry's address match the lock file.
 __images_lost: >-
   {{ images_list | selectattr('name', 'in', __images_wanted)
      | selectattr('name', 'in', images_locked.sources | default({}) | dict2items | intersect(__images_hashes | dict2items) | map(attribute='key'))
      | selectattr('name', 'in', images_locked | dict2items | selectattr('value', 'string')
                                 | selectattr('value', 'match', images_registry_address | regex_escape) | map(attribute='key')) | list }}
 
-# Runs files/inspect.sh in the image that follows it.
+# The command for files/inspect.sh. Append the image.
 __images_shell: [docker, run, --rm, --interactive, --user=65534, --read-only, --tmpfs=/tmp, --cap-drop=ALL, --network, host,
                  --cpus=1, --memory=1g, --pids-limit=128, --security-opt=no-new-privileges, --entrypoint, sh]
 
-# After refresh.yml: the output of files/inspect.sh by image, and what follows from it.
+# After refresh.yml: the output of files/inspect.sh per image, and the resulting updates.
 __images_contents: "{{ __images_inspected.results | default([]) | selectattr('rc', 'eq', 0) | items2dict(key_name='item', value_name='stdout') }}"
-__images_updates: "{{ __images_there | image_updates(images_locked, images_left, __images_contents) }}"
+__images_updates: "{{ __images_up_to_date | image_updates(images_locked, images_left, __images_contents) }}"
