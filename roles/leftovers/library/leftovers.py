@@ -1,5 +1,5 @@
 #!/usr/bin/python
-"""What lies on a host and belongs to no node of the inventory: lists it with size and age, and removes what is named."""
+"""Lists a host's unused data, backups, volumes and images with size and age, and removes the named ones."""
 
 from __future__ import annotations
 
@@ -34,8 +34,8 @@ leftovers: {type: list, elements: dict, returned: success, description: "What is
 removed: {type: list, elements: str, returned: success, description: What was removed.}
 """
 KEPT = ".before-"
-#: Where restores make their directories.
-PLACE = ".restore"
+#: The staging directory of restores.
+STAGING = ".restore"
 DAY = 86400
 
 
@@ -52,7 +52,7 @@ def inspected(kind: str, names: list[str]) -> list[dict[str, Any]]:
 
 
 def size_of(path: Path) -> int:
-    """Bytes on disk; a file with more than one name is counted, as removing it here may free nothing."""
+    """Disk usage in bytes. Includes hard-linked files, although removing them may free nothing."""
     total = 0
     for where, _folders, files in os.walk(path):
         total += sum(os.lstat(Path(where, name)).st_blocks * 512 for name in files)
@@ -76,25 +76,25 @@ class Host:
                 yield self._directory(path, f"data of {before}, kept by run {path.name.split(KEPT, 1)[1]}")
             elif path.name not in self.nodes and any((path / name).exists() for name in (".node-id", "appendonlydir")):
                 yield self._directory(path, f"data of {path.name}, which is not a node of this host")
-        place = self.data / PLACE
-        for path in self._folders(place):
-            if not self._is_being_made(place, path.name.removeprefix(".").split(".")[0]):
+        parent = self.data / STAGING
+        for path in self._folders(parent):
+            if not self._is_being_restored(parent, path.name.removeprefix(".").split(".")[0]):
                 yield self._directory(path, "left by an interrupted restore")
         for path in self._folders(self.store):
             if path.name not in self.nodes and any((path / name).is_dir() for name in ("sets", "files", "held")):
                 yield self._directory(path, f"backups of {path.name}, which is not a node of this host")
 
-    def _folders(self, place: Path) -> list[Path]:
-        """Directories themselves, no links to them, in which nothing is that a container has mounted."""
-        # A private Redis has the whole place mounted and runs on a directory in it: which one, nobody says.
-        if not place.is_dir() or (place.name == PLACE and place in self.mounted):
+    def _folders(self, parent: Path) -> list[Path]:
+        """The subdirectories that are not symlinks or mount points, and contain nothing that a container has mounted."""
+        # A temporary Redis mounts the whole staging directory, so any subdirectory may be in use.
+        if not parent.is_dir() or (parent.name == STAGING and parent in self.mounted):
             return []
-        found = [path for path in sorted(place.iterdir()) if path.is_dir() and not path.is_symlink() and not os.path.ismount(path)]
+        found = [path for path in sorted(parent.iterdir()) if path.is_dir() and not path.is_symlink() and not os.path.ismount(path)]
         return [path for path in found if not any(used == path or path in used.parents for used in [*self.mounted, self.store])]
 
     @staticmethod
-    def _is_being_made(place: Path, node: str) -> bool:
-        lock = place / f".{node}.restore.lock"
+    def _is_being_restored(parent: Path, node: str) -> bool:
+        lock = parent / f".{node}.restore.lock"
         if not lock.exists():
             return False
         with lock.open() as held:
@@ -133,7 +133,7 @@ class Host:
 
 
 def age(stamp: str) -> int:
-    """Days since a time of Docker's, which has up to nine digits of a second."""
+    """Days since a Docker timestamp, which may have nanoseconds."""
     return int((time.time() - datetime.fromisoformat(stamp[:19] + "+00:00").timestamp()) / DAY)
 
 
@@ -145,17 +145,17 @@ def main() -> None:
     wanted = module.params
     try:
         host = Host(wanted)
-        there = host.leftovers()
-        if unknown := [name for name in wanted["remove"] if name not in [one["name"] for one in there]]:
+        found = host.leftovers()
+        if unknown := [name for name in wanted["remove"] if name not in [one["name"] for one in found]]:
             module.fail_json(
                 msg=f"Not among the leftovers, or now in use: {', '.join(unknown)}. Nothing was removed. Name each exactly as listed."
             )
         if not module.check_mode:
             for name in wanted["remove"]:
                 host.remove(name)
-    except OSError as why:
-        module.fail_json(msg=f"{why}. Earlier entries in `remove` were removed; the rest are unchanged.")
-    module.exit_json(changed=bool(wanted["remove"]), leftovers=there, removed=wanted["remove"])
+    except OSError as error:
+        module.fail_json(msg=f"{error}. Earlier entries in `remove` were removed; the rest are unchanged.")
+    module.exit_json(changed=bool(wanted["remove"]), leftovers=found, removed=wanted["remove"])
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-# Gives the fact __leftovers_found. Fails if something named in leftovers_removed is not among them, before anything is removed anywhere.
+# Sets __leftovers_found. Fails, before any host removes anything, if leftovers_removed names something that is not a leftover.
 - name: List leftovers
   leftovers:
     nodes: "{{ leftovers_nodes }}"
