@@ -1,4 +1,4 @@
-# For long: a copy every hour, beside the host's backups.
+# Long-term storage: uploads the audit log every hour, next to the host's backups.
 - name: Set up the archive repository
   ansible.builtin.include_role: {name: backup, tasks_from: log_repository}
 

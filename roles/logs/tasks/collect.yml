@@ -1,4 +1,4 @@
-# The monitor's part.
+# Sets up the audit log collector on a monitor.
 - name: Create the collector's directories
   ansible.builtin.file:
     path: "{{ item.path }}"

@@ -1,4 +1,4 @@
-# The program __logs_program, `send` or `collect`, with __logs_settings.
+# Installs and starts __logs_program (`send` or `collect`), configured with __logs_settings.
 - name: Create the directories
   ansible.builtin.file:
     path: "{{ item.path }}"
@@ -13,7 +13,7 @@
     label: "{{ item.path }}"
   register: __logs_directories
 
-# Copies of those by which the host is known to the monitors, so that renewed ones restart the program.
+# Copy the host's monitoring certificate, so that a renewed one shows as a change and restarts the program.
 - name: Write the certificate and key
   ansible.builtin.copy:
     src: "/etc/holdfast/tls/monitoring/{{ item }}"
