@@ -1,7 +1,7 @@
 #!/bin/sh
-# What has left a region is stopped on this host. Each may be cut off anywhere and run again.
-#   leave.sh stop PATTERN           stops the deployment's containers of such a name, each in its own time
-#   leave.sh retire METRICS NODE... removes those of the nodes that are here, and sets their data aside; with the last one all other containers go
+# Stops this host's containers that are leaving the region. Both commands are safe to interrupt and repeat.
+#   leave.sh stop PATTERN           gracefully stops the deployment's containers whose names match
+#   leave.sh retire METRICS NODE... removes these nodes and renames their data; after the last node, removes all other containers
 set -eu
 command -v docker > /dev/null || exit 0
 
@@ -35,7 +35,7 @@ for node; do
   remove "^backup_$node\$"
   rm -f "$metrics/holdfast_backup_$node.prom"
   stop "^$node\$"
-  # Aside, so that a node of this name that joins later begins empty.
+  # Rename the data directory, so that a node that later joins under this name starts empty.
   data=$(containers "^$node\$" | xargs --no-run-if-empty docker inspect --format '{{range .Mounts}}{{if eq .Destination "/data"}}{{.Source}}{{end}}{{end}}')
   if [ -d "$data" ]; then mv "$data" "$data.before-$(date -u +%Y%m%dT%H%M%SZ)-change_zones"; fi
   rm -rf "/etc/holdfast/redis/${node:?}"

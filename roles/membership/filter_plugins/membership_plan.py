@@ -1,4 +1,4 @@
-"""Which nodes join and leave: what the inventory has, held against what the hosts were given."""
+"""Plans which nodes join and leave, by comparing the inventory with the hosts' deployed configuration."""
 
 from __future__ import annotations
 
@@ -6,19 +6,19 @@ from typing import Any
 
 Table = dict[str, dict[str, Any]]
 #: Region -> node -> address:port.
-Places = dict[str, dict[str, str]]
+Endpoints = dict[str, dict[str, str]]
 
 
-def _place(node: dict[str, Any]) -> str:
+def _endpoint(node: dict[str, Any]) -> str:
     return f"{node['address']}:{node['port']}"
 
 
-def _known(hosts: Table) -> Places:
-    """Where nodes are, by the hosts' services and by the note of a change that was begun."""
-    known: Places = {}
+def _known(hosts: Table) -> Endpoints:
+    """The nodes' addresses according to the hosts' app settings and the marker of an unfinished change."""
+    known: Endpoints = {}
     for host in hosts.values():
-        for region, places in (*host["note"].get("places", {}).items(), (host["region"], host["nodes"])):
-            known.setdefault(region, {}).update(places)
+        for region, endpoints in (*host["note"].get("places", {}).items(), (host["region"], host["nodes"])):
+            known.setdefault(region, {}).update(endpoints)
     return known
 
 
@@ -32,26 +32,26 @@ def _access(hosts: Table) -> dict[str, Table]:
     return access
 
 
-def _with_leaving(region: dict[str, Any], places: dict[str, str], access: Table, leaving: list[str]) -> dict[str, Any]:
-    """A host that the inventory has no more is called by its public address: a private one may exist in both regions."""
+def _with_leaving(region: dict[str, Any], endpoints: dict[str, str], access: Table, leaving: list[str]) -> dict[str, Any]:
+    """Adds the departing nodes. A removed host is named by its public address, because a private one may exist in both regions."""
     homes, nodes = {node["address"]: node["host"] for node in region["nodes"]}, list(region["nodes"])
     for name in leaving:
-        address, _, port = places[name].rpartition(":")
+        address, _, port = endpoints[name].rpartition(":")
         host = homes.get(address) or access.get(name, {}).get("public_address", address)
         nodes.append({"name": name, "host": host, "address": address, "port": int(port)})
     return dict(region) | {"nodes": nodes}
 
 
-def _refusal(regions: Table, known: Places, wanted: set[str], changing: set[str], begun: bool) -> str:
+def _refusal(regions: Table, known: Endpoints, wanted: set[str], changing: set[str], begun: bool) -> str:
     if len(wanted) < 3 or len(wanted) % 2 == 0:
         return f"The inventory has {len(wanted)} nodes. Use 3, 5 or 7: fewer tolerate no failure, and an even number adds no tolerance"
     for name, region in regions.items():
         if changing - wanted - set(known.get(name, {})):
             return f"{name} was never deployed. Change the zones first, then add that region with playbooks/site.yml"
         for node in region["nodes"]:
-            if not begun and (was := known.get(name, {}).get(node["name"], _place(node))) != _place(node):
+            if not begun and (was := known.get(name, {}).get(node["name"], _endpoint(node))) != _endpoint(node):
                 return (
-                    f"{node['name']} of {name} is at {was}, but the inventory has it at {_place(node)}. Remaining nodes must keep their "
+                    f"{node['name']} of {name} is at {was}, but the inventory has it at {_endpoint(node)}. Remaining nodes must keep their "
                     "address. In a single-file inventory, give each host the number of its node: node_number: 3 for db_g3"
                 )
     if not changing:
@@ -60,23 +60,24 @@ def _refusal(regions: Table, known: Places, wanted: set[str], changing: set[str]
 
 
 def _lines(wanted: set[str], changing: set[str], hosts: list[str], without: list[str]) -> list[str]:
-    said = [
+    groups = [
         ("join one at a time, each voting only after a full sync", changing & wanted),
         ("leave one at a time; their data is saved on their hosts", changing - wanted),
         ("drained first; clients that use these addresses must already have moved", hosts),
         ("GIVEN UP, along with any AP writes that only they have", without),
         (f"the resulting nodes; CP survives the loss of {len(wanted) // 2}", wanted),
     ]
-    return [f"{', '.join(sorted(who))}: {what}" for what, who in said if who]
+    return [f"{', '.join(sorted(names))}: {what}" for what, names in groups if names]
 
 
 def membership_plan(hosts: Table, regions: Table, gone: list[str]) -> dict[str, Any]:
-    """``hosts``: by name, its service's ``region``, ``nodes`` and ``access``, its ``note``, and who its nodes know to be ``serving``.
+    """Returns the plan with an empty ``refusal``, or only a ``refusal``.
 
-    ``gone``: addresses of hosts that leave and are lost for good. The answer has a ``refusal``, and nothing else unless that is empty.
+    ``hosts`` has, by name: the deployed ``region``, ``nodes`` and ``access``, the change marker (``note``), and the active region according
+    to its nodes (``serving``). ``gone`` lists the addresses of departing hosts that are permanently lost.
     """
-    told = [one for host in hosts.values() for one in host["serving"]]
-    serving = max(told, key=lambda one: one["epoch"])["region"] if told else ""
+    reports = [one for host in hosts.values() for one in host["serving"]]
+    serving = max(reports, key=lambda one: one["epoch"])["region"] if reports else ""
     if serving not in regions:
         return {"refusal": "No region of the inventory is active. For a first deployment use playbooks/site.yml, which accepts any zones"}
     known, wanted = _known(hosts), {node["name"] for node in regions[serving]["nodes"]}
@@ -90,24 +91,24 @@ def membership_plan(hosts: Table, regions: Table, gone: list[str]) -> dict[str, 
     if unknown := sorted(set(gone) - set(outside)):
         return {"refusal": f"gone names {unknown[0]}, which is not a departing host. Departing hosts: {', '.join(outside) or 'none'}"}
     without = [node["name"] for node in during[serving]["nodes"] if node["host"] in gone]
-    # They have handed everything over, and a run that was interrupted may have removed them since.
+    # These have already handed over their data, and an interrupted run may have removed them.
     left = [name for name in leaving if any(name in host["note"].get("left", []) for host in hosts.values())]
     reached = {address: like for address, like in outside.items() if address not in gone}
     staying = [node["host"] for node in regions[serving]["nodes"] if node["name"] not in changing]
-    places = {name: {node["name"]: _place(node) for node in region["nodes"]} for name, region in during.items()}
+    endpoints = {name: {node["name"]: _endpoint(node) for node in region["nodes"]} for name, region in during.items()}
     return {
         "refusal": "",
         "begun": bool(noted),
         "serving": serving,
-        "asked": max(staying, key=lambda name: bool(hosts[name]["nodes"])),  # one that has the service
+        "asked": max(staying, key=lambda name: bool(hosts[name]["nodes"])),  # prefer a host where the service is deployed
         "wanted": sorted(wanted),
         "leaving": leaving,
         "without": sorted({*without, *left}),
-        "leaving_hosts": reached,  # address -> a host of its region, like which it is reached
+        "leaving_hosts": reached,  # address -> a host of its region whose SSH settings to use
         "ssh_hosts": {one["public_address"]: one["ssh"] for nodes in access.values() for one in nodes.values()},
         "during": during,
         "after": regions,
-        "note": {"changing": sorted(changing), "places": places, "left": left, "access": access},
+        "note": {"changing": sorted(changing), "places": endpoints, "left": left, "access": access},
         "lines": _lines(wanted, changing, list(reached), without),
     }
 

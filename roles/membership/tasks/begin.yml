@@ -1,8 +1,8 @@
-# By it a later run finds the nodes that leave, and playbooks know that they must wait.
+# The marker tells a resumed run which nodes are leaving, and blocks playbooks until the change is complete.
 - name: Write the change marker
   ansible.builtin.copy:
     content: "{{ __membership_plan.note | combine(__membership_since | default({})) | to_nice_json }}\n"
-    dest: "{{ __membership_note_file }}"
+    dest: "{{ __membership_marker_file }}"
     owner: root
     group: root
     mode: "0644"

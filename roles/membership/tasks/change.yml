@@ -1,4 +1,5 @@
-# On a host of the region that serves, when every instance knows the changing nodes. It goes on by itself if this run is interrupted; the next one waits for it.
+# Run on a host of the active region, once every instance knows the changing nodes. The change continues in the background if this run is
+# interrupted, and the next run waits for it.
 - name: Start the membership change
   ansible.builtin.shell:
     cmd: >-

@@ -1,4 +1,4 @@
 - name: Remove the change marker
   ansible.builtin.file:
-    path: "{{ __membership_note_file }}"
+    path: "{{ __membership_marker_file }}"
     state: absent

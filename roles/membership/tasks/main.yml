@@ -1,24 +1,25 @@
-# What the inventory's edit comes to: the fact __membership_plan, and the group `leaving` of hosts that the inventory has no more. Changes nothing, refuses
-# with a cure. Needs the facts __upkeep_look (role upkeep, look) and, of zones, __redis_node_serving (role redis_node, observe).
+# Plans the membership change that the inventory calls for, or fails with a fix. Changes nothing.
+# Sets __membership_plan, and adds the hosts that were removed from the inventory to the group `leaving`.
+# Needs __upkeep_look (role upkeep, look.yml) and, on zone hosts, __redis_node_serving (role redis_node, observe.yml).
 - name: Read the marker of an unfinished change
-  ansible.builtin.command: cat {{ __membership_note_file | quote }}
-  register: __membership_note
+  ansible.builtin.command: cat {{ __membership_marker_file | quote }}
+  register: __membership_marker
   changed_when: false
-  failed_when: __membership_note.rc not in [0, 1]  # 1: there is none
+  failed_when: __membership_marker.rc not in [0, 1]  # 1: no marker
   check_mode: false
 
 - name: Record this host's view
   ansible.builtin.set_fact:
-    __membership_told:
+    __membership_report:
       region: "{{ __upkeep_look.region }}"
       nodes: "{{ __upkeep_look.nodes }}"
       access: "{{ __upkeep_look.access | combine(app_node_access | default({})) if __upkeep_look.region else {} }}"
       serving: "{{ __redis_node_serving | default([]) }}"
-      note: "{{ (__membership_note.stdout or '{}') | from_json }}"
+      note: "{{ (__membership_marker.stdout or '{}') | from_json }}"
 
 - name: Determine which nodes join and leave
   ansible.builtin.set_fact:
-    __membership_plan: "{{ __membership_all_told | membership_plan(membership_regions, membership_gone) }}"
+    __membership_plan: "{{ __membership_reports | membership_plan(membership_regions, membership_gone) }}"
   run_once: true
 
 - name: Check that the change is possible
@@ -28,7 +29,7 @@
     quiet: true
   run_once: true
 
-# Each is reached at its recorded SSH host, with the settings of a host of its region that stays.
+# Connect to each at its recorded SSH address, with the SSH settings of a remaining host in its region.
 - name: Add the departing hosts to the run
   ansible.builtin.add_host:
     name: "{{ item.key }}"
@@ -42,7 +43,7 @@
     ansible_ssh_extra_args: "{{ item.value | extract(hostvars, 'ansible_ssh_extra_args') | default(omit) }}"
     ansible_become_password: "{{ item.value | extract(hostvars, 'ansible_become_password') | default(omit) }}"
     __membership_plan: "{{ __membership_plan }}"
-    __membership_names_seconds: "{{ item.value | extract(hostvars, 'upkeep_names_seconds') }}"
+    __membership_dns_seconds: "{{ item.value | extract(hostvars, 'upkeep_names_seconds') }}"
   loop: "{{ __membership_plan.leaving_hosts | dict2items }}"
   changed_when: false
   no_log: true

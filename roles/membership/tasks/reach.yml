@@ -1,4 +1,4 @@
-# On a host that leaves. Changes nothing.
+# Checks that a departing host has only departing nodes. Changes nothing.
 - name: List the host's nodes
   ansible.builtin.find:
     paths: /etc/holdfast/redis

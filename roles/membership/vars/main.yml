@@ -1,4 +1,4 @@
-__membership_note_file: /etc/holdfast/changing.json
+__membership_marker_file: /etc/holdfast/changing.json
 __membership_log: /run/holdfast-members.log
-__membership_all_told: "{{ dict(__membership_hosts | zip(__membership_hosts | map('extract', hostvars, '__membership_told'))) }}"
+__membership_reports: "{{ dict(__membership_hosts | zip(__membership_hosts | map('extract', hostvars, '__membership_report'))) }}"
 __membership_hosts: "{{ membership_regions.values() | map(attribute='nodes') | flatten | map(attribute='host') | unique }}"
