@@ -8,8 +8,7 @@
 groups:
   - name: recorded
     rules:
-      # 1: a majority of the region's nodes may vote, so it is the one that should serve. Not whether they answer: a dead node
-      # goes on being believed in, and node_voting stays 1.
+      # 1 for the active region, where a majority of nodes may vote. This ignores reachability: node_voting stays 1 for a dead node.
       - record: region:serving:bool
         expr: |
           sum by (region) (max by (region, node) (node_voting{part_of="holdfast", job="service"}))
@@ -23,7 +22,7 @@ groups:
       # While no region serves: one that is up.
       - record: region:failover_target:info
         expr: group by (region) (region:hosts_up:sum > 0) unless on () region:serving:bool == 1
-      # Nodes that may vote and answer, as the instance sees it that sees most of them.
+      # The number of reachable voting nodes, according to the instance that sees the most.
       - record: region:nodes_usable:max
         expr: |
           max by (region) (sum by (region, instance, container) (
@@ -31,24 +30,24 @@ groups:
           ))
       - record: region:nodes:count
         expr: count by (region) (count by (region, node) (node_voting{part_of="holdfast", job="service"}))
-      # What the inventory has, whether it answers or not: of zones that have left nothing is awaited.
+      # The inventory's hosts and nodes, up or down. Used to exclude zones that have been removed.
       - record: host_node:watched:count
         expr: count by (host, node) (label_replace(up{part_of="holdfast", job=~"host|redis"}, "host", "$1", "instance", "(.+)"))
       - record: region_node:breaker_open:bool
         expr: max by (region, node) (circuit_breaker_state{part_of="holdfast", job="service"}) > bool 0
       - record: region_mode:requests:rate30s
         expr: sum by (region, mode) (rate(app_requests_total{part_of="holdfast", job="service"}[30s]))
-      # Not `fenced`: that is how a closed region turns away who still asks it. Not what the client did wrong.
+      # Excludes client errors, and `fenced`, which is the normal response of a fenced region.
       - record: region_mode:errors:rate30s
         expr: |
           sum by (region, mode) (
             rate(app_requests_total{part_of="holdfast", job="service", status=~"no_quorum|outcome_unknown|unavailable|internal"}[30s])
           )
 
-  # The five of the operator's guide, with its thresholds.
+  # The five alerts of the operator's guide, with its thresholds.
   - name: guide
     rules:
-      # Half open counts as open: a trial call every two seconds would else start the minute anew.
+      # Half-open counts as open. Otherwise the trial call every two seconds would reset `for`.
       - alert: CircuitBreakerOpen
         expr: max by (region, node) (last_over_time(circuit_breaker_state{part_of="holdfast", job="service"}[15s])) > 0
         for: 1m
@@ -58,7 +57,7 @@ groups:
           notice: "Minor. The other nodes are serving. With three nodes, one more failure loses quorum and stops CP mode."
           first: "holdfast health"
           runbook_url: docs/alerts/CircuitBreakerOpen.md
-      # Only where the region serves: elsewhere nobody reads, and the age of the last look may go on growing.
+      # Active region only: the standby serves no reads, and its staleness may grow indefinitely.
       - alert: HighStaleness
         expr: |
           max by (region, zone, node) (last_over_time(data_staleness_ms{part_of="holdfast", job="service"}[15s])) / 1000
@@ -82,7 +81,7 @@ groups:
           notice: "More than 5% of requests fail with server errors."
           first: "holdfast health"
           runbook_url: docs/alerts/HighErrorRate.md
-      # Below about a hundred requests a minute the 99th percentile is the slowest request, and says nothing.
+      # Needs about 100 requests a minute. Below that, p99 is just the slowest request.
       - alert: SlowRequests
         expr: |
           histogram_quantile(0.99, sum by (region, mode, operation, le) (
@@ -141,7 +140,7 @@ groups:
           notice: "Intermittent latency for requests that use this node."
           first: "docker logs --since 15m app_cp_1 | grep BREAKER_CHANGE"
           runbook_url: docs/alerts/BreakerFlaps.md
-      # From 1 MiB on a worker begins no request.
+      # A worker rejects requests once 1 MiB of its log output is waiting.
       - alert: LogBlocked
         expr: max by (region, zone, instance, container) (log_bytes_waiting{part_of="holdfast", job="service"}) >= 1048576
         for: 30s
@@ -174,7 +173,7 @@ groups:
           notice: "All CP requests fail with `no_quorum`. AP mode keeps serving."
           first: "holdfast health"
           runbook_url: docs/alerts/QuorumLost.md
-      # A majority and nothing more. Etcd's users had the same alert as a page, and had it taken back: the service goes on.
+      # Exactly a majority is left. Only a warning, because the service still works; etcd withdrew a similar paging alert.
       - alert: QuorumAtRisk
         expr: |
           region:nodes_usable:max == on (region) floor(region:nodes:count / 2) + 1
@@ -186,8 +185,8 @@ groups:
           notice: "None yet. One more node failure loses quorum and stops CP mode."
           first: "holdfast health"
           runbook_url: docs/alerts/QuorumAtRisk.md
-      # Early, as it holds back what else is said of the node. Also 0 when the exporter's password is refused. A node that hangs keeps its exporter from
-      # answering, and then the service says whether it is the node.
+      # Fires early, because it inhibits the node's other alerts. redis_up is also 0 if the exporter's password is rejected. A hung node
+      # makes the scrape itself fail; the service's circuit breaker then confirms that the node is at fault.
       - alert: NodeDown
         expr: |
           max by (region, zone, instance, node) (redis_up{part_of="holdfast", job="redis"}) == 0
@@ -203,7 +202,7 @@ groups:
           notice: "Minor. The other nodes are serving."
           first: "holdfast health"
           runbook_url: docs/alerts/NodeDown.md
-      # Also when its host is down. It has no label `instance`, by which HostDown would inhibit it.
+      # Fires even if the host is down: it omits the label `instance`, so HostDown cannot inhibit it.
       - alert: NodeDownForADay
         expr: |
           group by (region, zone, host, node) (label_replace(
@@ -346,7 +345,7 @@ groups:
           notice: "None now. A failover would lose the unreplicated writes."
           first: "holdfast health"
           runbook_url: docs/alerts/StandbyBehind.md
-      # After a failover nothing stands by until dr_follow.yml was run.
+      # After a failover there is no standby until dr_follow.yml has run.
       - alert: NoStandby
         expr: |
           (count(count by (region) (region_replication_link_up{part_of="holdfast", job="service"} == 1)) or vector(0)) < 1
@@ -568,7 +567,7 @@ groups:
 
   - name: hosts
     rules:
-      # The source of the inhibitions, so it comes before all that it holds back.
+      # Must fire sooner than the alerts that it inhibits.
       - alert: RegionUnseen
         expr: sum by (region) (up{part_of="holdfast", job="host", region!=""}) == 0
         for: 20s
@@ -612,7 +611,7 @@ groups:
           notice: "Depends on the unit."
           first: "journalctl -u {{ $labels.name }} -n 50"
           runbook_url: docs/alerts/UnitFailed.md
-      # A job without any target has no series `up` that could be 0. Alertmanager is ours only where Prometheus is.
+      # A job without targets has no `up` series that could be 0. Expect Alertmanager only where Holdfast also runs Prometheus.
       - alert: JobMissing
         expr: |
           absent(up{part_of="holdfast", job="host"}) or absent(up{part_of="holdfast", job="service"}) or absent(up{part_of="holdfast", job="redis"})
@@ -644,8 +643,8 @@ groups:
         expr: |
           min by (region, zone, instance, mountpoint) (node_filesystem_avail_bytes{part_of="holdfast", job="host", fstype!~"tmpfs|ramfs|overlay"})
           / min by (region, zone, instance, mountpoint) (node_filesystem_size_bytes{part_of="holdfast", job="host", fstype!~"tmpfs|ramfs|overlay"})
-      # An append-only file grows and is rewritten, and a straight line through that saw lies. So the lowest points of two times
-      # three hours are compared: full within twelve hours, if it goes on so. The last line waits until there are six hours to look at.
+      # AOF rewrites make free space a sawtooth, which misleads a linear fit. Instead, extrapolate the minimums of two three-hour windows
+      # twelve hours ahead. The last line requires six hours of history.
       - alert: DiskFills
         expr: |
           instance_mountpoint:disk_free:ratio < 0.3
@@ -682,7 +681,7 @@ groups:
 
   - name: backups
     rules:
-      # A file that is gone is no backup either: hence the last value of a day.
+      # last_over_time keeps the alert working for a day if the metrics file disappears.
       - alert: BackupTooOld
         expr: |
           (
@@ -735,7 +734,7 @@ groups:
 
   - name: updates
     rules:
-      # A day more than a weekly upkeep needs.
+      # Allows for a weekly upkeep, plus one day.
       - alert: ImageUpdatesPending
         expr: time() - min by (image) (holdfast_image_updates_pending_since_timestamp_seconds{part_of="holdfast"}) > 8 * 86400
         for: 10m
@@ -745,7 +744,7 @@ groups:
           notice: "None now. Containers run software with known vulnerabilities."
           first: "holdfast-deploy upkeep -i INVENTORY"
           runbook_url: docs/alerts/ImageUpdatesPending.md
-      # A day more than a monthly update_hosts needs.
+      # Allows for a monthly update_hosts, plus one day.
       - alert: RebootPending
         expr: time() - min by (region, zone, instance) (holdfast_reboot_pending_since_timestamp_seconds{part_of="holdfast"}) > 32 * 86400
         for: 10m
@@ -771,7 +770,7 @@ groups:
 
   - name: monitoring
     rules:
-      # Always fires. Something outside both regions misses it when it stops.
+      # A dead man's switch: always fires, so that an external service can alert when it stops.
       - alert: Watchdog
         expr: vector(1)
         labels: {severity: none, part_of: holdfast}

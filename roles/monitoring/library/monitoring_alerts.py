@@ -1,4 +1,4 @@
-"""An Ansible module for the control machine: people are left alone for a while, and it is known what they would have been told."""
+"""An Ansible module for the control machine that manages silences and reports which alerts fired."""
 
 import socket
 import time
@@ -13,7 +13,7 @@ from ansible.module_utils.monitoring_ask import Monitor
 
 DOCUMENTATION = """
 module: monitoring_alerts
-short_description: Silences alerts, ends that, and says which alerts fired
+short_description: Creates and expires silences, and lists the alerts that fired
 options:
   monitors: {type: list, elements: str, required: true, description: Their addresses. One must answer.}
   username: {type: str, required: true, description: Name to log in with.}
@@ -21,9 +21,9 @@ options:
   ca_file: {type: path, required: true, description: The CA that signed their certificates.}
   silence: {type: list, elements: str, default: [], description: "Regions. `none` is for alerts of no region. The heartbeat goes on."}
   seconds: {type: int, default: 600, description: When the silence ends by itself.}
-  unsilence: {type: list, elements: str, default: [], description: Regions of which people are told again.}
-  reason: {type: str, default: planned work, description: "Why, for whoever looks."}
-  since: {type: str, default: "", description: A moment; returns which alerts fired since.}
+  unsilence: {type: list, elements: str, default: [], description: Regions whose silences to expire.}
+  reason: {type: str, default: planned work, description: The silence's comment.}
+  since: {type: str, default: "", description: A timestamp. Returns the alerts that fired since then.}
   awaited: {type: list, elements: str, default: [], description: "Alerts that must fire, such as `RegionUnseen east`; for two minutes."}
 """
 RETURN = """
@@ -34,12 +34,12 @@ missed: {type: list, returned: with since, description: Those of C(awaited) that
 AUTHOR = "holdfast"
 NONE = "none"
 AWAITED_SECONDS, CONNECT_SECONDS = 120, 5
-#: Labels that say which of several alerts of one name it was, in this order.
-NAMED = ("region", "zone", "instance", "node", "mode", "job")
+#: The labels that distinguish alerts with the same name, in display order.
+IDENTIFYING_LABELS = ("region", "zone", "instance", "node", "mode", "job")
 
 
 def matchers(region: str) -> list[dict[str, Any]]:
-    """The heartbeat goes on: its severity is none."""
+    """Matches the region's alerts, but not the heartbeat, whose severity is none."""
     own = {"name": "region", "value": "" if region == NONE else region, "isRegex": False, "isEqual": True}
     return [own, {"name": "severity", "value": "critical|warning", "isRegex": True, "isEqual": True}]
 
@@ -52,26 +52,26 @@ def unsilence(alertmanager: Monitor, region: str, but: str = "") -> None:
 
 
 def silence(alertmanager: Monitor, region: str, seconds: int, reason: str) -> None:
-    """In place of an earlier one, which may end sooner."""
+    """Creates a silence, replacing any earlier one for the region."""
     begin, end = (datetime.fromtimestamp(time.time() + later, UTC).isoformat() for later in (0, seconds))
-    said = {"matchers": matchers(region), "startsAt": begin, "endsAt": end, "createdBy": AUTHOR, "comment": reason}
-    unsilence(alertmanager, region, but=alertmanager.json("/api/v2/silences", "POST", said)["silenceID"])
+    body = {"matchers": matchers(region), "startsAt": begin, "endsAt": end, "createdBy": AUTHOR, "comment": reason}
+    unsilence(alertmanager, region, but=alertmanager.json("/api/v2/silences", "POST", body)["silenceID"])
 
 
 def fired(prometheus: Monitor, since: float) -> dict[str, int]:
     """Alert -> seconds after ``since``."""
     seconds = int(time.time() - since) + 1
     firing = 'ALERTS{alertname!="Watchdog", alertstate="firing"}'
-    query = f"min_over_time(timestamp({firing})[{seconds}s:5s]) unless {firing} @ {since:.3f}"  # without what fired before
+    query = f"min_over_time(timestamp({firing})[{seconds}s:5s]) unless {firing} @ {since:.3f}"  # excludes alerts already firing
     found: dict[str, int] = {}
-    for labels, began in prometheus.ask(query):
-        name = " ".join([labels["alertname"], *(labels[label] for label in NAMED if label in labels)])
-        found[name] = max(0, round(began - since))
+    for labels, started in prometheus.ask(query):
+        name = " ".join([labels["alertname"], *(labels[label] for label in IDENTIFYING_LABELS if label in labels)])
+        found[name] = max(0, round(started - since))
     return found
 
 
 def seen_by_any(monitors: list[Monitor], since: float, awaited: list[str]) -> tuple[dict[str, int], list[str]]:
-    """Which alerts fired, and which did not that must. A monitor may be cut off from what the other one sees: the earlier moment counts."""
+    """Returns the alerts that fired, and the awaited ones that did not. Monitors may be partitioned, so the earliest report counts."""
     end = time.monotonic() + AWAITED_SECONDS
     while True:
         found: dict[str, int] = {}
@@ -84,16 +84,16 @@ def seen_by_any(monitors: list[Monitor], since: float, awaited: list[str]) -> tu
 
 
 def each(monitors: list[Monitor], act: Callable[[Monitor], Any]) -> list[Any]:
-    """What those said that answer. Raises OSError when none does."""
-    said, problem = [], OSError("there are no monitors")
+    """Returns the results of the monitors that respond. Raises OSError if none does."""
+    results, problem = [], OSError("there are no monitors")
     for monitor in monitors:
         try:
-            said.append(act(monitor))
-        except OSError as why:
-            problem = OSError(f"{monitor.url}: {why}")
-    if not said:
+            results.append(act(monitor))
+        except OSError as error:
+            problem = OSError(f"{monitor.url}: {error}")
+    if not results:
         raise problem
-    return said
+    return results
 
 
 def reachable(addresses: list[str], port: int) -> list[str]:
@@ -131,14 +131,14 @@ def main() -> None:
             since = datetime.fromisoformat(given["since"]).timestamp()
             prometheuses = [Monitor(f"https://{address}:9090", *login) for address in addresses]
             result["fired"], result["missed"] = seen_by_any(prometheuses, since, given["awaited"])
-        # They tell each other; each is told all the same, as one of them may be cut off.
+        # Alertmanagers gossip silences, but update each one in case they are partitioned.
         alertmanagers = [Monitor(f"https://{address}:9093", *login) for address in addresses]
         for region in given["silence"]:
             each(alertmanagers, partial(silence, region=region, seconds=given["seconds"], reason=given["reason"]))
         for region in given["unsilence"]:
             each(alertmanagers, partial(unsilence, region=region))
-    except (OSError, ValueError) as why:
-        module.fail_json(msg=f"Cannot query any monitor from the control machine ({why}). Run playbooks/verify.yml to check them.")
+    except (OSError, ValueError) as error:
+        module.fail_json(msg=f"Cannot query any monitor from the control machine ({error}). Run playbooks/verify.yml to check them.")
     module.exit_json(**result)
 
 

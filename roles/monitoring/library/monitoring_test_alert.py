@@ -52,7 +52,7 @@ def timestamp(seconds_from_now: float) -> str:
 
 
 def make_alert(receiver: str, monitor: str, run: str) -> Alert:
-    """A region of its own gives it a group of its own: it joins no open incident, and nothing inhibits it."""
+    """A unique region label puts the test alert in its own group, so it joins no open incident and nothing inhibits it."""
     routed = {"alertname": "Watchdog", "severity": "none"} if receiver == "heartbeat" else {"alertname": "TestAlert", "severity": receiver}
     return {
         "labels": routed | {"region": f"test-{run}"},
@@ -130,8 +130,8 @@ def main() -> None:
         failures = send(alertmanager, given["name"], json.loads(given["receivers"]))
     except (OSError, ValueError) as error:
         module.fail_json(msg=f"Alertmanager does not answer at {given['url']} ({error}). For the cause, run on the monitor: {JOURNAL}")
-    report = [f"{name}: NOT delivered: {why}" if why else f"{name}: delivered" for name, why in failures.items()]
-    delivered = {name: not why for name, why in failures.items()}
+    report = [f"{name}: NOT delivered: {reason}" if reason else f"{name}: delivered" for name, reason in failures.items()]
+    delivered = {name: not reason for name, reason in failures.items()}
     if not all(delivered.values()):
         module.fail_json(msg="\n".join(report), delivered=delivered)
     module.exit_json(changed=False, delivered=delivered, report=report)

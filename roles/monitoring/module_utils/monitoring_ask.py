@@ -1,4 +1,4 @@
-"""How a monitor is asked: Prometheus and Alertmanager want the same name and password."""
+"""An HTTP client for a monitor's Prometheus or Alertmanager, which share the same credentials."""
 
 import base64
 import json
@@ -18,19 +18,19 @@ class Monitor:
         self.opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), secure)
         self.login = "Basic " + base64.b64encode(f"{username}:{password}".encode()).decode()
 
-    def page(self, path: str, method: str = "GET", said: Any = None) -> str:
-        """Raises OSError; what it did not like is in the answer."""
+    def page(self, path: str, method: str = "GET", body: Any = None) -> str:
+        """Returns the response body. Raises OSError, also for an HTTP error status."""
         headers = {"Authorization": self.login, "Content-Type": "application/json"}
-        data = None if said is None else json.dumps(said).encode()
+        data = None if body is None else json.dumps(body).encode()
         request = urllib.request.Request(self.url + path, data, headers, method=method)
-        with self.opener.open(request, timeout=SECONDS) as answer:
-            return str(answer.read(), "utf-8")
+        with self.opener.open(request, timeout=SECONDS) as response:
+            return str(response.read(), "utf-8")
 
-    def json(self, path: str, method: str = "GET", said: Any = None) -> Any:
-        """Raises OSError, and ValueError if it is none."""
-        return json.loads(self.page(path, method, said))
+    def json(self, path: str, method: str = "GET", body: Any = None) -> Any:
+        """Returns the parsed response. Raises OSError, or ValueError if it is not JSON."""
+        return json.loads(self.page(path, method, body))
 
     def ask(self, expression: str) -> list[tuple[dict[str, str], float]]:
-        """What Prometheus answers now: labels and value of each series."""
-        said = self.json("/api/v1/query?" + urllib.parse.urlencode({"query": expression}))
-        return [(one["metric"], float(one["value"][1])) for one in said["data"]["result"]]
+        """Runs an instant query, and returns the labels and value of each series."""
+        body = self.json("/api/v1/query?" + urllib.parse.urlencode({"query": expression}))
+        return [(one["metric"], float(one["value"][1])) for one in body["data"]["result"]]

@@ -1,4 +1,4 @@
-# Again after preflight, which finds no amtool on a new host.
+# Repeats the preflight check, which cannot run amtool on a new host.
 - name: Verify the alert receivers
   ansible.builtin.include_tasks: receivers.yml
   when: not __monitoring_amtool.checked | default(false)
@@ -23,7 +23,7 @@
   no_log: true
   when: not (ansible_check_mode and __monitoring_packages is changed)
 
-# A hash differs each time it is made: so it is made only when it does not fit.
+# bcrypt hashes are salted, so rehash only if the stored hash does not match the password.
 - name: Write the password hashes, or show why htpasswd refuses
   block:
     - name: Hash the operator and host passwords
@@ -36,7 +36,7 @@
             grep "^$name:" "$file"
           done
         executable: /bin/bash
-        stdin: "{{ __monitoring_people | flatten | join('\n') }}"
+        stdin: "{{ __monitoring_accounts | flatten | join('\n') }}"
       register: __monitoring_users
       changed_when: "'made' in __monitoring_users.stdout_lines"
       no_log: true
@@ -47,7 +47,8 @@
           htpasswd refused monitoring_username or monitoring_password: {{ __monitoring_users.stderr | default('it did not run') }}.
           Correct the value, then run this again.
 
-# Hosts may read what is seen and what fires. Only people silence it. `users` counts the hashes to include, so no item holds one.
+# Hosts may read metrics and alerts, but only operators may create silences. `users` is the number of hashes to include, which keeps the
+# hashes out of the loop items.
 - name: Configure TLS and basic authentication
   ansible.builtin.template:
     src: web.yml.j2

@@ -1,4 +1,4 @@
-# From the control machine, as one of the monitors may be what is lost.
+# Runs on the control machine, because one of the monitors may be down.
 - name: Create a silence
   monitoring_alerts:
     monitors: "{{ monitoring_asked | map(attribute='address') | list }}"

@@ -10,7 +10,7 @@
     silence: "{{ [monitoring_away] | select | list }}"
     seconds: "{{ monitoring_away_seconds | int }}"
     reason: "{{ monitoring_silence_reason }}"
-  register: __monitoring_told
+  register: __monitoring_result
   delegate_to: localhost
   become: false
   run_once: true
@@ -18,15 +18,16 @@
 
 - name: Record which alerts fired
   ansible.builtin.set_stats:
-    data: {holdfast_evidence: {facts: {alerts_fired_after_seconds: "{{ __monitoring_told.fired }}"}}}
+    data: {holdfast_evidence: {facts: {alerts_fired_after_seconds: "{{ __monitoring_result.fired }}"}}}
   run_once: true
   when: *asked
 
 - name: Assert that the fault would have paged on-call
   ansible.builtin.assert:
-    that: __monitoring_told.missed | length == 0
+    that: __monitoring_result.missed | length == 0
     fail_msg: >-
-      {{ __monitoring_told.missed | join(' and ') }} did not fire, so this fault would not have paged anyone. Alerts that fired: {{ __monitoring_told.fired }}.
+      {{ __monitoring_result.missed | join(' and ') }} did not fire, so this fault would not have paged anyone.
+      Alerts that fired: {{ __monitoring_result.fired }}.
       To check the monitors, run holdfast-deploy verify -i {{ inventory_dir | quote }}
     quiet: true
   run_once: true

@@ -1,4 +1,4 @@
-# On a monitor, for the checklist.
+# Runs the checklist's monitoring checks on a monitor.
 - name: Check scraping, rule evaluation and alert delivery
   monitoring_looks:
     url: "https://{{ monitoring_bind_address }}:{{ __monitoring_ports.prometheus }}"

@@ -1,7 +1,7 @@
 __monitoring_ports: {prometheus: 9090, alertmanager: 9093, cluster: 9094}
 __monitoring_link_address: "{{ monitoring_public_addresses[inventory_hostname] | default(monitoring_bind_address) }}"
-# Names and passwords: people, then hosts.
-__monitoring_people: >-
+# [name, password] of the operators' account, then of the hosts' account.
+__monitoring_accounts: >-
   {{ [[monitoring_username, monitoring_password]] + ([[monitoring_readers.username, monitoring_readers.password]] if monitoring_readers else []) }}
 __monitoring_wanted_packages: [prometheus, promtool, prometheus-alertmanager, prometheus-blackbox-exporter, apache2-utils]
 __monitoring_with_nodes: "{{ monitoring_hosts | selectattr('nodes', 'defined') | selectattr('nodes') | map(attribute='name') | join(', ') }}"
@@ -17,7 +17,7 @@ __monitoring_settings:
   name_servers: "{{ monitoring_name_servers | length }}"
   regions: "{{ monitoring_hosts | map(attribute='region') | select | unique | length }}"
 __monitoring_names: "{{ monitoring_receivers | map(attribute='name') | list }}"
-# Where only one of the two is given it gets both.
+# If only one of the two receivers is defined, it gets both severities.
 __monitoring_receivers:
   critical: "{{ 'critical' if 'critical' in __monitoring_names else 'warning' if 'warning' in __monitoring_names else 'nobody' }}"
   warning: "{{ 'warning' if 'warning' in __monitoring_names else 'critical' if 'critical' in __monitoring_names else 'nobody' }}"
@@ -38,7 +38,7 @@ __monitoring_daemons:
   - unit: prometheus
     ready: "https://{{ monitoring_bind_address }}:{{ __monitoring_ports.prometheus }}/-/ready"
     startup: [/etc/default/prometheus]
-# HAProxy shows 1,550 series, and these are the ones that rules and pages ask for.
+# HAProxy exports 1,550 series. Scrape only those that rules and dashboards use.
 __monitoring_edge_metrics:
   - haproxy_backend_active_servers
   - haproxy_backend_current_sessions
@@ -48,6 +48,6 @@ __monitoring_edge_metrics:
   - haproxy_frontend_http_responses_total
   - haproxy_process_current_connections
   - haproxy_process_max_connections
-# What a drill must have made fire. ServiceDown waits for half a minute and for the next look: a service that is back by then needs nobody.
+# The alerts that a drill must trigger. ServiceDown needs 30 seconds plus the next evaluation, so a short outage does not fire it.
 __monitoring_awaited: >-
   {{ (['RegionUnseen ' ~ monitoring_away] if monitoring_away else []) + (['ServiceDown'] if monitoring_outage_seconds | float > 90 else []) }}
