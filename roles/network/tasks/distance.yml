@@ -9,7 +9,7 @@
   vars:
     __network_measured: >-
       {{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars) | map(attribute='__network_round_trips.milliseconds', default={}))) }}
-    # Empty hosts belong to an existing deployment in a runbook such as recover, and may do so with --limit.
+    # Refuse only a new deployment. In a runbook such as recover, or with --limit, empty hosts may belong to an existing one.
     __network_may_refuse: "{{ ansible_limit is undefined and lookup('ansible.builtin.env', 'HOLDFAST_RUN') == '' }}"
   run_once: true
 
