@@ -1,4 +1,4 @@
-# The old CA is trusted nowhere: its key is of no use to anybody but a thief.
+# Ends a CA rotation. No host trusts the old CA now, so keeping its key is only a risk.
 - name: Remove the old CA and its key
   ansible.builtin.file:
     path: "{{ __pki_rotation }}"

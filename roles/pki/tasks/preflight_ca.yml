@@ -1,4 +1,4 @@
-# The CA on the control machine, if there is one yet, and the one that the host trusts.
+# Checks the CA on the control machine, if it exists, and that the host trusts the same one.
 - name: Assert that the CA has both a certificate and a key, or neither
   ansible.builtin.assert:
     that: (pki_ca_file is file) == (pki_ca_key_file is file)

@@ -6,13 +6,13 @@
     label: "{{ item.name }}"
   register: __pki_installed
 
-# What a client is shown, asked from another host: a file that was replaced and a service that still holds the old one look alike from inside. The
-# certificate must be the one that was signed last, and the CA that signs now must be enough to trust it.
+# Check over the network, because a service may still hold the old certificate after its file was replaced. The served certificate must be
+# the newest one, and must verify against the signing CA alone.
 - name: Verify the served certificates from another host
   ansible.builtin.command:
     cmd: bash -euo pipefail
     stdin: |
-      # A node that wants a certificate of its clients ends the connection, and then s_client says that it failed, or not: whoever is faster.
+      # Ignore the exit code: a node that requires a client certificate closes the connection, which races with s_client.
       look() { openssl s_client -connect {{ item.address }}:{{ item.port }} -servername {{ inventory_hostname }} < /dev/null 2> /dev/null || true; }
       shown=$(look | openssl x509)
       signed='{{ __pki_installed.results[__pki_index].content | b64decode | trim }}'

@@ -20,11 +20,11 @@ __pki_settings:
   port: "{{ pki_port | int }}"
   public_names: "{{ pki_public_names }}"
 
-# The CA that `ca` makes.
-__pki_made_file: "{{ pki_ca_file }}"
-__pki_made_key_file: "{{ pki_ca_key_file }}"
+# The files that ca.yml creates.
+__pki_new_ca_file: "{{ pki_ca_file }}"
+__pki_new_ca_key_file: "{{ pki_ca_key_file }}"
 
-# While the CA is rotated, the other one lies here: the new one until it signs, then the old one until it is trusted no more.
+# Holds the non-signing CA during a rotation: first the new one, then the old one until it is no longer trusted.
 __pki_rotation: "{{ pki_ca_key_file | dirname }}/rotation"
 __pki_stage_reached: "{{ 'accept' if (__pki_rotation ~ '/new.pem') is file else 'use' if (__pki_rotation ~ '/old.pem') is file else '' }}"
 __pki_ca_steps:
