@@ -135,11 +135,11 @@ def _majority(backups: list[Backup], regions: Mapping[str, Record]) -> list[Back
 def _unreadable(found: Sequence[Record], without: list[str]) -> str:
     failed = [node for node in found if "problem" in node]
     problems = "; ".join(dict.fromkeys(node["problem"] for node in failed))
-    cures = list(dict.fromkeys(node["fix"][0].upper() + node["fix"][1:] + MORE_ADVICE.get(node["kind"], "") for node in failed))
+    fixes = list(dict.fromkeys(node["fix"][0].upper() + node["fix"][1:] + MORE_ADVICE.get(node["kind"], "") for node in failed))
     if len(failed) < len(found):
         hosts = dict.fromkeys([*without, *(node["host"] for node in failed)])
-        cures.append(f"To recover from the other backups, add -e without={','.join(hosts)}")
-    return f"{'. '.join(cures)}. The backups cannot be read: {problems}"
+        fixes.append(f"To recover from the other backups, add -e without={','.join(hosts)}")
+    return f"{'. '.join(fixes)}. The backups cannot be read: {problems}"
 
 
 def _no_majority(found: Sequence[Record], to: str) -> str:

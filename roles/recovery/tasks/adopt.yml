@@ -6,7 +6,7 @@
   register: __recovery_adoption
   run_once: true
   changed_when: true
-  # A node that has just loaded its data may need a moment until it is reached.
+  # A node that has just loaded its data may be briefly unreachable.
   until: __recovery_adoption.rc == 0
   retries: 5
   delay: 1

@@ -1,4 +1,4 @@
-# For playbooks: they would serve and back up half-restored nodes.
+# Stops playbooks during a recovery, because they would serve and back up half-restored nodes.
 - name: Read the recovery record
   ansible.builtin.import_tasks: read.yml
 

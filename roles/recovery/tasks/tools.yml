@@ -1,4 +1,4 @@
-# What a restore needs. No app instance, edge or timer starts, so no client and no backup sees the empty nodes.
+# Installs the tools for a restore. No app instance, edge or timer starts, so no client or backup sees the empty nodes.
 - name: Install the service's image
   ansible.builtin.include_role: {name: app, tasks_from: install}
 
