@@ -1,5 +1,5 @@
 #!/bin/sh
-# Run in a node's container: follow address $1, port $2, and wait for at most $3 seconds.
+# Runs in a node's container. Makes it a replica of $1:$2, and waits up to $3 seconds for the sync and AOF rewrite.
 info() { redis-cli --raw info replication persistence | tr -d '\r'; }
 redis-cli -e replicaof "$1" "$2" || exit 1
 end=$(($(date +%s) + $3))

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Run in a node's container: make it a primary. $1 and $2, if given: its namesake, closed, which shall follow it without a copy.
+# Runs in a node's container and promotes it. $1:$2, if given, is its fenced primary, to be demoted later without a full resync.
 # The old primary must write nothing until then, not even an expiry, and this node must have all its earlier writes.
 # swap.sh ends the pause, which can take 20 s on busy machines. The timeout only frees the old primary after a failed run.
 offset() { timeout 2 redis-cli "$@" --raw info replication | tr -d '\r' | sed -n 's/^master_repl_offset://p'; }

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Run in a node's container: its namesake $1:$2 follows it, $3:$4, if it wrote nothing since this node was made a primary; and may write again.
+# Runs in a promoted node's container ($3:$4). Makes the old primary ($1:$2) its replica if that has written nothing since the promotion,
+# then ends the write pause from promote.sh.
 info() { timeout 2 redis-cli "$@" --raw info replication | tr -d '\r'; }
 begins=$(info | sed -n 's/^second_repl_offset://p')
 if info -h "$1" -p "$2" | grep -qx "master_repl_offset:$((begins - 1))"; then

@@ -1,5 +1,5 @@
 #!/usr/bin/python
-"""Whether a node may be restarted: the nodes that are left must be a majority of confirmed voters, by what they say themselves."""
+"""Checks that a node can be restarted: the other nodes' guards must show a majority of confirmed voters."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ voting: {type: list, returned: success, description: The other nodes that vote; 
 """
 
 VOTING = ("member", "promoted")
-LOOK = """
+READ_GUARD = """
 local g = redis.call('HMGET', KEYS[1], 'state', 'region', 'node', 'region_epoch', 'membership_epoch', 'confirmed')
 for i = 1, 6 do if not g[i] then g[i] = '' end end
 g[7] = string.match(redis.call('INFO', 'server'), 'run_id:(%x+)')
@@ -47,7 +47,7 @@ return table.concat(g, ' ')
 
 
 class Said(NamedTuple):
-    """A node's guard, as it says it, and the run of its process; empty texts where there is no guard."""
+    """A node's guard fields, which are empty if it has no guard, and its Redis run ID."""
 
     state: str
     region: str
@@ -59,7 +59,7 @@ class Said(NamedTuple):
 
 
 class Verdict(NamedTuple):
-    """``why`` the node must not be restarted now, empty if it may be; the others that ``voting`` counted."""
+    """``why`` is the reason not to restart the node, or empty. ``voting`` lists the other nodes that vote."""
 
     why: str
     voting: list[str]
@@ -70,49 +70,49 @@ def read(answer: str) -> Said | None:
     return Said(*fields) if len(fields) == len(Said._fields) and fields[-1] else None
 
 
-def judge(node: str, said: Mapping[str, Said | None], confirmed: bool) -> Verdict:
-    """``said``: what every node of the region says, ``node`` too; None: it does not answer."""
-    needed = len(said) // 2 + 1
-    votes = {name: one for name, one in said.items() if one and one.state in VOTING and one.node == name}
+def judge(node: str, guards: Mapping[str, Said | None], confirmed: bool) -> Verdict:
+    """``guards`` has an entry for every node of the region, including ``node``. None means unreachable."""
+    needed = len(guards) // 2 + 1
+    votes = {name: one for name, one in guards.items() if one and one.state in VOTING and one.node == name}
     top, count = max(Counter((one.region, one.region_epoch) for one in votes.values()).items(), key=lambda i: i[1], default=(("", ""), 0))
-    over = any(one.region == top[0] and _number(one.region_epoch) > _number(top[1]) for one in said.values() if one)
-    if count < needed or over:  # no majority votes with this node either
-        silent = [name for name, one in said.items() if one is None and name != node]
-        enough = len(said) - 1 - len(silent) >= needed
-        return Verdict("" if enough else "; ".join(f"{name} is unreachable" for name in silent), [])
-    able = {n: one for n, one in votes.items() if n != node and (one.region, one.region_epoch) == top}
-    able = {n: one for n, one in able.items() if not confirmed or one.confirmed in (one.run_id, "")}
+    superseded = any(one.region == top[0] and _number(one.region_epoch) > _number(top[1]) for one in guards.values() if one)
+    if count < needed or superseded:  # there is no quorum even with this node
+        unreachable = [name for name, one in guards.items() if one is None and name != node]
+        enough = len(guards) - 1 - len(unreachable) >= needed
+        return Verdict("" if enough else "; ".join(f"{name} is unreachable" for name in unreachable), [])
+    eligible = {n: one for n, one in votes.items() if n != node and (one.region, one.region_epoch) == top}
+    eligible = {n: one for n, one in eligible.items() if not confirmed or one.confirmed in (one.run_id, "")}
     # While the membership epoch is being raised, nobody votes until it is the same on a majority.
-    epochs = Counter(one.membership_epoch for one in able.values())
-    voting = [n for n, one in able.items() if one.membership_epoch == max(epochs, key=lambda epoch: epochs[epoch])]
+    epochs = Counter(one.membership_epoch for one in eligible.values())
+    voting = [n for n, one in eligible.items() if one.membership_epoch == max(epochs, key=lambda epoch: epochs[epoch])]
     if len(voting) >= needed:
         return Verdict("", voting)
-    return Verdict("; ".join(_why_not(n, one, top, n in able) for n, one in said.items() if n not in (node, *voting)), voting)
+    return Verdict("; ".join(_why_not(n, one, top, n in eligible) for n, one in guards.items() if n not in (node, *voting)), voting)
 
 
 def _number(text: str) -> int:
     return int(text) if text.isdecimal() else 0
 
 
-def _why_not(name: str, said: Said | None, top: tuple[str, str], able: bool) -> str:
-    if said is None:
+def _why_not(name: str, guard: Said | None, top: tuple[str, str], eligible: bool) -> str:
+    if guard is None:
         return f"{name} is unreachable"
-    if not said.state:
+    if not guard.state:
         return f"{name} has no guard"
-    if said.node != name or said.region != top[0]:
-        return f"{name} identifies as {said.node} of region {said.region}"
-    if said.state not in VOTING:
-        return f"{name} does not vote: it is {said.state}"
-    if said.region_epoch != top[1]:
-        return f"{name} is at region epoch {said.region_epoch}, the others at {top[1]}"
-    if able:
-        return f"{name} is at membership epoch {said.membership_epoch}, unlike the others"
+    if guard.node != name or guard.region != top[0]:
+        return f"{name} identifies as {guard.node} of region {guard.region}"
+    if guard.state not in VOTING:
+        return f"{name} does not vote: it is {guard.state}"
+    if guard.region_epoch != top[1]:
+        return f"{name} is at region epoch {guard.region_epoch}, the others at {top[1]}"
+    if eligible:
+        return f"{name} is at membership epoch {guard.membership_epoch}, unlike the others"
     return f"{name} has restarted and is not confirmed yet"
 
 
-def ask(through: str, where: list[str]) -> Said | None:
-    """None: it does not answer, for whatever reason."""
-    command = ["docker", "exec", through, "timeout", "3", "redis-cli", "-e", "--raw", *where, "eval", LOOK, "1", "holdfast:guard"]
+def read_guard(through: str, where: list[str]) -> Said | None:
+    """Reads one node's guard from the container ``through``. Returns None on any failure."""
+    command = ["docker", "exec", through, "timeout", "3", "redis-cli", "-e", "--raw", *where, "eval", READ_GUARD, "1", "holdfast:guard"]
     try:
         done = subprocess.run(command, capture_output=True, text=True, timeout=10)
     except subprocess.TimeoutExpired:
@@ -120,10 +120,10 @@ def ask(through: str, where: list[str]) -> Said | None:
     return read(done.stdout) if done.returncode == 0 else None
 
 
-def look(node: str, others: list[dict[str, str]]) -> dict[str, Said | None]:
+def read_guards(node: str, others: list[dict[str, str]]) -> dict[str, Said | None]:
     where: dict[str, list[str]] = {node: []} | {other["name"]: ["-h", other["address"], "-p", str(other["port"])] for other in others}
     with ThreadPoolExecutor(max_workers=min(16, len(where))) as pool:
-        return dict(zip(where, pool.map(lambda options: ask(node, options), where.values()), strict=True))
+        return dict(zip(where, pool.map(lambda options: read_guard(node, options), where.values()), strict=True))
 
 
 def main() -> None:
@@ -138,7 +138,7 @@ def main() -> None:
     )
     p = module.params
     end = time.monotonic() + p["seconds"]
-    while (verdict := judge(p["node"], look(p["node"], p["others"]), p["confirmed"])).why and time.monotonic() < end:
+    while (verdict := judge(p["node"], read_guards(p["node"], p["others"]), p["confirmed"])).why and time.monotonic() < end:
         time.sleep(1)
     if verdict.why:
         module.fail_json(

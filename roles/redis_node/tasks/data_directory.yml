@@ -1,6 +1,6 @@
 # A node that has run on this host is recorded outside its data directory. If the record is there and the data is
 # not, something is wrong (a disk not mounted, a directory removed), and a node that starts empty would forget
-# acknowledged writes. So nothing is made up here; the operator decides.
+# acknowledged writes. So this fails instead of recreating the directory, and the operator decides.
 - name: Check whether the node has run on this host
   ansible.builtin.stat:
     path: "/etc/holdfast/redis/{{ node.name }}/recorded"

@@ -5,9 +5,9 @@
   loop: "{{ redis_node_nodes }}"
   loop_control:
     label: "{{ item.name }}"
-  register: __redis_node_namesake_parts
+  register: __redis_node_remote_roles
   changed_when: false
-  failed_when: (__redis_node_namesake_parts.stdout_lines | default([]) + ['']) | first != 'master'
+  failed_when: (__redis_node_remote_roles.stdout_lines | default([]) + ['']) | first != 'master'
 
 - name: Set the replication role to replica
   ansible.builtin.set_fact:
@@ -31,7 +31,7 @@
       - "{{ __redis_node_namesakes[item.node].address }}"
       - "{{ __redis_node_namesakes[item.node].port }}"
       - "{{ redis_node_sync_timeout_seconds | int }}"
-  loop: "{{ __redis_node_everywhere }}"
+  loop: "{{ __redis_node_play_nodes }}"
   loop_control:
     label: "{{ item.host }}: {{ item.node }}"
     break_when: __redis_node_followed is failed

@@ -1,11 +1,12 @@
-# The nodes that are named stop, and stay stopped across a reboot, until `docker start`. Their data stays. Not while the others are no majority without them.
+# Stops the nodes in redis_node_only, unless that would lose quorum. They keep their data and stay stopped, even across a reboot, until
+# `docker start`.
 - name: Check quorum without each node
   ansible.builtin.include_tasks: majority.yml
   loop: "{{ redis_node_nodes | selectattr('name', 'in', redis_node_only) }}"
   loop_control:
     loop_var: node
     label: "{{ node.name }}"
-  # A follower serves nobody.
+  # Replicas are not part of a quorum.
   when: (__redis_node_roles | default({}))[node.name] | default('primary') == 'primary'
 
 - name: Stop the nodes

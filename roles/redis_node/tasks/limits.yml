@@ -1,15 +1,15 @@
-# What a node may hold and its container may use changes while it runs.
+# Applies maxmemory and the containers' resource limits without a restart.
 - name: Read maxmemory
   ansible.builtin.command: docker exec {{ item.name }} redis-cli -e --raw config get maxmemory
   loop: "{{ redis_node_nodes }}"
   loop_control:
     label: "{{ item.name }}"
-  register: __redis_node_holds
+  register: __redis_node_maxmemory
   changed_when: false
 
 - name: Set maxmemory
   ansible.builtin.command: docker exec {{ item.item.name }} redis-cli -e config set maxmemory {{ __redis_node_data_bytes }}
-  loop: "{{ __redis_node_holds.results | rejectattr('stdout_lines.1', 'eq', __redis_node_data_bytes | string) }}"
+  loop: "{{ __redis_node_maxmemory.results | rejectattr('stdout_lines.1', 'eq', __redis_node_data_bytes | string) }}"
   loop_control:
     label: "{{ item.item.name }}"
   changed_when: true
@@ -19,15 +19,15 @@
   loop: "{{ redis_node_nodes }}"
   loop_control:
     label: "{{ item.name }}"
-  register: __redis_node_uses
+  register: __redis_node_limits
   changed_when: false
 
-# With the memory goes that for swap, of which Docker gives as much again.
+# --memory-swap must change with --memory. Docker's default is twice the memory.
 - name: Update the containers' resource limits
   ansible.builtin.command: >-
     docker update --cpus {{ redis_node_cpus }} --memory {{ __redis_node_container_bytes }} --memory-swap {{ __redis_node_container_bytes | int * 2 }}
     {{ item.item.name }}
-  loop: "{{ __redis_node_uses.results | rejectattr('stdout', 'eq', __redis_node_wanted) }}"
+  loop: "{{ __redis_node_limits.results | rejectattr('stdout', 'eq', __redis_node_wanted) }}"
   loop_control:
     label: "{{ item.item.name }}"
   vars:

@@ -1,6 +1,8 @@
-# Who is primary is what the nodes say. Where a node does not run, its record says it; where there is none yet, the inventory.
-# Gives the facts __redis_node_roles: {node: primary|replica}, __redis_node_serving: [{epoch, region}], the regions that the nodes' guards know to serve,
-# __redis_node_voting, the host's nodes that say that they vote, and __redis_node_unused: whether nobody relies on them yet.
+# Reads the state of the host's nodes, and sets:
+#   __redis_node_roles    {node: primary|replica}: live, else recorded, else the inventory's default
+#   __redis_node_serving  [{epoch, region}]: the active region according to each node's guard
+#   __redis_node_voting   the nodes that vote
+#   __redis_node_unused   whether none of the nodes has been in use yet
 - name: Read the live replication roles
   ansible.builtin.command: docker exec {{ item.name }} redis-cli --raw role
   loop: "{{ redis_node_nodes }}"
@@ -8,7 +10,7 @@
     label: "{{ item.name }}"
   register: __redis_node_live
   changed_when: false
-  # A node that does not run is no failure here: 1 from Docker, 2 where there is no Docker yet.
+  # Tolerate a stopped node (1) and a host without Docker (2).
   failed_when: __redis_node_live.rc not in [0, 1, 2]
   check_mode: false
 
@@ -24,7 +26,7 @@
 
 - name: Determine each node's replication role
   ansible.builtin.set_fact:
-    __redis_node_roles: "{{ dict(redis_node_nodes | map(attribute='name') | zip(__redis_node_parts)) }}"
+    __redis_node_roles: "{{ dict(redis_node_nodes | map(attribute='name') | zip(__redis_node_detected_roles)) }}"
 
 - name: Read the nodes' guards
   ansible.builtin.command: docker exec {{ item.name }} redis-cli --raw hmget holdfast:guard region_epoch region state
@@ -33,7 +35,7 @@
     label: "{{ item.name }}"
   register: __redis_node_guards
   changed_when: false
-  # As above.
+  # Tolerate a stopped node (1) and a host without Docker (2).
   failed_when: __redis_node_guards.rc not in [0, 1, 2]
   check_mode: false
 

@@ -4,7 +4,7 @@
     cmd: |
       set -eu
       last=$(docker exec {{ item.0.name | quote }} redis-cli --raw hget holdfast:ap seq)
-      # Incarnation, sequence number, and when it was caught up; nothing from one that does not answer.
+      # The record holds the incarnation, sequence number and catch-up time. Skip an unreachable peer.
       record=$(docker exec {{ item.0.name | quote }} timeout 3 redis-cli -e -h {{ item.1.address | quote }} -p {{ item.1.port }} \
         --raw hget holdfast:peers {{ item.0.name | quote }}) || exit 0
       set -- $record
@@ -18,7 +18,7 @@
   until: __redis_node_passed_on.rc == 0
   retries: 60
   delay: 1
-  failed_when: false  # the next task says who lacks what
+  failed_when: false  # the next task reports the peers that lag
   when: not ansible_check_mode
 
 - name: Assert that no AP write is unreplicated

@@ -1,4 +1,4 @@
-# Whatever they followed: from their next start on the host's nodes are primaries.
+# Records the host's nodes as primaries, which takes effect at their next start.
 - name: Set the replication role to primary
   ansible.builtin.set_fact:
     __redis_node_roles: "{{ dict(redis_node_nodes | map(attribute='name') | product(['primary'])) }}"

@@ -1,4 +1,4 @@
-# Makes this host's nodes primaries. What they may then answer is decided by their guards: see `holdfast region promote`.
+# Makes this host's nodes primaries. Their guards still decide whether they serve: see `holdfast region promote`.
 - name: Persist the role first, so that a restart cannot undo it
   ansible.builtin.import_tasks: primaries.yml
 

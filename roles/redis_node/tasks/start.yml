@@ -1,6 +1,6 @@
 - name: Check quorum before restarting the node
   ansible.builtin.import_tasks: majority.yml
-  # A follower serves nobody, and a node goes on running while another one is started beside it.
+  # Quorum is at risk only if the node is a primary and Compose will change its container.
   when: __redis_node_roles[node.name] == 'primary' and node.name in __redis_node_plan.actions | to_json
 
 - name: Start the node and wait until it is healthy

@@ -21,7 +21,7 @@
   changed_when: "'follows' in __redis_node_swapped.stdout_lines"
   failed_when: __redis_node_swapped.rc not in [0, 1, 126, 137]
 
-# At once, as the run may end before `follow`: a node that started as a primary then would hold the other region's data and follow nobody.
+# Persist this now, because the run may end before follow.yml. A node would then restart as a primary with the other region's data.
 - name: Write the demoted nodes' replication configuration
   ansible.builtin.lineinfile:
     path: "/etc/holdfast/redis/{{ item.item.name }}/replication.conf"

@@ -1,4 +1,4 @@
-# Passwords change without a restart: a running node loads its users anew, and whoever is connected stays so.
+# Changes passwords without a restart: running nodes reload their ACLs and keep existing connections.
 - name: Write the ACL files
   ansible.builtin.template:
     src: users.acl.j2
@@ -30,8 +30,8 @@
   failed_when: __redis_node_users_loaded.rc not in [0, 1]
   check_mode: false
 
-# Always, as somebody may have changed them in the node itself. Before the operator's password, which redis-cli reads, becomes the new one; after it, should
-# an earlier run have been interrupted in between.
+# Always reload, in case the ACLs were edited at runtime. Do so before replacing the operator password that redis-cli reads. A later task
+# retries with the new password, in case an earlier run was interrupted in between.
 - name: Reload the ACLs on running nodes
   ansible.builtin.command:
     argv: [docker, exec, "{{ item.0.name }}", sh, -c, "{{ __redis_node_load_users }}"]
@@ -63,7 +63,7 @@
     label: "{{ item.item.0.name }}"
   changed_when: true
 
-# What it will follow with next time; a link that is up stays up. By standard input (-x): arguments can be seen, and would be taken apart.
+# Applies to the next connection; an established link stays up. -x reads stdin, because arguments are visible and would be split.
 - name: Set the replication password on running nodes
   ansible.builtin.command:
     cmd: docker exec --interactive {{ item.0.name }} redis-cli -x config set masterauth
