@@ -1,4 +1,4 @@
-"""What an edit of the inventory must not change: of which nodes majorities are counted, and whose region a host's data is."""
+"""Rejects inventory edits that would change the quorum membership, or the region that a host's data belongs to."""
 
 from __future__ import annotations
 
@@ -16,37 +16,38 @@ Hosts = dict[str, dict[str, Any]]
 
 
 def _known(hosts: Hosts, given: list[str]) -> tuple[list[str], str]:
-    """(the region's nodes, who says so); none before the first deploy.
+    """Returns the region's deployed nodes, and the source of that list. It is empty before the first deployment.
 
-    The latest guard has them recorded. Nodes of an older release have no record: then it is what most hosts started the service with.
+    The newest guard has the list. Guards of older releases lack it, and then the most common list in the hosts' app settings is used.
     """
     guards = [guard for host in hosts.values() for guard in host["said"]["guards"].values() if guard.get("nodes")]
     if guards:
         latest = max(guards, key=lambda guard: (guard["region_epoch"], guard["membership_epoch"]))
         return latest["nodes"], "according to their guards"
     lists = Counter(tuple(host["said"]["nodes"]) for host in hosts.values() if host["said"]["nodes"])
-    # Of two that are as frequent, the inventory's: the other one is that of hosts that missed a run.
+    # On a tie, prefer the inventory's list: the other comes from hosts that missed a run.
     commonest = max(lists, key=lambda one: (lists[one], list(one) == given), default=())
     return list(commonest), "according to the service's settings"
 
 
-def _other_nodes(region: str, hosts: Hosts) -> list[str]:
+def _changed_nodes(region: str, hosts: Hosts) -> list[str]:
     given = sorted({node["name"] for host in hosts.values() for node in host["nodes"]})
-    held, who = _known(hosts, given)
-    more, less = sorted(set(given) - set(held)), sorted(set(held) - set(given))
-    if not held or not (more or less):
+    deployed, source = _known(hosts, given)
+    added, removed = sorted(set(given) - set(deployed)), sorted(set(deployed) - set(given))
+    if not deployed or not (added or removed):
         return []
-    said = [f"adds {', '.join(more)}"] if more else []
-    said += [f"leaves out {', '.join(less)}"] if less else []
+    changes = [f"adds {', '.join(added)}"] if added else []
+    changes += [f"leaves out {', '.join(removed)}"] if removed else []
     return [
-        f"{region}: the inventory {' and '.join(said)}; {who} the nodes are {', '.join(held)}. An edit alone cannot change membership: "
+        f"{region}: the inventory {' and '.join(changes)}; {source} the nodes are {', '.join(deployed)}. "
+        "An edit alone cannot change membership: "
         f"a quorum of the new nodes could miss acknowledged writes. Revert the nodes of {region} in regions, "
         "or run runbooks/change_zones.yml, which changes them one at a time"
     ]
 
 
 def _moved(name: str, host: dict[str, Any]) -> list[str]:
-    """A host with another region's data, or with a node that the inventory has elsewhere."""
+    """Refuses a host that holds another region's data, or runs a node that the inventory places on another host."""
     was, region = host["said"]["region"], host["region"]
     if was and was != region:
         return [
@@ -62,8 +63,8 @@ def _moved(name: str, host: dict[str, Any]) -> list[str]:
     ]
 
 
-def _left_alone(region: str, hosts: Hosts) -> list[str]:
-    """Where there is no other region, whoever can vote does so, and asks nobody whether the other one was promoted."""
+def _removed_region(region: str, hosts: Hosts) -> list[str]:
+    """Refuses to remove the other region unless this one is active: a lone region no longer checks whether the other was promoted."""
     if not any(host["said"]["peers"] and not host["others"] for host in hosts.values()):
         return []
     guards = {node: guard for host in hosts.values() for node, guard in host["said"]["guards"].items()}
@@ -80,17 +81,17 @@ def _left_alone(region: str, hosts: Hosts) -> list[str]:
 
 
 def region_edits(hosts: Hosts, changes_nodes: bool = False) -> list[str]:
-    """Cause and cure of each edit that must not be, a line each.
+    """One line with the cause and fix for each forbidden edit.
 
-    ``hosts``: by name. Of the inventory: ``region``, its ``nodes``, and ``others``, the other region's; ``said``: that of region_recorded.
-    ``changes_nodes``: the run is that of the runbook for it.
+    ``hosts`` has, by name: the inventory's ``region``, ``nodes`` and ``others`` (the other region's nodes), and ``said``, the result of
+    region_recorded. ``changes_nodes`` is true in the runbook change_zones.
     """
     if not changes_nodes and any(host["said"].get("changing") for host in hosts.values()):
         return ["A zone change is in progress. Finish or roll it back with runbooks/change_zones.yml first"]
     refusals = [line for name, host in hosts.items() for line in _moved(name, host)]
     for region in sorted({host["region"] for host in hosts.values()}):
         here = {name: host for name, host in hosts.items() if host["region"] == region and host["said"]["region"] in ("", region)}
-        refusals += ([] if changes_nodes else _other_nodes(region, here)) + _left_alone(region, here)
+        refusals += ([] if changes_nodes else _changed_nodes(region, here)) + _removed_region(region, here)
     return refusals
 
 

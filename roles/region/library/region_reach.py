@@ -1,5 +1,5 @@
 #!/usr/bin/python
-"""Asks many hosts at once whether their SSH server answers, by the way that Ansible takes."""
+"""Probes the SSH servers of many hosts in parallel, by the same route that Ansible uses."""
 
 from __future__ import annotations
 
@@ -18,8 +18,8 @@ DOCUMENTATION = """
 module: region_reach
 short_description: Which hosts answer SSH
 description:
-  - Changes nothing. All are asked at once, so hosts without power cost the timeout once.
-  - ssh says where a host is and whether it is reached through another one (ProxyJump, ProxyCommand); then ssh itself goes there.
+  - Changes nothing. Hosts are probed in parallel, so any number of dead ones cost one timeout.
+  - Addresses come from ssh's configuration. A host behind ProxyJump or ProxyCommand is probed with ssh itself.
 options:
   hosts: {type: dict, required: true, description: "Name of each host: its address, its port (0: as ssh has it), ssh's arguments."}
   seconds: {type: float, default: 2, description: How long a host may take to send the first bytes.}
@@ -31,12 +31,12 @@ RETURN = """
 answering: {type: list, returned: always, description: Names of those that answer.}
 """
 
-#: What ssh says of itself when the server has sent its first line, whatever that is: servers also answer "Not allowed at this time".
+#: ssh logs one of these on the server's first line, even if that is a refusal such as "Not allowed at this time".
 GREETED = (b"Remote protocol version", b"banner line")
 
 
-def way(address: str, port: int, arguments: Sequence[str]) -> tuple[str, int, bool]:
-    """Where ssh would connect, and whether through another host. Without ssh: as given."""
+def resolve_route(address: str, port: int, arguments: Sequence[str]) -> tuple[str, int, bool]:
+    """The address and port that ssh would use, and whether it uses a proxy. Falls back to the arguments if ssh cannot run."""
     given = ["-p", str(port)] if port else []
     try:
         done = subprocess.run(
@@ -50,7 +50,7 @@ def way(address: str, port: int, arguments: Sequence[str]) -> tuple[str, int, bo
 
 
 def greets(address: str, port: int, seconds: float) -> bool:
-    """Any bytes mean that it lives: a server that has had enough of us sends no `SSH-`."""
+    """Whether the server sends anything. One that is throttling us sends no `SSH-` banner, but is still up."""
     try:
         with socket.create_connection((address, port), timeout=seconds) as connection:
             return bool(connection.recv(4))
@@ -59,8 +59,8 @@ def greets(address: str, port: int, seconds: float) -> bool:
 
 
 def greets_ssh(address: str, port: int, arguments: Sequence[str], seconds: float) -> bool:
-    """As ``greets``, by a new connection through whatever stands between. It ends before anybody logs in."""
-    # LogLevel and not -v, which ssh would hand on to that of the jump host, whose greeting is not meant. Of each option the first counts.
+    """Like ``greets``, but over a new ssh connection through the proxy. Disconnects before authentication."""
+    # Not -v, which ssh passes on to the jump connection, whose banner would then match. An option's first value wins.
     options = ["LogLevel=DEBUG1", "BatchMode=yes", "ControlMaster=no", "ControlPath=none", "PreferredAuthentications=none"]
     command = ["ssh", *(f"-o{option}" for option in options), *arguments, *(["-p", str(port)] if port else []), address, "true"]
     process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, start_new_session=True)
@@ -72,19 +72,19 @@ def greets_ssh(address: str, port: int, arguments: Sequence[str], seconds: float
         except ProcessLookupError:
             return
 
-    patience = threading.Timer(seconds, stop)
-    patience.start()
+    timer = threading.Timer(seconds, stop)
+    timer.start()
     try:
         return any(sign in line for line in process.stderr for sign in GREETED)
     finally:
-        patience.cancel()
+        timer.cancel()
         stop()
         process.wait()
         process.stderr.close()
 
 
 def answers(address: str, port: int = 0, arguments: Sequence[str] = (), *, seconds: float = 2, seconds_through_others: float = 8) -> bool:
-    real, real_port, proxied = way(address, port, arguments)
+    real, real_port, proxied = resolve_route(address, port, arguments)
     return greets_ssh(address, port, arguments, seconds_through_others) if proxied else greets(real, real_port, seconds)
 
 
@@ -96,15 +96,15 @@ def main() -> None:
     }
     module = AnsibleModule(argument_spec=options, supports_check_mode=True)
     hosts = module.params["hosts"]
-    patience = {name: module.params[name] for name in ("seconds", "seconds_through_others")}
+    timeouts = {name: module.params[name] for name in ("seconds", "seconds_through_others")}
 
     def ask(where: list[str]) -> bool:
         address, port, *arguments = where
-        return answers(address, int(port), shlex.split(" ".join(arguments)), **patience)
+        return answers(address, int(port), shlex.split(" ".join(arguments)), **timeouts)
 
     with ThreadPoolExecutor(max_workers=max(1, min(64, len(hosts)))) as pool:
-        said = pool.map(ask, hosts.values())
-        module.exit_json(changed=False, answering=[name for name, yes in zip(hosts, said, strict=True) if yes])
+        results = pool.map(ask, hosts.values())
+        module.exit_json(changed=False, answering=[name for name, yes in zip(hosts, results, strict=True) if yes])
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 #!/usr/bin/python
-"""What a host's nodes and its service say of the regions: whose they are, and of which nodes majorities were counted so far."""
+"""Reads the deployed region and quorum membership from a host's nodes and app settings."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ DOCUMENTATION = """
 module: region_recorded
 short_description: Reads what a host's running nodes and its service know of the regions
 description:
-  - The nodes say it themselves, in their guards. What the service was started with says it where they do not, as nodes of an older release.
+  - The nodes' guards are authoritative. The app settings cover older releases, whose guards lack the membership.
   - Changes nothing, and finds nothing on a host where nothing was deployed yet.
 options:
   compose_file: {type: path, default: /opt/holdfast/app.yaml, description: The service's Compose file; asked where its container is gone.}
@@ -32,10 +32,10 @@ changing: {type: bool, returned: success, description: Whether a change of zones
 guards: {type: dict, returned: success, description: What each of the region's nodes that run here has in its guard.}
 """
 
-#: Role membership writes it.
+#: The marker of an unfinished zone change, written by role membership.
 CHANGING = Path("/etc/holdfast/changing.json")
 FIELDS = ("state", "region", "region_epoch", "membership_epoch", "nodes")
-LOOK = """
+READ_GUARD = """
 local g = redis.call('HMGET', KEYS[1], 'state', 'region', 'region_epoch', 'membership_epoch', 'nodes', 'confirmed')
 for i = 1, 6 do if not g[i] then g[i] = '' end end
 g[6] = tostring(g[6] == string.match(redis.call('INFO', 'server'), 'run_id:(%x+)'))
@@ -44,7 +44,7 @@ return table.concat(g, ' ')
 
 
 def said(*command: str) -> str:
-    """What a command prints; '' where it fails, does not end, or is not there."""
+    """The command's stdout, or '' if it fails, times out or is not installed."""
     try:
         done = subprocess.run(command, capture_output=True, text=True, timeout=10)
     except (OSError, subprocess.TimeoutExpired):
@@ -53,14 +53,16 @@ def said(*command: str) -> str:
 
 
 def guard(node: str) -> dict[str, object]:
-    """Empty if it has none or does not say."""
+    """The node's guard, or {} if it has none or is unreachable."""
     fields = (
-        said("docker", "exec", node, "timeout", "3", "redis-cli", "-e", "--raw", "eval", LOOK, "1", "holdfast:guard").strip("\n").split(" ")
+        said("docker", "exec", node, "timeout", "3", "redis-cli", "-e", "--raw", "eval", READ_GUARD, "1", "holdfast:guard")
+        .strip("\n")
+        .split(" ")
     )
     if len(fields) != len(FIELDS) + 1 or not fields[0]:
         return {}
-    held: dict[str, object] = dict(zip(FIELDS, fields, strict=False))
-    return held | {
+    values: dict[str, object] = dict(zip(FIELDS, fields, strict=False))
+    return values | {
         "region_epoch": int(fields[2] or 0),
         "membership_epoch": int(fields[3] or 0),
         "nodes": sorted(filter(None, fields[4].split(","))),
@@ -69,7 +71,7 @@ def guard(node: str) -> dict[str, object]:
 
 
 def settings(compose_file: str) -> dict[str, str]:
-    """With what the service was started; what it would be started with, where its container is gone."""
+    """The app container's environment, or the Compose file's settings if the container does not exist."""
     container = said("docker", "container", "inspect", "--format", "{{json .Config.Env}}", "app_cp_1")
     if container:
         return dict(item.partition("=")[::2] for item in json.loads(container))
@@ -85,13 +87,13 @@ def names(listed: str) -> list[str]:
 
 def main() -> None:
     module = AnsibleModule(argument_spec={"compose_file": {"type": "path", "default": "/opt/holdfast/app.yaml"}}, supports_check_mode=True)
-    held = settings(module.params["compose_file"])
-    nodes, peers = names(held.get("NODES", "")), names(held.get("PEER_NODES", ""))
+    values = settings(module.params["compose_file"])
+    nodes, peers = names(values.get("NODES", "")), names(values.get("PEER_NODES", ""))
     containers = said("docker", "ps", "--format", "{{.Names}}").split() if nodes else []
     running = [node for node in nodes if node in containers]
     with ThreadPoolExecutor(max_workers=8) as pool:
         guards = dict(zip(running, pool.map(guard, running), strict=True))
-    module.exit_json(changed=False, region=held.get("REGION", ""), nodes=nodes, peers=peers, guards=guards, changing=CHANGING.exists())
+    module.exit_json(changed=False, region=values.get("REGION", ""), nodes=nodes, peers=peers, guards=guards, changing=CHANGING.exists())
 
 
 if __name__ == "__main__":

@@ -8,7 +8,7 @@
   changed_when: false
   failed_when: __region_compared.rc not in [0, 4]
   run_once: true
-  # Followers hold nothing of their own, nor does one that was started as a primary on what it had copied.
+  # Only this region's own primaries can have unreplicated writes. Exclude replicas, and primaries that hold the other region's data.
   when: >-
     __region_seen.nodes.values() | selectattr('role', 'defined') | selectattr('role', 'eq', 'primary')
     | rejectattr('region', 'eq', region_other) | length > 0

@@ -13,9 +13,9 @@
     quiet: true
   run_once: true
   vars:
-    __region_copies: >-
+    __region_replicas: >-
       {{ __region_seen.peers | dict2items | selectattr('value.link', 'defined') | selectattr('value.link', 'eq', 'up') | map(attribute='key') }}
-    __region_unseen: "{{ __region_seen.peers.keys() | difference(__region_copies) | sort }}"
+    __region_unseen: "{{ __region_seen.peers.keys() | difference(__region_replicas) | sort }}"
 
 - name: Fence the region until its replicas have caught up
   run_once: true
@@ -43,12 +43,12 @@
         - name: Fail with the region still fenced
           ansible.builtin.fail:
             msg: >-
-              {{ region }} STILL REFUSES ALL CLIENTS: it is fenced at region epoch {{ region_epoch }}, and nothing was switched. {{ __region_why }}
+              {{ region }} STILL REFUSES ALL CLIENTS: it is fenced at region epoch {{ region_epoch }}, and nothing was switched. {{ __region_error }}
               {{ __region_unfenced.stderr_lines | default([]) | join(' ') }} If {{ region_other }} has not been promoted, lift the fence on a host in
               {{ region }}: holdfast region unfence --epoch {{ region_epoch }} --confirm {{ region }}
 
     - name: Fail without switching over
       ansible.builtin.fail:
         msg: >-
-          {{ __region_why }} Nothing was switched, and {{ region }} is serving{{ '' if __region_unwritten else ' again' }}.
+          {{ __region_error }} Nothing was switched, and {{ region }} is serving{{ '' if __region_unwritten else ' again' }}.
           {{ __region_unfenced.stderr_lines | default([]) | join(' ') }} Fix the cause, and run again once every replica lags by less than a second.

@@ -1,4 +1,4 @@
-# The newest version of each key is on all nodes of this region that answer, but for what `holdfast compare` names. Clients go on meanwhile.
+# Writes each key's newest version to all reachable nodes of this region, while it serves. `holdfast compare` lists any exceptions.
 - name: Write the newest versions to the nodes that lack them
   holdfast_command:
     argv: "{{ __region_compare + ['--heal'] }}"

@@ -1,4 +1,4 @@
-# Compares again: all nodes of this region were read, and nothing is left that healing would have put right.
+# Verifies heal.yml: every node of the region is readable, and no repairable difference remains.
 - name: Compare the nodes again
   ansible.builtin.import_tasks: differences.yml
 

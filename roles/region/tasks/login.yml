@@ -1,13 +1,14 @@
-# Whether SSH lets somebody into region_login_host, from the control machine: its key is compared as ever, and nothing is accepted. Needs no host that answers.
+# Checks from the control machine that region_login_host accepts SSH and has a known host key. Never adds a key to known_hosts, and needs no
+# reachable host.
 - name: Read the host's SSH handshake
   ansible.builtin.command:
     cmd: >-
       ssh -oBatchMode=yes -oConnectTimeout=10 -oControlMaster=no -oControlPath=none -oPreferredAuthentications=none
-      {{ __region_ways[0][2] }} {{ '-p ' ~ __region_ways[0][1] if __region_ways[0][1] else '' }} {{ __region_ways[0][0] | quote }} true
-  vars: {__region_asked: ["{{ region_login_host }}"]}
+      {{ __region_ssh_routes[0][2] }} {{ '-p ' ~ __region_ssh_routes[0][1] if __region_ssh_routes[0][1] else '' }} {{ __region_ssh_routes[0][0] | quote }} true
+  vars: {__region_ssh_hosts: ["{{ region_login_host }}"]}
   register: __region_greeting
   changed_when: false
-  failed_when: false  # nobody gets in without a key; the next task reads how far it came
+  failed_when: false  # no login key is offered, so ssh fails; the next task checks at which step
   check_mode: false
   delegate_to: localhost
   become: false

@@ -3,24 +3,24 @@
   holdfast_command:
     argv: "{{ __region_open }}"
     timeout_seconds: 60
-  register: __region_open_said
+  register: __region_open_run
   changed_when: false
   check_mode: false
-  failed_when: false  # the next task says what failed, and the cure
+  failed_when: false  # the next task reports the error
   run_once: true
 
 - name: Check that the plan could be read
   ansible.builtin.assert:
-    that: __region_open_said.rc in [0, 6]
+    that: __region_open_run.rc in [0, 6]
     fail_msg: >-
-      `holdfast region open` failed on {{ inventory_hostname }}: {{ __region_open_said.stderr_lines | default([], true) | last | default('no output', true) }}.
+      `holdfast region open` failed on {{ inventory_hostname }}: {{ __region_open_run.stderr_lines | default([], true) | last | default('no output', true) }}.
       Nothing was changed. If the service there is too old to have this command, upgrade it with `holdfast-deploy zones -i INVENTORY`, then run again.
     quiet: true
   run_once: true
 
 - name: Parse the plan
   ansible.builtin.set_fact:
-    __region_opening: "{{ __region_open_said.stdout | from_json }}"
+    __region_opening: "{{ __region_open_run.stdout | from_json }}"
 
 - name: Show the state of both regions
   ansible.builtin.debug:

@@ -1,4 +1,4 @@
-# Whether each host is reached by a new connection, for roles that change who gets in: __region_answers.answering holds it or nothing.
+# Probes each host over a new SSH connection, for roles that change access. __region_answers.answering lists the host on success.
 - name: Check that the host accepts a new SSH connection
   ansible.builtin.import_tasks: answers.yml
-  vars: {__region_asked: ["{{ inventory_hostname }}"], __region_patience_seconds: 15}
+  vars: {__region_ssh_hosts: ["{{ inventory_hostname }}"], __region_ssh_seconds: 15}

@@ -1,12 +1,12 @@
-# Of which nodes majorities are counted is part of the data, and so is whose region a host serves. The nodes have it recorded; an inventory that says
-# something else is refused here, before anything is touched. Nothing is recorded before the first deploy, and nodes that are down are spoken for by the others.
+# The nodes store the quorum membership and each host's region. This rejects an inventory that contradicts them, before any change. Nothing
+# is stored before the first deployment. If a node is down, the other nodes' records are used.
 - name: Read the deployed region membership
   region_recorded:
   register: __region_recorded
 
 - name: Combine it with the inventory
   ansible.builtin.set_fact:
-    __region_told:
+    __region_report:
       region: "{{ region }}"
       nodes: "{{ region_nodes }}"
       others: "{{ region_other_nodes }}"

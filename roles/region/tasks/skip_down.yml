@@ -2,7 +2,7 @@
 - name: Probe the hosts in parallel
   ansible.builtin.import_tasks: answers.yml
   run_once: true
-  vars: {__region_asked: "{{ __region_probed }}", __region_patience_seconds: "{{ region_probe_timeout_seconds | int }}"}
+  vars: {__region_ssh_hosts: "{{ __region_probed }}", __region_ssh_seconds: "{{ region_probe_timeout_seconds | int }}"}
 
 - name: Skip the hosts that are down
   region_unreachable:

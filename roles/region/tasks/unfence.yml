@@ -3,5 +3,5 @@
   holdfast_command:
     argv: [region, unfence, "--epoch={{ region_epoch | int }}"]
   register: __region_unfenced
-  # 3: it serves again, but for a node that must be healed; the output names it.
+  # 3: the region is active again, but the node named in the output needs repair.
   failed_when: __region_unfenced.rc not in [0, 3]

@@ -1,5 +1,5 @@
 __region_fence: [region, fence, "--epoch={{ region_epoch | int }}", "--reason={{ region_reason }}"]
-# Clients wait meanwhile, and a host that hangs must not keep them waiting.
+# Short, so that a hung host does not prolong the outage.
 __region_fence_seconds: 20
 __region_open_plan: [region, open]
 __region_open: >-
@@ -10,9 +10,9 @@ __region_compare: >-
 __region_promote: >-
   {{ ['region', 'promote', '--epoch', region_epoch | int | string, '--reason=' ~ region_reason] + (['--claim'] if region_claims | bool else [])
      + region_without | map('regex_replace', '^', '--without=') }}
-# Who is asked whether SSH answers; and for each the address, the port (0: as ssh has it) and what Ansible gives ssh beside them.
-__region_asked: "{{ ansible_play_hosts }}"
-__region_patience_seconds: 2
+# The hosts to probe for SSH. __region_ssh_routes has [address, port (0: ssh's default), Ansible's ssh options] for each.
+__region_ssh_hosts: "{{ ansible_play_hosts }}"
+__region_ssh_seconds: 2
 # For skip_down. Other kinds of connection cannot be probed.
 __region_wanted: "{{ ansible_play_hosts | union(region_probe_hosts) }}"
 __region_probed: >-
@@ -20,9 +20,9 @@ __region_probed: >-
      | selectattr(1, 'search', 'ssh$') | map('first') | list }}
 __region_down: "{{ __region_probed | difference(__region_answers.answering) }}"
 __region_local_nodes: "{{ region_nodes | selectattr('host', 'eq', inventory_hostname) | map(attribute='name') | list }}"
-__region_ways: >-
+__region_ssh_routes: >-
   {%- set ways = [] -%}
-  {%- for host in __region_asked | map('extract', hostvars) -%}
+  {%- for host in __region_ssh_hosts | map('extract', hostvars) -%}
   {%- set given = [host.ansible_ssh_args | default(__region_ssh_options[0]),
                    host.ansible_ssh_common_args | default(__region_ssh_options[1]),
                    host.ansible_ssh_extra_args | default(__region_ssh_options[2]),
@@ -32,20 +32,20 @@ __region_ways: >-
   {{ ways }}
 __region_ssh_options: >-
   {{ lookup('ansible.builtin.config', 'ssh_args', 'ssh_common_args', 'ssh_extra_args', plugin_type='connection', plugin_name='ssh', wantlist=true) }}
-# Of those that reach.yml asked: who is silent.
+# The hosts that reach.yml could not reach.
 __region_unreached: "{{ ansible_play_hosts_all | difference((__region_answers | default({'answering': ansible_play_hosts_all})).answering) }}"
-# Hosts of nodes that are promoted, and that have left the run.
+# Hosts that have a node to promote, but have dropped out of the run.
 __region_absent: "{{ region_nodes | rejectattr('name', 'in', region_without) | map(attribute='host') | unique | difference(ansible_play_hosts) }}"
-# Of recorded: what must not be edited and was, of all hosts of the play.
+# For recorded.yml: the forbidden inventory edits, across all hosts of the play.
 __region_edits: >-
-  {{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, '__region_told'))) | region_edits(region_changes_nodes | bool) }}
-# Of closed: what the hosts that answer say.
-__region_all_said: >-
-  {{ ansible_play_hosts | map('extract', hostvars) | selectattr('__region_said', 'defined') | map(attribute='__region_said') | select | list }}
-# Of hand_over: whether its command ended before it wrote anything (usage or a refusal), and what it said.
+  {{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, '__region_report'))) | region_edits(region_changes_nodes | bool) }}
+# For closed.yml: the results of the hosts that responded.
+__region_open_states: >-
+  {{ ansible_play_hosts | map('extract', hostvars) | selectattr('__region_open_state', 'defined') | map(attribute='__region_open_state') | select | list }}
+# For hand_over.yml: whether the command exited before writing anything (usage error or refusal), and its error message.
 __region_unwritten: "{{ __region_handed_over.rc | default(-1) in [2, 6] }}"
-__region_why: "{{ __region_handed_over.stderr_lines | default([], true) | last | default('Fencing timed out.') }}"
-# Of login: why nobody gets in, with the cure; empty where only a key to log in with is missing, as none was offered.
+__region_error: "{{ __region_handed_over.stderr_lines | default([], true) | last | default('Fencing timed out.') }}"
+# For login.yml: why SSH fails, and the fix. "Permission denied" is not a fault, because no key was offered.
 __region_login_address: "{{ [region_login_host] | map('extract', hostvars, 'ansible_host') | first }}"
 __region_login_old: "{{ __region_greeting.stderr | regex_search('Offending \\S+ key in (.+):([0-9]+)', '\\1', '\\2') or [] }}"
 __region_login_fault: >-
