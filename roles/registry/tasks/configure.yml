@@ -26,14 +26,14 @@
     get_checksum: false
   register: __registry_file
 
-# If it does not find the user, htpasswd ends without having read the password, and whoever hands it over would meet a broken pipe: cat reads it then.
+# For an unknown user, htpasswd exits without reading the password, so cat drains stdin to prevent a broken pipe.
 - name: Verify the stored password hash
   ansible.builtin.shell:
     cmd: htpasswd -v -i /etc/docker/registry/htpasswd {{ registry_username | quote }}; known=$?; cat > /dev/null; exit $known
     stdin: "{{ registry_password }}"
   register: __registry_known
   changed_when: false
-  failed_when: false  # the next task writes a password that is not known, and reports what is wrong with htpasswd
+  failed_when: false  # on any failure the next task rewrites the hash, which also surfaces htpasswd errors
   check_mode: false
   no_log: true
   when: __registry_file.stat.exists
