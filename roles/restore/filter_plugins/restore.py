@@ -8,7 +8,7 @@ import time
 from datetime import datetime
 from typing import Any
 
-#: A snapshot bears the time of its upload, and the node was read up to so long before.
+#: A snapshot is dated by its upload. Its data may be older by up to this much.
 UPLOAD_DELAY_SECONDS = 60
 
 

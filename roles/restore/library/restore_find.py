@@ -1,5 +1,5 @@
 #!/usr/bin/python
-"""What there is to restore for each node, and whether it can be. Takes a fresh backup for a time that the backups do not reach yet."""
+"""Selects the backup to restore for each node, and checks that it can be restored. Takes a fresh backup if none is recent enough."""
 
 from __future__ import annotations
 
@@ -22,13 +22,13 @@ from ansible.module_utils.basic import AnsibleModule
 
 DOCUMENTATION = """
 module: restore_find
-short_description: Finds the backup of a node for a moment, on its host or in the repository
+short_description: Finds a node's backup for a point in time, on its host or in the repository
 description: >-
-  Changes nothing on the node. Takes a fresh backup if the moment is after the newest one; in check mode it only reports that.
+  Changes nothing on the node. Takes a fresh backup if the target time is after the newest one; in check mode it only reports that.
   Of a backup in the repository only the list of its files is read, into a directory that is removed again.
 options:
   nodes: {type: list, elements: str, required: true, description: Names of the nodes.}
-  to: {type: str, required: true, description: "A moment as 2026-05-01T10:14:59Z, newest, or nothing for an empty node."}
+  to: {type: str, required: true, description: "A time such as 2026-05-01T10:14:59Z, newest, or nothing for an empty node."}
   source: {type: str, choices: [host, repository], required: true, description: Where to look first.}
   data: {type: path, required: true, description: Directory with the nodes' data directories.}
   store: {type: path, required: true, description: Directory with the nodes' backups.}
@@ -51,26 +51,26 @@ found:
 """
 
 OWNER = 10002
-#: As `holdfast backup restore` reckons.
+#: The same disk space margin as in `holdfast backup restore`.
 SPARE_SHARE, SPARE_BYTES = 0.1, 16 * 1024 * 1024
 #: restic's exit codes.
 NO_REPOSITORY, WRONG_PASSWORD = 10, 12
-#: `systemctl start` joins a backup that is under way, which may have read the node before the moment; the next one has not.
+#: Two attempts: `systemctl start` may join a running backup that read the node before the target time.
 FRESH_BACKUPS = 2
 
 
-#: What a restore of nothing needs.
+#: The result for to=nothing, which restores an empty node.
 NOTHING = {"source": "nothing", "snapshot": "", "store": "", "moment": "", "bytes": 0, "region_epoch": 0, "copied_bytes": 0}
 
 
 class Refused(Exception):
-    def __init__(self, cause: str, cure: str) -> None:
-        super().__init__(f"{cause}. Nothing was changed. Fix: {cure}.")
-        self.cure = cure
+    def __init__(self, cause: str, fix: str) -> None:
+        super().__init__(f"{cause}. Nothing was changed. Fix: {fix}.")
+        self.fix = fix
 
 
 class TooRecent(Refused):
-    """The moment is past, but after the newest backup."""
+    """The target time is in the past, but after the newest backup."""
 
 
 def run(command: list[str]) -> subprocess.CompletedProcess[str]:
@@ -80,13 +80,13 @@ def run(command: list[str]) -> subprocess.CompletedProcess[str]:
         raise Refused(f"{command[0]} is not installed", "run playbooks/site.yml, and playbooks/backup.yml") from None
 
 
-def last_words(done: subprocess.CompletedProcess[str]) -> tuple[str, str]:
-    """Cause and cure, if it told them in a line of JSON."""
+def cause_and_fix(done: subprocess.CompletedProcess[str]) -> tuple[str, str]:
+    """The cause and fix from the command's JSON output, or else its last three lines and a generic fix."""
     for line in reversed(done.stdout.splitlines()):
         if line.startswith("{"):
-            told = json.loads(line)
-            if "why" in told:
-                return told["why"], told.get("cure", "see its log")
+            result = json.loads(line)
+            if "why" in result:
+                return result["why"], result.get("cure", "see its log")
     lines = [line for line in f"{done.stdout}\n{done.stderr}".splitlines() if line.strip()]
     return " / ".join(lines[-3:]) or f"it exited with {done.returncode} and no output", "resolve that error and run again"
 
@@ -96,13 +96,13 @@ def is_running(container: str) -> bool:
 
 
 def check_node(wanted: dict[str, Any]) -> None:
-    """The node has run here, plays the part of a primary, and nobody else restores it."""
+    """Raises Refused unless the node has a container here, is a primary, and is not already being restored."""
     node = wanted["node"]
     if run(["docker", "inspect", "--format", "{{.State.Status}}", node]).returncode != 0:
-        cure = f'run playbooks/zones.yml with --limit HOST and -e \'{{"redis_node_replace_lost": ["{node}"]}}\', then run again'
-        raise Refused(f"{node} has no container on this host", cure)
-    part = Path(wanted["records"]) / node / "role"
-    if part.exists() and part.read_text().strip() == "replica":
+        fix = f'run playbooks/zones.yml with --limit HOST and -e \'{{"redis_node_replace_lost": ["{node}"]}}\', then run again'
+        raise Refused(f"{node} has no container on this host", fix)
+    role_file = Path(wanted["records"]) / node / "role"
+    if role_file.exists() and role_file.read_text().strip() == "replica":
         raise Refused(f"{node} is a replica of the other region", "resync it with runbooks/dr_follow.yml")
     lock = Path(wanted["place"]) / f".{node}.restore.lock"
     if lock.exists():
@@ -114,16 +114,16 @@ def check_node(wanted: dict[str, Any]) -> None:
 
 
 def seconds(stamp: str) -> float:
-    """Of restic's times, which have up to nine digits of a second, and of moments."""
+    """Parses a target time or a restic timestamp (up to nanoseconds) as Unix time."""
     return datetime.fromisoformat(re.sub(r"(\.\d{1,6})\d*", r"\1", stamp)).timestamp()
 
 
-def shown(stamp: str) -> str:
+def format_time(stamp: str) -> str:
     return datetime.fromtimestamp(seconds(stamp), UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
 def choose(snapshots: list[dict[str, Any]], to: str) -> list[dict[str, Any]]:
-    """The copies worth a look, the best first: for a moment the second one made after it, as the first may have been collected before."""
+    """The candidate snapshots, best first. Prefers the second one after ``to``, because the first may hold older data."""
     ordered = sorted(snapshots, key=lambda snapshot: seconds(snapshot["time"]))
     if to == "newest":
         return ordered[-1:]
@@ -137,8 +137,8 @@ class Find:
         self.store = Path(wanted["store"]) / self.node
         self.on_host = wanted["source"] == "host" and any((self.store / "sets").glob("[0-9]*.json"))
 
-    def look(self) -> dict[str, Any]:
-        """Raises Refused."""
+    def search(self) -> dict[str, Any]:
+        """The node's entry for the result `found`. Raises Refused."""
         check_node(self.wanted)
         found: dict[str, Any] = {"node": self.node, "fresh_backup": False, **NOTHING}
         if self.to != "nothing":
@@ -147,12 +147,12 @@ class Find:
         return found | {"needed_bytes": needed, "free_bytes": shutil.disk_usage(self.wanted["data"]).free}
 
     def covering(self) -> dict[str, Any]:
-        """The backup that holds the moment; a fresh one if need be."""
+        """The backup that covers the target time. Takes a fresh one if necessary."""
         for taken in range(FRESH_BACKUPS):
             try:
                 return self.existing() | {"fresh_backup": taken > 0}
             except TooRecent as refusal:
-                self.back_up(otherwise=refusal.cure)
+                self.back_up(otherwise=refusal.fix)
                 if self.check_mode:  # the newest backup stands in for its size and epoch
                     newest = Find(self.wanted | {"to": "newest"}, check_mode=True).existing()
                     return newest | {"moment": self.to, "fresh_backup": True}
@@ -164,50 +164,50 @@ class Find:
         return {"source": "repository", **self.from_repository()}
 
     def refusal(self, newest: float) -> type[Refused]:
-        """Whether a fresh backup would help, where the backups reach until ``newest``."""
+        """TooRecent if a fresh backup would help, otherwise Refused. The existing backups end at ``newest``."""
         return TooRecent if self.to != "newest" and newest < seconds(self.to) <= time.time() else Refused
 
     def back_up(self, otherwise: str) -> None:
         """In check mode it only checks that a backup could be taken."""
         unit = ["systemctl", "start", f"holdfast-backup@{self.node}"]
-        # The unit also uploads, and may wait hours for the repository: a restore from the host's own store does without.
+        # The unit also uploads, which can block for hours. A restore from the local store only needs to collect.
         collect = ["docker", "exec", f"backup_{self.node}", "holdfast", "backup", "collect", self.node]
         collect += ["--data", f"{self.wanted['data']}/{self.node}", "--store", str(self.store)]
         if stopped := [name for name in (self.node, f"backup_{self.node}") if not is_running(name)]:
-            why, command = f"{' and '.join(stopped)} is not running", f"docker start {' '.join(stopped)} && {' '.join(unit)}"
+            reason, command = f"{' and '.join(stopped)} is not running", f"docker start {' '.join(stopped)} && {' '.join(unit)}"
         elif not self.check_mode and (done := run(collect if self.on_host else unit)).returncode != 0:
-            why, command = last_words(done)[0], " ".join(unit)
+            reason, command = cause_and_fix(done)[0], " ".join(unit)
         else:
             return
         raise Refused(
-            f"{self.to} is after the newest backup of {self.node}, and a fresh one cannot be taken: {why}",
+            f"{self.to} is after the newest backup of {self.node}, and a fresh one cannot be taken: {reason}",
             f"on this host run `{command}`, then run this again; or {otherwise}",
         )
 
     def plan(self, store: Path, mounted: Path) -> dict[str, Any]:
-        """``store``: as the container sees it below ``mounted``."""
+        """Runs `holdfast backup plan` in a container that mounts ``mounted``, which must contain ``store``."""
         command = ["docker", "run", "--rm", *self.wanted["container"], f"--volume={mounted}:{mounted}:ro", self.wanted["image"]]
         done = run([*command, "backup", "plan", "--store", str(store), "--to", self.to])
         if done.returncode != 0:
-            raise self.refusal(newest_set(store))(*last_words(done))
-        told = json.loads(done.stdout.splitlines()[-1])
-        names = [told["base"], *(f"{part['incr']}.*" for part in told["files"])]
-        files = ["sets", *(f"files/{told['line']}/{name}" for name in names if name)]
-        return {"moment": told["moment"], "bytes": told["bytes"], "region_epoch": region_epoch(store, told["moment"]), "files": files}
+            raise self.refusal(newest_set(store))(*cause_and_fix(done))
+        result = json.loads(done.stdout.splitlines()[-1])
+        names = [result["base"], *(f"{part['incr']}.*" for part in result["files"])]
+        files = ["sets", *(f"files/{result['line']}/{name}" for name in names if name)]
+        return {"moment": result["moment"], "bytes": result["bytes"], "region_epoch": region_epoch(store, result["moment"]), "files": files}
 
     def restic(self, *arguments: str) -> str:
         done = run([*self.wanted["restic"], *arguments])
         if done.returncode == WRONG_PASSWORD or "wrong password" in done.stderr:
-            cure = "set backup_repository_password to the repository's original password (kept off-site) and run playbooks/backup.yml"
-            raise Refused("the repository's password on this host is wrong", cure)
+            fix = "set backup_repository_password to the repository's original password (kept off-site) and run playbooks/backup.yml"
+            raise Refused("the repository's password on this host is wrong", fix)
         if done.returncode == NO_REPOSITORY:
             raise Refused("this host has no repository yet", "run playbooks/backup.yml; there is nothing to restore from")
         if done.returncode != 0:
-            raise Refused(f"the repository cannot be read: {last_words(done)[0]}", "check the server named in backup_repository")
+            raise Refused(f"the repository cannot be read: {cause_and_fix(done)[0]}", "check the server named in backup_repository")
         return done.stdout
 
     def from_repository(self) -> dict[str, Any]:
-        # The program that starts restic, and what it knows of the repository.
+        # The absolute paths in the command are the restic wrapper and its credentials.
         if not all(os.path.exists(word) for word in self.wanted["restic"] if word.startswith("/")):
             raise Refused(
                 f"there is no backup of {self.node} here, and no access to the repository",
@@ -221,18 +221,18 @@ class Find:
         newest = max((snapshot["time"] for snapshot in snapshots), key=seconds)
         if not (candidates := choose(snapshots, self.to)):
             raise self.refusal(seconds(newest) - 1)(
-                f"{self.to} is after the newest backup ({shown(newest)})", "choose an earlier time, or newest"
+                f"{self.to} is after the newest backup ({format_time(newest)})", "choose an earlier time, or newest"
             )
         refusal: Refused | None = None
         for snapshot in candidates:
             store = os.path.commonpath(snapshot["paths"])
-            with scratch() as place:
-                self.restic("restore", snapshot["id"], "--include", f"{store}/sets", "--target", str(place))
-                run(["chown", "-R", f"{OWNER}:{OWNER}", str(place)])
+            with scratch() as directory:
+                self.restic("restore", snapshot["id"], "--include", f"{store}/sets", "--target", str(directory))
+                run(["chown", "-R", f"{OWNER}:{OWNER}", str(directory)])
                 try:
-                    planned = self.plan(Path(f"{place}{store}"), place)
-                except Refused as why:
-                    refusal = refusal or why
+                    planned = self.plan(Path(f"{directory}{store}"), directory)
+                except Refused as error:
+                    refusal = refusal or error
                     continue
             copied = snapshot.get("summary", {}).get("total_bytes_processed", 2 * planned["bytes"])
             return {"snapshot": snapshot["id"], "store": store, "copied_bytes": copied, **planned}
@@ -241,29 +241,29 @@ class Find:
 
 
 def sets(store: Path) -> Iterator[dict[str, Any]]:
-    """What each readable backup says of itself, oldest first."""
+    """The metadata of each readable backup set, oldest first."""
     for path in sorted((store / "sets").glob("[0-9]*.json")):
         with contextlib.suppress(ValueError, IndexError):
             yield json.loads(path.read_text().splitlines()[1])
 
 
 def newest_set(store: Path) -> float:
-    return max((made.get("moment", 0) for made in sets(store)), default=0)
+    return max((backup.get("moment", 0) for backup in sets(store)), default=0)
 
 
-def region_epoch(store: Path, moment: str) -> int:
-    """What the first backup that was made at that moment or later says; 0 if it does not."""
-    for made in sets(store):
+def region_epoch(store: Path, timestamp: str) -> int:
+    """The region epoch of the first backup at or after that time, or 0 if unknown."""
+    for backup in sets(store):
         with contextlib.suppress(ValueError, KeyError, TypeError):
-            if made["moment"] >= seconds(moment):
-                return int(made["facts"]["guard"]["region_epoch"])
+            if backup["moment"] >= seconds(timestamp):
+                return int(backup["facts"]["guard"]["region_epoch"])
     return 0
 
 
 @contextlib.contextmanager
 def scratch() -> Iterator[Path]:
-    with tempfile.TemporaryDirectory(prefix="holdfast-restore-") as place:
-        yield Path(place)
+    with tempfile.TemporaryDirectory(prefix="holdfast-restore-") as directory:
+        yield Path(directory)
 
 
 def main() -> None:
@@ -274,7 +274,7 @@ def main() -> None:
     records = {"records": {"type": "path", "default": "/etc/holdfast/redis"}}
     module = AnsibleModule(argument_spec={**texts, **paths, **lists, **source, **records}, supports_check_mode=True)
     with ThreadPoolExecutor(max_workers=3) as pool:  # most of the time goes into round trips to the repository
-        searches = {node: pool.submit(Find(module.params | {"node": node}, module.check_mode).look) for node in module.params["nodes"]}
+        searches = {node: pool.submit(Find(module.params | {"node": node}, module.check_mode).search) for node in module.params["nodes"]}
     if refusals := [f"{node}: {search.exception()}" for node, search in searches.items() if isinstance(search.exception(), Refused)]:
         module.fail_json(msg=" ".join(refusals))
     found = [search.result() for search in searches.values()]

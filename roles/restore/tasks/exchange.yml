@@ -1,6 +1,6 @@
-# Puts the directory __restore_new[node] in the place of each node's data and starts the node. Two renames: whatever interrupts them, both directories
-# are there afterwards, each under one of its two names. Where the new one is gone already, an earlier run has put it in its place: that node is neither
-# stopped nor judged, as it may have been healed since; it is only started, if that run was interrupted before it did.
+# Replaces each node's data directory with __restore_new[node] and starts the node. The swap is two renames, so an interruption loses
+# neither directory. If the new directory is gone, an earlier run already swapped it in. That node may have been repaired since, so it is
+# neither stopped nor checked, only started if necessary.
 - name: Find the nodes that are not swapped yet
   ansible.builtin.stat:
     path: "{{ __restore_new[item] }}"
@@ -23,7 +23,7 @@
       new={{ __restore_new[item] | quote }} data={{ (restore_data_directory ~ '/' ~ item) | quote }}
       before="$data".before-{{ restore_run | quote }}
       test -e "$new" || exit 0
-      # Docker makes an empty one where none is (a run was interrupted between the renames): nothing to keep.
+      # After an interruption between the renames, Docker creates an empty directory, which need not be saved.
       if test -e "$data" && ! rmdir "$data" 2> /dev/null; then
         if test -e "$before"; then echo "$before already exists and will not be overwritten" >&2; exit 1; fi
         mv --no-target-directory "$data" "$before"

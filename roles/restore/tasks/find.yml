@@ -1,5 +1,5 @@
-# What a restore would use, and whether there is room for it. Changes no node. Gives the fact __restore_found: a list with, for each node, its node,
-# source (host, repository, nothing), store, snapshot, moment, bytes, region_epoch (0: not known), needed_bytes, free_bytes and fresh_backup.
+# Selects the backups to restore and checks the disk space. Changes no node. Sets __restore_found, with one entry per node: node, source
+# (host, repository or nothing), store, snapshot, moment, bytes, region_epoch (0: unknown), needed_bytes, free_bytes and fresh_backup.
 - name: Run preflight checks
   ansible.builtin.import_tasks: preflight.yml
 
@@ -10,15 +10,15 @@
     source: "{{ restore_from }}"
     data: "{{ restore_data_directory }}"
     store: "{{ restore_store_directory }}"
-    place: "{{ __restore_place }}"
+    place: "{{ __restore_staging }}"
     container: "{{ __restore_container }}"
     image: "{{ restore_image }}"
     restic: "{{ __restore_restic }}"
-  register: __restore_looked
+  register: __restore_search
 
 - name: Record the backups
   ansible.builtin.set_fact:
-    __restore_found: "{{ __restore_looked.found }}"
+    __restore_found: "{{ __restore_search.found }}"
 
 - name: Show which nodes need a fresh backup
   ansible.builtin.debug:

@@ -1,9 +1,9 @@
-# The restored directories, whole and with the right owner, beside the data. Nothing is stopped yet. Needs the fact of find.yml.
+# Stages the restored data directories next to the live ones, without stopping anything. Needs find.yml.
 - name: Stage the restored data directories
   block:
     - name: Create the staging directory
       ansible.builtin.file:
-        path: "{{ __restore_place }}"
+        path: "{{ __restore_staging }}"
         state: directory
         owner: "10002"
         group: root
@@ -11,7 +11,7 @@
 
     - name: Remove leftovers of an interrupted restore
       ansible.builtin.file:
-        path: "{{ __restore_place }}/{{ item.0.node }}{{ item.1 }}"
+        path: "{{ __restore_staging }}/{{ item.0.node }}{{ item.1 }}"
         state: absent
       loop: "{{ __restore_found | product(['', '.store']) }}"
       loop_control:
@@ -37,7 +37,7 @@
 
     - name: Create empty data directories and set permissions
       ansible.builtin.file:
-        path: "{{ __restore_place }}/{{ item.node }}"
+        path: "{{ __restore_staging }}/{{ item.node }}"
         state: directory
         owner: "10002"
         group: root
@@ -51,7 +51,7 @@
     - name: Mark the empty directories as new
       ansible.builtin.copy:
         content: ""
-        dest: "{{ __restore_place }}/{{ item.node }}/.node-new"
+        dest: "{{ __restore_staging }}/{{ item.node }}/.node-new"
         owner: "10002"
         group: root
         mode: "0600"
@@ -63,7 +63,7 @@
     - name: Write the node ID
       ansible.builtin.copy:
         content: "{{ item.node }}\n"
-        dest: "{{ __restore_place }}/{{ item.node }}/.node-id"
+        dest: "{{ __restore_staging }}/{{ item.node }}/.node-id"
         owner: "10002"
         group: root
         mode: "0600"
@@ -74,7 +74,7 @@
 
     - name: Remove the downloaded backups
       ansible.builtin.file:
-        path: "{{ __restore_place }}/{{ item.node }}.store"
+        path: "{{ __restore_staging }}/{{ item.node }}.store"
         state: absent
       loop: "{{ __restore_found | selectattr('source', 'eq', 'repository') }}"
       loop_control:
@@ -82,7 +82,7 @@
   rescue:
     - name: Remove the partly staged data
       ansible.builtin.file:
-        path: "{{ __restore_place }}/{{ item.0 }}{{ item.1 }}"
+        path: "{{ __restore_staging }}/{{ item.0 }}{{ item.1 }}"
         state: absent
       loop: "{{ restore_nodes | product(['', '.store']) }}"
       loop_control:

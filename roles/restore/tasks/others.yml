@@ -1,10 +1,10 @@
-# The region serves without these nodes: the other ones can vote and are a majority. Changes nothing.
+# Checks that the region has a quorum without restore_nodes. Changes nothing.
 - name: Read whether the other nodes have a quorum
   holdfast_command:
     argv: "{{ ['repair'] + restore_nodes + ['--suspect', '--check'] }}"
   register: __restore_others
   changed_when: false
-  failed_when: false  # the next task says what it means, and the cure
+  failed_when: false  # the next task reports the error
   check_mode: false
 
 - name: Check that the other nodes have a quorum
@@ -33,5 +33,5 @@
   loop_control:
     label: "{{ item.node }}"
   vars:
-    # Not the highest that any node shows: that may be the other region's, which was fenced at it.
+    # Not the highest epoch of any node, which may be the one at which the other region was fenced.
     __restore_epoch: "{{ (__restore_region.stdout | from_json).serving_epoch }}"

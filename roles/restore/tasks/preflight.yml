@@ -8,7 +8,7 @@
 
 - name: Check the target time
   ansible.builtin.assert:
-    that: restore_to in ['newest', 'nothing'] or restore_to is match(__restore_moment)
+    that: restore_to in ['newest', 'nothing'] or restore_to is match(__restore_time_pattern)
     fail_msg: "to is '{{ restore_to }}'. Nothing was changed. Give a UTC time such as 2026-05-01T10:14:59Z, newest, or nothing for an empty node."
     quiet: true
 

@@ -1,7 +1,7 @@
-# What make.yml has built beside the nodes' data, and nobody will exchange.
+# Discards the data that make.yml staged.
 - name: Remove the staged data
   ansible.builtin.file:
-    path: "{{ __restore_place }}/{{ item.0 }}{{ item.1 }}"
+    path: "{{ __restore_staging }}/{{ item.0 }}{{ item.1 }}"
     state: absent
   loop: "{{ restore_nodes | product(['', '.store']) }}"
   loop_control:

@@ -1,4 +1,5 @@
-# The other nodes heal these ones while the service runs, and let them vote again. Goes on by itself if this run is interrupted; started again it takes over.
+# Repairs restore_nodes from their peers and lets them vote again, while the service runs. The repair continues in the background if this
+# run is interrupted, and a new run takes it over.
 - name: Find a container for the repair
   holdfast_command: {argv: [repair, --help]}
   register: __restore_holdfast
@@ -27,11 +28,11 @@
     that: "'REPAIR_ENDED 0' in __restore_repaired.stdout_lines"
     fail_msg: >-
       {{ restore_nodes | join(', ') }} is running but does not vote: {{ __restore_why.why | default(__restore_repaired.stdout_lines[-2:] | join(' / ')) }}. The
-      region is serving without it. {{ __restore_cures[__restore_code] | default('Fix the cause and run the same command again.') }}
+      region is serving without it. {{ __restore_fixes[__restore_code] | default('Fix the cause and run the same command again.') }}
     quiet: true
   vars:
     __restore_why: >-
       {{ __restore_repaired.stdout_lines | select('search', 'REPAIR_STOPPED') | list | last | default('{}') | from_json }}
     __restore_code: "{{ __restore_repaired.stdout_lines | last | default('') | split | last | default('') }}"
-    __restore_cures: {"7": "Its data is from another region epoch: run again with -e to=nothing."}
+    __restore_fixes: {"7": "Its data is from another region epoch: run again with -e to=nothing."}
   when: not ansible_check_mode

@@ -1,10 +1,10 @@
-# The nodes run and have loaded their data. One that ends again and again is not waited for.
+# Starts the nodes and waits until they have loaded their data. Fails early if one is crash-looping.
 - name: Start the nodes
   ansible.builtin.command: docker start {{ item }}
   loop: "{{ restore_nodes }}"
   changed_when: true
 
-# 3: it ended and is started again and again.
+# Exit code 3: the container is crash-looping.
 - name: Wait for the nodes to load their data
   ansible.builtin.shell:
     cmd: |

@@ -1,5 +1,5 @@
-# Puts the data back that run restore_undo has kept; what is there now is kept as <node>.before-<this run>. The nodes forgot what was written since, so
-# they come up as recovering as well. Needs undo_find.yml.
+# Swaps back the data that the run restore_undo saved, and saves the current data as <node>.before-<this run>. The nodes then lack all later
+# writes, so they start as `recovering`. Needs undo_find.yml.
 - name: Mark the saved data as recovering
   ansible.builtin.command:
     argv: "{{ ['docker', 'run', '--rm'] + __restore_container + [restore_image, 'backup', 'mark', '--directory',

@@ -1,4 +1,4 @@
-# The inverse's preflight: the data kept by run restore_undo is there, or was put back already where that may be. Changes nothing.
+# Preflight for undo.yml: the data that the run restore_undo saved exists, or an interrupted undo has swapped it in. Changes nothing.
 - name: Run preflight checks
   ansible.builtin.import_tasks: preflight.yml
 

@@ -1,4 +1,5 @@
-# The nodes vote again, hold what the others hold, and nothing beside them was stopped. Needs find.yml or undo_find.yml of the same play.
+# Verifies that the nodes vote, have as many keys as their peers, and that no other container was stopped. Needs find.yml or undo_find.yml
+# in the same play.
 - name: Wait for the nodes to become members
   holdfast_command: {argv: [region, status]}
   register: __restore_region
@@ -19,7 +20,7 @@
       {{ (__restore_region.stdout | from_json).nodes.values() | selectattr('state', 'defined') | selectattr('state', 'eq', 'member')
          | map(attribute='membership_epoch') | list }}
 
-# The other nodes first: what comes meanwhile comes to all. Deleted keys may be collected in between, so it is looked at more than once.
+# Count the peers first, so that new keys cannot make this node seem behind. Retry, because deleted keys may be collected in between.
 - name: Check that the nodes have as many keys as their peers
   ansible.builtin.shell:
     cmd: |

@@ -1,12 +1,12 @@
-# Beside the data, on the same file system: what was made is moved to its place by renaming.
-__restore_place: "{{ restore_data_directory }}/.restore"
+# The staging directory. It is on the data's file system, so that a rename can swap the data in.
+__restore_staging: "{{ restore_data_directory }}/.restore"
 __restore_count_tries: 60
 __restore_log: /run/holdfast-restore.log
-__restore_moment: '^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}Z$'
+__restore_time_pattern: '^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}Z$'
 __restore_outdated: "{{ restore_backups | restore_outdated(restore_to) }}"
 __restore_started: !unsafe '{{.Name}} {{.State.StartedAt}}'
 
-# A container for `holdfast backup`: no network, no capabilities, the owner of the nodes' files, and behind the service in line for the processor.
+# Docker options for `holdfast backup`: no network or capabilities, the nodes' user, and a lower CPU weight than the service.
 __restore_container:
   - --pull=never
   - --network=none
@@ -21,7 +21,7 @@ __restore_container:
   - "--memory={{ restore_memory_limit_bytes | int }}b"
   - "--volume={{ restore_data_directory }}:{{ restore_data_directory }}"
 
-# The backups of a node that find.yml found in the repository are brought here first, by the program of role backup.
+# Role backup's restic wrapper, to download the backups that find.yml found in the repository.
 __restore_restic:
   - /usr/local/lib/holdfast/holdfast-restic
   - /etc/holdfast/backup/restic
