@@ -1,4 +1,4 @@
-"""What a restore of a whole region needs to know: which run it goes on with, under which epochs, and what it would undo."""
+"""Filters that plan a region restore: which run to resume, which epochs to use, and which writes it would undo."""
 
 from __future__ import annotations
 
@@ -13,18 +13,17 @@ from holdfast.nodes.guard import VOTING
 from holdfast.nodes.status import majority
 from holdfast.region.plan import has_quorum
 
-MOMENT = re.compile(r"\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}Z")
+TIMESTAMP = re.compile(r"\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}Z")
 
 
 def restore_region_unfinished(records: list[dict[str, Any]], status: dict[str, Any]) -> dict[str, Any]:
-    """The run that was begun and not ended; empty if there is none. ``records``: of all hosts of the region that gave ``status``.
+    """The record of the unfinished restore, or {}. ``records`` come from all hosts of the region that reported ``status``.
 
-    One host that says that it ended is enough: another may have been away. A run is over as well once its region votes above the
-    epoch under which that run would have it serve, or the other region at its fence or above, or these nodes follow that one: what it
-    did is of no use then.
+    A run has ended if any host says so, because others may have been down. It is also obsolete once a node votes above its target epoch, or
+    once the other region, at or above its fence epoch, votes or is replicated by these nodes.
     """
     ended = {record["run"] for record in records if record.get("ended")}
-    left = [record for record in records if record["run"] not in ended and not _over(record, status)]
+    left = [record for record in records if record["run"] not in ended and not _is_obsolete(record, status)]
     return max(left, key=_adopt, default={})
 
 
@@ -32,7 +31,7 @@ def _adopt(record: dict[str, Any]) -> int:
     return int(record.get("adopt") or int(record["fence"]) + 1)
 
 
-def _over(record: dict[str, Any], status: dict[str, Any]) -> bool:
+def _is_obsolete(record: dict[str, Any], status: dict[str, Any]) -> bool:
     def votes(node: dict[str, Any]) -> bool:
         return node.get("state") in VOTING
 
@@ -42,23 +41,23 @@ def _over(record: dict[str, Any], status: dict[str, Any]) -> bool:
     return above or any(votes(node) or (node in own and node["role"] == "replica") for node in others)
 
 
-def _own(status: dict[str, Any]) -> list[dict[str, Any]]:
+def _own_primaries(status: dict[str, Any]) -> list[dict[str, Any]]:
     return [node for node in status["nodes"].values() if node.get("role") == "primary" and node.get("region") == status["region"]]
 
 
 def restore_region_serves(status: dict[str, Any]) -> bool:
-    """Whether a majority of the nodes of the region that gave ``status`` vote, and are its own."""
+    """Whether the region that reported ``status`` has a quorum of voting nodes with its own data."""
     return has_quorum(status["nodes"], status["region"])
 
 
 def _is_adopted(node: dict[str, Any], adopt: int) -> bool:
-    """A fence that was taken back may have had that epoch as well: only ``history`` says that the data is the restored one."""
+    """Whether the node votes with the restored data. Only ``history`` proves that, because a lifted fence may have the same epoch."""
     return node["state"] in VOTING and int(node["region_epoch"]) == node.get("history") == adopt
 
 
 def _is_settled(status: dict[str, Any], adopt: int) -> bool:
-    """Promoted nodes alone say that `holdfast region adopt` was begun: it may have left one out, and then no restored key is read."""
-    members = [node for node in _own(status) if node.get("state") == "member" and int(node["region_epoch"]) == adopt]
+    """Whether `holdfast region adopt` finished. Promoted nodes only show that it began: if it missed one, no restored key is readable."""
+    members = [node for node in _own_primaries(status) if node.get("state") == "member" and int(node["region_epoch"]) == adopt]
     return restore_region_serves(status) and bool(members)
 
 
@@ -72,21 +71,27 @@ def restore_region_plan(
     abandon: str = "",
     accept_unseen: str = "",
 ) -> dict[str, Any]:
-    """``records``: of all hosts of the region; ``to`` is given, or for the inverse ``undo``, or the run to ``abandon``.
+    """Plans a restore (``to``), an ``undo`` or an ``abandon``. ``records`` come from all hosts of the region.
 
-    Returns "run", "to", "undo", "without", "abandon", "fence" and "adopt" (the two region epochs), "fenced_at" (of the run that is undone),
-    "begun"; "adopted": nodes vote under "adopt", so nothing is put back any more; "serves": they are a majority, and one is a member, so
-    that nothing is left to be adopted; "voting": nodes vote although the run began and they were not adopted; "followers" and "others":
-    the other region's nodes that follow now, and those that do not; "lines" for the operator; "refusals".
+    Besides "run", "to", "undo", "without" and "abandon", the result has:
+
+    - "fence", "adopt": the region epochs for fencing and for reactivating
+    - "fenced_at": the fence epoch of the run that is being undone
+    - "begun": this resumes an unfinished run
+    - "adopted": some node votes at the "adopt" epoch, so no more data is swapped
+    - "serves": a majority does, including a member, so reactivation is complete
+    - "voting": the run has begun, but nodes vote without having been adopted
+    - "followers", "others": the other region's nodes that are replicating, and those that are not
+    - "lines", "refusals": text for the operator
     """
     begun, wanted = restore_region_unfinished(records, status), {"to": to, "undo": undo, "without": sorted(without)}
-    # A node more may be given up on the way; one that was given up was not fenced, and may be at work again by now.
+    # A resumed run may exclude more nodes, but not fewer: an excluded node was not fenced, and may be serving again.
     same = (begun.get("to"), begun.get("undo")) == (to, undo) and set(begun.get("without", [])) <= set(without)
-    adopted = bool(begun) and any(_is_adopted(node, _adopt(begun)) for node in _own(status))
+    adopted = bool(begun) and any(_is_adopted(node, _adopt(begun)) for node in _own_primaries(status))
     serves = adopted and _is_settled(status, _adopt(begun))
     if serves and not same and not abandon:
-        begun, adopted = {}, False  # it did all that it had to: only that it ended is not written
-    voting = bool(begun) and not adopted and any(node["state"] in VOTING for node in _own(status))
+        begun, adopted = {}, False  # the earlier run finished, but did not record its end
+    voting = bool(begun) and not adopted and any(node["state"] in VOTING for node in _own_primaries(status))
     refusals = _refused_arguments(to, undo, abandon)
     if abandon and (abandon != begun.get("run") or adopted):
         refusals.append(f"abandon is '{abandon}'; {_may_abandon(begun, adopted)}")
@@ -97,13 +102,16 @@ def restore_region_plan(
         )
     if undo and not begun:
         refusals += _refused_undo(records, undo)
-    away = [name for name, node in status["nodes"].items() if not node.get("reachable") and name not in without and not begun]
-    if away:
+    unreachable = [name for name, node in status["nodes"].items() if not node.get("reachable") and name not in without and not begun]
+    if unreachable:
         refusals.append(
-            f"{', '.join(away)} is unreachable. Start it, or, if it is permanently lost, add -e without={','.join([*without, *away])}; "
+            f"{', '.join(unreachable)} is unreachable. Start it, or, if it is permanently lost, "
+            f"add -e without={','.join([*without, *unreachable])}; "
             "it must then be emptied before it returns"
         )
-    low = [name for name, node in status["nodes"].items() if node.get("reachable") and name not in without and _is_low(node, status)]
+    low = [
+        name for name, node in status["nodes"].items() if node.get("reachable") and name not in without and _has_older_epoch(node, status)
+    ]
     if low and not begun:
         refusals.append(
             f"{', '.join(low)} holds data from an older region epoch, which a restore could bring back. Empty and repair it "
@@ -137,7 +145,7 @@ def restore_region_plan(
 
 
 def _refused_unseen(status: dict[str, Any], accept_unseen: str) -> list[str]:
-    """`holdfast region adopt` asks the same, when the data was exchanged: better to know it before."""
+    """Refuses unless the other region is known to be a standby. `holdfast region adopt` checks this too, but only after the swap."""
     region, peers = status["region"], list(status["peers"].values())
     if accept_unseen not in ("", region):
         return [f"accept_unseen is '{accept_unseen}', but the region being restored is {region}"]
@@ -155,13 +163,13 @@ def _refused_unseen(status: dict[str, Any], accept_unseen: str) -> list[str]:
     ]
 
 
-def _is_low(node: dict[str, Any], status: dict[str, Any]) -> bool:
-    held = [int(other["region_epoch"]) for other in _own(status) if other["state"] in VOTING]
-    return bool(held) and node.get("region_epoch") is not None and int(node["region_epoch"]) < max(held)
+def _has_older_epoch(node: dict[str, Any], status: dict[str, Any]) -> bool:
+    epochs = [int(other["region_epoch"]) for other in _own_primaries(status) if other["state"] in VOTING]
+    return bool(epochs) and node.get("region_epoch") is not None and int(node["region_epoch"]) < max(epochs)
 
 
 def _epochs(begun: dict[str, Any], status: dict[str, Any], voting: bool, adopted: bool) -> tuple[int, int]:
-    """Above every epoch seen, until the first node shows that it was adopted: then they stay as they are."""
+    """The (fence, adopt) epochs. They are chosen above every epoch seen, and are fixed once a node has been adopted."""
     seen = int(status["epoch"])
     if not begun:
         return seen + 1, seen + 2
@@ -177,7 +185,7 @@ def _epochs(begun: dict[str, Any], status: dict[str, Any], voting: bool, adopted
 def _refused_arguments(to: str, undo: str, abandon: str) -> list[str]:
     if sum(map(bool, (to, undo, abandon))) != 1:
         return ["Give exactly one of -e to=<time>, -e undo=<run> to roll back a restore, or -e abandon=<run> to cancel an unfinished one"]
-    if to and not MOMENT.fullmatch(to):
+    if to and not TIMESTAMP.fullmatch(to):
         return [f"to is '{to}'. Give one UTC time for all nodes, such as 2026-05-01T10:14:59Z"]
     return []
 
@@ -195,13 +203,13 @@ def _arguments(record: dict[str, Any]) -> str:
 
 def _refused_undo(records: list[dict[str, Any]], undo: str) -> list[str]:
     ended = [record for record in records if record.get("ended")]
-    given_up = {record["run"] for record in ended if record.get("abandoned")}
-    known = sorted({record["run"] for record in ended} - given_up)
-    if undo not in {record["run"] for record in records} - given_up:
+    abandoned = {record["run"] for record in ended if record.get("abandoned")}
+    known = sorted({record["run"] for record in ended} - abandoned)
+    if undo not in {record["run"] for record in records} - abandoned:
         return [f"undo is '{undo}', but no such restore is recorded. Recorded: {', '.join(known) or 'none'}"]
-    back = next((record["run"] for record in ended if record["undo"] == undo), "")
-    if back:
-        return [f"Run {back} has already rolled back {undo}. To return to the state before {back}, use -e undo={back}"]
+    undone_by = next((record["run"] for record in ended if record["undo"] == undo), "")
+    if undone_by:
+        return [f"Run {undone_by} has already rolled back {undo}. To return to the state before {undone_by}, use -e undo={undone_by}"]
     return []
 
 
@@ -220,33 +228,33 @@ def _lines(region: str, wanted: dict[str, Any], run: str, adopt: int, adopted: b
 
 
 def restore_region_preview(compared: list[dict[str, Any]]) -> list[str]:
-    """A line for each node and face of what `holdfast backup compare` told: numbers only, no key."""
+    """Summarizes `holdfast backup compare` in one line per node and mode. Contains counts, but no keys."""
     lines = []
-    for told in compared:
-        for face in ("cp", "ap"):
-            found = told[face]
+    for result in compared:
+        for mode in ("cp", "ap"):
+            found = result[mode]
             newest = f"; newest write undone: {found['newest_write_undone']}" if found["newest_write_undone"] else ""
             lines.append(
-                f"{told['node']} {face.upper()}: {found['changed']} keys get an older value, {found['gone']} disappear, "
+                f"{result['node']} {mode.upper()}: {found['changed']} keys get an older value, {found['gone']} disappear, "
                 f"{found['back']} come back, {found['same']} stay{newest}"
             )
     return lines
 
 
 def restore_region_examples(compared: list[dict[str, Any]]) -> list[str]:
-    """Some of the keys, for the operator's terminal: they are users', so they stand in no record."""
-    examples = {f"{e['face']}:{e['key']} ({e['what']})" for told in compared for e in told["examples"]}
+    """Sample keys for the operator's terminal. They are user data, so they must not go into a record."""
+    examples = {f"{e['face']}:{e['key']} ({e['what']})" for result in compared for e in result["examples"]}
     return [f"for example: {', '.join(sorted(examples)[:20])}"] if examples else []
 
 
 def restore_region_followed(status: dict[str, Any], epoch: int, followers: list[str]) -> bool:
-    """Whether each of these nodes of the other region is in step with a node of the history that began with ``epoch``."""
+    """Whether all ``followers`` are connected replicas at ``epoch``, which means that they have the restored data."""
     peers = [status["peers"].get(name, {}) for name in followers]
     return all(p.get("role") == "replica" and p.get("link") == "up" and p.get("region_epoch") == int(epoch) for p in peers)
 
 
 def restore_region_fenced(statuses: list[dict[str, Any]], epoch: int) -> list[str]:
-    """The region's nodes that are fenced at ``epoch``, as one host at least has seen."""
+    """The region's nodes that at least one host sees fenced at ``epoch``."""
     seen = {
         name
         for status in statuses
@@ -257,7 +265,7 @@ def restore_region_fenced(statuses: list[dict[str, Any]], epoch: int) -> list[st
 
 
 def restore_region_lifted(statuses: list[dict[str, Any]], epoch: int) -> list[str]:
-    """The region's nodes from which the fence at ``epoch`` was taken already: it cannot be written anew, and need not be."""
+    """The region's nodes whose fence at ``epoch`` was already lifted. That fence cannot, and need not, be set again."""
     return sorted({name for status in statuses for name, node in status["nodes"].items() if _is_lifted(node, status["region"], epoch)})
 
 

@@ -1,4 +1,4 @@
-# What the nodes of both regions say of themselves: __restore_region_status.
+# Sets __restore_region_status from `holdfast region status`.
 - name: Read the status of both regions
   holdfast_command: {argv: [region, status]}
   register: __restore_region_status

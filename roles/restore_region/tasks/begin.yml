@@ -1,4 +1,4 @@
-# From here on whoever runs the runbook again goes on with this run. The record stays: the inverse needs it.
+# Records the restore, so that running the runbook again resumes it. The record is kept afterwards for an undo.
 - name: Create the directory for restore records
   ansible.builtin.file:
     path: "{{ __restore_region_records }}"

@@ -1,4 +1,4 @@
-# Keys as they were, out of what role restore has made, into files on the control machine: <restore_region_extracts>/<host>-<node>.jsonl. They hold users' data.
+# Extracts keys from the staged data to <restore_region_extracts>/<host>-<node>.jsonl on the control machine. The files hold user data.
 - name: Extract keys from the staged data
   block:
     - name: Start a temporary Redis on the staged data
@@ -7,7 +7,7 @@
     - name: Read the keys
       holdfast_command:
         service: backup_{{ item }}
-        argv: "{{ ['backup', 'extract', '--socket=' ~ __restore_region_place ~ '/' ~ item ~ '.sock',
+        argv: "{{ ['backup', 'extract', '--socket=' ~ __restore_region_staging ~ '/' ~ item ~ '.sock',
           '--face=' ~ restore_region_face, '--max-keys=' ~ restore_region_max_keys | int] + __restore_region_which }}"
       vars:
         __restore_region_which: "{{ ['--key=' ~ restore_region_key] if restore_region_key else ['--prefix=' ~ restore_region_prefix] }}"

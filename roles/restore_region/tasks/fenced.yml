@@ -1,5 +1,5 @@
-# Every node that is to be exchanged refuses, or the region goes on as it was: one that the fence did not reach would acknowledge writes until it is
-# stopped, and what is kept of it would be of no use to the inverse. Needs role region's fence.
+# Checks that every node to be restored is fenced, and lifts the fence otherwise. An unfenced node would acknowledge writes until it stops,
+# which would make its saved data useless for an undo. Needs fence.yml of role region.
 - name: Read the fence state
   ansible.builtin.import_tasks: ask.yml
 
@@ -12,17 +12,17 @@
     __restore_region_seen: "{{ ansible_play_hosts | map('extract', hostvars, '__restore_region_status') | map(attribute='stdout') | map('from_json') | list }}"
   when: not ansible_check_mode
 
-# Else a node that the fence has missed stays below the others when they serve again, and must be emptied.
+# Otherwise a missed node would stay at a lower epoch than the others, and would have to be wiped.
 - name: Complete the fence so that it can be lifted everywhere
   ansible.builtin.include_role: {name: region, tasks_from: fence}
   when: not ansible_check_mode and __restore_region_unfenced | length > 0
 
 - name: Lift the fence if it missed a node
   holdfast_command:
-    argv: "{{ ['region', 'unfence', '--epoch=' ~ restore_region_plan.fence] + __restore_region_typed }}"
+    argv: "{{ ['region', 'unfence', '--epoch=' ~ restore_region_plan.fence] + __restore_region_confirmation }}"
   register: __restore_region_reopened
   run_once: true
-  # 3: it serves, but for a node that must be healed; the output names it. 6: refused; the next task says why.
+  # 3: the region is active, but the node named in the output needs repair. 6: refused, which the next task reports.
   failed_when: __restore_region_reopened.rc not in [0, 3, 6]
   when: not ansible_check_mode and __restore_region_unfenced | length > 0
 

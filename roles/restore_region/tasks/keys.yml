@@ -1,4 +1,4 @@
-# What is wanted of which keys, and when it was; and no restore of the region is under way. Changes nothing. Needs side.yml.
+# Validates the arguments of a key restore, and checks that no region restore is in progress. Changes nothing. Needs side.yml.
 - name: Check the mode
   ansible.builtin.assert:
     that: restore_region_face in ['cp', 'ap']

@@ -1,4 +1,4 @@
-# For a rescue: what was made for this run is removed, as it is a copy of all data; and the run fails with the words of the task that failed.
+# For a rescue block: removes the staged data, which is a full copy of the users' data, then fails with the original error.
 - name: Stop the temporary Redis
   ansible.builtin.import_tasks: private_stop.yml
 

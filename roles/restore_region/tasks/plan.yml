@@ -1,5 +1,4 @@
-# What this run does, begun before or not: the fact __restore_region_plan, the same on all hosts. Refuses with a cure.
-# Changes nothing. Needs side.yml.
+# Plans a new or resumed restore, or fails with a fix. Sets the same __restore_region_plan on all hosts. Changes nothing. Needs side.yml.
 - name: Plan the restore
   ansible.builtin.set_fact:
     __restore_region_plan: >-
@@ -35,22 +34,22 @@
   loop: "{{ __restore_region_names }}"
   register: __restore_region_data
 
-# Half: caught between the two renames. What it had has its name already; the new data is still to come.
+# __restore_region_half: nodes interrupted between the two renames. Their old data is saved, but the new data is not in place.
 - name: Record the remaining nodes
   ansible.builtin.set_fact:
-    __restore_region_put: "{{ __restore_region_moved | length }}"
+    __restore_region_swap_count: "{{ __restore_region_moved | length }}"
     __restore_region_half: "{{ __restore_region_moved | difference(__restore_region_full) }}"
-    __restore_region_left: "{{ [] if __restore_region_exchanges_none else __restore_region_names | difference(__restore_region_there) }}"
+    __restore_region_left: "{{ [] if __restore_region_exchanges_none else __restore_region_names | difference(__restore_region_swapped) }}"
   vars:
     __restore_region_exchanges_none: "{{ __restore_region_plan.adopted or __restore_region_plan.abandon != '' }}"
-    __restore_region_aside: "{{ __restore_region_kept.results | selectattr('stat.exists') | map(attribute='item') | list }}"
-    __restore_region_moved: "{{ __restore_region_aside if __restore_region_plan.begun else [] }}"
+    __restore_region_saved: "{{ __restore_region_kept.results | selectattr('stat.exists') | map(attribute='item') | list }}"
+    __restore_region_moved: "{{ __restore_region_saved if __restore_region_plan.begun else [] }}"
     __restore_region_full: "{{ __restore_region_data.results | selectattr('stat.exists') | map(attribute='item') | list }}"
-    __restore_region_there: "{{ __restore_region_moved | intersect(__restore_region_full) }}"
+    __restore_region_swapped: "{{ __restore_region_moved | intersect(__restore_region_full) }}"
 
 - name: Check that swapped nodes are not mixed with voting ones
   ansible.builtin.assert:
-    that: not __restore_region_plan.voting or __restore_region_plan.abandon != '' or __restore_region_put | int == 0
+    that: not __restore_region_plan.voting or __restore_region_plan.abandon != '' or __restore_region_swap_count | int == 0
     fail_msg: >-
       Run {{ __restore_region_plan.run }} has swapped the data on {{ inventory_hostname }}, but other nodes are voting: someone has unfenced the region. Nothing
       was changed. Cancel the run with -e abandon={{ __restore_region_plan.run }}, then refill this host's non-voting nodes using runbooks/restore_node.yml with
@@ -59,15 +58,15 @@
 
 - name: Check that an abandoned run has swapped no data
   ansible.builtin.assert:
-    that: __restore_region_plan.abandon == '' or __restore_region_plan.voting or __restore_region_put | int == 0
+    that: __restore_region_plan.abandon == '' or __restore_region_plan.voting or __restore_region_swap_count | int == 0
     fail_msg: >-
       Run {{ __restore_region_plan.run }} has already swapped the data on {{ inventory_hostname }}, so it cannot be abandoned. Nothing was changed. Finish it
       with its original arguments, then roll it back with -e undo={{ __restore_region_plan.run }}.
     quiet: true
 
-# The fence is there once the first data was exchanged, on whatever host.
+# If any host has swapped data, the region is already fenced.
 - name: Decide whether to fence the region
   ansible.builtin.set_fact:
-    __restore_region_fences: "{{ __restore_region_plan.abandon == '' and not __restore_region_plan.adopted and __restore_region_all_put | int == 0 }}"
+    __restore_region_fences: "{{ __restore_region_plan.abandon == '' and not __restore_region_plan.adopted and __restore_region_swap_total | int == 0 }}"
   vars:
-    __restore_region_all_put: "{{ ansible_play_hosts | map('extract', hostvars, '__restore_region_put') | map('int') | sum }}"
+    __restore_region_swap_total: "{{ ansible_play_hosts | map('extract', hostvars, '__restore_region_swap_count') | map('int') | sum }}"

@@ -1,4 +1,4 @@
-# A private Redis without a network on each of the directories that role restore has made. End it with private_stop.yml.
+# Starts a temporary Redis, without a network, on each staged data directory. Stop it with private_stop.yml.
 - name: Read the nodes' image and memory limit
   ansible.builtin.command: docker inspect --format {{ '{{.Image}} {{.HostConfig.Memory}}' | quote }} {{ item }}
   loop: "{{ restore_region_private_nodes }}"
@@ -37,7 +37,7 @@
 - name: Start a temporary Redis on the staged data
   ansible.builtin.command:
     argv: "{{ ['docker', 'run', '--detach', '--name=restored_' ~ item.0] + __restore_region_limit + __restore_region_private
-      + [(item.1.stdout | split)[0], '--dir', __restore_region_place ~ '/' ~ item.0, '--unixsocket', __restore_region_place ~ '/' ~ item.0 ~ '.sock']
+      + [(item.1.stdout | split)[0], '--dir', __restore_region_staging ~ '/' ~ item.0, '--unixsocket', __restore_region_staging ~ '/' ~ item.0 ~ '.sock']
       + __restore_region_options }}"
   loop: "{{ restore_region_private_nodes | zip(__restore_region_run_as.results) }}"
   loop_control:
@@ -48,7 +48,7 @@
   changed_when: true
 
 - name: Wait for it to load the data
-  ansible.builtin.command: docker exec restored_{{ item }} redis-cli -e -s {{ __restore_region_place }}/{{ item }}.sock ping
+  ansible.builtin.command: docker exec restored_{{ item }} redis-cli -e -s {{ __restore_region_staging }}/{{ item }}.sock ping
   loop: "{{ restore_region_private_nodes }}"
   register: __restore_region_loaded
   changed_when: false

@@ -1,10 +1,10 @@
-# It ends by itself before it is removed: what it may have written (keys that expired) is whole then.
+# Stop gracefully before removing the container, so that any AOF writes (for expired keys) are complete.
 - name: Stop the temporary Redis
   ansible.builtin.command: docker stop --time 60 restored_{{ item }}
   loop: "{{ restore_region_private_nodes }}"
   register: __restore_region_stopped
   changed_when: true
-  # 1: there is none.
+  # 1: no such container.
   failed_when: __restore_region_stopped.rc | default(0) not in [0, 1]
 
 - name: Remove its container

@@ -1,10 +1,10 @@
-# Whether this host's region serves, or is being restored by a run that did not end: the fact __restore_region_side, "restored" or "standing_by".
-# Also __restore_region_epoch, under which it serves. Changes nothing, and refuses unless that is so of one region.
+# Sets __restore_region_side to "restored" if this host's region is active or has an unfinished restore, else to "standing_by". Also sets
+# __restore_region_epoch, the active epoch. Fails unless exactly one region qualifies. Changes nothing.
 - name: Read the records of earlier restores
   ansible.builtin.command: find {{ __restore_region_records }} -maxdepth 1 -name *.json -exec cat {} +
   register: __restore_region_read
   changed_when: false
-  # 1: there was none yet.
+  # 1: no earlier restore.
   failed_when: __restore_region_read.rc not in [0, 1]
   check_mode: false
 
@@ -17,7 +17,7 @@
       region: "{{ (__restore_region_status.stdout | from_json).region }}"
       records: "{{ __restore_region_read.stdout_lines | map('from_json') | list }}"
 
-# What one host of the region knows, all know: any of them may have been away when a run ended.
+# Merge the records of all the region's hosts, because any of them may have been down when a run ended.
 - name: Find an unfinished restore
   ansible.builtin.set_fact:
     __restore_region_unfinished: "{{ __restore_region_records_here | flatten | restore_region_unfinished(__restore_region_status.stdout | from_json) }}"

@@ -1,5 +1,5 @@
-# The other region's nodes that followed when the run began have left the old history: each is in step with a node of the new one. Redis fills them anew by
-# itself. Nodes that did not follow then cannot be waited for: they are named.
+# Waits until the standby's replicas have resynced from the restored nodes, which Redis does by itself. Nodes that were not replicating when
+# the run started are only listed.
 - name: Wait for the standby to resync
   holdfast_command: {argv: [region, status]}
   register: __restore_region_followers

@@ -1,17 +1,17 @@
 __restore_region_records: /etc/holdfast/restored
-# What role restore makes, and the socket of a private Redis on it.
-__restore_region_place: "{{ restore_region_data_directory }}/.restore"
+# Role restore's staging directory. It also holds the temporary Redis sockets.
+__restore_region_staging: "{{ restore_region_data_directory }}/.restore"
 __restore_region_names: "{{ restore_region_host_nodes | map(attribute='name') | difference(restore_region_without) }}"
-# Hosts of nodes that are to be put back, and that have left the run.
+# Hosts that have a node to restore, but have dropped out of the run.
 __restore_region_absent: >-
   {{ restore_region_nodes | rejectattr('name', 'in', restore_region_without) | map(attribute='host') | unique | difference(ansible_play_hosts) }}
-__restore_region_put_back: "{{ ['--to=' ~ restore_region_plan.to] if restore_region_plan.to else ['--fenced-at=' ~ restore_region_plan.fenced_at] }}"
-__restore_region_typed: "{{ ['--confirm=' ~ restore_region_accept_unseen] if restore_region_accept_unseen else [] }}"
-# What the next run, and the inverse, must know.
+__restore_region_target_option: "{{ ['--to=' ~ restore_region_plan.to] if restore_region_plan.to else ['--fenced-at=' ~ restore_region_plan.fenced_at] }}"
+__restore_region_confirmation: "{{ ['--confirm=' ~ restore_region_accept_unseen] if restore_region_accept_unseen else [] }}"
+# The parts of the plan that are needed to resume or undo the restore.
 __restore_region_record: >-
   {{ restore_region_plan | dict2items | selectattr('key', 'in', ['run', 'to', 'undo', 'without', 'fence', 'adopt']) | items2dict }}
 
-# As the node's own, but without a network, and gone first when memory runs out. It loads the files as a node would.
+# Options for the temporary Redis. It loads the files as a node would, but has no network and is the OOM killer's first choice.
 __restore_region_private:
   - --network=none
   - --user=10002:10002
@@ -23,7 +23,7 @@ __restore_region_private:
   - --cpus=1
   - --cpu-shares=128
   - --oom-score-adj=1000
-  - "--volume={{ __restore_region_place }}:{{ __restore_region_place }}"
+  - "--volume={{ __restore_region_staging }}:{{ __restore_region_staging }}"
   - --entrypoint=redis-server
 __restore_region_options: >-
   {{ ('--port 0 --daemonize no --appendonly yes --appendfsync always --aof-load-truncated no --aof-timestamp-enabled yes'
