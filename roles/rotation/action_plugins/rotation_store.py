@@ -59,7 +59,7 @@ KINDS = {
     "secret_key": ["app_secret_key"],
     "registry": ["registry_password"],
 }
-#: What hosts accept beside the one in use.
+#: Secrets for which hosts accept a second value during a rotation.
 OVERLAPPING = KINDS["redis"] + KINDS["secret_key"]
 TOKENS = "app_api_tokens"
 #: The one token that a vault holds in the clear. Older vaults lack it.
@@ -74,7 +74,7 @@ def random_text(length: int = 48) -> str:
 
 
 def steps(rotation: Store, wanted: str) -> tuple[list[str], str]:
-    """The stages that lead from where the rotation stands to the wanted one; or why there is no such way."""
+    """Returns the stages needed to reach `wanted`, and an error message if it cannot be reached."""
     stage, reached = rotation.get("stage", ""), rotation.get("reached", False)
     at = STAGES.index(stage) if stage else -1
     first, last = at + (1 if reached or not stage else 0), STAGES.index(wanted)
@@ -86,8 +86,8 @@ def steps(rotation: Store, wanted: str) -> tuple[list[str], str]:
     return STAGES[first : last + 1], ""
 
 
-def accept(held: Store, kinds: list[str], tokens_directory: Path) -> Store:
-    """Everything is accepted in its old and its new form; nothing new is used."""
+def accept(stored: Store, kinds: list[str], tokens_directory: Path) -> Store:
+    """The stage `accept`: generates new values. Hosts accept both, but still use the old ones."""
     variables = [name for kind in kinds if kind != "tokens" for name in KINDS[kind]]
     rotation: Store = {
         "stage": "accept",
@@ -95,47 +95,47 @@ def accept(held: Store, kinds: list[str], tokens_directory: Path) -> Store:
         "since": datetime.datetime.now(datetime.UTC).isoformat(timespec="seconds"),
         "kinds": kinds,
         "new": {name: random_text() for name in variables},
-        "retired": {name: held[name] for name in variables},
+        "retired": {name: stored[name] for name in variables},
         "tokens": {},
         "retired_tokens": {},
     }
-    after = held | {f"{name}_previous": rotation["new"][name] for name in variables if name in OVERLAPPING}
+    after = stored | {f"{name}_previous": rotation["new"][name] for name in variables if name in OVERLAPPING}
     if "tokens" in kinds:
         listed = []
-        for entry in held[TOKENS]:
+        for entry in stored[TOKENS]:
             name, token, file = entry["name"], random_text(43), tokens_directory / entry["name"]
             rotation["tokens"][name] = token
             if file.is_file() and sha256(file.read_text().strip()) == entry["sha256"]:
                 rotation["retired_tokens"][name] = file.read_text().strip()
-            elif name == drill_client(held):
-                rotation["retired_tokens"][name] = held[DRILL_TOKEN]
+            elif name == drill_client(stored):
+                rotation["retired_tokens"][name] = stored[DRILL_TOKEN]
             listed += [entry | {"sha256": sha256(token)}, entry | {"name": name + OLD}]
         after[TOKENS] = listed
     return after | {ROTATION: rotation}
 
 
-def use(held: Store) -> Store:
-    """The new values are used, the old ones still accepted."""
-    rotation = held[ROTATION]
-    after: Store = held | rotation["new"] | {f"{name}_previous": old for name, old in rotation["retired"].items() if name in OVERLAPPING}
-    if (client := drill_client(held)) in rotation["tokens"]:
+def use(stored: Store) -> Store:
+    """The stage `use`: hosts use the new values, and still accept the old ones."""
+    rotation = stored[ROTATION]
+    after: Store = stored | rotation["new"] | {f"{name}_previous": old for name, old in rotation["retired"].items() if name in OVERLAPPING}
+    if (client := drill_client(stored)) in rotation["tokens"]:
         after[DRILL_TOKEN] = rotation["tokens"][client]
     return after | {ROTATION: rotation | {"stage": "use", "reached": False}}
 
 
-def drop(held: Store) -> Store:
-    """The old values are not accepted any more. They stay in the store until it was seen that they are refused."""
-    rotation = held[ROTATION]
-    after = held | {f"{name}_previous": "" for name in rotation["new"] if name in OVERLAPPING}
+def drop(stored: Store) -> Store:
+    """The stage `drop`: hosts reject the old values. The store keeps them until that has been verified."""
+    rotation = stored[ROTATION]
+    after = stored | {f"{name}_previous": "" for name in rotation["new"] if name in OVERLAPPING}
     if "tokens" in rotation["kinds"]:
-        after[TOKENS] = [entry for entry in held[TOKENS] if not entry["name"].endswith(OLD)]
+        after[TOKENS] = [entry for entry in stored[TOKENS] if not entry["name"].endswith(OLD)]
     return after | {ROTATION: rotation | {"stage": "drop", "reached": False}}
 
 
-def drill_client(held: Store) -> str:
+def drill_client(stored: Store) -> str:
     """The name of the client whose token the runbooks use; empty if the store does not hold that token."""
-    digest = sha256(held[DRILL_TOKEN]) if DRILL_TOKEN in held else None
-    return next((str(entry["name"]).removesuffix(OLD) for entry in held.get(TOKENS, []) if entry["sha256"] == digest), "")
+    digest = sha256(stored[DRILL_TOKEN]) if DRILL_TOKEN in stored else None
+    return next((str(entry["name"]).removesuffix(OLD) for entry in stored.get(TOKENS, []) if entry["sha256"] == digest), "")
 
 
 def sha256(text: str) -> str:
@@ -147,7 +147,7 @@ def write(path: Path, text: str) -> None:
 
 
 class VaultStore:
-    """The vault's other variables are kept."""
+    """Stores the secrets in an Ansible vault, preserving its other variables."""
 
     def __init__(self, vault: Vault, names: dict[str, str]) -> None:
         self.vault, self.names = vault, names | {ROTATION: "vault_rotation", DRILL_TOKEN: DRILL_TOKEN}
@@ -158,68 +158,68 @@ class VaultStore:
         self.all = yaml.safe_load(self.vault.normalized()) or {}
         return {variable: self.all[name] for variable, name in self.names.items() if name in self.all}
 
-    def write(self, held: Store) -> None:
-        ours = {self.names[variable]: value for variable, value in held.items()}
+    def write(self, stored: Store) -> None:
+        ours = {self.names[variable]: value for variable, value in stored.items()}
         rest = {name: value for name, value in self.all.items() if name not in self.names.values()}
         self.vault.write(yaml.safe_dump(rest | ours, sort_keys=False))
 
 
 class Directory:
-    """A file for each secret; lists as JSON. What is under way counts before the files, which are written after it."""
+    """Stores one file per secret, with lists as JSON. During a rotation, a journal is written first and overrides the files."""
 
     def __init__(self, path: Path, names: dict[str, str]) -> None:
         self.path, self.names, self.journal = path, names, path / "rotation.json"
 
     def read(self) -> Store:
-        held: Store = {}
+        stored: Store = {}
         for variable, name in self.names.items():
             text = (self.path / name).read_text() if (self.path / name).is_file() else ""
-            held[variable] = json.loads(text) if name.endswith(".json") else text.strip()
-        return held | (json.loads(self.journal.read_text()) if self.journal.is_file() else {})
+            stored[variable] = json.loads(text) if name.endswith(".json") else text.strip()
+        return stored | (json.loads(self.journal.read_text()) if self.journal.is_file() else {})
 
-    def write(self, held: Store) -> None:
-        if ROTATION in held:
-            write(self.journal, json.dumps(held))
+    def write(self, stored: Store) -> None:
+        if ROTATION in stored:
+            write(self.journal, json.dumps(stored))
         for variable, name in self.names.items():
-            write(self.path / name, json.dumps(held[variable], indent=1) if name.endswith(".json") else held[variable])
-        if ROTATION not in held:
+            write(self.path / name, json.dumps(stored[variable], indent=1) if name.endswith(".json") else stored[variable])
+        if ROTATION not in stored:
             self.journal.unlink(missing_ok=True)
 
 
 def act(store: VaultStore | Directory, state: str, wanted: str, kinds: list[str], tokens_directory: Path, checking: bool) -> dict[str, Any]:
-    held = store.read()
-    before, rotation = held, held.get(ROTATION, {})
+    stored = store.read()
+    before, rotation = stored, stored.get(ROTATION, {})
     result: dict[str, Any] = {}
     if state == "read":
         result["steps"], result["wrong"] = steps(rotation, wanted)
         if not result["wrong"] and rotation and kinds and sorted(kinds) != sorted(rotation["kinds"]):
             result["wrong"] = f"A rotation of {', '.join(rotation['kinds'])} is in progress. Finish it first, without -e only."
-        by_hand = [f"{name}_previous" for name in OVERLAPPING if held.get(f"{name}_previous") and not rotation]
+        by_hand = [f"{name}_previous" for name in OVERLAPPING if stored.get(f"{name}_previous") and not rotation]
         if by_hand:
             result["wrong"] = f"A manual rotation is in progress: {', '.join(by_hand)} is set. Finish it or clear that value, then rerun."
     elif state == "accept":
-        held = held if rotation else accept(held, kinds or [*KINDS, "tokens"], tokens_directory)
+        stored = stored if rotation else accept(stored, kinds or [*KINDS, "tokens"], tokens_directory)
     elif state == "use":
-        held = use(held)
-        for name, token in {} if checking else held[ROTATION]["tokens"].items():
+        stored = use(stored)
+        for name, token in {} if checking else stored[ROTATION]["tokens"].items():
             tokens_directory.mkdir(mode=0o700, parents=True, exist_ok=True)
             write(tokens_directory / name, token)
     elif state == "drop":
-        held = drop(held)
+        stored = drop(stored)
     elif state == "reached":
-        held = held | {ROTATION: rotation | {"reached": True}}
+        stored = stored | {ROTATION: rotation | {"reached": True}}
     else:
-        held = {name: value for name, value in held.items() if name != ROTATION}
-    if held != before and not checking:
-        store.write(held)
-    rotation = held.get(ROTATION, {})
-    accepted = {entry["sha256"] for entry in held.get(TOKENS) or []}  # a token may have been revoked during the rotation
+        stored = {name: value for name, value in stored.items() if name != ROTATION}
+    if stored != before and not checking:
+        store.write(stored)
+    rotation = stored.get(ROTATION, {})
+    accepted = {entry["sha256"] for entry in stored.get(TOKENS) or []}  # a token may have been revoked during the rotation
     return result | {
-        "changed": held != before,
+        "changed": stored != before,
         "stage": rotation.get("stage", ""),
         "reached": rotation.get("reached", False),
         "kinds": rotation.get("kinds", kinds or [*KINDS, "tokens"]),
-        "given": {name: value for name, value in held.items() if name != ROTATION},
+        "given": {name: value for name, value in stored.items() if name != ROTATION},
         "retired": rotation.get("retired", {}) | {"tokens": rotation.get("retired_tokens", {})},
         "tokens": {name: token for name, token in rotation.get("tokens", {}).items() if sha256(token) in accepted},
     }

@@ -1,4 +1,4 @@
-# Each old value is tried where a client would use it, and the new one beside it: a door that is shut for everybody proves nothing.
+# Verifies that each old secret is rejected. Also tries the new one, because a service that rejects everything would prove nothing.
 - name: Try the old and the new passwords on the nodes
   ansible.builtin.command:
     cmd: docker exec --interactive {{ item.0 }} redis-cli
@@ -57,7 +57,7 @@
     or 'secret_key_previous' in __rotation_keys.stdout
   when: "'app_secret_key' in __rotation_store.retired and rotation_urls | length > 0"
 
-# On a host: the control machine need not be one of those that pull images.
+# Run on a host, because the control machine may have no access to the registry.
 - name: Verify that the registry rejects the old password and accepts the new one
   ansible.builtin.uri:
     url: "https://{{ rotation_registry_address }}/v2/"

@@ -1,4 +1,4 @@
-# Into the store first, then to the hosts: a run that is interrupted in between goes on with the same values.
+# Secrets are stored before the hosts get them, so that an interrupted run resumes with the same values.
 - name: Read or update the secret store
   rotation_store:
     path: "{{ rotation_store }}"
