@@ -1,7 +1,7 @@
-# All hosts measure at the same time, for some seconds. One that says nothing is named in the table.
+# Measures latency on all hosts at once, for a few seconds.
 - name: Read the host's latency measurements
   ansible.builtin.command: holdfast slow --json
-  register: __slow_look
+  register: __slow_result
   changed_when: false
-  failed_when: false  # tell.yml says which host did not measure
+  failed_when: false  # tell.yml lists the hosts without a result
   check_mode: false

@@ -1,8 +1,8 @@
-# Gives the fact __slow_plan: host, and the nodes and replicas there that are stopped or started. Refuses where nothing would do their work. Changes nothing.
+# Sets __slow_plan: the host, and its nodes and app instances to stop or start. Fails if nothing could take over. Changes nothing.
 - name: Read whether the part can be stopped or started
   ansible.builtin.command:
     argv: "{{ __slow_program + (['--out', slow_out] if slow_out else ['--back', slow_back]) }}"
-    stdin: "{{ __slow_told | to_json }}"
+    stdin: "{{ __slow_input | to_json }}"
   register: __slow_planned
   changed_when: false
   failed_when: false  # the next task says why not

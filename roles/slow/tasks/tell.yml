@@ -1,8 +1,8 @@
-# What look.yml of the same play has read, of all its hosts, as one table.
+# Shows all hosts' measurements as one table. Needs look.yml in the same play.
 - name: Combine the measurements
   ansible.builtin.command:
     argv: "{{ __slow_program }}"
-    stdin: "{{ __slow_told | to_json }}"
+    stdin: "{{ __slow_input | to_json }}"
   register: __slow_report
   changed_when: false
   check_mode: false

@@ -1,4 +1,4 @@
-# On the part's host, after plan.yml and the change.
+# Verifies that the containers in __slow_plan have stopped or started. Run on their host.
 - name: Read the part's state until it has changed
   ansible.builtin.command: holdfast slow --json --seconds 0.1
   register: __slow_now

@@ -8,15 +8,15 @@ __slow_program:
   - --of-hosts
   - --round-trip-ms={{ slow_round_trip_ms | int }}
 
-# What every host of the play has measured; null of one that said nothing, or has left the run.
-__slow_told: >-
-  {%- set told = dict(ansible_play_hosts_all | product([none])) -%}
-  {%- for host, look in ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, '__slow_look')) -%}
-  {%- set _ = told.update({host: look.stdout | from_json if look.stdout | default('') is match('{') else none}) -%}
+# The measurements by host: null if it returned none or dropped out of the run.
+__slow_input: >-
+  {%- set results = dict(ansible_play_hosts_all | product([none])) -%}
+  {%- for host, look in ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, '__slow_result')) -%}
+  {%- set _ = results.update({host: look.stdout | from_json if look.stdout | default('') is match('{') else none}) -%}
   {%- endfor -%}
-  {{ {'hosts': told, 'client': slow_client} }}
+  {{ {'hosts': results, 'client': slow_client} }}
 
-# Containers of the part that are not as they should be. A replicator has no state but that it runs, and a node votes only where its region serves.
+# Planned containers that are not in the expected state. For replicators, and in a standby region, running is enough.
 __slow_wrong: >-
   {%- set wrong = [] -%}
   {%- set now = __slow_now.stdout | from_json if __slow_now.stdout | default('') is match('{') else {'states': {}} -%}
