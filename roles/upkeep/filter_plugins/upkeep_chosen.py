@@ -1,18 +1,18 @@
-"""Which hosts an update goes through."""
+"""The filter `upkeep_chosen`: selects the hosts to update."""
 
 from __future__ import annotations
 
 from typing import Any
 
-#: So many packages are named; all are counted.
-NAMED = 4
+#: How many package names the plan shows per host.
+SHOWN_PACKAGES = 4
 
 
 def _line(host: str, todo: dict[str, Any], reboot: str) -> str:
     packages, parts = todo["packages"], []
     if packages:
-        more = ", ..." if len(packages) > NAMED else ""
-        parts.append(f"install {len(packages)} updates ({', '.join(packages[:NAMED])}{more})")
+        more = ", ..." if len(packages) > SHOWN_PACKAGES else ""
+        parts.append(f"install {len(packages)} updates ({', '.join(packages[:SHOWN_PACKAGES])}{more})")
     if reboot == "true":
         parts.append("reboot")
     elif todo["restart"] and reboot != "false":
@@ -23,10 +23,10 @@ def _line(host: str, todo: dict[str, Any], reboot: str) -> str:
 
 
 def upkeep_chosen(todo: dict[str, dict[str, Any]], reboot: str) -> dict[str, Any]:
-    """``todo``: of each host that answers, in their order. ``reboot``: true, false, or empty for those that need it.
+    """``todo`` has each reachable host's pending work, in order. ``reboot`` is true, false, or empty for "only if needed".
 
-    A run that was interrupted has left its notes on the hosts that it had not done. Then this one goes on with these alone:
-    one of them may be out of service, and no other one may leave before it is back.
+    An interrupted run leaves markers on its unfinished hosts. If there are any, only those are selected: one may be out of service, and no
+    other host may be drained until it is back.
     """
     begun = [host for host, one in todo.items() if one["begun"]]
     needs = [host for host, one in todo.items() if one["packages"] or reboot == "true" or (one["restart"] and reboot != "false")]

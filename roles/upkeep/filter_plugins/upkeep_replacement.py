@@ -1,4 +1,4 @@
-"""What replacing a host comes to: whether its machine is the old one still, where the old one was, and what speaks against it."""
+"""The filter `upkeep_replacement`: plans the replacement of a host, or refuses it."""
 
 from __future__ import annotations
 
@@ -7,40 +7,40 @@ from typing import Any
 Node = dict[str, Any]
 
 
-def _not_this_host(host: str, address: str, region: str, nodes: list[str], look: dict[str, Any]) -> str:
-    """An address that leads to a host with another one's nodes: it would be drained, or made into this one."""
-    others = sorted(set(look["recorded"]) - set(nodes))
-    if not others and look["region"] in ("", region):
+def _not_this_host(host: str, address: str, region: str, nodes: list[str], state: dict[str, Any]) -> str:
+    """Refuses an address that leads to a different deployed host, which would otherwise be drained or overwritten."""
+    others = sorted(set(state["recorded"]) - set(nodes))
+    if not others and state["region"] in ("", region):
         return ""
-    whose = f"has run {', '.join(others)}" if others else f"belongs to region {look['region']}"
+    whose = f"has run {', '.join(others)}" if others else f"belongs to region {state['region']}"
     return f"The inventory address of {host}, {address}, leads to a different host, which {whose}. Fix ansible_host of {host}"
 
 
 def upkeep_replacement(
-    told: dict[str, dict[str, Any]], host: str, addresses: dict[str, str], regions: dict[str, dict[str, list[Node]]], serving: str
+    states: dict[str, dict[str, Any]], host: str, addresses: dict[str, str], regions: dict[str, dict[str, list[Node]]], serving: str
 ) -> dict[str, Any]:
-    """Of the host that is replaced:
+    """Returns the plan for replacing ``host``:
 
-    - ``region`` and its ``nodes``; empty for one without any. ``others``: the region's other nodes
-    - ``lives``: the old machine is there still, so it has to leave before an empty one can come
-    - ``before``: the old machine's address, where the inventory has a new one. ``before_ssh``: its SSH host
-    - ``asked``: another host of its region that answers. ``votes``: whether its region is the one that serves
-    - ``refusal``: cause and cure; empty if nothing speaks against it
+    - ``region``, ``nodes``: its region and nodes, or empty. ``others``: the region's other nodes
+    - ``lives``: it is still the old machine, which must be drained before an empty one replaces it
+    - ``before``, ``before_ssh``: the old machine's address and SSH host, if the inventory has a new address
+    - ``asked``: another reachable host of its region. ``votes``: whether its region is active
+    - ``refusal``: the cause and fix, or empty
 
-    ``told``: what upkeep_look found on each host that answers. ``serving``: the region that the nodes know to serve, or nothing.
+    ``states`` has the result of upkeep_look for each reachable host. ``serving`` is the active region, or empty.
     """
-    region = next((name for name, held in regions.items() if host in [node["host"] for node in held["nodes"]]), "")
+    region = next((name for name, config in regions.items() if host in [node["host"] for node in config["nodes"]]), "")
     all_nodes = regions[region]["nodes"] if region else []
     nodes = [node for node in all_nodes if node["host"] == host]
     names, others = [node["name"] for node in nodes], [node for node in all_nodes if node["host"] != host]
-    neighbours = [node["host"] for node in others if node["host"] in told and told[node["host"]]["nodes"]]
-    asked = neighbours[0] if neighbours else ""
-    look, address = told[host], addresses[host]
+    neighbours = [node["host"] for node in others if node["host"] in states and states[node["host"]]["nodes"]]
+    peer = neighbours[0] if neighbours else ""
+    state, address = states[host], addresses[host]
 
-    known = told[asked]["nodes"] if asked else {}
+    known = states[peer]["nodes"] if peer else {}
     places = [known[node["name"]].rpartition(":")[0] for node in nodes if node["name"] in known]
     moved = [place for place in places if place not in [node["address"] for node in nodes]]
-    access = told[asked].get("access", {}).get(names[0], {}) if moved else {}
+    access = states[peer].get("access", {}).get(names[0], {}) if moved else {}
     twins = sorted(name for name, other in addresses.items() if other == address and name != host)
 
     refusal = ""
@@ -51,21 +51,21 @@ def upkeep_replacement(
             f"regions has the nodes of {host} at {nodes[0]['address']}, but its address is {address}. "
             "Set the new address in both places and for its edge"
         )
-    elif wrong := _not_this_host(host, address, region, names, look):
+    elif wrong := _not_this_host(host, address, region, names, state):
         refusal = wrong
     elif nodes and not serving:
         refusal = "No region is active, so its node could not be repopulated. Activate one first with runbooks/open_region.yml"
-    elif region and region == serving and not asked:
+    elif region and region == serving and not peer:
         refusal = f"No other host of the active region {region} is reachable, so its nodes could not be repopulated. Start one first"
     return {
         "host": host,
         "region": region,
         "nodes": names,
         "others": others,
-        "lives": look["deployed"] and look["work"] != "replace",
+        "lives": state["deployed"] and state["work"] != "replace",
         "before": moved[0] if moved else "",
         "before_ssh": access.get("ssh", moved[0]) if moved else "",
-        "asked": asked,
+        "asked": peer,
         "votes": bool(region) and region == serving,
         "refusal": refusal,
     }

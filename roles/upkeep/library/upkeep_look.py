@@ -1,5 +1,5 @@
 #!/usr/bin/python
-"""What a host is by what lies on it: deployed or empty, whose nodes it has had, and where its service looks for the region's nodes."""
+"""Reads a host's deployment state from its files: whether it is deployed, which nodes it has run, and its region's node addresses."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-# The host does its part: its nodes vote, or follow where their region stands by, and its edge answers with its own zone.
+# Waits until the host is back in service: its nodes vote (or replicate, in a standby region) and its edge serves from its own zone.
 - name: Wait for the host's nodes to vote or replicate
   ansible.builtin.command: holdfast region status
   register: __upkeep_status
@@ -7,7 +7,7 @@
   until: __upkeep_status.rc == 0 and __upkeep_nodes_wrong | length == 0
   retries: "{{ (upkeep_ready_seconds | int / 2) | int }}"
   delay: 1
-  failed_when: false  # the next task says which node it is, and the cure
+  failed_when: false  # the next task reports the node and the fix
 
 - name: Assert that the host's nodes are back in service
   ansible.builtin.assert:
@@ -18,7 +18,7 @@
       The other hosts are still serving. Run `sudo holdfast health` on {{ inventory_hostname }}, fix the cause, and rerun this command.
     quiet: true
 
-# Asked by its address, under which it may show a given certificate: who answers is known, as it is this host.
+# No certificate check: the host queries its own edge by address, which a custom certificate may not cover.
 - name: Wait for the edge to serve from its own zone
   ansible.builtin.uri:
     url: "{{ item }}/health"

@@ -1,5 +1,5 @@
-# Of a host that gets a new address: whether its old one, at the old address, still runs nodes. Another host of the region is asked, which still looks there.
-# Gives the fact __upkeep_before_runs. Changes nothing.
+# For a host whose address changes: sets __upkeep_before_runs if the old machine still runs nodes. Run on another host of the region, which
+# still uses the old address. Changes nothing.
 - name: Check whether the nodes still run at the old address
   ansible.builtin.command: holdfast region status
   register: __upkeep_status

@@ -1,7 +1,7 @@
-# Work on the host has begun, until `done`: so a run that goes on knows what it finds there.
+# Marks the host as under maintenance until done.yml, so that a resumed run recognizes it.
 - name: Create the maintenance marker's directory
   ansible.builtin.file:
-    path: "{{ __upkeep_mark | dirname }}"
+    path: "{{ __upkeep_marker | dirname }}"
     state: directory
     owner: root
     group: root
@@ -10,7 +10,7 @@
 - name: Write the maintenance marker
   ansible.builtin.copy:
     content: "{{ upkeep_work }}\n"
-    dest: "{{ __upkeep_mark }}"
+    dest: "{{ __upkeep_marker }}"
     owner: root
     group: root
     mode: "0644"

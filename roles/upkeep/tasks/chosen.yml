@@ -1,4 +1,5 @@
-# Which hosts are updated, one after the other: the fact __upkeep_chosen, with `hosts`, the `lines` of the plan, and who is `there`. Needs updates.yml.
+# Selects the hosts to update. Sets __upkeep_chosen: `hosts` in order, the plan's `lines`, and the reachable hosts (`there`). Needs
+# updates.yml.
 - name: Select the hosts to update
   ansible.builtin.set_fact:
     __upkeep_chosen: "{{ __upkeep_all_todo | upkeep_chosen(upkeep_reboot) }}"

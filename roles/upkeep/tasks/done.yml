@@ -1,4 +1,4 @@
 - name: Remove the maintenance marker
   ansible.builtin.file:
-    path: "{{ __upkeep_mark }}"
+    path: "{{ __upkeep_marker }}"
     state: absent

@@ -1,5 +1,5 @@
-# The zone's host leaves the service without a failed request, and stays out until its containers are started again: its replicas first, then its edge, when
-# no name leads there any more, and its nodes at last. Refuses where the others would be no majority without them. Needs redis_node_only: all nodes of the host.
+# Takes a zone's host out of service without a failed request: first the app instances, then the edge once DNS has dropped it, then the
+# nodes. It stays out until its containers are started. Fails if that would lose quorum. redis_node_only must list all its nodes.
 - name: Detect the replication roles
   ansible.builtin.include_role: {name: redis_node, tasks_from: observe}
 

@@ -1,6 +1,6 @@
-# Gives the fact __upkeep_look. Changes nothing.
+# Sets __upkeep_look to the host's deployment state. Changes nothing.
 - name: Read the host's deployment state
   upkeep_look:
-    mark: "{{ __upkeep_mark }}"
+    mark: "{{ __upkeep_marker }}"
     control: "{{ lookup('ansible.builtin.file', '/etc/machine-id', errors='ignore') | default('', true) }}"
   register: __upkeep_look

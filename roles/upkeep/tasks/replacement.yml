@@ -1,12 +1,11 @@
-# What replacing upkeep_host comes to, from what all hosts that answer say: the facts __upkeep_plan, and __upkeep_steps for whoever confirms it.
-# Changes nothing, refuses with a cure.
-# Needs the fact __redis_node_serving of the zones (role redis_node, observe).
+# Plans the replacement of upkeep_host from the state of all reachable hosts, or fails with a fix. Changes nothing.
+# Sets __upkeep_plan, and __upkeep_steps for the confirmation prompt. Needs __redis_node_serving (role redis_node, observe.yml).
 - name: Read each host's deployment state
   ansible.builtin.import_tasks: look.yml
 
 - name: Plan the replacement
   ansible.builtin.set_fact:
-    __upkeep_plan: "{{ __upkeep_told | upkeep_replacement(upkeep_host, upkeep_addresses, upkeep_regions, __upkeep_serving) }}"
+    __upkeep_plan: "{{ __upkeep_states | upkeep_replacement(upkeep_host, upkeep_addresses, upkeep_regions, __upkeep_serving) }}"
 
 - name: Assert that the host can be replaced
   ansible.builtin.assert:
@@ -17,4 +16,4 @@
 
 - name: Describe the plan
   ansible.builtin.set_fact:
-    __upkeep_steps: "{{ __upkeep_words }}"
+    __upkeep_steps: "{{ __upkeep_plan_lines }}"

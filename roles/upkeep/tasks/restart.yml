@@ -1,4 +1,4 @@
-# The host's system starts anew, and is there again, or the run stops here. Its containers that were stopped stay so.
+# Reboots the host, and stops the run if it does not come back. Stopped containers stay stopped.
 - name: Reboot the host
   block:
     - name: Reboot and wait for the host

@@ -1,4 +1,4 @@
-# Installs what Debian has, and restarts the host where that is wanted, or needed for it to count. Needs updates.yml.
+# Installs Debian's updates, and reboots if that is requested or the updates need it. Needs updates.yml.
 - name: Assert that the host is not the control machine
   ansible.builtin.assert:
     that: not __upkeep_look.control or upkeep_reboot == 'false'

@@ -1,4 +1,4 @@
-# What is to be done on the host: the fact __upkeep_todo, with `packages`, `restart` (why) and `begun`, for a run that was interrupted there. Installs nothing.
+# Sets __upkeep_todo: pending `packages`, the reasons to `restart`, and whether an interrupted run has `begun` here. Installs nothing.
 - name: Update the package lists
   ansible.builtin.apt:
     update_cache: true

@@ -1,29 +1,29 @@
-# Which work has begun on this host and is not done: an empty host that takes another one's place is not taken for the old one then, and one that was taken out
-# for its updates is taken in again.
-__upkeep_mark: /etc/holdfast/upkeep
+# Names the unfinished maintenance on this host. It keeps a resumed run from mistaking a replacement for the old machine, and makes it
+# return a drained host to service.
+__upkeep_marker: /etc/holdfast/upkeep
 
-# Of replacement.yml: what each host that answers has been, and the region that the nodes know to serve.
-__upkeep_told: "{{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, '__upkeep_look'))) }}"
+# For replacement.yml: each reachable host's deployment state, and the active region according to the nodes.
+__upkeep_states: "{{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, '__upkeep_look'))) }}"
 __upkeep_serving: >-
   {{ (ansible_play_hosts | map('extract', hostvars, '__redis_node_serving') | select('defined') | flatten
       | sort(attribute='epoch') | last | default({})).region | default('') }}
 
-# Of back.yml: which of the host's nodes do not do their part yet, as `holdfast region status` puts it.
+# For back.yml: the host's nodes that are not back in service, according to `holdfast region status`.
 __upkeep_nodes_wrong: >-
   {%- set wrong = [] -%}
   {%- set seen = __upkeep_status.stdout | from_json if __upkeep_status.stdout | default('') is match('{') else {'nodes': {}} -%}
   {%- for node in upkeep_nodes -%}
-  {%- set said = seen.nodes[node] | default({}) -%}
-  {%- if not said.reachable | default(false) -%}{%- set _ = wrong.append(node ~ ' is unreachable') -%}
-  {%- elif said.role == 'replica' and said.link != 'up' -%}{%- set _ = wrong.append(node ~ ' is still syncing from its primary') -%}
-  {%- elif said.role != 'replica' and seen.serving_epoch | default(0) > 0 and (said.state not in ['member', 'promoted'] or not said.confirmed) -%}
+  {%- set status = seen.nodes[node] | default({}) -%}
+  {%- if not status.reachable | default(false) -%}{%- set _ = wrong.append(node ~ ' is unreachable') -%}
+  {%- elif status.role == 'replica' and status.link != 'up' -%}{%- set _ = wrong.append(node ~ ' is still syncing from its primary') -%}
+  {%- elif status.role != 'replica' and seen.serving_epoch | default(0) > 0 and (status.state not in ['member', 'promoted'] or not status.confirmed) -%}
   {%- set _ = wrong.append(node ~ ' does not vote yet') -%}
   {%- endif -%}
   {%- endfor -%}
   {{ wrong }}
 
-# Of replacement.yml: the plan, a line each.
-__upkeep_words: >-
+# For replacement.yml: the plan, one line per step.
+__upkeep_plan_lines: >-
   {%- set steps = [] -%}
   {%- set who = __upkeep_plan.nodes | join(', ') -%}
   {%- if __upkeep_plan.lives -%}
@@ -45,5 +45,5 @@ __upkeep_words: >-
   {%- endfor -%}
   {{ steps }}
 
-# Of chosen.yml: what is to be done on each host that answers.
+# For chosen.yml: the pending work of each reachable host.
 __upkeep_all_todo: "{{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, '__upkeep_todo'))) }}"
