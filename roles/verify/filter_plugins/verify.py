@@ -1,4 +1,4 @@
-"""Filters of the checklist: many hosts' items become one verdict each, and the verdicts a table."""
+"""Filters for the checklist: they merge the hosts' results into one verdict per item, and format the table."""
 
 import json
 import re
@@ -42,9 +42,9 @@ TITLES = {
 
 
 def verdicts(
-    looks: list[dict[str, Any]], accepted: dict[str, str], *more: dict[str, Any], strict: bool = True, pending: Sequence[str] = ()
+    reports: list[dict[str, Any]], accepted: dict[str, str], *more: dict[str, Any], strict: bool = True, pending: Sequence[str] = ()
 ) -> list[dict[str, Any]]:
-    """`looks`: {host, items}, items with section, item, passed, evidence. An item passes when it passes for every host that has it.
+    """Merges `reports` ({host, items: [{section, item, passed, evidence}]}). An item passes if it passes on every host that has it.
 
     `accepted`: item ID or title -> why this inventory waives it. A waived item is still checked; an unknown name fails.
 
@@ -54,9 +54,9 @@ def verdicts(
     ids = {title: item for item, title in TITLES.items()}
     accepted = {ids.get(name, name): reason for name, reason in accepted.items()}
     merged: dict[tuple[str, str], list[tuple[str, dict[str, Any]]]] = {}
-    for look in [*looks, *more]:
-        for entry in look["items"]:
-            merged.setdefault((entry["section"], entry["item"]), []).append((look["host"], entry))
+    for report in [*reports, *more]:
+        for entry in report["items"]:
+            merged.setdefault((entry["section"], entry["item"]), []).append((report["host"], entry))
     rows = []
     for (section, item), entries in merged.items():
         failed = [(host, entry) for host, entry in entries if not entry["passed"]]
@@ -78,27 +78,27 @@ def verdicts(
 
 
 def _evidence(entries: list[tuple[str, dict[str, Any]]]) -> dict[str, str]:
-    """Host -> what it says; a host may have an item several times."""
-    said: dict[str, str] = {}
+    """The evidence by host, joined if a host reports the item more than once."""
+    by_host: dict[str, str] = {}
     for host, entry in entries:
-        said[host] = f"{said[host]}; {entry['evidence']}" if host in said else entry["evidence"]
-    return said
+        by_host[host] = f"{by_host[host]}; {entry['evidence']}" if host in by_host else entry["evidence"]
+    return by_host
 
 
 def verdict_table(rows: list[dict[str, Any]], width: int = 100) -> list[str]:
-    """The rows as lines of text: section, verdict, item, then the evidence, once for hosts that say the same."""
+    """Formats the rows as text: section, verdict, title and evidence. Hosts with identical evidence share a line."""
     lines = []
     for number, row in enumerate(rows):
         if number == 0 or rows[number - 1]["section"] != row["section"]:
             lines += ["", row["section"]]
         lines.append(f"  {row['verdict']}  {row['title']}")
-        said: dict[str, list[str]] = {}
+        hosts_by_evidence: dict[str, list[str]] = {}
         for host, evidence in row["evidence"].items():
-            said.setdefault(evidence, []).append(host)
-        shown = list(said.items())[: 2 if row["verdict"] == "PASS" else None]
+            hosts_by_evidence.setdefault(evidence, []).append(host)
+        shown = list(hosts_by_evidence.items())[: 2 if row["verdict"] == "PASS" else None]
         lines += [f"        {', '.join(hosts)}: {evidence}"[: width * 3] for evidence, hosts in shown]
-        if len(shown) < len(said):
-            lines.append(f"        and {len(said) - len(shown)} more")
+        if len(shown) < len(hosts_by_evidence):
+            lines.append(f"        and {len(hosts_by_evidence) - len(shown)} more")
     count = {verdict: sum(row["verdict"] == verdict for row in rows) for verdict in ("PASS", "ACCEPTED", "WARN", "FAIL")}
     accepted = f"{count['ACCEPTED']} accepted, " if count["ACCEPTED"] else ""
     warned = f"{count['WARN']} with warnings, " if count["WARN"] else ""
@@ -106,7 +106,7 @@ def verdict_table(rows: list[dict[str, Any]], width: int = 100) -> list[str]:
 
 
 def host_look(variables: dict[str, Any]) -> dict[str, Any]:
-    """What the role recorded on a host, as a look; a host that was not reached fails one item."""
+    """A host's report for `verdicts`. An unreachable host gets a single failed item."""
     unreached = {"section": "High availability", "item": "Every host answers", "passed": False, "evidence": "unreachable"}
     return {"host": variables["inventory_hostname"], "items": variables.get("__verify_items", [unreached])}
 
@@ -166,7 +166,7 @@ def drill_item(evidence: str, now: float, has_standby: bool, days: int = 90) -> 
     ]
     newest = max(passed, key=lambda record: record["started"], default=None)
     age = (now - datetime.fromisoformat(newest["started"]).timestamp()) / 86400 if newest else None
-    said = (
+    summary = (
         f"{newest['started']}: RTO {newest['rto_seconds']} s, RPO {newest.get('loss_window_seconds') or newest['rpo_seconds']} s, "
         f"{newest.get('lost_acked_total') or (newest['lost_acked_writes'] or 0) + (newest.get('lost_acked_after_fault') or 0)} writes lost"
         if newest
@@ -180,21 +180,21 @@ def drill_item(evidence: str, now: float, has_standby: bool, days: int = 90) -> 
         "passed": age is not None and age <= days,
         "warning": age is not None and age <= days + 2,  # quarterly drills can be 92 days apart
         "pending": not any(record.get("drill") and (has_standby or record.get("fault")) for record in records),
-        "evidence": said,
+        "evidence": summary,
     }
 
 
-def runbooks_item(directory: str, taken: dict[str, Any]) -> dict[str, Any]:
-    """An item from the incidents in the directory's README.md, a row of a table each, and from what --syntax-check of all runbooks said."""
+def runbooks_item(directory: str, syntax_check: dict[str, Any]) -> dict[str, Any]:
+    """Checks that the incident table in README.md matches the runbooks, and that they passed --syntax-check."""
     readme = Path(directory) / "README.md"
     incidents = INCIDENT.findall(readme.read_text()) if readme.is_file() else []
-    there = {path.name for path in Path(directory).glob("*.yml")}
+    present = {path.name for path in Path(directory).glob("*.yml")}
     wrong = [] if incidents else [f"{readme} lists no incidents"]
-    wrong += [f"{runbook} is missing, but listed for: {incident}" for incident, runbook in incidents if runbook not in there]
-    wrong += [f"{runbook} is not listed in {readme}" for runbook in sorted(there - {runbook for _, runbook in incidents})]
-    if taken.get("rc") != 0:
-        why = (taken.get("stderr") or taken.get("msg") or "").rpartition("[ERROR]: ")[2]
-        wrong.append(f"syntax check failed: {' '.join(why.split())}")
+    wrong += [f"{runbook} is missing, but listed for: {incident}" for incident, runbook in incidents if runbook not in present]
+    wrong += [f"{runbook} is not listed in {readme}" for runbook in sorted(present - {runbook for _, runbook in incidents})]
+    if syntax_check.get("rc") != 0:
+        reason = (syntax_check.get("stderr") or syntax_check.get("msg") or "").rpartition("[ERROR]: ")[2]
+        wrong.append(f"syntax check failed: {' '.join(reason.split())}")
     return {
         "section": "High availability",
         "item": "Runbooks for common incidents are there",
@@ -204,8 +204,6 @@ def runbooks_item(directory: str, taken: dict[str, Any]) -> dict[str, Any]:
 
 
 class FilterModule:
-    """Ansible's way to find the filters."""
-
     def filters(self) -> dict[str, Any]:
         return {
             "verdicts": verdicts,

@@ -1,5 +1,5 @@
 #!/usr/bin/python
-"""Looks at a host from inside: containers, secrets, nodes, settings, and how the host itself is kept."""
+"""The checklist's local checks: containers, secrets, nodes, settings and the operating system."""
 
 from __future__ import annotations
 
@@ -38,11 +38,11 @@ ROUND_TRIPS = 4
 AUDIT_LOG = Path("/var/log/holdfast/audit.jsonl")
 AUDIT_RULES = Path("/etc/audit/rules.d/60-holdfast.rules")
 AUDITED_WITHIN_SEC = 10
-#: Those of the private CA, and the one that the operator gave the edge, which Holdfast does not renew.
+#: The private CA's certificates, and the edge's custom one, which Holdfast does not renew.
 HOLDFAST, CERTIFICATES = Path("/etc/holdfast"), ("tls/*/tls.crt", "edge/given/tls.crt")
 ENGINE_PID = Path("/run/docker.pid")
 RESTART_ENGINES = "ansible zones:operations -i <inventory> --become --forks 1 -m shell -a 'systemctl restart docker && sleep 5'"
-#: A token that the look from outside made up is not older than this.
+#: The maximum age of the authentication failure that verify_network has just caused.
 RECENT_SEC = 120
 
 
@@ -53,8 +53,8 @@ class Unknown(Exception):
 def output(*command: str) -> str:
     try:
         done = subprocess.run(command, capture_output=True, text=True, timeout=20, check=False)
-    except (OSError, subprocess.TimeoutExpired) as problem:
-        raise Unknown(f"{command[0]}: {problem}") from problem
+    except (OSError, subprocess.TimeoutExpired) as error:
+        raise Unknown(f"{command[0]}: {error}") from error
     if done.returncode != 0:
         raise Unknown(f"{' '.join(command[:3])}: {(done.stderr or done.stdout).strip()[:200] or f'exit code {done.returncode}'}")
     return done.stdout
@@ -87,7 +87,7 @@ class Host:
             user, given = container["Config"]["User"].partition(":")[0], container["HostConfig"]
             return [
                 fault
-                for fault, there in {
+                for fault, applies in {
                     "runs as root": user in ("", "0", "root"),
                     "has a writable root file system": not given["ReadonlyRootfs"],
                     "keeps capabilities": "ALL" not in (given["CapDrop"] or []),
@@ -95,7 +95,7 @@ class Host:
                     "is privileged": given["Privileged"],
                     "mounts the Docker socket": any("docker.sock" in mount["Source"] for mount in container["Mounts"]),
                 }.items()
-                if there
+                if applies
             ]
 
         return self._each(self._faults(find), "non-root, read-only, no capabilities, no socket")
@@ -150,8 +150,8 @@ class Host:
                 started = time.monotonic()
                 try:
                     socket.create_connection((address, int(port)), timeout=3).close()
-                except OSError as problem:
-                    return False, f"{node}: {problem}"
+                except OSError as error:
+                    return False, f"{node}: {error}"
                 times.append(time.monotonic() - started)
             slowest = max(slowest, sorted(times)[2])
         evidence = f"{given} s, slowest round trip to a node {slowest * 1000:.1f} ms"
@@ -213,13 +213,13 @@ class Host:
         states = {}
         for node in nodes:
             name = node["Name"].lstrip("/")
-            part, *rest = output("docker", "exec", name, "redis-cli", "--raw", "role").split()
-            if part == "slave":
+            role, *rest = output("docker", "exec", name, "redis-cli", "--raw", "role").split()
+            if role == "slave":
                 states[name] = "a replica" if "connected" in rest else "a disconnected replica"
             else:
                 states[name] = output("docker", "exec", name, "redis-cli", "hget", "holdfast:guard", "state").strip() or "blank"
-        said = ", ".join(f"{name} is {state}" for name, state in states.items())
-        return (set(states.values()) <= {"member", "a replica"}, said) if nodes else (None, "no node")
+        evidence = ", ".join(f"{name} is {state}" for name, state in states.items())
+        return (set(states.values()) <= {"member", "a replica"}, evidence) if nodes else (None, "no node")
 
     def firewall(self) -> tuple[bool | None, str]:
         rules = output("nft", "list", "table", "inet", "holdfast")
@@ -248,7 +248,7 @@ class Host:
         return True, "unattended upgrades are enabled"
 
     def engine_current(self) -> tuple[bool | None, str]:
-        """Debian replaces the program and leaves the running one alone. Versions do not tell: the engine's stays, only Debian's changes."""
+        """Debian upgrades Docker without restarting it. Check the binary, because a Debian patch does not change Docker's version."""
         if not ENGINE_PID.exists():
             return None, "no engine runs"
         program = os.readlink(f"/proc/{int(ENGINE_PID.read_text())}/exe")
@@ -261,7 +261,7 @@ class Host:
             return None, "shares the clock of another system"
         tracking = output("chronyc", "-n", "tracking")
         found = re.search(r"System time\s*: ([\d.]+) seconds", tracking)
-        if not found or re.search(r"Leap status\s*: Not synchronised", tracking):  # then it says that it is off by nothing
+        if not found or re.search(r"Leap status\s*: Not synchronised", tracking):  # chrony then reports an offset of 0
             return False, "chrony is not synchronized; run chronyc sources"
         return float(found[1]) < 0.1, f"off by {found[1]} s"
 
@@ -279,7 +279,7 @@ class Host:
         return days >= 7, f"{path} expires first, in {days} days{fix}"
 
     def audit_log(self) -> tuple[bool | None, str]:
-        """A sudo command of this moment, with a mark of its own, is in the file within some seconds."""
+        """Runs a sudo command with a unique marker, and waits for it to appear in the audit log."""
         mark = f"holdfast-verify-{secrets.token_hex(8)}"
         output("sudo", "--non-interactive", "--user", "nobody", "/bin/true", mark)
         started = time.monotonic()
@@ -293,7 +293,7 @@ class Host:
         return False, f"a sudo command was not in {AUDIT_LOG} after {AUDITED_WITHIN_SEC} s"
 
     def audited_refusals(self) -> tuple[bool | None, str]:
-        """The look from outside came with a made-up token a moment ago; that must be on record."""
+        """Checks that the invalid token that verify_network has just sent was recorded in the audit log."""
         if self._setting("NODES") is None:
             return None, "no service"
         started = time.monotonic()
@@ -318,7 +318,7 @@ class Host:
 
 
 def _tail(path: Path) -> list[str]:
-    """The last lines, some hundred at least."""
+    """The lines in the file's last 256 KiB."""
     with path.open("rb") as file:
         file.seek(max(0, path.stat().st_size - 262144))
         return file.read().decode(errors="replace").splitlines()
@@ -354,8 +354,8 @@ def run(host: Host) -> list[dict[str, Any]]:
     for section, item, check in CHECKS:
         try:
             passed, evidence = check(host)
-        except (Unknown, OSError, ValueError, KeyError) as problem:
-            passed, evidence = False, f"could not be checked: {problem}"
+        except (Unknown, OSError, ValueError, KeyError) as error:
+            passed, evidence = False, f"could not be checked: {error}"
         if passed is not None:
             items.append({"section": section, "item": item, "passed": passed, "evidence": evidence})
     return items
@@ -366,8 +366,8 @@ def main() -> None:
     module = AnsibleModule(argument_spec={name: {"type": "bool", "required": True} for name in flags}, supports_check_mode=True)
     try:
         host = Host(*(module.params[name] for name in flags))
-    except (Unknown, ValueError) as problem:
-        module.fail_json(msg=f"Cannot inspect the host's containers: {problem}")
+    except (Unknown, ValueError) as error:
+        module.fail_json(msg=f"Cannot inspect the host's containers: {error}")
         return
     module.exit_json(changed=False, items=run(host))
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python
-"""Looks at another host from this one: which TCP ports are open, what its edge's TLS accepts, whether it wants a token."""
+"""The checklist's remote checks, run from another host: open TCP ports, TLS settings and authentication."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ items: {type: list, returned: always, description: "Dictionaries with section, i
 """
 
 ANSWER_SEC = 0.6
-AT_ONCE = 6000
+SCAN_BATCH = 6000
 
 
 def is_open(address: str, port: int, seconds: float) -> bool:
@@ -64,9 +64,9 @@ def is_open(address: str, port: int, seconds: float) -> bool:
 def scan(address: str, ports: list[int]) -> set[int]:
     """Those of ``ports`` that answer within ANSWER_SEC."""
     found = set()
-    for start in range(0, len(ports), AT_ONCE):
+    for start in range(0, len(ports), SCAN_BATCH):
         poller, waiting = select.epoll(), {}
-        for port in ports[start : start + AT_ONCE]:
+        for port in ports[start : start + SCAN_BATCH]:
             sock = socket.socket(socket.AF_INET, socket.SOCK_STREAM)
             sock.setblocking(False)
             if sock.connect_ex((address, port)) in (0, errno.EINPROGRESS):
@@ -94,8 +94,8 @@ def own_address(towards: str) -> str:
         return str(probe.getsockname()[0])
 
 
-def lets_in(sources: list[str], address: str) -> bool:
-    """Whether an opening's ``from`` holds ``address``; the names `any` and `containers` are the firewall's own."""
+def admits(sources: list[str], address: str) -> bool:
+    """Whether an opening's ``from`` covers ``address``. `any` and `containers` are keywords of role firewall."""
     return any(
         source == "any" or (source != "containers" and ipaddress.ip_address(address) in ipaddress.ip_network(source, strict=False))
         for source in sources
@@ -108,18 +108,18 @@ def listed(ports: list[int]) -> str:
 
 def exposure(given: dict[str, Any]) -> tuple[bool, str]:
     own, address = given.get("source") or own_address(given["address"]), given["address"]
-    declared = {int(port) for opening in given["openings"] if lets_in(opening["from"], own) for port in opening["ports"]}
-    if lets_in(given["admin_networks"], own):
+    declared = {int(port) for opening in given["openings"] if admits(opening["from"], own) for port in opening["ports"]}
+    if admits(given["admin_networks"], own):
         declared.add(given["ssh_port"])
     limit = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-    resource.setrlimit(resource.RLIMIT_NOFILE, (limit if limit < 0 else min(limit, AT_ONCE + 256), limit))
+    resource.setrlimit(resource.RLIMIT_NOFILE, (limit if limit < 0 else min(limit, SCAN_BATCH + 256), limit))
     found = scan(address, list(range(1, 65536)))
     closed = [port for port in sorted(declared - found) if not is_open(address, port, 3.0)]
     surplus = sorted(found - declared)
-    said = f"from {own}: all 65535 ports scanned; open as declared: {listed(sorted(declared))}"
+    evidence = f"from {own}: all 65535 ports scanned; open as declared: {listed(sorted(declared))}"
     if surplus or closed:
-        said = f"from {own}: open but not declared: {listed(surplus)}; declared but closed: {listed(closed)}"
-    return not surplus and not closed, said
+        evidence = f"from {own}: open but not declared: {listed(surplus)}; declared but closed: {listed(closed)}"
+    return not surplus and not closed, evidence
 
 
 def handshake(address: str, port: int, context: ssl.SSLContext, name: str) -> str:
@@ -128,7 +128,7 @@ def handshake(address: str, port: int, context: ssl.SSLContext, name: str) -> st
 
 
 def old_client(**settings: Any) -> ssl.SSLContext:
-    """A client that offers what a server of ours must refuse."""
+    """A TLS client with obsolete settings, which our servers must reject."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     with warnings.catch_warnings():
@@ -167,13 +167,13 @@ def registry_tls(given: dict[str, Any]) -> tuple[bool, str]:
 def registry_password(given: dict[str, Any]) -> tuple[bool, str]:
     made_up = {"Authorization": "Basic " + base64.b64encode(b"holdfast:0123456789abcdef").decode()}
     statuses = {
-        kind: ask(given, given["registry_port"], "/v2/_catalog", headers)
+        kind: get_status(given, given["registry_port"], "/v2/_catalog", headers)
         for kind, headers in {"without a password": {}, "with a wrong password": made_up}.items()
     }
     return set(statuses.values()) == {401}, ", ".join(f"{what}: {status}" for what, status in statuses.items())
 
 
-def answer(given: dict[str, Any], port: int, path: str, headers: dict[str, str]) -> tuple[int, bytes]:
+def get(given: dict[str, Any], port: int, path: str, headers: dict[str, str]) -> tuple[int, bytes]:
     context = ssl.create_default_context(cafile=given["ca_file"])
     connection = http.client.HTTPSConnection(given["server_name"], port, timeout=5, context=context)
     connection.sock = context.wrap_socket(
@@ -181,19 +181,19 @@ def answer(given: dict[str, Any], port: int, path: str, headers: dict[str, str])
     )
     try:
         connection.request("GET", path, headers=headers)
-        said = connection.getresponse()
-        return said.status, said.read()
+        response = connection.getresponse()
+        return response.status, response.read()
     finally:
         connection.close()
 
 
-def ask(given: dict[str, Any], port: int, path: str, headers: dict[str, str]) -> int:
-    return answer(given, port, path, headers)[0]
+def get_status(given: dict[str, Any], port: int, path: str, headers: dict[str, str]) -> int:
+    return get(given, port, path, headers)[0]
 
 
 def edge_tokens(given: dict[str, Any]) -> tuple[bool, str]:
     statuses = {
-        f"{port} {kind}": ask(given, port, "/read/verify", headers)
+        f"{port} {kind}": get_status(given, port, "/read/verify", headers)
         for port in given["edge_ports"]
         for kind, headers in {
             "without a token": {},
@@ -204,9 +204,9 @@ def edge_tokens(given: dict[str, Any]) -> tuple[bool, str]:
 
 
 def edge_health(given: dict[str, Any]) -> tuple[bool, str]:
-    """Ready; or, in the region that does not serve, closed because it stands by."""
-    said = {port: answer(given, port, "/health", {}) for port in given["edge_ports"]}
-    states = {port: "ready" if status == 200 else str(json.loads(body).get("reason", status)) for port, (status, body) in said.items()}
+    """Passes if all of the edge's ports report ready, or all report standby."""
+    responses = {port: get(given, port, "/health", {}) for port in given["edge_ports"]}
+    states = {port: "ready" if status == 200 else str(json.loads(body).get("reason", status)) for port, (status, body) in responses.items()}
     return set(states.values()) in ({"ready"}, {"standby"}), ", ".join(f"{port} {state}" for port, state in states.items())
 
 
@@ -237,8 +237,8 @@ def main() -> None:
     for section, item, check in checks:
         try:
             passed, evidence = check(module.params)
-        except (OSError, ValueError, http.client.HTTPException) as problem:
-            passed, evidence = False, f"could not be checked: {problem}"
+        except (OSError, ValueError, http.client.HTTPException) as error:
+            passed, evidence = False, f"could not be checked: {error}"
         items.append({"section": section, "item": item, "passed": passed, "evidence": evidence})
     module.exit_json(changed=False, items=items)
 

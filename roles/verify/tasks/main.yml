@@ -25,9 +25,9 @@
   register: __verify_client
   delegate_to: localhost
   become: false
-  failed_when: false  # a port that is not reached fails its item
+  failed_when: false  # an unreachable port fails its checklist item
 
-# After the look from outside, whose made-up tokens must be in the audit log.
+# Must follow the network checks, because it looks for their invalid tokens in the audit log.
 - name: Run the local checks
   verify_host:
     keeps_time: "{{ verify_keeps_time | bool }}"
@@ -59,7 +59,7 @@
     label: "{{ item.key }}"
   register: __verify_images
   changed_when: false
-  failed_when: false  # an image that cannot be asked fails its item, with the reason as evidence
+  failed_when: false  # an image that cannot be inspected fails its item, with the reason as evidence
   check_mode: false
 
 - name: Check the service's Python packages

@@ -3,17 +3,17 @@
     argv: >-
       {{ [ansible_playbook_python, '-m', 'ansible', 'playbook', '--syntax-check', '--inventory', 'localhost,']
          + query('ansible.builtin.fileglob', verify_runbooks_directory ~ '/*.yml') | sort }}
-    chdir: "{{ verify_runbooks_directory }}/.."  # where ansible.cfg says where the roles are
+    chdir: "{{ verify_runbooks_directory }}/.."  # ansible.cfg there sets roles_path
   register: __verify_runbooks
   changed_when: false
-  failed_when: false  # one that it does not take fails its item, with the reason as evidence
+  failed_when: false  # a syntax error fails its item, with the reason as evidence
   check_mode: false
 
 - name: Record the verdicts
   ansible.builtin.set_fact:
-    __verify_verdicts: "{{ __verify_looks | verdicts(verify_accepted, __verify_inventory, strict=verify_strict | bool, pending=verify_pending) }}"
+    __verify_verdicts: "{{ __verify_reports | verdicts(verify_accepted, __verify_inventory, strict=verify_strict | bool, pending=verify_pending) }}"
   vars:
-    __verify_looks: "{{ verify_hosts | map('extract', hostvars) | map('host_look') | list }}"
+    __verify_reports: "{{ verify_hosts | map('extract', hostvars) | map('host_look') | list }}"
     __verify_inventory:
       host: inventory
       items: >-
