@@ -1,10 +1,14 @@
-"""What ran, what runs and what is to run, as filters. Pure: no I/O, no clock.
+"""Filters for the version history, and for the current and target versions. Pure: no I/O, no clock.
 
-A version, as `versions_file` keeps it: ``version`` (its name), ``images`` and ``sources`` (hash by image), ``settings`` (of role app, by
-host; `all` is for every host without its own), ``since`` when it ran everywhere, and ``left``, if a run went back from it: {at, run, why}.
-The newest comes first.
+`versions_file` lists versions newest first. Each has:
 
-A host, as versions_here has it: ``images`` (all that run there, by name), ``settings``, ``version``, and its ``containers`` with theirs.
+- ``version``: its name
+- ``images``, ``sources``: each image's reference and source hash
+- ``settings``: role app's settings by host, with the default under `all`
+- ``since``: when its rollout completed
+- ``left``: {at, run, why}, if it was rolled back
+
+A host's state (see versions_here) has ``images`` (all in use, by name), ``settings``, ``version``, and ``containers`` (name -> version).
 """
 
 from __future__ import annotations
@@ -14,7 +18,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 Version = dict[str, Any]
-KEPT = 10
+HISTORY_LENGTH = 10
 #: Settings that a version records only if they differ from these values.
 IMPLIED = {"app_workers": 1, "app_expiry_grace_seconds": 1800}
 
@@ -25,22 +29,22 @@ def settings_of(version: Version, host: str) -> dict[str, Any]:
 
 
 def versions_here(lines: Sequence[str], given: Mapping[str, Any]) -> dict[str, Any]:
-    """A host, of `name image version` of its containers, and of what role app gave it (its filter app_version).
+    """A host's state, from one `name image version` line per container and the result of the filter app_version.
 
-    Replicas that the inventory has no more, and that still run, do not count.
+    Ignores surplus app instances that are still running.
     """
     replicas = int(given.get("settings", {}).get("app_replicas", 0))
-    numbers = {f"app_{face}_{number}" for face in ("cp", "ap") for number in range(1, replicas + 1)}
+    numbers = {f"app_{mode}_{number}" for mode in ("cp", "ap") for number in range(1, replicas + 1)}
     rows = [[*line.split(" "), ""][:3] for line in lines]
     rows = [row for row in rows if row[0] in numbers or not re.match("app_[ca]p_", row[0])]
     parts = {"app": "app_", "edge": "edge"}
-    images = {part: sorted({image for name, image, _ in rows if name.startswith(begin)}) for part, begin in parts.items()}
+    images = {part: sorted({image for name, image, _ in rows if name.startswith(prefix)}) for part, prefix in parts.items()}
     versions = {name: version for name, _, version in rows if name.startswith("app_")}
     return {"images": images, "settings": given.get("settings", {}), "version": given.get("version", ""), "containers": versions}
 
 
 def versions_behind(here: Mapping[str, Any], version: str, images: Mapping[str, str]) -> list[str]:
-    """Which images the host has still to get, or to get with other settings."""
+    """The images that the host still needs to deploy. Includes "app" if only its settings differ."""
     behind = [name for name, image in images.items() if here["images"][name] != [image]]
     return behind if "app" in behind or set(here["containers"].values()) == {version} else ["app", *behind]
 
@@ -51,7 +55,7 @@ def _is_on(version: Version, host: str, here: Mapping[str, Any]) -> bool:
 
 
 def versions_running(hosts: Mapping[str, Mapping[str, Any]], known: Sequence[Version], locked: Mapping[str, Any]) -> Version:
-    """What runs, or ran until a run that was interrupted began to replace it: that is on the hosts which it had not reached."""
+    """The current version. After an interrupted rollout, this is the version of the hosts that it did not reach."""
     recorded = versions_current(known)
     if recorded and any(_is_on(recorded, host, here) for host, here in hosts.items()):
         return recorded
@@ -61,7 +65,7 @@ def versions_running(hosts: Mapping[str, Mapping[str, Any]], known: Sequence[Ver
 
 
 def versions_made(hosts: Mapping[str, Mapping[str, Any]], images: Mapping[str, str], locked: Mapping[str, Any], name: str = "") -> Version:
-    """A version of these images, with the settings that each host has. ``locked``: images_locked, which knows its images' sources."""
+    """Builds a version from these images and the hosts' settings. ``locked`` is images_locked, which has the source hashes."""
     first = next(iter(hosts.values()))
     own = {host: here["settings"] for host, here in hosts.items() if here["settings"] != first["settings"]}
     sources = {part: made for part, made in locked.get("sources", {}).items() if part in images and locked.get(part) == images[part]}
@@ -74,16 +78,16 @@ def same(one: Version, other: Version) -> bool:
 
 
 def versions_current(known: Sequence[Version]) -> Version:
-    """The one that is recorded to run; {} if none is."""
+    """The current version according to the history, or {}."""
     return next((one for one in known if "since" in one and "left" not in one), {})
 
 
 def versions_chosen(
     hosts: Mapping[str, Mapping[str, Any]], known: Sequence[Version], locked: Mapping[str, Any], wanted: str
 ) -> dict[str, Version]:
-    """{from, to}: what runs, and the version that is called `wanted`; {} if none is, or none was named.
+    """Returns {from, to}: the current version, and the one named `wanted` ({} if there is none).
 
-    `previous` ran last before this one. Where a run back has not reached every host yet, that is still the one that it was going to.
+    `previous` names the version before the current one. During an unfinished rollback, it still names that rollback's target.
     """
     running, current = versions_running(hosts, known, locked), versions_current(known)
     if wanted == "previous":
@@ -91,7 +95,7 @@ def versions_chosen(
         if left and current:
             return {"from": left, "to": current}
         return {"from": running, "to": versions_current([one for one in known if not same(one, running)])}
-    # One that was only given other edges bears the same name.
+    # Versions that differ only in the edge image share a name.
     named = [one for one in known if wanted == one["version"] or wanted.endswith("-" + one["version"])] if wanted else []
     # The image's hash alone names a version, unless that image ran with different settings.
     by_image = [one for one in known if one["version"].partition("-")[0] == wanted]
@@ -100,32 +104,32 @@ def versions_chosen(
 
 
 def _has(here: Mapping[str, Any], version: Version) -> bool:
-    """Whether a container of it is there."""
+    """Whether the host has a container of this version."""
     return version["version"] in here["containers"].values()
 
 
 def versions_values(version: Version, host: str) -> dict[str, Any]:
-    """The variables of the roles that make a host run it."""
+    """The role variables that deploy this version on the host."""
     return {f"{name}_image": image for name, image in version["images"].items()} | IMPLIED | settings_of(version, host)
 
 
 def versions_recorded(known: Sequence[Version], version: Version, at: str) -> list[Version]:
-    """`version` runs everywhere, since `at` if it did not before. Nobody has left it any more."""
+    """The history with `version` as current since `at`, and no longer marked as rolled back. Unchanged if it is already current."""
     current = versions_current(known)
     if current and same(current, version):
         return list(known)
     now = {name: value for name, value in version.items() if name != "left"} | {"since": at}
-    return [now, *(one for one in known if not same(one, version))][:KEPT]
+    return [now, *(one for one in known if not same(one, version))][:HISTORY_LENGTH]
 
 
-def versions_left(known: Sequence[Version], version: Version, at: str, run: str, why: str) -> list[Version]:
-    """A run went back from `version`."""
-    gone = {**version, "left": {"at": at, "run": run, "why": why}}
-    return [gone, *(one for one in known if not same(one, version))][:KEPT]
+def versions_left(known: Sequence[Version], version: Version, at: str, run: str, reason: str) -> list[Version]:
+    """The history with `version` marked as rolled back."""
+    rolled_back = {**version, "left": {"at": at, "run": run, "why": reason}}
+    return [rolled_back, *(one for one in known if not same(one, version))][:HISTORY_LENGTH]
 
 
 def versions_again(known: Sequence[Version], settings: Mapping[str, Any], host: str) -> dict[str, Any]:
-    """If these are the settings of a version that was left, and not those that run: {version, left, runs: {variable: value}}."""
+    """Returns {version, left, runs: {variable: current value}} if `settings` would redeploy a rolled-back version, else {}."""
     current = versions_current(known)
     if not current or settings == settings_of(current, host):
         return {}
@@ -138,7 +142,5 @@ def versions_again(known: Sequence[Version], settings: Mapping[str, Any], host: 
 
 
 class FilterModule:
-    """Ansible's way to find the filters."""
-
     def filters(self) -> dict[str, object]:
         return {name: found for name, found in globals().items() if name.startswith("versions_")}

@@ -1,4 +1,4 @@
-# For playbooks: an inventory that still has the settings from which a run went back would bring them again. Changes nothing.
+# Keeps playbooks from redeploying rolled-back settings that are still in the inventory. Changes nothing.
 - name: Resolve the inventory's settings
   ansible.builtin.include_role: {name: app, tasks_from: version}
 

@@ -1,4 +1,4 @@
-# After look.yml. Gives the facts __versions_from, what ran before this run, and __versions_found, the one that versions_to names. Changes nothing.
+# Sets __versions_from, the current version, and __versions_found, the one that versions_to names. Needs look.yml. Changes nothing.
 - name: Determine the current and target versions
   ansible.builtin.set_fact:
     __versions_from: "{{ __versions_chosen.from }}"

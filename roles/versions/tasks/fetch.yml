@@ -1,4 +1,4 @@
-# Before anything that runs is touched, the host has the images of what is to run.
+# Pulls the target version's images before any running container is touched.
 - name: Read which images are present
   ansible.builtin.command: docker image inspect --format {% raw %}{{.Id}}{% endraw %} {{ item | quote }}
   loop: "{{ __versions_to.images.values() }}"
@@ -6,14 +6,14 @@
   changed_when: false
   failed_when: false  # 1: it is missing
 
-# One host after the other: writing an image holds up a node's disk, which must not happen to a majority at once.
+# One host at a time: a pull stalls the node's disk, which must not happen on a majority at once.
 - name: Pull the missing images
   ansible.builtin.shell: docker pull --quiet {{ item | quote }} && sync --file-system /var/lib
   throttle: 1
   loop: "{{ __versions_images.results | rejectattr('rc', 'eq', 0) | map(attribute='item') }}"
   register: __versions_pulled
   changed_when: __versions_pulled.rc == 0
-  failed_when: false  # the next task says which could not be had, and why
+  failed_when: false  # the next task reports failed pulls
 
 - name: Check that the host has the images
   ansible.builtin.assert:

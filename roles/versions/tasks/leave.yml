@@ -1,4 +1,4 @@
-# A run went back from versions_running: written down, so that no playbook brings it again by itself.
+# Records versions_running as rolled back, so that no playbook redeploys it by accident.
 - name: Mark the version as rolled back
   ansible.builtin.copy:
     content: "{{ __versions_text }}"

@@ -1,4 +1,4 @@
-# Gives the fact __versions_here: what runs on this host, and what the inventory comes to. Changes nothing.
+# Sets __versions_here: the version that this host runs, and the one that the inventory defines. Changes nothing.
 - name: Read the host's configured version
   ansible.builtin.include_role: {name: app, tasks_from: version}
 

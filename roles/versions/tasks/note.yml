@@ -1,4 +1,4 @@
-# After a playbook has brought every host to one version: it is written down, as runbooks do.
+# Adds the version that a playbook has deployed to the history, as runbooks do.
 - name: Read the running version
   ansible.builtin.import_tasks: look.yml
 

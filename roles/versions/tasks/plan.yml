@@ -1,5 +1,5 @@
-# After choose.yml, when the host has the variables of what it is to run. Gives the facts __versions_to, and __versions_behind: which images this host has
-# still to get. Changes nothing.
+# Sets __versions_to, and __versions_behind: the images that this host still needs. Run after choose.yml, once the host has the target
+# version's variables. Changes nothing.
 - name: Resolve the host's target version
   ansible.builtin.include_role: {name: app, tasks_from: version}
 

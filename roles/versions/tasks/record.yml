@@ -1,4 +1,4 @@
-# Every host runs versions_running: written down, so that there is a way back to it. Changes nothing on hosts.
+# Records versions_running, which every host now runs, as a rollback target. Changes nothing on hosts.
 - name: Update the version history
   ansible.builtin.copy:
     content: "{{ __versions_text }}"

@@ -1,4 +1,4 @@
-# Of every host of the play: what look.yml has read, and what plan.yml is to give it.
+# By host: the current version from look.yml, and the target version from plan.yml.
 __versions_hosts: "{{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, '__versions_here'))) }}"
 __versions_all_wanted: "{{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, '__versions_wanted'))) }}"
 
@@ -20,7 +20,7 @@ __versions_lines: >-
   {%- endif -%}
   {{ lines }}
 
-# As an inventory without hosts, so that a release which does not know the file passes over it.
+# The file is an inventory without hosts, so that older releases ignore it.
 __versions_header: |
   # Version history with rollbacks, newest first. Written by runbooks/deploy.yml, roll_back.yml and playbooks/zones.yml. Commit it.
 __versions_text: >-
@@ -28,7 +28,7 @@ __versions_text: >-
 # Omitted at 1, so that an upgrade leaves the file as it is.
 __versions_format: "{{ {'data_format': versions_data_format | int} if versions_data_format | int > 1 else {} }}"
 
-# Why a run went back: what its operator said, or what its clients saw.
+# The reason for a rollback: the operator's, else the regression that the probe measured.
 __versions_reason: >-
   {{ versions_why or (lookup('ansible.builtin.file', versions_judged_file, errors='ignore') | default('{}', true) | from_json).worse | default([]) | join('. ')
      or 'it failed to start on a host' }}
