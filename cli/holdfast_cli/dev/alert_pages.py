@@ -23,7 +23,11 @@ def branches(annotation: str) -> list[str]:
 
 
 def console(first: str) -> str:
-    """Format the commands for a console block. A precondition ("after ...: command") becomes a comment."""
+    """Format the commands for a console block. A precondition ("after ...: command") becomes a comment.
+
+    The rules pass a runbook's reason as YAML, which needs no double quotes. The pages use the form of the rest of the manual.
+    """
+    first = re.sub(r"\{reason: ([^{}]*)\}", r'reason="\1"', first)
     return "\n".join(re.sub(r"^\$ (after .*?): ", r"# \1:\n$ ", f"$ {command}") for command in branches(first))
 
 
