@@ -11,10 +11,12 @@ def test_the_reference_is_current():
 
 
 def test_it_follows_the_specs_and_the_playbooks_defaults(tmp_path):
-    shutil.copytree(ROOT / "roles/edge", tmp_path / "roles/edge")
+    for file in [*ROOT.glob("roles/*/meta"), *ROOT.glob("roles/*/defaults"), ROOT / "playbooks/group_vars"]:
+        shutil.copytree(file, tmp_path / file.relative_to(ROOT))
     break_tree(tmp_path, "roles/edge/meta/argument_specs.yml", "TCP port for CP mode.", "<a|b>")
-    assert "| `edge_cp_port` | int | `5001` | \\<a\\|b> |\n" in generate(tmp_path)
-    (tmp_path / "playbooks/group_vars").mkdir(parents=True)
-    (tmp_path / "playbooks/group_vars/all.yml").write_text("edge_cp_port: 443\nedge_ap_port: '{{ edge_cp_port + 1 }}'\n")
-    page = generate(tmp_path)
-    assert "| `edge_cp_port` | int | `443` |" in page and "| `edge_ap_port` | int | derived |" in page
+    (tmp_path / "playbooks/group_vars/zz.yml").write_text("edge_cp_port: 443\nedge_ap_port: '{{ edge_cp_port + 1 }}'\n")
+    (tmp_path / "playbooks/play.yml").write_text("# edge_cp_port: 1\n- vars: {edge_maxconn: 1}\n")
+    _, main, other, derived = generate(tmp_path).split("\n## ")
+    assert "| `app_log_level` | str | `WARNING` in the group `holdfast`, otherwise `INFO` |" in main
+    assert "| `edge_cp_port` | int | `443` | \\<a\\|b> |\n" in other
+    assert "`edge_ap_port`" in derived and "`edge_maxconn`" in derived

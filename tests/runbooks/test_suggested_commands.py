@@ -128,7 +128,7 @@ def from_pages(deployment: Deployment) -> set[str]:
     pages = [*ROOT.glob("docs/alerts/*.md"), ROOT / "docs/on-call.md"]
     text = "\n".join(page.read_text() for page in pages)
     for pattern, folder in ((r"run (\w+)", "runbooks"), (r"(?!upkeep)(\w+)", "playbooks")):
-        text = re.sub(rf"holdfast-deploy {pattern} -i INVENTORY", rf"ansible-playbook {folder}/\1.yml -i inventories/<env>", text)
+        text = re.sub(rf"holdfast-deploy {pattern} -i (?:INVENTORY|prod)", rf"ansible-playbook {folder}/\1.yml -i inventories/<env>", text)
     commands = {command for command in code(text) if re.search(r"books/\w+\.yml +-", command)}
     assert len(commands) > 15
     return {filled(deployment.complete(command), PLACEHOLDERS) for command in commands}
@@ -181,10 +181,6 @@ def test_control(deployment, tmp_path, arguments):
     assert "[ERROR]" in rejection(
         deployment.complete(f"ansible-playbook runbooks/dr_follow.yml -i inventories/<env> {arguments}"), tmp_path
     )
-
-
-def test_upkeep_is_suggested_as_a_command_and_not_as_a_playbook(annotations, inventory):
-    assert shlex.split(annotations["other serves", "UpkeepOverdue", ""]["first"]) == ["bin/holdfast-deploy", "upkeep", "-i", str(inventory)]
 
 
 def test_runbook_urls_are_absolute(annotations):

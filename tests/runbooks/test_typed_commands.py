@@ -23,6 +23,7 @@ def test_what_a_page_says_can_be_typed(page):
         ("`holdfast-deploy run restore_node -i INVENTORY -e nodde=a`", True),
         ("`holdfast-deploy restore_node -i INVENTORY`", True),
         ("`holdfast-deploy run dr_follow -i INVENTORY -e to=west -e reason=drill`", True),
+        ("`holdfast-deploy run restore_nodes`", True),
         ("`holdfast heal`", True),
         ("```console\n$ ls; holdfast region fence --epoch\n```\n", True),
         ("`runbooks/restore_nodes.yml`", True),

@@ -48,6 +48,7 @@ def problem(command: str) -> str:
         named = not any(word.startswith("-") or "<" in command for word in words)
         return refused(*words) and refused(*words, *(["--help"] if named else []))
     paths = re.findall(r"(?:runbooks|playbooks)/[\w.]+", command)
+    paths += [f"runbooks/{name}.yml" for name in re.findall(r"holdfast-deploy run ([a-z_]+)$", command)]
     for run, name in re.findall(r"holdfast-deploy (run )?([a-z_]+) -i ", command):
         paths += [f"{'runbooks' if run else 'playbooks'}/{name}.yml"] if run or name not in COMMANDS else []
     if paths and re.search(r'reason="?\w[\w ]{0,6}("| -|$)', command):

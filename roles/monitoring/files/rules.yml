@@ -426,7 +426,7 @@ groups:
         labels: {severity: warning, part_of: holdfast}
         annotations:
           summary: "The edge (load balancer) of zone {{ $labels.zone }} is down."
-          notice: "Requests to this zone's address fail. DNS stops returning that address within seconds."
+          notice: "Requests to this zone's address fail. Holdfast's name servers drop it within seconds; `rfc2136` and your own DNS do not."
           first: "docker ps -a --filter name=edge; docker logs --tail 50 edge"
           runbook_url: docs/alerts/EdgeDown.md
       - alert: ZoneNotReady
@@ -488,7 +488,7 @@ groups:
             {{- else if eq $labels.certificate `acme` -}}
             after logging in to the first name server: journalctl -u holdfast-acme -n 50
             {{- else -}}
-            after replacing edge_certificate_file with a renewed certificate: holdfast-deploy zones -i INVENTORY --tags edge
+            after replacing edge_certificate_file with a renewed certificate: holdfast-deploy zones -i INVENTORY --check --tags edge
             {{- end }}"
           runbook_url: docs/alerts/CertificateEnds.md
       - alert: CertificateEndsThisWeek
@@ -528,8 +528,7 @@ groups:
             {{- else if eq $labels.reason `public` }}it has been offered no usable certificate from the ACME server
             {{- else }}its timer has stopped, or its clock is wrong{{ end }}."
           notice: "None until the host's certificates expire. An edge that has no public certificate yet serves only clients with the private CA."
-          first: "{{ if eq $labels.reason `mismatch` }}holdfast-deploy site -i INVENTORY
-            {{- else }}journalctl -u holdfast-certificates-renew -n 20{{ end }}"
+          first: "journalctl -u holdfast-certificates-renew -n 20"
           runbook_url: docs/alerts/CertificateRenewalFails.md
       # The range bridges each retry, during which the unit is not failed.
       - alert: AcmeOrderFails
@@ -553,7 +552,7 @@ groups:
         annotations:
           summary: "The certificates that were signed in advance run out in {{ $value | humanizeDuration }}."
           notice: "None until they run out. Then all TLS connections fail."
-          first: "holdfast-deploy site -i INVENTORY"
+          first: "holdfast-deploy site -i INVENTORY --check"
           runbook_url: docs/alerts/CertificateSupplyLow.md
       - alert: CertificateAuthorityEnds
         expr: min(holdfast_certificate_ca_end_timestamp_seconds{part_of="holdfast"}) - time() < 395 * 86400
@@ -623,7 +622,7 @@ groups:
         annotations:
           summary: "Prometheus has no scrape targets for job {{ $labels.job }}."
           notice: "None for clients. No alert that depends on this job can fire."
-          first: "holdfast-deploy monitoring -i INVENTORY"
+          first: "holdfast-deploy monitoring -i INVENTORY --check --diff"
           runbook_url: docs/alerts/JobMissing.md
       - alert: HostClockNotKept
         expr: |
@@ -718,7 +717,7 @@ groups:
         annotations:
           summary: "No restore test of {{ $labels.node }} on {{ $labels.host }} has passed for {{ $value | humanizeDuration }}."
           notice: "None. The backups are no longer known to be restorable."
-          first: "holdfast-deploy run restore_drill -i INVENTORY -e host={{ $labels.host }} -e '{reason: RestoreNotVerified fires}'"
+          first: "after logging in to the operations host: journalctl -u holdfast-restore-drill -n 50"
           runbook_url: docs/alerts/RestoreNotVerified.md
       - alert: BackupsNotTended
         expr: |
@@ -742,7 +741,7 @@ groups:
         annotations:
           summary: "The image {{ $labels.image }} has had pending security updates, or could not be checked, for {{ $value | humanizeDuration }}."
           notice: "None now. Containers run software with known vulnerabilities."
-          first: "holdfast-deploy upkeep -i INVENTORY"
+          first: "after logging in to a host with nodes: journalctl -u holdfast-updates --since yesterday | grep sha256"
           runbook_url: docs/alerts/ImageUpdatesPending.md
       # Allows for a monthly update_hosts, plus one day.
       - alert: RebootPending
@@ -752,7 +751,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has needed a reboot for {{ $value | humanizeDuration }}."
           notice: "None now. Updates to the kernel or to libraries are installed, but not in use."
-          first: "holdfast-deploy run update_hosts -i INVENTORY -e '{reason: RebootPending fires}'"
+          first: "holdfast-deploy run update_hosts -i INVENTORY --check -e '{reason: RebootPending fires}'"
           runbook_url: docs/alerts/RebootPending.md
       - alert: UpkeepOverdue
         expr: |
@@ -765,7 +764,7 @@ groups:
         annotations:
           summary: "Upkeep has not succeeded for {{ $value | humanizeDuration }}."
           notice: "None now. Images get no security updates, and configuration drift is not corrected."
-          first: "holdfast-deploy upkeep -i INVENTORY"
+          first: "after logging in to the machine that runs upkeep: journalctl -u holdfast-upkeep -n 50"
           runbook_url: docs/alerts/UpkeepOverdue.md
 
   - name: monitoring

@@ -107,6 +107,7 @@ def test_every_alert_leads_to_its_page(monitor, files):
         assert {name for _, name in links} | set(re.findall(r'href="#(\w+)"', page)) <= shown
         assert not re.search(r"INVENTORY|## |```|\]\(", page)
     assert " runbooks/dr_failover.yml -i inventories/lab " in served
+    assert "<code>bin/holdfast-deploy upkeep -i inventories/lab</code>" in served, "upkeep is a command, not a playbook"
     assert "<script" not in exported and "{{" not in exported
 
 
