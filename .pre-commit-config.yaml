@@ -1,5 +1,5 @@
 ---
-# `bin/test lint` and the policy tests, from this checkout's own .venv (bin/test makes it). Nothing is fetched.
+# Runs the linters and policy tests from this checkout's .venv, which bin/test creates. Downloads nothing.
 repos:
   - repo: local
     hooks:
