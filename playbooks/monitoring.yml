@@ -59,7 +59,7 @@
   gather_facts: false
   tags: monitoring
   vars:
-    # As variables, because those of the inventory win over keywords.
+    # Set as variables, because inventory variables would override play keywords.
     ansible_connection: local
     ansible_become: false
     ansible_python_interpreter: "{{ ansible_playbook_python }}"

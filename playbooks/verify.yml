@@ -6,7 +6,7 @@
   become: true
   tags: always
   tasks:
-    # Right after a deployment it has neither scraped every target nor evaluated its rules.
+    # Right after a deployment, Prometheus has not yet scraped every target or evaluated its rules.
     - name: Wait until Prometheus has run for three scrape intervals
       ansible.builtin.shell: |
         started=$(systemctl show --value --timestamp=unix --property=ActiveEnterTimestamp prometheus)

@@ -15,7 +15,8 @@
         serving_known: "{{ ansible_play_hosts | map('extract', hostvars, '__redis_node_serving') | flatten }}"
       when: serving_known | length > 0
 
-    # --limit may exclude the hosts that know. A wrong guess would start a standby node as a primary, or an active node as a replica.
+    # --limit may exclude the hosts that know the active region. A wrong guess would start a standby node as a primary, or an active node as a
+    # replica.
     - name: Assert that the replication role of new nodes is known
       ansible.builtin.assert:
         that: region_active is defined or ansible_limit is not defined or serving_new | length == 0
@@ -107,7 +108,7 @@
   hosts: zones
   gather_facts: false
   become: true
-  # A host that is silent, or left out by --limit, says nothing and may serve.
+  # Deploy in parallel only if every host reports that it is unused. One that is unreachable or excluded by --limit may be serving.
   serial: &at_once >-
     {{ rollout_hosts_at_once | default('100%' if hostvars is defined and groups.zones | map('extract', hostvars)
                                                  | map(attribute='__redis_node_unused', default=false) is all else 1) }}
@@ -157,7 +158,7 @@
   tasks:
     - name: Record the version for rollback
       ansible.builtin.import_role: {name: versions, tasks_from: note}
-      when: ansible_limit is not defined and not ansible_check_mode  # all hosts must have it, and empty ones have no Docker to ask
+      when: ansible_limit is not defined and not ansible_check_mode  # all hosts must run this version; in check mode, new hosts have no Docker
 
     - name: Record the checkout with its version history
       ansible.builtin.import_role: {name: evidence, tasks_from: deployed}

@@ -79,7 +79,7 @@
     - name: Share the epoch with the other hosts
       ansible.builtin.set_fact:
         serving_epoch: "{{ __region_seen.epoch }}"
-        # Otherwise this machine does each step: for an older release, or behind the fence of an interrupted run.
+        # Whether the hosts run the switchover. The control machine does it for an older release, or if an interrupted run left a fence.
         by_workers: "{{ __region_switchover_supported and 'fenced' not in __region_seen.nodes.values() | map(attribute='state', default='') }}"
       delegate_to: localhost
       delegate_facts: true

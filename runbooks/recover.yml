@@ -134,7 +134,7 @@
 
 - name: "4 Prepare: images"
   ansible.builtin.import_playbook: ../playbooks/images.yml
-  vars: {images_left: []}  # the image that a rollback returned to is gone, so these sources are all there is
+  vars: {images_left: []}  # build even rolled-back sources: the earlier version's image was lost with the hosts
   when: not ansible_check_mode
 
 - name: "4 Prepare: start empty nodes and stage the backups"
@@ -253,7 +253,7 @@
     - name: Test reads and writes through DNS
       ansible.builtin.include_role: {name: drill, tasks_from: client}
       vars:
-        region_active_at_first: "{{ recovery_plan.region }}"  # noqa: var-naming[no-role-prefix] - its edge is asked if there is no domain
+        region_active_at_first: "{{ recovery_plan.region }}"  # noqa: var-naming[no-role-prefix] - the edge to test if there is no domain
 
     - name: Wait until the standby has the restored data
       ansible.builtin.include_role: {name: restore_region, tasks_from: verify}

@@ -20,7 +20,7 @@ load_balancer_names: []
 load_balancer_networks: []
 load_balancer_addresses: []
 load_balancer_drain_seconds: "{{ 90 if load_balancer_names or load_balancer_networks or load_balancer_addresses else 0 }}"
-# Without a domain there are no public names, and clients are given the edges' addresses.
+# Without a domain there are no DNS records, and clients use the edges' addresses.
 public_domain: ""
 firewall_ssh_port: 22
 extra_ca_certificates: ""
@@ -29,7 +29,7 @@ audit_owns_kernel: true
 app_replicas: 2
 registry_address: "{{ lookup('topology', 'address', name=groups.operations | first, sources=given_hosts | list) }}:{{ registry_port | int }}"
 backup_wanted: true
-# The server of backups on the operations host, as backup_repository has it.
+# URL of the backup server on the operations host.
 operations_repository: >-
   rest:https://{{ lookup('topology', 'address', name=groups.operations | first, sources=[inventory_hostname]) }}:{{ backup_server_port | int }}/
 backup_repository: "{{ operations_repository }}"
@@ -42,7 +42,8 @@ kept_directory: "{{ production_state_dir | default(folder_state_directory) | exp
 evidence_directory: "{{ kept_directory }}/evidence"
 rotation_handout_directory: "{{ kept_directory }}/tokens"
 
-# What operators share is in the inventory (docs/team.md). Older deployments have the CA and the token in kept_directory until `holdfast-deploy move-state`.
+# Shared state lives in the inventory (docs/team.md). Older deployments keep the CA and the runbooks' token in kept_directory until `holdfast-deploy
+# move-state` moves them.
 ca_directory: "{{ kept_directory if (inventory_dir ~ '/pki/ca.key') is not file and (kept_directory ~ '/pki') is directory else inventory_dir }}/pki"
 pki_ca_file: "{{ ca_directory }}/ca.pem"
 pki_ca_key_file: "{{ ca_directory }}/ca.key"
@@ -62,7 +63,7 @@ playbook_command: >-
   holdfast-deploy <playbook> -i {{ inventory | quote }}
   {%- endif -%}
 
-# The images that run, by digest. playbooks/images.yml builds and pushes them, and writes both files: commit them with the change that caused it.
+# The deployed images' digests and SBOMs. playbooks/images.yml writes both when it builds and pushes images; commit them with the source change.
 images_lock_file: "{{ inventory_dir }}/images.lock.yml"
 images_sbom_directory: "{{ inventory_dir }}/sbom"
 images_locked: "{{ lookup('ansible.builtin.file', images_lock_file, errors='ignore') | default('{}', true) | from_yaml }}"
@@ -71,7 +72,7 @@ images_registry_username: "{{ registry_username }}"
 images_registry_password: "{{ registry_password }}"
 images_extra_ca_certificates: "{{ extra_ca_certificates }}"
 
-# Which versions ran, beside images.lock.yml. It has the form of an inventory without hosts.
+# The version history. It is in the inventory directory, so it is formatted as an inventory without hosts.
 versions_file: "{{ images_lock_file | dirname }}/versions.lock.yml"
 versions_on_file: "{{ (lookup('ansible.builtin.file', versions_file, errors='ignore') | default('{}', true) | from_yaml).versions.vars | default({}) }}"
 versions_known: "{{ versions_on_file.known | default([]) }}"
@@ -91,7 +92,7 @@ docker_engine_registry_ca_file: "{{ pki_ca_file }}"
 
 baseline_extra_ca_certificates: "{{ extra_ca_certificates }}"
 
-# Where the nodes of both regions are, and what they connect from.
+# The addresses at which the Redis nodes of both regions are reached, and their source addresses.
 node_addresses: "{{ lookup('topology', 'node_addresses', regions=regions, source=inventory_hostname) }}"
 
 # Whether a service listens on address, which must then be on one of the host's interfaces.
@@ -114,7 +115,7 @@ firewall_redirects: >-
   {%- set registry, routes = registry_address.rpartition(':'), lookup('topology', 'routes', source=inventory_hostname) -%}
   {{ [{'address': registry[0], 'port': registry[2] | int, 'to': routes[registry[0]]}] if registry[0] in routes else [] }}
 
-# Names and addresses by which a host is reached. A name that is missing fails the TLS check of whoever uses it.
+# Every name and address that clients use for this host. TLS verification fails for any that is missing.
 pki_subject_alternative_names: "{{ host_names }}"
 host_names: >-
   {{ ['DNS:' ~ inventory_hostname, 'IP:' ~ address, 'DNS:localhost', 'IP:127.0.0.1'] + (['IP:' ~ public_address] if public_address != address else []) }}
@@ -137,7 +138,7 @@ acme_names: "{{ ['cp.' ~ public_domain, 'ap.' ~ public_domain] if acme_directory
 acme_host: "{{ groups.name_servers | default([]) | first | default('') }}"
 acme_key_file: "{{ pki_ca_key_file | dirname }}/acme.key"
 acme_key_passphrase: "{{ pki_ca_passphrase }}"
-# For runbooks, which use the public names. These present the private CA's certificate until the first order has succeeded.
+# The CAs that runbooks trust. The private CA is included because the edges serve its certificate until the first ACME order succeeds.
 acme_trusted_cas: |
   {{ lookup('ansible.builtin.file', pki_ca_file, errors='ignore') | default('', true) }}
   {{ lookup('ansible.builtin.pipe', ansible_playbook_python | quote ~ ' -m certifi -c') | regex_replace('(?m)^#.*', '') }}
@@ -152,7 +153,7 @@ docker_engine_compose_files: "{{ ['witness.yaml'] if witness_here else [] }}"
 failover_by_itself: "{{ by | default('') == 'itself' }}"
 evidence_allows_failover: "{{ failover_by_itself }}"
 
-# What a host opens, has certificates for and runs: the parts of every group that it is in, which stand in their files here.
+# A host's open ports, certificates and services are the union over its groups. Each group's file in this directory defines its share.
 firewall_openings: >-
   {{ (zone_openings if 'zones' in group_names else []) + (registry_openings if 'operations' in group_names else [])
      + (load_balancer_openings if 'zones' in group_names and load_balancer_networks else [])
@@ -162,7 +163,7 @@ pki_certificates: >-
   {{ (zone_certificates if 'zones' in group_names else []) + (operations_certificates if 'operations' in group_names else []) + monitor_certificates
      + ([{'name': 'redis_node', 'owner': 10002}] if witness_here else [])
      + (backup_certificates | default([]) if (backup_wanted if 'zones' in group_names else backup_server_wanted) | bool else []) }}
-# The roles whose services use them, and where they show them: for runbooks/rotate_certificates.yml.
+# For runbooks/rotate_certificates.yml: the roles whose services use certificates, and the endpoints that serve them.
 pki_roles: >-
   {{ ([{'role': 'redis_node'}, {'role': 'edge'}] if 'zones' in group_names else []) + ([{'role': 'registry'}] if 'operations' in group_names else [])
      + [{'role': 'docker_engine'}] + ([{'role': 'backup'}] if 'zones' in group_names and backup_wanted | bool else [])
@@ -180,11 +181,11 @@ backup_server_secret: "{{ vault_backup_server_secret }}"
 backup_ca_file: "{{ pki_ca_file }}"
 # An S3 service usually has a publicly trusted certificate. An inventory that names another CA trusts that one alone.
 backup_trusts_system_cas: "{{ backup_repository is match('s3:') and backup_ca_file == pki_ca_file }}"
-# Where hosts are backed up, their audit logs are archived beside the backups for so many days; 0 for not at all.
+# Retention of the audit log archive, in days; 0 disables it. The archive is stored with the backups, so it needs backup_wanted.
 logs_archive_days: 400
 logs_archive_wanted: "{{ backup_wanted | bool and logs_archive_days | int > 0 }}"
 
-# Who reads the numbers of every host: those of the group monitors (playbooks/monitoring.yml). Without one nothing is installed and no port is open.
+# The hosts in the group monitors scrape every host (playbooks/monitoring.yml). Without a monitor, no exporter is installed and no port opened.
 monitoring_wanted: true
 monitors_there: "{{ groups.monitors | default([]) if monitoring_wanted | bool else [] }}"
 exporters_monitors: "{{ lookup('topology', 'addresses', names=monitors_there, source=inventory_hostname) }}"
@@ -207,20 +208,20 @@ logs_collector: "{{ lookup('topology', 'addresses', names=[logs_monitor], source
 logs_port: 6514
 logs_hides_addresses: "{{ region | default('') not in logs_monitors }}"
 
-# What a monitor looks at, and what it holds against it; also for a Prometheus of your own. For that one, which exporters_monitors names where no host of the
-# inventory is a monitor, playbooks/monitoring.yml writes files into this directory of the control machine.
+# Scrape targets and alert thresholds follow. If you use your own Prometheus (exporters_monitors is set, and no host is a monitor),
+# playbooks/monitoring.yml writes its configuration to this directory on the control machine.
 monitoring_files_directory: >-
   {{ inventory_dir ~ '/monitoring' if exporters_monitors and not monitors_there else '' }}
 monitoring_monitors: "{{ exporters_monitors }}"
 monitoring_host_port: "{{ exporters_host_port | int }}"
 monitoring_containers_port: "{{ exporters_containers_port | int }}"
-monitoring_domain: "{{ public_domain or 'localhost' }}"  # asked of name servers only
+monitoring_domain: "{{ public_domain or 'localhost' }}"  # used only to probe name servers
 monitoring_playbook_command: "{{ playbook_command }}"
 monitoring_data_directories: >-
   {{ (groups.zones | map('extract', hostvars, 'redis_node_data_directory') + groups.zones | map('extract', hostvars, 'backup_store_directory')
       + groups.operations | map('extract', hostvars) | map(attribute='backup_server_directory', default='/srv/holdfast/restic')) | unique }}
 
-# Every host of both regions, and what it shows.
+# The scrape targets of every host in both regions.
 monitoring_hosts: "{{ lookup('topology', 'scrape_targets', source=inventory_hostname) }}"
 # Certificates that the edges' health probes do not see: those of the nodes, the registry and the backups' server, and edge_certificate_file.
 monitoring_tls: >-
@@ -228,28 +229,28 @@ monitoring_tls: >-
             operations_ports=[registry_port | int] + ([backup_server_port | int] if backup_server_wanted | bool else [])) }}
 monitoring_name_servers: "{{ lookup('topology', 'addresses', names=groups.name_servers | default([]), source=inventory_hostname) }}"
 
-# Thresholds that follow from other decisions, or from those roles' own defaults.
+# Alert thresholds, derived from other roles' settings or defaults.
 monitoring_max_staleness_ms: "{{ lookup('ansible.builtin.vars', 'app_max_staleness_ms', default=5000) | int }}"
-# As in app/src/holdfast/slow/judge.py.
+# Must match the threshold that `holdfast slow` uses (app/src/holdfast/slow).
 monitoring_latency_ms: "{{ (500 + 6.25 * zone_round_trip_ms | int) | int }}"
 monitoring_rpo_seconds: "{{ region_rpo_seconds | int }}"
 monitoring_backup_seconds: "{{ (lookup('ansible.builtin.vars', 'backup_aof_minutes', default=4) | int * 60) if backup_wanted | bool else 0 }}"
 monitoring_keeps_time: "{{ lookup('ansible.builtin.vars', 'baseline_keeps_time', default=true) | bool }}"
 
-# The client of drills asks as everybody does, by the public names if there are any, from the control machine.
+# The drill client runs on the control machine and connects like any other client: through DNS, if there is a domain.
 drill_directory: "{{ evidence_directory }}/{{ (lookup('ansible.builtin.env', 'HOLDFAST_RUN') | default('{}', true) | from_json).name | default('none') }}"
 drill_urls:
   cp: "https://{{ 'cp.' ~ public_domain if public_domain else asked_edge }}:5001"
   ap: "https://{{ 'ap.' ~ public_domain if public_domain else asked_edge }}:5002"
-# Without public names: an edge of the region that a runbook moves to, else of the one that is named as active.
+# Without a domain: the first edge of the runbook's target region, or else of the initially active region.
 asked_edge: "{{ (public_edges[to if to | default('') in regions else region_active_at_first] | first).address }}"
 public_edges: "{{ lookup('topology', 'public_edges', regions=regions) }}"
 drill_edge_addresses: "{{ (public_edges | default({})).values() | flatten | map(attribute='address') | list }}"
 drill_ca_file: "{{ lookup('secret_file', kept_directory ~ '/trusted.pem', secret=acme_trusted_cas) if acme_names else pki_ca_file }}"
-# A drill wakes nobody, and its record says who would have been woken.
+# The monitors that drills contact, to silence alerts and to record which ones fired.
 monitoring_asked: "{{ lookup('topology', 'public', records=exporters_monitors, key='name') if monitors_there else [] }}"
 monitoring_password: "{{ vault_monitoring_password if exporters_monitors else '' }}"
-# For `holdfast health` on hosts. Who has this password cannot tell the one above.
+# The Prometheus login for `holdfast health` on the hosts. Its password is a hash, so it does not reveal monitoring_password.
 monitoring_readers: >-
   {{ {'addresses': ['https://'] | product(exporters_monitors | map(attribute='address')) | map('join') | product([':9090']) | map('join') | list,
       'username': 'hosts', 'password': ('hosts read ' ~ monitoring_password) | hash('sha256')} if monitors_there else {} }}
@@ -260,7 +261,7 @@ monitoring_fault: "{{ (lookup('ansible.builtin.file', drill_directory ~ '/record
 monitoring_since: "{{ monitoring_fault.at }}"
 monitoring_outage_seconds: "{{ (__drill_report.stdout | from_json).rto_seconds | default(0, true) }}"
 monitoring_away: "{{ region_other if monitoring_fault.kind in ['power', 'partition', 'link'] else '' }}"
-# What only a returned region holds, exported before it is overwritten.
+# A recovered region's unreplicated writes are exported here before the resync overwrites them.
 region_export_file: "{{ drill_directory }}/only-there.jsonl"
 drill_replay_file: "{{ region_export_file }}"
 evidence_drills_allowed: "{{ drills_allowed }}"
@@ -269,7 +270,7 @@ evidence_records_hosts: "{{ monitors_there }}"
 evidence_records_directory: "{{ monitoring_records_directory }}"
 monitoring_records_directory: /var/lib/holdfast-records
 
-# Where runbooks/rotate_secrets.yml finds the secrets, and where it tries the old ones.
+# For runbooks/rotate_secrets.yml: where the secrets are stored, and the endpoints that must reject the old ones.
 rotation_store: "{{ inventory_dir }}/group_vars/all/vault.yml"
 rotation_names: "{{ dict(rotation_variables | zip(rotation_variables | map('regex_replace', '^', 'vault_'))) }}"
 rotation_variables:
@@ -292,7 +293,8 @@ rotation_roles: >-
   {{ (['redis_node', 'app'] if 'zones' in group_names else []) + (['registry'] if 'operations' in group_names else []) + ['docker_engine']
      + (['witness'] if witness_here else []) }}
 
-# What the checklist (playbooks/verify.yml) holds the hosts against: the same variables that made them. Drills are looked for beside the report.
+# Expected values for the checklist (playbooks/verify.yml), from the variables that configured the hosts. The checklist reads drill records from the
+# directory of verify_report_file.
 verify_from: "{{ lookup('topology', 'neighbour', name=inventory_hostname) }}"
 verify_address: "{{ lookup('topology', 'address', name=inventory_hostname, sources=[verify_from]) }}"
 verify_public_address: "{{ public_address if public_address != address else verify_address }}"

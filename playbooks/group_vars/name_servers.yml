@@ -1,4 +1,4 @@
-# Who answers for the public names. As in all.yml, an inventory's own values win.
+# Defaults for the name servers. Inventory variables override them.
 dns_failover_domain: "{{ public_domain }}"
 dns_failover_bind_address: "{{ address }}"
 dns_failover_public_address: "{{ public_address if public_address != address else dns_failover_bind_address }}"
@@ -7,12 +7,12 @@ dns_failover_ca_file: "{{ pki_ca_file }}"
 dns_failover_follows_health: "{{ witness_wanted | bool }}"
 dns_failover_regions: "{{ public_edges }}"
 dns_failover_name_servers: "{{ lookup('topology', 'name_servers', domain=public_domain) }}"
-# Where the first name server begins. Later each keeps what it holds, or takes over what the other one holds under a higher epoch.
+# Used only by the first name server deployed. After that each keeps its records, or adopts those of a peer with a higher epoch.
 dns_failover_initial_region: "{{ region_active_at_first }}"
 acme_orders_here: "{{ acme_names | length > 0 and inventory_hostname == acme_host }}"
 dns_failover_challenge_server: "{{ dns_failover_name_servers[0].name if acme_names and inventory_hostname != acme_host else '' }}"
 
-# Parts of firewall_openings and pki_roles of every host that is a name server. Its watch trusts the edges by the CA.
+# Added to firewall_openings and pki_roles. A name server's health checks need the CA to verify the edges.
 name_server_openings:
   - {name: dns, ports: [53], from: [any]}
   - {name: dns_udp, ports: [53], protocol: udp, from: [any]}

@@ -1,11 +1,11 @@
-# The nodes, the service and the edge of a zone, made from `regions`. As in all.yml, an inventory's own values win.
+# Defaults for a zone's Redis nodes, app instances and edge, derived from `regions`. Inventory variables override them.
 region: "{{ group_names | select('match', 'region_') | first | regex_replace('^region_', '') }}"
 region_other: "{{ regions | reject('eq', region) | first | default('') }}"
 region_nodes: "{{ regions[region].nodes }}"
-# The other region's nodes, at the addresses that lead there from this host.
+# The other region's nodes, with the addresses at which this host reaches them.
 peer_nodes: "{{ lookup('topology', 'nodes', nodes=regions[region_other].nodes | default([]), source=inventory_hostname) }}"
 firewall_link_peers: "{{ peer_nodes | map(attribute='address') | unique + [app_witness] | select | list }}"
-# Where what only this region held is written back: an edge of the other one, which serves then, wherever the public names lead.
+# This region's unreplicated writes are replayed to an edge of the other region, which is active by then, regardless of DNS.
 drill_replay_urls:
   cp: "https://{{ (public_edges[region_other if region_other in regions else region] | first).address }}:5001"
   ap: "https://{{ (public_edges[region_other if region_other in regions else region] | first).address }}:5002"
@@ -21,9 +21,9 @@ redis_node_service_password: "{{ vault_redis_node_service_password }}"
 redis_node_operator_password: "{{ vault_redis_node_operator_password }}"
 redis_node_replica_password: "{{ vault_redis_node_replica_password }}"
 redis_node_backup_password: "{{ vault_redis_node_backup_password }}"
-# Only monitors need it, and vaults of before them do not have it.
+# Only monitoring needs this password, and older vaults do not have it.
 redis_node_metrics_password: "{{ vault_redis_node_metrics_password if exporters_monitors else '' }}"
-# Accepted too while the passwords are rotated, and empty at all other times: runbooks/rotate_secrets.yml sets them.
+# runbooks/rotate_secrets.yml sets these, so that nodes accept two passwords during a rotation. Otherwise they are empty.
 redis_node_service_password_previous: "{{ vault_redis_node_service_password_previous }}"
 redis_node_operator_password_previous: "{{ vault_redis_node_operator_password_previous }}"
 redis_node_replica_password_previous: "{{ vault_redis_node_replica_password_previous }}"
@@ -50,7 +50,7 @@ redis_node_has_agent: "{{ region_other != '' }}"
 app_monitors: "{{ monitoring_readers }}"
 app_playbook_command: "{{ playbook_command }}"
 
-# The same in every zone of a region: edges find each other by them.
+# Must be the same in all zones of a region, because edges forward to each other on these ports.
 edge_cp_port: 5001
 edge_ap_port: 5002
 edge_image: "{{ images_locked.edge | default('') }}"
@@ -70,7 +70,7 @@ data_format_nodes: "{{ redis_node_nodes | map(attribute='name') | list }}"
 versions_images: {app: "{{ app_image }}", edge: "{{ edge_image }}"}
 versions_serving: "{{ groups.versions_serving | default([]) }}"
 drill_edge_port: "{{ edge_cp_port | int }}"
-# Clients that judge a new version ask each zone by itself.
+# Per-zone URLs, so that the clients that evaluate a new version can measure each zone separately.
 drill_zones: >-
   {{ lookup('topology', 'edge_urls', edges=regions[region].edges | selectattr('host', 'in', versions_serving), cp=edge_cp_port | int, ap=edge_ap_port | int) }}
 
@@ -108,19 +108,19 @@ upkeep_region: "{{ region }}"
 upkeep_nodes: "{{ redis_node_nodes | map(attribute='name') | list }}"
 upkeep_zone: "{{ zone }}"
 upkeep_urls: "{{ ['https://' ~ address ~ ':5001', 'https://' ~ address ~ ':5002'] if public_address != address else rotation_urls }}"
-# A name server notices within three seconds that a zone hands requests on, and clients keep its answers for their time to live.
+# How long clients take to leave a drained zone: DNS notices within three seconds, and cached answers last for another TTL.
 upkeep_names_seconds: >-
   {{ [7 + lookup('ansible.builtin.vars', 'dns_failover_ttl_seconds', default=3) | int if public_domain else 0, load_balancer_drain_seconds | int] | max }}
 
 leftovers_nodes: "{{ redis_node_nodes | map(attribute='name') | list }}"
-# The images of the inventory, and of the last three versions, to which a run may go back.
+# Images to keep: the current ones, and those of the last three versions that are possible rollback targets.
 leftovers_images: >-
   {{ images_locked | dict2items | rejectattr('key', 'eq', 'sources') | map(attribute='value') | list
      + (versions_known | rejectattr('left', 'defined') | list)[:3] | map(attribute='images') | map('dict2items') | flatten | map(attribute='value') | list }}
 
-# Who reaches a zone, besides SSH: a part of firewall_openings. `any` is everybody, `containers` the host's own.
+# Added to firewall_openings: access to a zone other than SSH. `any` means all sources, and `containers` this host's containers.
 client_networks: "{{ served_networks if 'any' in served_networks else [served_networks, host_networks, firewall_admin_networks] | flatten | unique }}"
-# The clients' own networks. The edges hand requests to each other, monitors ask them, and runbooks look as clients: all of these are let in as well.
+# The clients' networks. client_networks adds the host and admin networks, because other edges, monitors and runbooks connect too.
 served_networks: [any]
 zone_openings:
   - {name: edge, ports: ["{{ edge_cp_port | int }}", "{{ edge_ap_port | int }}"], from: "{{ client_networks }}"}
@@ -128,7 +128,7 @@ zone_openings:
 load_balancer_openings:
   - {name: load_balancer, ports: ["{{ edge_cp_port | int }}", "{{ edge_ap_port | int }}"], from: "{{ load_balancer_networks }}"}
 
-# Parts of pki_certificates. One key and certificate per service, readable by its container's user only.
+# Added to pki_certificates. One key and certificate per service, readable only by its container's user.
 zone_certificates:
   - {name: redis_node, owner: 10002}
   - {name: app, owner: 10001}
@@ -141,7 +141,7 @@ pki_subject_alternative_names: >-
   {{ host_names + (['DNS:cp.' ~ public_domain, 'DNS:ap.' ~ public_domain] if public_domain else [])
      + load_balancer_names | map('regex_replace', '^', 'DNS:') | map('regex_replace', '^DNS:(?=[0-9.]+$|.*:)', 'IP:') | list }}
 
-# Where they are shown: for runbooks/rotate_certificates.yml.
+# The TLS endpoints that runbooks/rotate_certificates.yml checks.
 pki_edge_endpoints:
   - {name: edge, address: "{{ address }}", port: 5001}
   - {name: edge, address: "{{ address }}", port: 5002}

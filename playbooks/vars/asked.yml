@@ -9,7 +9,7 @@ asked:
   regions: "{{ asked_any.regions }}"
   edges: "{{ asked_any.public_edges }}"
   active_at_first: "{{ asked_any.region_active_at_first }}"
-  # By its name and not by what it is made from: an inventory may have its secrets from elsewhere.
+  # Test the role variable, not its vault_ source: an inventory may get its secrets from elsewhere.
   has_secrets: "{{ asked_any.app_secret_key is defined }}"
   vault_file: "{{ inventory_dir }}/group_vars/all/vault.yml"
   logs_directory: "{{ evidence_directory | dirname }}/log"

@@ -1,4 +1,4 @@
-# What the inventory knows of who talks to the hosts, and they to whom: Docker must not take these networks for containers.
+# The networks that the hosts communicate with, according to the inventory. Docker's container networks must not overlap them.
 docker_engine_reached:
   - name: the addresses of the inventory's hosts
     needed: true

@@ -5,8 +5,8 @@ backup_store_directory: /srv/holdfast/backup
 # Maximum time between backups, in minutes (1 to 5). A restore from backup loses up to this many minutes of writes.
 backup_aof_minutes: 4
 
-# How far back a point-in-time restore from the host's local backups can go, in hours (48 or more). For older days the backup server keeps one snapshot per
-# day, each covering this many hours.
+# How far back a point-in-time restore from the host's local backups can go, in hours (48 or more). For older days the backup server keeps two or
+# three snapshots per day, each covering this many hours.
 backup_local_hours: 72
 
 # For s3: and sftp: only. The hosts' credentials; prefer separate ones for each host, in its host_vars. host_keys is the SSH server's
