@@ -1,4 +1,4 @@
-"""Runs the commands of bin/ in a Debian 13 container where the machine is not Debian 12 or 13.
+"""Runs the commands in bin/ in a Debian 13 container, unless this machine runs Debian 12 or 13.
 
 The container supplies programs, not isolation. It shares the machine's Docker Engine, network and processes, and has the checkout at the
 same path, so addresses and paths mean the same on both sides. Only `.venv` differs: a volume covers the machine's.
@@ -40,7 +40,7 @@ CA_DIRECTORIES = (
     "/etc/pki/trust/anchors",
 )
 PROXY = re.compile(r"(https?|no)_proxy", re.I)
-#: Other variables may name files or programs that only the machine has.
+#: The environment variables passed to the container. Others may refer to files or programs that it lacks.
 FORWARDED = re.compile(
     r"HOLDFAST_(?!CONTROL|PYTHON)\w+|PIP_(INDEX_URL|EXTRA_INDEX_URL|TRUSTED_HOST|DEFAULT_TIMEOUT)|ANSIBLE_STRATEGY"
     r"|CI|TERM|NO_COLOR|SUDO_USER|PYTEST_ADDOPTS|SIMULATION_SEEDS|PROBE_REQUESTS|CLIENT_KEYS|AUTO_DRILLS|TFSTATE_PROGRAM"
@@ -49,7 +49,7 @@ API_ONLY = "bin/quickstart runs the API alone"
 
 
 def debian_release() -> str:
-    """Such as "13". Empty on other systems, including Debian's derivatives."""
+    """The Debian version, such as "13". Empty on other systems, including Debian's derivatives."""
     fields = dict(re.findall(r'^(\w+)="?([^"\n]*)', OS_RELEASE.read_text(), re.M)) if OS_RELEASE.exists() else {}
     return str(fields.get("VERSION_ID", "")) if fields.get("ID") == "debian" else ""
 
@@ -78,7 +78,7 @@ def needed(program: str, arguments: list[str]) -> bool:
 
 
 def _targets_lab(arguments: list[str]) -> bool:
-    """Any other inventory needs the operator's own keys and files, which the container lacks."""
+    """Whether the command uses only the lab's inventory. Any other needs the operator's keys and files, which the container lacks."""
     lab = (ROOT / ".lab/deployment", ROOT / "inventories/lab")
     if not arguments or arguments[0] in ("init", "fetch-inventory", "lab", "vault-password", "where") or not os.path.exists(lab[0]):
         return False
@@ -95,7 +95,7 @@ def enter(command: list[str]) -> NoReturn:
         socket, image = _engine_socket(), _image()
     except KeyboardInterrupt:
         sys.exit(130)
-    if not os.path.lexists(ROOT / ".venv") and os.access(ROOT, os.W_OK):  # Docker would create the mount point for root
+    if not os.path.lexists(ROOT / ".venv") and os.access(ROOT, os.W_OK):  # Docker would create it owned by root
         (ROOT / ".venv").mkdir()
         if os.geteuid() == 0:
             os.chown(ROOT / ".venv", ROOT.stat().st_uid, ROOT.stat().st_gid)
@@ -107,7 +107,7 @@ def enter(command: list[str]) -> NoReturn:
 
 
 def daemon_prefix() -> list[str]:
-    """What to put before a command that starts a daemon. A control container would kill it on exit, so it goes into a lasting one."""
+    """The command prefix that starts a daemon in a long-lived container, because a command's own container exits with it."""
     if not (image := os.environ.get(IMAGE_VARIABLE)):
         return []
     name = f"{NAME}-daemons"
@@ -122,7 +122,7 @@ def stop_daemons() -> None:
 
 
 def _shared_options() -> list[str]:
-    """All control containers have one /run, which a reboot empties."""
+    """Options for every control container. They share one /run, which a reboot empties."""
     tun = ["--device=/dev/net/tun"] if os.path.exists("/dev/net/tun") else []
     return ["--rm", "--log-driver=none", "--network=host", "--pid=host", f"--volume=/run/{NAME}:/run", *tun, *UNCONFINED]
 
@@ -152,7 +152,7 @@ def _volumes(socket: str) -> list[str]:
 
 
 def _engine_socket() -> str:
-    """Refuses an engine whose containers this machine could not reach by their addresses."""
+    """The path of the Docker socket. Refuses an engine whose containers this machine cannot reach by IP address."""
     if os.uname().sysname != "Linux":
         _fail("the lab and the full tests need Linux", f"use a Linux virtual machine; {API_ONLY}")
     if not shutil.which("docker"):

@@ -56,14 +56,14 @@ def digest(files: Files) -> str:
 
 
 def release() -> dict[str, Any]:
-    """How new this Holdfast is: a package's version, or the time of a checkout's commit."""
+    """What `is_older` compares: the version of an installed package, or the commit time of a checkout."""
     if paths.INSTALLED:
         return {"version": version()}
     return {"committed": int(git(paths.ROOT, "log", "-1", "--format=%ct") or 0)}
 
 
 def describe(directory: Path) -> dict[str, Any]:
-    """What the hosts record. `commit` is the last one that changed the inventory, and is empty for an inventory outside Git."""
+    """The description that the hosts store. `commit` is the last one that changed the inventory; it is empty outside Git."""
     source = f"{os.environ.get('SUDO_USER') or getpass.getuser()}@{socket.gethostname()}:{directory.resolve()}"
     described = {"source": source, "holdfast": release(), "commit": ""}
     if not (last := git(directory, "log", "-1", "--format=%H %ct", "--", ".")):
@@ -104,7 +104,7 @@ def staleness(directory: Path, deployed: Mapping[str, Any]) -> str:
 
 
 def is_older(ours: Mapping[str, Any], theirs: Mapping[str, Any]) -> bool:
-    """A package and a checkout cannot be compared, and neither is older."""
+    """Whether our release is older than theirs. False for a package and a checkout, which cannot be compared."""
     if "version" in ours and "version" in theirs:
         from packaging.version import InvalidVersion, Version  # a dependency of Ansible
 

@@ -1,4 +1,4 @@
-"""Why another program failed, from its exit status and output. The step that ran it is no evidence of the cause."""
+"""Diagnoses a failed program from its exit status and output, without guessing from the step that ran it."""
 
 import os
 import re
@@ -40,7 +40,7 @@ def explain(code: int, output: str, fix: str = UNKNOWN) -> tuple[str, str]:
         reason = f"ended by signal {-code} ({signal.strsignal(-code)})"
         return reason, f"check dmesg for an out-of-memory kill, {AGAIN}" if code == -signal.SIGKILL else fix
     lines = [line.strip() for line in output.splitlines() if line.strip()]
-    ending = lines[-20:]  # the program got past anything earlier
+    ending = lines[-20:]  # earlier errors were not fatal
     if os.geteuid() != 0 and (denied := next(filter(DENIED.search, ending), None)):
         return denied[:400], _permission_fix()
     for pattern, known_fix in KNOWN.items():

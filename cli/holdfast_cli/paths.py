@@ -1,6 +1,6 @@
-"""Where things are. Everything the lab creates on this machine lives in `.lab` and `.venv` of this checkout.
+"""File locations. In a checkout, the lab keeps its files in `.lab` and `.venv`.
 
-Where Holdfast was installed with pip the environment is the one that holds it, and the lab's state has a folder of its own.
+A pip installation uses its own virtual environment, and a separate directory for the lab's state.
 """
 
 import os
@@ -8,18 +8,18 @@ import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-#: By pip, and no checkout.
+#: True for a pip installation, false for a checkout.
 INSTALLED = not (ROOT / "pyproject.toml").exists()
 VENV = Path(sys.prefix) if INSTALLED else ROOT / ".venv"
 STATE = Path(os.environ.get("HOLDFAST_LAB_STATE", "/var/lib/holdfast-lab")).absolute() if INSTALLED else ROOT / ".lab"
-#: What a lab belongs to. An environment may be made anew, and the lab is still its own.
+#: Identifies the lab's owner. A pip installation uses the state directory, which survives recreating the virtual environment.
 OWNER = STATE if INSTALLED else ROOT
-#: The lab's command as people type it: whole where installed, as sudo has a PATH of its own.
+#: The commands to show in messages. A pip installation needs the full path, because sudo resets PATH.
 LAB = f"{VENV}/bin/holdfast-deploy lab" if INSTALLED else "bin/lab"
 DEPLOY = f"{VENV}/bin/holdfast-deploy" if INSTALLED else "bin/holdfast-deploy"
 LOGS = STATE / "log"
 SNAPSHOTS = STATE / "snapshots"
-#: Ansible's output under `holdfast-deploy run`. Not beside the records, which get passed around: it can contain users' keys.
+#: Ansible's output for `holdfast-deploy run`. It can contain users' keys, so it is kept apart from the run records, which are shared.
 RUN_LOGS = Path(os.environ.get("XDG_STATE_HOME") or os.path.expanduser("~/.local/state")).absolute() / "holdfast/log"
 SECRETS = STATE / "secrets"
 VAULT_PASSWORD = SECRETS / "vault_password"
@@ -34,6 +34,6 @@ INVENTORY = ROOT / "inventories" / "lab"
 HOST_IMAGE = ROOT / "cli/holdfast_cli/lab/host"
 
 
-def shown(place: Path) -> Path:
-    """A place as people at the top of the checkout type it."""
-    return place.relative_to(ROOT) if place.is_relative_to(ROOT) else place
+def shown(path: Path) -> Path:
+    """The path for display: relative to the checkout if it is inside it."""
+    return path.relative_to(ROOT) if path.is_relative_to(ROOT) else path

@@ -1,4 +1,4 @@
-"""Runs a playbook, a line for each play, and says what failed where."""
+"""Runs a playbook, prints a progress line for each play, and reports which tasks failed on which hosts."""
 
 import collections
 import json
@@ -11,30 +11,30 @@ from . import failures, paths
 from .paths import LAB
 from .progress import Problem, Report, Step, last_lines
 
-#: A task's failure stands there twice; the line with its host counts.
+#: Ansible prints a task's failure twice. Match only the line that names the host.
 FAILED = re.compile(r"^(?:\[ERROR\]: (?!Task failed)|fatal: |failed: )(.*)")
 WARNING = re.compile(r'"msg": ("WARNING: .*")')
 RECAP = re.compile(r"^(\S+)\s+: ok=(\d+)\s+changed=(\d+)\s+unreachable=(\d+)\s+failed=(\d+)")
 
-#: A folder that is not there, so that Ansible takes the collections of our own environment and not older ones of the user's.
+#: A nonexistent directory, so that Ansible uses the collections in our virtual environment instead of the user's older ones.
 COLLECTIONS = {"ANSIBLE_COLLECTIONS_PATH": f"{paths.ROOT}/collections"}
 
 
 def ansible(program: str) -> Path:
-    """One of Ansible's programs, of our own environment."""
-    place = paths.VENV / "bin" / program
-    if place.exists():
-        return place
+    """The path of a program in our virtual environment. Raises Problem if it is missing."""
+    path = paths.VENV / "bin" / program
+    if path.exists():
+        return path
     if paths.INSTALLED:
-        raise Problem(f"{place} is missing", "reinstall Holdfast with its dependencies (without --no-deps) in its own virtual environment")
+        raise Problem(f"{path} is missing", "reinstall Holdfast with its dependencies (without --no-deps) in its own virtual environment")
     alone = "python3 -m venv .venv && .venv/bin/pip install --require-hashes -r requirements.txt"
     raise Problem("this checkout has no Python environment yet", f"sudo {LAB} creates it along with the lab. Without a lab: {alone}")
 
 
 def playbook_environment() -> dict[str, str]:
-    """Our own environment's Ansible first, no colour, whatever the user has set for Ansible elsewhere left out."""
+    """The environment for Ansible: our own version first on PATH, no color, and of the user's ANSIBLE_* variables only the strategy."""
     kept = {name: value for name, value in os.environ.items() if not name.startswith("ANSIBLE_") or name == "ANSIBLE_STRATEGY"}
-    kept.pop("PYTHONDONTWRITEBYTECODE", None)  # .venv is compiled as it is used: with this each process would compile Ansible anew
+    kept.pop("PYTHONDONTWRITEBYTECODE", None)  # .venv is not precompiled, so every process would recompile Ansible
     return {**kept, "PATH": f"{paths.VENV}/bin:{os.environ['PATH']}", "ANSIBLE_NOCOLOR": "1", "PYTHONUNBUFFERED": "1"}
 
 
@@ -49,7 +49,7 @@ def with_progress(log: Path) -> dict[str, str]:
 
 
 def said(failure: str) -> str:
-    """What a failed task says: its message and the end of its error output, for that is where the reason stands."""
+    """Summarize a failed task's result: its message and the end of its error output, which usually has the reason."""
     host, arrow, result = failure.partition(" => ")
     try:
         fields = json.loads(result) if arrow else None
@@ -68,7 +68,7 @@ class Watcher:
         self.step = step
         self.play, self.play_started, self.task = "", time.monotonic(), ""
         self.errors: list[str] = []
-        self.cause = ""  # of the task that fails next: with no_log Ansible says it only there
+        self.cause = ""  # from the error line before a failure; with no_log, Ansible gives the cause only there
         self.changed: dict[str, int] = {}
         self.failed: list[str] = []
         self.tail: collections.deque[str] = collections.deque(maxlen=20)
@@ -95,27 +95,30 @@ class Watcher:
 
     def _end_play(self) -> None:
         now = time.monotonic()
-        if self.play and self.task:  # else it had no host, or nothing to do
+        if self.play and self.task:  # omit plays without hosts or tasks
             self.step.sub(self.play, now - self.play_started)
         self.play_started = now
 
 
-def play(report: Report, step: Step, arguments: list[str], again: str, password: str = "", **options: object) -> str:
-    """Run ansible-playbook with its output in the log; `password` is sudo's. `again` is what to type after a failure. Returns a note."""
+def play(report: Report, step: Step, arguments: list[str], retry_command: str, password: str = "", **options: object) -> str:
+    """Run ansible-playbook with its output in the log, and return a note for the progress line.
+
+    `password` is the sudo password. `retry_command` is suggested after a failure.
+    """
     watcher = Watcher(step)
     command = [f"{paths.VENV}/bin/ansible-playbook", *arguments]
     if password:
         command.append("--become-password-file=-")
         options["stdin"], write = os.pipe()
-        with open(write, "w") as given:
-            given.write(password)
+        with open(write, "w") as pipe:
+            pipe.write(password)
     code = report.stream(command, watcher.line, **options)
     if code != 0:
         where = f" on {', '.join(watcher.failed)}" if watcher.failed else ""
         name = next(paths.shown(Path(word)) for word in arguments if word.endswith(".yml"))
         if code < 0 or not watcher.errors:  # Ansible itself failed, not a task
-            reason, cure = failures.explain(code, "\n".join(watcher.tail))
-            raise Problem(f"{name} failed{where}: {reason}", cure, code=code)
-        cure = f"fix the error above, then run {again} again"
-        raise Problem(f"{name} failed{where}", cure, "\n".join(watcher.errors[-5:]), code)
+            reason, fix = failures.explain(code, "\n".join(watcher.tail))
+            raise Problem(f"{name} failed{where}: {reason}", fix, code=code)
+        fix = f"fix the error above, then run {retry_command} again"
+        raise Problem(f"{name} failed{where}", fix, "\n".join(watcher.errors[-5:]), code)
     return f"changed={sum(watcher.changed.values())}"

@@ -1,4 +1,4 @@
-"""Progress for people: one line per step with its time, details in a log file, a cause and a fix on failure."""
+"""Progress output: one line per step with its duration, details in a log file, and a cause and fix on failure."""
 
 import contextlib
 import datetime
@@ -15,12 +15,12 @@ from typing import TextIO
 from . import failures, paths
 
 WIDTH = 58
-#: How long a command that was interrupted may take to end by itself.
-ENDING_SECONDS = 120
+#: How long to wait for an interrupted command to clean up and exit.
+CLEANUP_SECONDS = 120
 
 
 class Problem(Exception):
-    """Something the user can act on: what is wrong, and what to do about it, one line each."""
+    """An error that the user can fix. `cause` says what failed and `cure` how to fix it, in one line each."""
 
     def __init__(self, cause: str, cure: str, detail: str = "", code: int = 1) -> None:
         super().__init__(cause)
@@ -28,7 +28,7 @@ class Problem(Exception):
 
     @classmethod
     def of(cls, what: str, done: "subprocess.CompletedProcess[str]", fix: str = failures.UNKNOWN) -> "Problem":
-        """A program failed. `what` is what could not be done; the reason comes from the program."""
+        """A Problem for a failed program. `what` describes the operation; the reason comes from the program's output."""
         output = f"{done.stdout}\n{done.stderr}"
         reason, fix = failures.explain(done.returncode, output, fix)
         return cls(f"{what}: {reason}", fix, "" if output.strip() == reason else last_lines(output))
@@ -46,8 +46,8 @@ def explained(what: str, fix: str = failures.UNKNOWN) -> Iterator[None]:
         yield
     except BrokenPipeError:
         raise
-    except subprocess.TimeoutExpired as late:
-        raise Problem(f"{what}: {late.cmd[0]} did not finish within {late.timeout:.0f} s", fix) from None
+    except subprocess.TimeoutExpired as timeout:
+        raise Problem(f"{what}: {timeout.cmd[0]} did not finish within {timeout.timeout:.0f} s", fix) from None
     except OSError as error:
         reason, fix = failures.explain(1, str(error), fix)
         raise Problem(f"{what}: {reason}", fix) from None
@@ -58,7 +58,7 @@ def starting(program: str) -> contextlib.AbstractContextManager[None]:
 
 
 def answered(command: Callable[[], int]) -> int:
-    """The exit code of a command, whose Problem is printed."""
+    """Run a command and return its exit code. A Problem is printed instead of raised."""
     try:
         try:
             return command()
@@ -67,7 +67,7 @@ def answered(command: Callable[[], int]) -> int:
             return problem.code
         finally:
             sys.stdout.flush()
-    except BrokenPipeError:  # whoever read our output has had enough, as in `bin/lab status | head -1`
+    except BrokenPipeError:  # the reader closed the pipe, as in `bin/lab status | head -1`
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
         return 141
 
@@ -86,7 +86,7 @@ class Report:
         self.live = sys.stdout.isatty()
         self.streaming: set[subprocess.Popen[str]] = set()
         if threading.current_thread() is threading.main_thread():
-            signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))  # so `stream` ends what it has started
+            signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))  # lets `stream` terminate its child
 
     @contextlib.contextmanager
     def step(self, title: str) -> Iterator["Step"]:
@@ -131,9 +131,9 @@ class Report:
                 on_line(line.rstrip("\n"))
             return int(process.wait())
         except KeyboardInterrupt:
-            # Ctrl-C at a terminal reaches it as well; what it then puts in order (a drill's client, its record) is waited for.
+            # The child gets the terminal's Ctrl-C too. Wait for its cleanup, such as stopping a drill's client and writing the record.
             with contextlib.suppress(subprocess.TimeoutExpired):
-                self.log.write(process.communicate(timeout=ENDING_SECONDS)[0] or "")
+                self.log.write(process.communicate(timeout=CLEANUP_SECONDS)[0] or "")
             raise
         finally:
             self.streaming.discard(process)
@@ -148,24 +148,24 @@ class Report:
 
 
 class Step:
-    """A running step: keeps its line alive on a terminal, and prints it once when it is over."""
+    """A running step. Its line is refreshed every second on a terminal, and printed for good when the step finishes."""
 
     def __init__(self, report: Report, head: str) -> None:
         self.report, self.head, self.note = report, head, "ok"
         self.started = time.monotonic()
-        self.seconds = 0.0  # that it took, once it is over
-        self.doing = ""
-        self.over = threading.Event()
+        self.seconds = 0.0  # set by `finish`
+        self.activity = ""
+        self.finished = threading.Event()
         self.lock = threading.Lock()
         if report.live:
             threading.Thread(target=self._tick, daemon=True).start()
 
-    def say(self, doing: str) -> None:
-        """What the step is doing now; seen on a terminal only."""
-        self.doing = doing
+    def say(self, activity: str) -> None:
+        """Set the current activity, which is shown only on a terminal."""
+        self.activity = activity
 
     def sub(self, title: str, seconds: float) -> None:
-        """A finished part of a long step, on a line of its own."""
+        """Print a finished substep and its duration."""
         self.echo(f"{title:<{WIDTH - 2}} {seconds:6.1f} s")
 
     def echo(self, line: str) -> None:
@@ -173,7 +173,7 @@ class Step:
             print(("\r\033[K" if self.report.live else "") + f"      {line}".rstrip(), flush=True)
 
     def finish(self, verdict: str) -> None:
-        self.over.set()
+        self.finished.set()
         self.seconds = time.monotonic() - self.started
         with self.lock:
             lead = "\r\033[K" if self.report.live else ""
@@ -181,13 +181,13 @@ class Step:
         self.report.log.write(f"===== {verdict} after {self.seconds:.1f} s\n")
 
     def _tick(self) -> None:
-        while not self.over.wait(1.0):
+        while not self.finished.wait(1.0):
             with self.lock:
-                if not self.over.is_set():
+                if not self.finished.is_set():
                     seconds = time.monotonic() - self.started
-                    print(f"\r\033[K{self.head} ... {seconds:.0f} s  {self.doing[:60]}", end="", flush=True)
+                    print(f"\r\033[K{self.head} ... {seconds:.0f} s  {self.activity[:60]}", end="", flush=True)
 
 
 def last_lines(text: str, count: int = 6) -> str:
-    """The last lines of an output that say something."""
+    """The last `count` non-blank lines."""
     return "\n".join([line for line in text.splitlines() if line.strip()][-count:])

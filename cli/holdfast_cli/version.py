@@ -1,4 +1,4 @@
-"""Which Holdfast this is. The build backend runs this file by itself, so it imports nothing of the project."""
+"""Holdfast's version. The build backend runs this file standalone, so it imports nothing from the project."""
 
 import contextlib
 import os

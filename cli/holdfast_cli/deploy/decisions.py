@@ -10,18 +10,18 @@ from dataclasses import dataclass, replace
 from ..progress import Problem
 
 LABEL = "[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?"
-#: Of regions and zones. They become parts of group names, HAProxy server names and DNS records.
-PLACE = re.compile("[a-z0-9]([a-z0-9_-]{0,48}[a-z0-9])?")
+#: A region or zone name. It becomes part of group names, HAProxy server names and DNS records.
+REGION_OR_ZONE = re.compile("[a-z0-9]([a-z0-9_-]{0,48}[a-z0-9])?")
 #: Ansible would confuse a host of such a name with the group, or with the control machine.
 RESERVED = re.compile("all|ungrouped|localhost|zones|operations|monitors|name_servers|holdfast")
-#: As role backup has them; a test compares the two.
+#: Must match the patterns in role backup; a test compares them.
 REPOSITORIES = {
     "s3": r"^s3:https://[^/@\s]+/[a-z0-9][a-z0-9.-]+(/[^/?#\s]+)*/?$",
     "sftp": r"^sftp:(//[A-Za-z0-9._-]+@[A-Za-z0-9.-]+(:[0-9]+)?//[^/\s]\S*|[A-Za-z0-9._-]+@[A-Za-z0-9.-]+:/\S*)$",
 }
-#: As role network has it; a test compares the two.
+#: Must match the limit in role network; a test compares them.
 MAX_ROUND_TRIP_MS = 100
-HOST_CURE = "use NAME,ADDRESS,REGION,ZONE, such as a1.example.net,192.0.2.11,east,a"
+HOST_FORMAT_HINT = "use NAME,ADDRESS,REGION,ZONE, such as a1.example.net,192.0.2.11,east,a"
 #: ipaddress.is_private would also match the ranges for documentation.
 PRIVATE = [ipaddress.ip_network(network) for network in ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10")]
 
@@ -47,7 +47,7 @@ RECEIVERS = {
 
 @dataclass(frozen=True)
 class Host:
-    """One without region and zone is for operations alone."""
+    """An inventory host. Without a region and zone it is a dedicated operations host."""
 
     name: str
     address: str
@@ -63,7 +63,11 @@ class Host:
 
 @dataclass(frozen=True)
 class Decisions:
-    """Networks are lists, `any` is everybody. No key: ssh finds one. No domain: no DNS records. No backups: to the operations host."""
+    """The validated answers to `init`.
+
+    `admins` and `clients` list networks; `any` allows all clients. An empty `key` lets ssh find one, an empty `domain` means no DNS
+    records, and empty `backups` stores them on the operations host.
+    """
 
     hosts: list[Host]
     user: str
@@ -84,24 +88,24 @@ def host(text: str) -> Host:
     fields = [field for field in fields if "=" not in field]
     if unknown := sorted(options.keys() - {"public", "ssh"}):
         raise Problem(f"{unknown[0]}= is not an option of a host", "use public=ADDRESS or ssh=NAME")
-    if len(fields) == 4 and not any(fields[2:]):  # a row of a table, for the operations host
+    if len(fields) == 4 and not any(fields[2:]):  # the operations host, pasted from a table with empty cells
         del fields[2:]
     if len(fields) == 4 and fields[3] and not fields[0]:
-        raise Problem(f"zone {fields[3]} has no host", HOST_CURE)
+        raise Problem(f"zone {fields[3]} has no host", HOST_FORMAT_HINT)
     if len(fields) not in (2, 4) or not all(fields):
-        raise Problem(f"{text!r} is not a valid host", f"{HOST_CURE}, or NAME,ADDRESS for a dedicated operations host")
-    name, address, *place = fields
+        raise Problem(f"{text!r} is not a valid host", f"{HOST_FORMAT_HINT}, or NAME,ADDRESS for a dedicated operations host")
+    name, address, *location = fields
     name = name.removesuffix(".")
     if not re.fullmatch(rf"{LABEL}(\.{LABEL})*", name) or len(name) > 253:
         raise Problem(f"{name!r} is not a valid host name", "it goes into certificates, so use letters, digits, - and dots only")
     if RESERVED.fullmatch(name):
         raise Problem(f"{name} is reserved by Ansible or the inventory", f"choose another host name, such as {name}1")
-    for kind, value, example in zip(("region", "zone"), place, ("eu-central-1", "eu-central-1a"), strict=False):
-        if not PLACE.fullmatch(value) or value == "none":
+    for kind, value, example in zip(("region", "zone"), location, ("eu-central-1", "eu-central-1a"), strict=False):
+        if not REGION_OR_ZONE.fullmatch(value) or value == "none":
             raise Problem(f"{value!r} is not a valid {kind} name", f"use up to 50 letters, digits, - and _, such as {example}")
     if not re.fullmatch(rf"{LABEL}([._]{LABEL})*", options.get("ssh", name)):
         raise Problem(f"{name}: {options['ssh']!r} is not a valid SSH host", "use a host name or an IPv4 address, without user or port")
-    found = replace(Host(name, _address(address, name), *place), ssh=options.get("ssh", ""))
+    found = replace(Host(name, _address(address, name), *location), ssh=options.get("ssh", ""))
     return with_public_address(found, options["public"]) if "public" in options else found
 
 
@@ -121,7 +125,7 @@ def _address(text: str, name: str) -> str:
 
 
 def hosts(given: list[Host]) -> list[Host]:
-    """All of them together."""
+    """Validate the topology as a whole, and return the hosts unchanged."""
     keys = {
         "name": [one.name for one in given],
         "address": [one.public or one.address for one in given],
@@ -133,7 +137,7 @@ def hosts(given: list[Host]) -> list[Host]:
             raise Problem(f"{count} hosts have the {what} {value}", f"give each host its own {what}")
     regions = Counter(one.region for one in given if one.region)
     if not regions:
-        raise Problem("no host has a zone", HOST_CURE)
+        raise Problem("no host has a zone", HOST_FORMAT_HINT)
     if len(regions) > 2:
         fix = "use one active region and at most one standby. For three sites, use one region name, a zone per site, and --stretched"
         raise Problem(f"there are {len(regions)} regions: {', '.join(regions)}", fix)
@@ -191,7 +195,7 @@ def user(text: str) -> str:
 
 
 def key(text: str) -> str:
-    """Empty where ssh finds the key by itself: in an agent, by its configuration, or under a default name."""
+    """The path of the SSH key. Empty if ssh should find it in an agent, in its configuration, or under a default name."""
     if text.lower() in ("", "none", "agent"):
         return ""
     if text.startswith(("-----", "ssh-", "ecdsa-")) and " " in text:
@@ -200,7 +204,7 @@ def key(text: str) -> str:
         raise Problem(f"{text} is a PuTTY key, which ssh cannot read", "convert it: puttygen KEY.ppk -O private-openssh -o KEY")
     if not text.isprintable() or re.search("[{}]", text):
         raise Problem(f"{text!r} is not a valid key path", "give the path of the private key, such as ~/.ssh/id_ed25519, or agent")
-    # Without the private key beside it, the public key tells ssh which of an agent's keys to use.
+    # Prefer the private key. If it is missing, the public key tells ssh which of the agent's keys to use.
     if os.path.isfile(os.path.expanduser(private := text.removesuffix(".pub"))):
         text = private
     return text if text.startswith("~") else os.path.abspath(text)
@@ -220,7 +224,7 @@ def domain(text: str) -> str:
 
 
 def networks(text: str) -> list[str]:
-    """Separated by commas or spaces."""
+    """Parse networks separated by commas, semicolons or spaces, and drop duplicates."""
     found = []
     for each in re.split(r"[,;\s]+", text.strip(",; ")):
         try:
@@ -242,7 +246,7 @@ def backups(text: str) -> str:
     if text.lower() == "operations":
         return ""
     repository = re.sub(r"^s3:(?!//|https?:)", "s3:https://", text)  # restic's short form
-    repository = re.sub(r"^(?=[\w.-]+@[\w.-]+:/)", "sftp:", repository)  # scp's
+    repository = re.sub(r"^(?=[\w.-]+@[\w.-]+:/)", "sftp:", repository)  # scp syntax
     if any(re.match(form, repository) for form in REPOSITORIES.values()) and "{" not in repository:
         return repository
     if text.startswith("s3://"):
@@ -264,7 +268,7 @@ def external_backups(text: str) -> str:
 
 
 def alerts(text: str) -> Receiver | None:
-    if text.lower() not in (*RECEIVERS, "none"):  # the text is not repeated, because it may be a key or a secret URL
+    if text.lower() not in (*RECEIVERS, "none"):  # never echo the input: it may be a key or a secret URL
         fix = f"use {', '.join(RECEIVERS)} or none; site asks for the key or URL. For email and others, see docs/monitoring.md"
         raise Problem("this is not a kind of alert receiver", fix)
     return RECEIVERS.get(text.lower())

@@ -1,4 +1,4 @@
-"""Secrets that Holdfast cannot generate, of a backup server or an alert receiver: `site` asks for those that the vault lacks."""
+"""Prompts for missing secrets that Holdfast cannot generate: the credentials of a backup server or an alert receiver."""
 
 import getpass
 import re
@@ -23,7 +23,7 @@ def missing_for_alerts(inventory: Path, defined: Sequence[str]) -> list[str]:
 
 
 def ask(names: Sequence[str]) -> dict[str, str]:
-    """Vault variable -> value. Needs a terminal."""
+    """Prompt for each vault variable, and return the values by name. Needs a terminal."""
     return {name: _secret(name) if name in QUESTIONS else _key_file() for name in names}
 
 
@@ -43,8 +43,8 @@ def _key_file() -> str:
         path = Path(input("File with the private key for the SFTP server (no passphrase): ").strip()).expanduser()
         try:
             text = path.read_text(errors="replace")
-        except OSError as problem:
-            print(f"  {path} cannot be read: {problem.strerror}")
+        except OSError as error:
+            print(f"  {path} cannot be read: {error.strerror}")
             continue
         if text.startswith("-----BEGIN ") and "PRIVATE KEY-----" in text:
             return text

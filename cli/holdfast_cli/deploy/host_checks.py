@@ -1,6 +1,7 @@
-"""Whether new hosts can carry what the inventory gives them: address, ports, memory and disk. Changes nothing.
+"""Read-only checks that new hosts meet the inventory's requirements: address, free ports, memory and disk.
 
-Hosts that have something of Holdfast are left to playbooks/preflight.yml: their ports are ours. It also tests connections between hosts.
+Hosts that already run Holdfast are skipped, because it occupies their ports. playbooks/preflight.yml checks those, and also tests
+connectivity between hosts.
 """
 
 import concurrent.futures
@@ -16,18 +17,18 @@ from typing import Any
 from . import ssh, ssh_failures
 from .ssh import Seen
 
-#: Who, what is wrong, what to do.
+#: (host or region, problem, fix)
 Row = tuple[str, str, str]
 GIB = 1 << 30
-#: What a host needs besides its nodes' data: for the system and the service, and for packages and images.
-MEMORY_BESIDES, DISK_BESIDES = GIB // 2, 2 * GIB
-#: A log, its rewrite, and what a restore keeps.
-DISK_TIMES = 3
+#: Needed in addition to the nodes' data: memory for the OS and the service, and disk for packages and images.
+MEMORY_OVERHEAD, DISK_OVERHEAD = GIB // 2, 2 * GIB
+#: Disk space as a multiple of the data size: the AOF, its rewrite, and the previous data that a restore keeps.
+DISK_FACTOR = 3
 
 
 @dataclass(frozen=True)
-class Needs:
-    """What the inventory gives one host."""
+class Requirements:
+    """The resources that the inventory requires of one host."""
 
     ports: list[int]
     data_bytes: int
@@ -36,7 +37,7 @@ class Needs:
     binds_address: bool  # a service listens on that address
 
 
-def of_regions(regions: Mapping[str, Any]) -> Iterator[Row]:
+def check_regions(regions: Mapping[str, Any]) -> Iterator[Row]:
     for name, region in regions.items():
         if (count := len(region["nodes"])) < 3 or count % 2 == 0:
             yield name, f"has {count} nodes", "use 3, 5 or 7 zones: an even count tolerates no more failures than the odd count below it"
@@ -45,8 +46,8 @@ def of_regions(regions: Mapping[str, Any]) -> Iterator[Row]:
                 yield name, f"has {times} hosts in zone {zone}", "give each host its own zone"
 
 
-def of_addresses(bound: Mapping[str, str]) -> Iterator[Row]:
-    """`bound`: for each host of a zone, where its node listens."""
+def check_addresses(bound: Mapping[str, str]) -> Iterator[Row]:
+    """Check that nodes bind to IP addresses, not names. `bound` maps each zone host to its node's bind address."""
     for host, address in bound.items():
         try:
             ipaddress.ip_address(address.strip("[]"))
@@ -54,34 +55,36 @@ def of_addresses(bound: Mapping[str, str]) -> Iterator[Row]:
             yield host, f"{address} is not an IP address", "set address to the host's own IP address; only ansible_host may be a name"
 
 
-def of_hosts(seen: Sequence[Seen], needs: Mapping[str, Needs]) -> list[Row]:
-    """All are asked at once."""
-    new = [host for host in seen if host.new]
+def check_hosts(probes: Sequence[Seen], needs: Mapping[str, Requirements]) -> list[Row]:
+    """Run remote_check.py on all new hosts in parallel, and return the unmet requirements."""
+    new = [host for host in probes if host.new]
     program = Path(__file__).with_name("remote_check.py").read_text()
 
-    def ask(host: Seen) -> list[Row]:
-        own = needs[host.way.name]
-        call = f"print(json.dumps(look{(own.address, own.ports, own.directory)!r}))"
-        code, said, problem = ssh.run(host.way, "python3 -", f"{program}\nimport json\n{call}\n")
+    def check(host: Seen) -> list[Row]:
+        required = needs[host.connection.name]
+        call = f"print(json.dumps(facts{(required.address, required.ports, required.directory)!r}))"
+        code, stdout, stderr = ssh.run(host.connection, "python3 -", f"{program}\nimport json\n{call}\n")
         if code == 255:
-            return [(host.way.name, *ssh_failures.explain(host.way.ssh(), host.way.name, host.way.address, problem))]
+            return [
+                (host.connection.name, *ssh_failures.explain(host.connection.ssh(), host.connection.name, host.connection.address, stderr))
+            ]
         if code != 0:
-            return [(host.way.name, f"cannot be checked: {problem.strip().rpartition(chr(10))[2]}", "fix that error on the host")]
-        return [(host.way.name, *row) for row in _judge(json.loads(said.splitlines()[-1]), own)]
+            return [(host.connection.name, f"cannot be checked: {stderr.strip().rpartition(chr(10))[2]}", "fix that error on the host")]
+        return [(host.connection.name, *row) for row in _unmet_requirements(json.loads(stdout.splitlines()[-1]), required)]
 
     with concurrent.futures.ThreadPoolExecutor(max_workers=32) as pool:
-        return [row for rows in pool.map(ask, new) for row in rows]
+        return [row for rows in pool.map(check, new) for row in rows]
 
 
-def _judge(found: Mapping[str, Any], needs: Needs) -> Iterator[tuple[str, str]]:
+def _unmet_requirements(facts: Mapping[str, Any], needs: Requirements) -> Iterator[tuple[str, str]]:
     address = needs.address
-    if needs.binds_address and re.fullmatch(r"(?!127\.)[0-9.]+", address) and address not in found["addresses"]:
-        wrong = f"does not have the address {address}, only {', '.join(found['addresses']) or 'loopback'}"
-        yield wrong, f"set address to one of these; behind NAT, also set public_address: {address}"
-    for port in found["taken"]:
+    if needs.binds_address and re.fullmatch(r"(?!127\.)[0-9.]+", address) and address not in facts["addresses"]:
+        problem = f"does not have the address {address}, only {', '.join(facts['addresses']) or 'loopback'}"
+        yield problem, f"set address to one of these; behind NAT, also set public_address: {address}"
+    for port in facts["taken"]:
         yield f"port {port} is in use", f"stop the process that listens on it: sudo ss -ltnp sport = :{port}"
-    less = ", or lower redis_node_maxmemory_bytes" if needs.data_bytes else ""
-    if found["memory"] < (least := needs.data_bytes + MEMORY_BESIDES):
-        yield f"has {found['memory'] / GIB:.1f} GiB of memory", f"give it {least / GIB:.1f} GiB or more{less}"
-    if found["disk"] < (least := DISK_TIMES * needs.data_bytes + DISK_BESIDES):
-        yield f"has {found['disk'] / GIB:.1f} GiB free for {needs.directory}", f"give it {least / GIB:.1f} GiB or more{less}"
+    alternative = ", or lower redis_node_maxmemory_bytes" if needs.data_bytes else ""
+    if facts["memory"] < (minimum := needs.data_bytes + MEMORY_OVERHEAD):
+        yield f"has {facts['memory'] / GIB:.1f} GiB of memory", f"give it {minimum / GIB:.1f} GiB or more{alternative}"
+    if facts["disk"] < (minimum := DISK_FACTOR * needs.data_bytes + DISK_OVERHEAD):
+        yield f"has {facts['disk'] / GIB:.1f} GiB free for {needs.directory}", f"give it {minimum / GIB:.1f} GiB or more{alternative}"

@@ -1,4 +1,4 @@
-"""SSH keys of hosts that nobody has spoken to yet: fetched, shown, and kept once somebody has said yes."""
+"""Fetches unknown SSH host keys, and saves those that the operator accepts."""
 
 import base64
 import concurrent.futures
@@ -11,49 +11,54 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from . import ssh_failures
-from .ssh import LOOK_SECONDS, Way
+from .ssh import COMMAND_TIMEOUT_SECONDS, Way
 
 
 @dataclass(frozen=True)
 class Key:
-    """A host's key. ``line`` is for the file of known hosts, under the name by which ssh looks for it."""
+    """A host key: its known_hosts `line`, under the name that ssh looks up, and the `file` to add it to."""
 
     host: str
     line: str
     file: Path
 
     @property
-    def shown(self) -> tuple[str, str]:
-        """Its kind and fingerprint, as ssh-keygen -l has them."""
+    def fingerprint(self) -> tuple[str, str]:
+        """The key type and SHA-256 fingerprint, for comparison with `ssh-keygen -l`."""
         _, kind, blob = self.line.split()[:3]
         return kind, f"SHA256:{base64.b64encode(hashlib.sha256(base64.b64decode(blob)).digest()).decode().rstrip('=')}"
 
 
-def fetch(ways: Sequence[Way]) -> list[Key | None]:
-    """None where a host gives none."""
+def fetch(connections: Sequence[Way]) -> list[Key | None]:
+    """Fetch the hosts' keys in parallel; None for a host that returns no key."""
     with concurrent.futures.ThreadPoolExecutor(max_workers=32) as pool:
-        return list(pool.map(_fetch, ways))
+        return list(pool.map(_fetch, connections))
 
 
-def _fetch(way: Way) -> Key | None:
-    """By ssh itself, and not ssh-keyscan: so it goes the way that Ansible goes, through jump hosts too. Nobody logs in."""
-    with tempfile.TemporaryDirectory() as place:
-        draft = Path(place, "known")
-        options = ["StrictHostKeyChecking=accept-new", f"UserKnownHostsFile={draft}", "GlobalKnownHostsFile=/dev/null", "HashKnownHosts=no"]
-        command = [*way.ssh(*options, "PreferredAuthentications=none"), way.address, "true"]
+def _fetch(connection: Way) -> Key | None:
+    """Fetch a key without logging in. Unlike ssh-keyscan, ssh takes the same route as Ansible, including jump hosts."""
+    with tempfile.TemporaryDirectory() as directory:
+        known_hosts = Path(directory, "known")
+        options = [
+            "StrictHostKeyChecking=accept-new",
+            f"UserKnownHostsFile={known_hosts}",
+            "GlobalKnownHostsFile=/dev/null",
+            "HashKnownHosts=no",
+        ]
+        command = [*connection.ssh(*options, "PreferredAuthentications=none"), connection.address, "true"]
         with contextlib.suppress(subprocess.TimeoutExpired):
-            subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, timeout=LOOK_SECONDS, start_new_session=True)
-        line = draft.read_text().strip() if draft.exists() else ""
-    return Key(way.name, line, _file(way)) if line else None
+            subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, timeout=COMMAND_TIMEOUT_SECONDS, start_new_session=True)
+        line = known_hosts.read_text().strip() if known_hosts.exists() else ""
+    return Key(connection.name, line, _known_hosts_file(connection)) if line else None
 
 
-def _file(way: Way) -> Path:
-    """Where ssh looks for that host's key, by the user's own configuration too."""
-    return Path(ssh_failures.settings(way.ssh(), way.address)["userknownhostsfile"][0].split()[0]).expanduser()
+def _known_hosts_file(connection: Way) -> Path:
+    """The known_hosts file that ssh uses for this host, given the user's SSH configuration."""
+    return Path(ssh_failures.settings(connection.ssh(), connection.address)["userknownhostsfile"][0].split()[0]).expanduser()
 
 
-def keep(keys: Sequence[Key]) -> None:
-    """Add them to the files where ssh looks."""
+def save(keys: Sequence[Key]) -> None:
+    """Append the keys to their known_hosts files."""
     for key in keys:
         key.file.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         key.file.touch(mode=0o600)

@@ -18,8 +18,8 @@ from . import decisions, team
 from .decisions import Decisions, Host
 from .inventory_files import GIT_FILES
 
-#: Option, how its text is read, and what a terminal is asked.
-ASKED: list[tuple[str, Callable[[str], Any], str]] = [
+#: (option, parser, prompt)
+QUESTIONS: list[tuple[str, Callable[[str], Any], str]] = [
     ("user", decisions.user, "SSH user (root, or a user with sudo)"),
     ("key", decisions.key, "Path of the private SSH key (e.g. ~/.ssh/id_ed25519), or 'agent' to let ssh find it"),
     ("domain", decisions.domain, "Domain for the DNS records (e.g. kv.example.net), or 'none' if clients connect by IP address"),
@@ -37,8 +37,8 @@ HOSTS = "Host as NAME,ADDRESS,REGION,ZONE (empty line to finish)"
 PUBLIC = "Public address of {name}, if {address} is behind 1:1 NAT (empty for none)"
 BETWEEN = "Addresses at which the regions reach each other: 'private' (peered networks, a VPN) or 'public'"
 STRETCHED = "If each zone is a separate data centre, the slowest round trip between them in ms (e.g. 40); otherwise 'no'"
-#: What YAML takes for something else than text.
-WORDS = re.compile("true|false|yes|no|on|off|null|y|n", re.I)
+#: Words that YAML parses as a boolean or null unless they are quoted.
+YAML_KEYWORDS = re.compile("true|false|yes|no|on|off|null|y|n", re.I)
 NEXT = """{about} Keep it in Git. Logs and the clients' tokens will be stored in {state}.
 To deploy it (you will be prompted for anything missing):
   {name} site -i {folder}"""
@@ -51,29 +51,29 @@ ACCESS = {
 
 
 def main(arguments: list[str], name: str) -> int:
-    """`name` is the command as it is typed here. Raises Problem."""
-    given = _parser(name).parse_args(arguments)
-    folder = given.folder
+    """Run `init`. `name` is the program name to show in messages. Raises Problem."""
+    args = _parser(name).parse_args(arguments)
+    folder = args.folder
     if folder.exists() and any(folder.iterdir()):
         raise Problem(f"{folder} is not empty", "edit its hosts.yml, or choose another directory")
     try:
-        decided = None if given.example else _decide(given)
+        answers = None if args.example else _collect_answers(args)
         folder.mkdir(parents=True, exist_ok=True)
-        state = given.state_directory or _claim_state_directory(folder, "production" if given.example else folder.resolve().name)
-        if decided:
-            (folder / "hosts.yml").write_text(text(decided, state, team.command(folder, str(folder), name)))
-            team.add_first_operator(folder, decided.key)
+        state = args.state_directory or _claim_state_directory(folder, "production" if args.example else folder.resolve().name)
+        if answers:
+            (folder / "hosts.yml").write_text(text(answers, state, team.command(folder, str(folder), name)))
+            team.add_first_operator(folder, answers.key)
         else:
             _copy_example(folder, state)
             team.pin_command(folder, str(folder), name)
         for file, content in GIT_FILES.items():
             (folder / file).write_text(content)
-    except OSError as problem:
-        raise Problem(f"cannot write to {folder}: {problem.strerror or problem}", "choose a writable directory") from None
+    except OSError as error:
+        raise Problem(f"cannot write to {folder}: {error.strerror or error}", "choose a writable directory") from None
     except (KeyboardInterrupt, EOFError):
         print("\nCancelled. Nothing was written.")
         return 130
-    about = f"Copied the example to {folder}; its README.md explains what to edit." if given.example else f"Wrote {folder}/hosts.yml."
+    about = f"Copied the example to {folder}; its README.md explains what to edit." if args.example else f"Wrote {folder}/hosts.yml."
     print(NEXT.format(about=about, folder=folder, name=name, state=state))
     return 0
 
@@ -92,7 +92,7 @@ def _claim_state_directory(folder: Path, name: str) -> str:
 
 
 def _state_variable(state: str) -> str:
-    """With the home directory looked up when a playbook runs: the inventory is shared, and home directories differ."""
+    """The production_state_dir setting. It looks up $HOME at run time, because operators share the inventory."""
     value = re.sub("^~/", "{{ lookup('ansible.builtin.env', 'HOME') }}/", state)
     return f"production_state_dir: {json.dumps(value, ensure_ascii=False)}"
 
@@ -119,7 +119,7 @@ def _parser(name: str) -> argparse.ArgumentParser:
     parser.add_argument("--jump-host", default="", metavar="[USER@]HOST[:PORT]", help="SSH through this host, to the private addresses")
     about = "where to keep logs and the clients' tokens (default: ~/holdfast-FOLDER, numbered if already in use)"
     parser.add_argument("--state-directory", type=_state_directory, metavar="DIRECTORY", help=about)
-    for option, _, question in ASKED:
+    for option, _, question in QUESTIONS:
         parser.add_argument(f"--{option}", help=question)
     return parser
 
@@ -136,39 +136,40 @@ def _state_directory(text: str) -> str:
     return text if text.startswith("~/") else str(Path(text).absolute())
 
 
-def _decide(given: argparse.Namespace) -> Decisions:
-    if given.alerts is None and not sys.stdin.isatty():  # optional in scripts
-        given.alerts = "none"
-    missing = [f"--{name}" for name in ("host", *(name for name, *_ in ASKED)) if getattr(given, name) is None]
+def _collect_answers(args: argparse.Namespace) -> Decisions:
+    if args.alerts is None and not sys.stdin.isatty():  # optional in scripts
+        args.alerts = "none"
+    missing = [f"--{name}" for name in ("host", *(name for name, *_ in QUESTIONS)) if getattr(args, name) is None]
     if missing and not sys.stdin.isatty():
         raise Problem(f"missing options: {', '.join(missing)}", "pass them, or run init in a terminal to be prompted")
-    hosts = decisions.hosts([decisions.host(each) for each in given.host]) if given.host else _ask_hosts()
-    apart = _regions_apart(given.between_regions, hosts)
-    if given.stretched is None and not given.host and len({host.region for host in hosts if host.region}) == 1:
+    hosts = decisions.hosts([decisions.host(each) for each in args.host]) if args.host else _ask_hosts()
+    apart = _regions_apart(args.between_regions, hosts)
+    if args.stretched is None and not args.host and len({host.region for host in hosts if host.region}) == 1:
         round_trip = _ask(STRETCHED, decisions.round_trip)
     else:
-        round_trip = decisions.round_trip((given.stretched or "").strip())
-    asked = [EXTERNAL_BACKUPS if round_trip and one[0] == "backups" else one for one in ASKED]
+        round_trip = decisions.round_trip((args.stretched or "").strip())
+    questions = [EXTERNAL_BACKUPS if round_trip and one[0] == "backups" else one for one in QUESTIONS]
     answers: dict[str, Any] = {
-        name: _ask(question, read) if getattr(given, name) is None else read(getattr(given, name).strip()) for name, read, question in asked
+        name: _ask(question, parse) if getattr(args, name) is None else parse(getattr(args, name).strip())
+        for name, parse, question in questions
     }
-    return Decisions(hosts=hosts, jump_host=decisions.jump_host(given.jump_host), regions_apart=apart, round_trip_ms=round_trip, **answers)
+    return Decisions(hosts=hosts, jump_host=decisions.jump_host(args.jump_host), regions_apart=apart, round_trip_ms=round_trip, **answers)
 
 
 def _regions_apart(answer: str | None, hosts: list[Host]) -> bool:
-    read = partial(decisions.regions_apart, given=hosts)
+    parse = partial(decisions.regions_apart, given=hosts)
     if answer is None and len({host.region for host in hosts if host.region}) > 1 and any(host.public for host in hosts):
         if not sys.stdin.isatty():
             raise Problem("missing option: --between-regions", "pass private for peered networks or a VPN, otherwise public")
-        return bool(_ask(BETWEEN, read))
-    return read(answer or "private")
+        return bool(_ask(BETWEEN, parse))
+    return parse(answer or "private")
 
 
-def _ask(question: str, read: Callable[[str], Any]) -> Any:
-    """Until the answer can be used."""
+def _ask(question: str, parse: Callable[[str], Any]) -> Any:
+    """Prompt until the answer is valid."""
     while True:
         try:
-            return read(input(f"{question}: ").strip())
+            return parse(input(f"{question}: ").strip())
         except Problem as problem:
             print(f"  {problem.cause}: {problem.cure}")
 
@@ -182,15 +183,15 @@ def _ask_hosts() -> list[Host]:
     return decisions.hosts(found)
 
 
-def text(decided: Decisions, state: str, playbook_command: str) -> str:
-    """The inventory. Nothing follows from the order of its keys or the name of its folder: tools rewrite the one, and people the other."""
-    zones = [host for host in decided.hosts if host.zone]
+def text(answers: Decisions, state: str, playbook_command: str) -> str:
+    """Render hosts.yml. It does not depend on key order or the directory's name: tools reorder keys, and people rename directories."""
+    zones = [host for host in answers.hosts if host.zone]
     regions = list(dict.fromkeys(host.region for host in zones))
-    operations = next((host for host in decided.hosts if not host.zone), zones[0])
-    # One in each region, so that they outlive either.
-    watching = [operations, *(next(host for host in zones if host.region == region) for region in regions[1:])]
-    if decided.round_trip_ms and len(regions) == 1:
-        watching = zones[:2]  # a dedicated operations host may share a site with either
+    operations = next((host for host in answers.hosts if not host.zone), zones[0])
+    # One monitor and name server per region, so that monitoring and DNS survive the loss of either.
+    monitors = [operations, *(next(host for host in zones if host.region == region) for region in regions[1:])]
+    if answers.round_trip_ms and len(regions) == 1:
+        monitors = zones[:2]  # a dedicated operations host may share a site with either
     lines = [
         "# Holdfast inventory. All other settings are derived from it; a variable that you add under vars overrides its default.",
         "all:",
@@ -199,53 +200,53 @@ def text(decided: Decisions, state: str, playbook_command: str) -> str:
         "      children:",
     ]
     for region in regions:
-        network = [f"          vars: {{private_network: {_yaml(region)}}}"] if decided.regions_apart else []
+        network = [f"          vars: {{private_network: {_yaml(region)}}}"] if answers.regions_apart else []
         lines += [f"        region_{region}:", *network, "          hosts:"]
         members = [host for host in zones if host.region == region]
         numbers = {zone: number for number, zone in enumerate(sorted(host.zone for host in members), 1)}
         lines += [
-            f"            {_yaml(host.name)}: {{{_addresses(host, decided)}, zone: {_yaml(host.zone)}, node_number: {numbers[host.zone]}}}"
+            f"            {_yaml(host.name)}: {{{_addresses(host, answers)}, zone: {_yaml(host.zone)}, node_number: {numbers[host.zone]}}}"
             for host in members
         ]
-    in_main_region = f", private_network: {_yaml(regions[0])}" if decided.regions_apart else ""
-    own = "{}" if operations.zone else f"{{{_addresses(operations, decided)}{in_main_region}}}"
+    in_main_region = f", private_network: {_yaml(regions[0])}" if answers.regions_apart else ""
+    own = "{}" if operations.zone else f"{{{_addresses(operations, answers)}{in_main_region}}}"
     lines += [
         f"    operations: {{hosts: {{{_yaml(operations.name)}: {own}}}}}  # runs the registry and the backup server",
-        f"    monitors: {_members(watching)}",
+        f"    monitors: {_members(monitors)}",
     ]
-    if decided.domain and len(watching) > 1:
-        lines.append(f"    name_servers: {_members(watching)}  # delegate the domain to these hosts")
-    key = f", ansible_ssh_private_key_file: {_yaml(decided.key)}" if decided.key else ""
-    jump = f", ansible_ssh_common_args: {_yaml(f'-o ProxyJump={decided.jump_host}')}" if decided.jump_host else ""
+    if answers.domain and len(monitors) > 1:
+        lines.append(f"    name_servers: {_members(monitors)}  # delegate the domain to these hosts")
+    key = f", ansible_ssh_private_key_file: {_yaml(answers.key)}" if answers.key else ""
+    jump = f", ansible_ssh_common_args: {_yaml(f'-o ProxyJump={answers.jump_host}')}" if answers.jump_host else ""
     lines += [
         "    holdfast:",
         "      children: {zones: {}, operations: {}}",
-        f"      vars: {{ansible_user: {_yaml(decided.user)}{key}{jump}}}",
+        f"      vars: {{ansible_user: {_yaml(answers.user)}{key}{jump}}}",
         "  vars:",
         f"    main_region: {_yaml(regions[0])}  # one node per host, active at first; do not change it after a failover",
         f"    {_state_variable(state)}  # logs, tokens to hand out",
         f"    {team.command_setting(playbook_command)}",
-        f"    public_domain: {_yaml(decided.domain)}",
-        f"    firewall_admin_networks: {json.dumps(decided.admins)}  # allowed to use SSH",
-        f"    served_networks: {json.dumps(decided.clients)}  # allowed to use the API",
+        f"    public_domain: {_yaml(answers.domain)}",
+        f"    firewall_admin_networks: {json.dumps(answers.admins)}  # allowed to use SSH",
+        f"    served_networks: {json.dumps(answers.clients)}  # allowed to use the API",
         f"    {TOKEN_LIMIT}",
-        f"    backup_repository: {_yaml(decided.backups or '{{ operations_repository }}')}",
+        f"    backup_repository: {_yaml(answers.backups or '{{ operations_repository }}')}",
     ]
-    if decided.round_trip_ms:
+    if answers.round_trip_ms:
         lines.append(
-            f"    zone_round_trip_ms: {decided.round_trip_ms}  # the slowest between two sites; sets timeouts and the latency alert"
+            f"    zone_round_trip_ms: {answers.round_trip_ms}  # the slowest between two sites; sets timeouts and the latency alert"
         )
-    if decided.backups:
-        lines.append(f"    backup_access: {ACCESS[decided.backups.partition(':')[0]]}")
-    if to := decided.alerts:
+    if answers.backups:
+        lines.append(f"    backup_access: {ACCESS[answers.backups.partition(':')[0]]}")
+    if to := answers.alerts:
         config = f'{to.field}: "{{{{ {to.variable} }}}}", send_resolved: true'
         lines.append(f"    monitoring_receivers: [{{name: critical, {to.integration}: [{{{config}}}]}}]  # gets warnings too")
     return "\n".join(lines) + "\n"
 
 
-def _addresses(host: Host, decided: Decisions) -> str:
+def _addresses(host: Host, answers: Decisions) -> str:
     """A host's address variables, without those that equal their defaults."""
-    ssh = _yaml(host.ssh) if host.ssh else host.address if decided.jump_host else host.public or host.address
+    ssh = _yaml(host.ssh) if host.ssh else host.address if answers.jump_host else host.public or host.address
     given = {"ansible_host": ssh, "address": host.address if host.address != ssh else "", "public_address": host.public}
     return ", ".join(f"{name}: {value}" for name, value in given.items() if value)
 
@@ -255,5 +256,9 @@ def _members(hosts: list[Host]) -> str:
 
 
 def _yaml(value: str) -> str:
-    """As text: JSON's form is one of YAML's."""
-    return value if re.fullmatch(r"[A-Za-z~/][\w./~@-]*", value) and not WORDS.fullmatch(value) else json.dumps(value, ensure_ascii=False)
+    """Format a YAML string, with JSON quoting where needed."""
+    return (
+        value
+        if re.fullmatch(r"[A-Za-z~/][\w./~@-]*", value) and not YAML_KEYWORDS.fullmatch(value)
+        else json.dumps(value, ensure_ascii=False)
+    )

@@ -24,24 +24,24 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class Inventory:
-    """An inventory that can be read."""
+    """The evaluated inventory settings that `site` needs."""
 
-    ways: list[Way]
+    connections: list[Way]
     edges: list[Edge]
     active_at_first: str
     has_secrets: bool
     vault_file: Path
     logs_directory: Path
     ca_file: Path
-    token_file: Path  # of runbooks and drills; it may write
+    token_file: Path  # the write token that runbooks and drills use
     tokens_directory: Path  # to be handed out to clients
     backup_keys_missing: list[str]  # vault variables
     alert_keys_missing: list[str]
     backup_host_keys_missing: bool
     shape: list[str]
     advice: list[str]
-    needs: dict[str, host_checks.Needs]
-    wrong: list[host_checks.Row]  # what can be told without a host
+    needs: dict[str, host_checks.Requirements]
+    problems: list[host_checks.Row]  # found without contacting any host
 
     @property
     def lacks_secrets(self) -> bool:
@@ -79,24 +79,24 @@ def evaluate(variable: str, files: Sequence[str], arguments: Sequence[str], envi
     answer = re.search(r'^\s*"msg": (".*")$', done.stdout, re.M)
     if "no vault secrets" in done.stdout + done.stderr:  # another encrypted file
         cause = "the vault password is wrong" if "Decryption failed" in done.stdout + done.stderr else "there is no vault password"
-        cure = "copy this inventory's password to ~/.holdfast-vault-password, or set ANSIBLE_VAULT_PASSWORD_FILE to its path"
-        raise Problem(f"the inventory's vault cannot be opened: {cause}. Nothing was changed", cure)
+        fix = "copy this inventory's password to ~/.holdfast-vault-password, or set ANSIBLE_VAULT_PASSWORD_FILE to its path"
+        raise Problem(f"the inventory's vault cannot be opened: {cause}. Nothing was changed", fix)
     return json.loads(base64.b64decode(json.loads(answer[1]))) if done.returncode == 0 and answer else None
 
 
 def read_inventory(arguments: Sequence[str], environment: dict[str, str]) -> Inventory | None:
-    """With the arguments that name it and give variables. None if Ansible cannot read it."""
-    told = evaluate("asked", ["asked", "shape"], arguments, environment)
-    if told is None:
+    """Evaluate the inventory that the -i and -e options in `arguments` define. None if Ansible cannot read it."""
+    fields = evaluate("asked", ["asked", "shape"], arguments, environment)
+    if fields is None:
         return None
-    told["wrong"] = [*host_checks.of_regions(told.pop("regions")), *host_checks.of_addresses(told.pop("bound"))]
-    told["needs"] = {name: host_checks.Needs(**one) for name, one in told["needs"].items()}
+    fields["problems"] = [*host_checks.check_regions(fields.pop("regions")), *host_checks.check_addresses(fields.pop("bound"))]
+    fields["needs"] = {name: host_checks.Requirements(**one) for name, one in fields["needs"].items()}
     edges = [
         Edge(str(edge.get("zone", "")), region, edge["address"], edge.get("host", ""))
-        for region, held in told.pop("edges").items()
-        for edge in held
+        for region, region_edges in fields.pop("edges").items()
+        for edge in region_edges
     ]
     for name in ("vault_file", "logs_directory", "ca_file", "token_file", "tokens_directory"):
-        told[name] = Path(told[name])
-    told["alert_keys_missing"] = given_secrets.missing_for_alerts(told["vault_file"].parents[2], told.pop("alert_keys"))
-    return Inventory([Way(**host) for host in told.pop("hosts")], edges, **told)
+        fields[name] = Path(fields[name])
+    fields["alert_keys_missing"] = given_secrets.missing_for_alerts(fields["vault_file"].parents[2], fields.pop("alert_keys"))
+    return Inventory([Way(**host) for host in fields.pop("hosts")], edges, **fields)

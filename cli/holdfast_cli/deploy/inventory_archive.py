@@ -11,9 +11,9 @@ from pathlib import Path
 
 from .inventory_files import GIT_FILES
 
-#: Its restic repository below backup_repository, and its file in a snapshot. No host's name starts with an underscore.
+#: The archive's restic repository under backup_repository, and its file name. The underscore avoids a clash with a host's repository.
 REPOSITORY, FILE = "_inventory", "inventory.vault"
-#: What belongs to an inventory that is given as a file. Its directory may contain anything else.
+#: The entries to archive when -i names a file, whose directory may also hold unrelated files.
 PARTS = ("group_vars", "host_vars", "pki", "operators", "templates", "images.lock.yml", "versions.lock.yml", "sbom")
 #: New hosts have new SSH keys, and playbooks/monitoring.yml regenerates its files.
 SKIPPED = ("known_hosts", "known_hosts.old", "monitoring")
@@ -34,7 +34,7 @@ class Archive:
 
     @classmethod
     def of(cls, directory: Path, sources: Sequence[Path], referenced: dict[str, Path], hosts: list[str], holdfast: str) -> "Archive":
-        """`sources`: what -i names. `referenced`: variable -> the file that it names. Raises OSError."""
+        """Archive an inventory. `sources` are the -i arguments; `referenced` maps variables to their files. Raises OSError."""
         parts = [*directory.iterdir()] if directory in sources else [directory / name for name in PARTS]
         others = {f"inventory-{source.name}": source for source in sources if source != directory} | referenced
         parts += [path for path in others.values() if path.is_relative_to(directory)]
@@ -54,7 +54,7 @@ class Archive:
         return gzip.compress(json.dumps(asdict(self)).encode())
 
     def digests(self) -> list[str]:
-        """Of what a recovery depends on, and of everything. Both are the same in every clone."""
+        """Two digests: one of the files that a recovery needs, and one of the whole archive. Both are the same in every clone."""
         shared = {name: file for name, file in self.files.items() if name not in ("kit.ini", *GIT_FILES) and not name.endswith(".token")}
         files = {name: (executable, _with_lf(data)) for name, (executable, data) in shared.items()}
         needed = {name: file for name, file in files.items() if Path(name).parts[0] not in GENERATED}
@@ -74,7 +74,7 @@ def _with_lf(encoded: str) -> str:
 
 
 def _files(path: Path) -> Iterator[Path]:
-    """Follows links: their targets will be gone too."""
+    """The files under `path`. Follows symlinks, because their targets would be lost with this machine too."""
     if path.is_file():
         yield path
     elif not path.name.startswith(".") and path.name != "__pycache__":

@@ -48,7 +48,7 @@ def print_kit(arguments: Sequence[str], name: str, environment: dict[str, str]) 
 
 
 def fetch_inventory(arguments: Sequence[str], name: str, default_password: Path) -> int:
-    """`name` is the command as it is typed here. Writes nothing unless every check passes."""
+    """Run `fetch-inventory`. Writes nothing unless every check passes. `name` is the program name to show in messages."""
     parser = argparse.ArgumentParser(f"{name} fetch-inventory", description="Download the inventory from the backup repository.")
     parser.add_argument("kit", type=Path, help=f"the page that `{name} kit` printed, as a file")
     parser.add_argument("folder", type=Path, help="new or empty directory for the inventory")
@@ -61,8 +61,8 @@ def fetch_inventory(arguments: Sequence[str], name: str, default_password: Path)
         kit, archive, stored = _open(page, str(given.kit))
         _save_password(password, kit["vault_password"])
         _unpack(archive, given.folder.resolve())
-    except OSError as problem:
-        raise Problem(f"{problem.filename}: {problem.strerror}", "check the path and its permissions") from None
+    except OSError as error:
+        raise Problem(f"{error.filename}: {error.strerror}", "check the path and its permissions") from None
     copies = given.folder / inventory_archive.OUTSIDE
     notes = [f"The inventory refers to {path}. Copy {copies / key} there." for key, path in archive.outside.items()]
     if archive.holdfast != commit():
@@ -80,12 +80,12 @@ def trust_new_hosts(arguments: Sequence[str], environment: dict[str, str]) -> li
         # The runbook's own free text must not reach an Ansible that would treat it as a template.
         variables = [f"-e{text}" for text in given.extra_vars if not re.search(rf"\b({'|'.join(extra_vars.TEXT)})\b", text)]
         if inventory := read_inventory([*(f"-i{source}" for source in given.inventory), *variables], environment):
-            site._with_keys(ssh.look(inventory.ways), given.accept_host_keys)
+            site._trust_host_keys(ssh.look(inventory.connections), given.accept_host_keys)
     return rest
 
 
 def _text(data: bytes) -> str:
-    """PowerShell saves text as UTF-16."""
+    """Decode a saved kit, which is UTF-16 if PowerShell wrote it."""
     encoding = "utf-16" if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8-sig"
     return "\n".join(data.decode(encoding, errors="replace").splitlines())
 
@@ -112,21 +112,21 @@ def _open(page: str, source: str) -> tuple[Kit, Archive, str]:
 
 
 def _stored_inventory(kit: Kit) -> tuple[Archive, str]:
-    """The newest copy, and when it was stored."""
+    """The newest inventory backup and its timestamp."""
     try:
         with repository.opened(kit, inventory_archive.REPOSITORY) as source:
             snapshot = source.snapshots()[-1]
             encrypted = source.run("dump", snapshot["id"], f"/{inventory_archive.FILE}")
-    except repository.RepositoryError as problem:
+    except repository.RepositoryError as error:
         login, identity = ("s3_key_id and s3_secret_key", "ca") if "s3_key_id" in kit else ("ssh_key and the user name", "host_keys")
-        fix = problem.fix.format(**{name: name for name in kit}, login=login, identity=identity)
-        raise Problem(str(problem), f"{fix}; {STORE}" if isinstance(problem, repository.Empty) else fix) from None
+        fix = error.fix.format(**{name: name for name in kit}, login=login, identity=identity)
+        raise Problem(str(error), f"{fix}; {STORE}" if isinstance(error, repository.Empty) else fix) from None
     stored = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(repository.seconds(snapshot["time"])))
     try:
         archive = Archive.loads(pipe.run("decrypt", encrypted, kit["vault_password"].encode()))
-    except pipe.Rejected as problem:
+    except pipe.Rejected as error:
         cure = f"check vault_password for typos, or set it to the vault password of that time; {STORE} under the current one"
-        raise Problem(f"cannot decrypt the inventory that was backed up at {stored}: {problem.cause}", cure) from None
+        raise Problem(f"cannot decrypt the inventory that was backed up at {stored}: {error.cause}", cure) from None
     if set(archive.hosts).isdisjoint(kit["hosts"].replace(",", " ").split()):
         cause = f"the kit is for {kit['hosts']}, but {source.url} holds the inventory of {', '.join(archive.hosts)}"
         raise Problem(cause, "use that deployment's kit, or correct the repository's address; each deployment needs its own")
@@ -153,7 +153,7 @@ def _script_output(path: Path) -> str | None:
 
 
 def _unpack(archive: Archive, folder: Path) -> None:
-    """The folder appears complete or not at all."""
+    """Unpack atomically: the directory appears complete or not at all."""
     folder.parent.mkdir(parents=True, exist_ok=True)
     draft = Path(tempfile.mkdtemp(prefix=f".{folder.name}-", dir=folder.parent))
     try:

@@ -74,7 +74,7 @@ def parse(text: str, source: str) -> Kit:
 
 
 def typos(text: str) -> list[str]:
-    """The places that differ from the printed page."""
+    """Locate the lines that do not match their printed checksums."""
     fields, found = _section(text, "kit"), []
     for name, lines in _section(text, "checksums").items():
         printed = " ".join(line.text for line in lines).lower().split()
@@ -90,7 +90,7 @@ def _checksum(text: str) -> str:
 
 
 def _wrap(value: str, first_width: int) -> list[str]:
-    """No line ends in a space, which paper would not show."""
+    """Wrap a value so that no line ends in a space, which would be invisible on paper."""
     lines: list[str] = []
     for rest in map(str.strip, value.split("\n")):
         while len(rest) > (width := WIDTH - 2 if lines else first_width) and (head := rest[:width].rstrip()) != CONTINUED:

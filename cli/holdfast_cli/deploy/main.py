@@ -1,4 +1,4 @@
-"""The command holdfast-deploy: playbooks, runbooks and the lab, from any folder."""
+"""The `holdfast-deploy` command: runs playbooks, runbooks and the lab from any directory."""
 
 import argparse
 import itertools
@@ -51,13 +51,14 @@ with -v or --diff. --check is a dry run. The exit code is that of ansible-playbo
 Quote a value that has spaces twice: -e 'reason="east lost power"'. A reason or a key is literal
 text, never a template."""
 
-#: Where bin/vault-password makes the vault's password if the user names no other place.
+#: The default vault password file, as in bin/vault-password.
 PASSWORD = Path.home() / ".holdfast-vault-password"
-#: `token` needs libraries and the service's code, and this program runs without them. Arguments: two paths, then its own.
+#: Runs `token` in the virtual environment: it needs libraries and the service's code, which this process may lack. The first two arguments
+#: are import paths.
 WITH_LIBRARIES = """import sys; sys.path[:0] = sys.argv[1:3]
 from holdfast_cli.deploy import tokens; sys.exit(tokens.main(sys.argv[3], sys.argv[4:]))"""
-#: With these a playbook reaches no host.
-LOOKS = {"--help", "-h", "--version", "--syntax-check", "--list-hosts", "--list-tasks", "--list-tags"}
+#: With these options ansible-playbook contacts no host, so no inventory is required.
+OFFLINE_OPTIONS = {"--help", "-h", "--version", "--syntax-check", "--list-hosts", "--list-tasks", "--list-tags"}
 
 
 def main() -> int:
@@ -107,7 +108,7 @@ def _run(words: list[str]) -> int:
     elif given.command == "report":
         return report.main(rest, NAME, os.environ | _environment(rest))
     elif given.command == "token":
-        _become(ansible("python"), ["-P", "-c", WITH_LIBRARIES, f"{paths.ROOT}/cli", f"{paths.ROOT}/app/src", NAME, *rest])
+        _exec(ansible("python"), ["-P", "-c", WITH_LIBRARIES, f"{paths.ROOT}/cli", f"{paths.ROOT}/app/src", NAME, *rest])
     elif given.command == "kit":
         return kit.print_kit(rest, NAME, os.environ | _environment(rest))
     elif given.command == "fetch-inventory":
@@ -115,7 +116,7 @@ def _run(words: list[str]) -> int:
     elif given.command == "run":
         _runbook(given.runbook, rest)
     else:
-        _become(paths.ROOT / "bin" / given.command, rest)
+        _exec(paths.ROOT / "bin" / given.command, rest)
     return 0
 
 
@@ -141,7 +142,7 @@ def _runbook(name: str, rest: list[str]) -> None:
             log = paths.RUN_LOGS / f"{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}-{runbook.stem}.log"
             os.environ.update(with_progress(log))
         _play(runbook, rest)
-    print(_head(runbook))
+    print(_header(runbook))
 
 
 def _names(folder: str) -> list[str]:
@@ -153,7 +154,7 @@ def _listed(folder: str) -> str:
 
 
 def _file(folder: str, given: str) -> Path:
-    """`site`, `site.yml` and `playbooks/site.yml` are one: messages name it so."""
+    """Resolve a playbook or runbook. Accepts `site`, `site.yml` and `playbooks/site.yml`, because messages use these forms."""
     name = given.removeprefix(f"{folder}/").removesuffix(".yml")
     if name in _names(folder):
         return paths.ROOT / folder / f"{name}.yml"
@@ -165,8 +166,8 @@ def _file(folder: str, given: str) -> Path:
     )
 
 
-def _head(runbook: Path) -> str:
-    """The runbook's header comment, with commands as they are typed here."""
+def _header(runbook: Path) -> str:
+    """The runbook's header comment, with its commands rewritten to use this program's name."""
     lines = itertools.takewhile(lambda line: line.startswith("#"), runbook.read_text().splitlines())
     return re.sub(
         r"(?:ansible-playbook runbooks/|holdfast-deploy run )(\w+)(?:\.yml)?", rf"{NAME} run \1", "\n".join(line[2:] for line in lines)
@@ -175,19 +176,19 @@ def _head(runbook: Path) -> str:
 
 def _check_inventory(arguments: list[str]) -> None:
     named = "ANSIBLE_INVENTORY" in os.environ or any(re.match("--inv|-[^-]*i", word) for word in arguments)
-    if not named and not LOOKS & set(arguments) and not os.access(paths.SSH_KEY, os.R_OK):
+    if not named and not OFFLINE_OPTIONS & set(arguments) and not os.access(paths.SSH_KEY, os.R_OK):
         raise Problem("no inventory was given, and you have no lab on this machine", f"add -i INVENTORY; {NAME} init FOLDER creates one")
 
 
 def _check_quoting(runbook: Path, arguments: list[str]) -> None:
-    """Also catches what Ansible rejects before it loads our plugin: words that the shell split off, and unbalanced quotes."""
+    """Refuse badly quoted -e values. Ansible would reject stray words and unbalanced quotes before our plugin could explain them."""
     if (fixed := extra_vars.corrected(arguments)) != arguments:
         cause = "an -e value has spaces or quotes that Ansible would not read as part of it. Nothing was changed"
         raise Problem(cause, f"{NAME} run {runbook.stem} {shlex.join(fixed)}", code=2)
 
 
 def _keep_callback() -> None:
-    """The user's own callback settings replace those of ansible.cfg, and our plugin is what keeps a reason or a key literal."""
+    """Add our callback to the user's ANSIBLE_CALLBACK* variables, which override ansible.cfg. It keeps reasons and keys literal."""
     for name, ours in (
         ("ANSIBLE_CALLBACKS_ENABLED", ",holdfast_evidence"),
         ("ANSIBLE_CALLBACK_PLUGINS", f":{paths.ROOT}/plugins/callback"),
@@ -198,22 +199,26 @@ def _keep_callback() -> None:
 
 def _play(playbook: Path, arguments: list[str]) -> NoReturn:
     _check_inventory(arguments)
-    _become(ansible("ansible-playbook"), [str(playbook), *arguments])
+    _exec(ansible("ansible-playbook"), [str(playbook), *arguments])
 
 
-def _become(program: Path, arguments: list[str]) -> NoReturn:
-    """Go on as that program, in our own environment: signals, terminal and exit code are its own."""
+def _exec(program: Path, arguments: list[str]) -> NoReturn:
+    """Replace this process with `program`, which then owns the signals, terminal and exit code."""
     os.execve(program, [str(program), *arguments], os.environ | _environment(arguments))
 
 
 def _environment(arguments: list[str]) -> dict[str, str]:
-    """What programs of ours are given beside the user's own variables."""
+    """The environment variables to add for the programs that we start."""
     ours = {
         "PATH": f"{paths.VENV}/bin:{os.environ.get('PATH', os.defpath)}",
         "ANSIBLE_CONFIG": f"{paths.ROOT}/ansible.cfg",
-        "HOLDFAST_LAB_STATE": str(paths.STATE),  # whole, whatever folder a program of the lab is in
+        "HOLDFAST_LAB_STATE": str(paths.STATE),  # absolute, so that it is valid in any working directory
     }
-    asked = any(re.match("--(ask-)?vault|-[^-]*J", word) for word in arguments)
-    if not asked and not {"ANSIBLE_VAULT_PASSWORD_FILE", "ANSIBLE_VAULT_IDENTITY_LIST"} & set(os.environ) and os.access(PASSWORD, os.R_OK):
+    has_vault_option = any(re.match("--(ask-)?vault|-[^-]*J", word) for word in arguments)
+    if (
+        not has_vault_option
+        and not {"ANSIBLE_VAULT_PASSWORD_FILE", "ANSIBLE_VAULT_IDENTITY_LIST"} & set(os.environ)
+        and os.access(PASSWORD, os.R_OK)
+    ):
         ours["ANSIBLE_VAULT_PASSWORD_FILE"] = str(PASSWORD)
     return ours | COLLECTIONS

@@ -50,13 +50,13 @@ class State:
 
 
 def main(arguments: list[str], name: str, environment: dict[str, str]) -> int:
-    """`name` is the command as it is typed here. Raises Problem."""
+    """Run `move-state`. `name` is the program name to show in messages. Raises Problem."""
     parser = argparse.ArgumentParser(f"{name} move-state", description=__doc__.splitlines()[0].partition(": ")[2])
     parser.add_argument("-i", "--inventory", required=True, help="the inventory; no host is contacted")
     vault_options.add_to(parser)
     given = parser.parse_args(arguments)
     options = ["-i", given.inventory, *vault_options.as_arguments(given)]
-    again = f"{name} move-state {shlex.join(options)}"
+    retry_command = f"{name} move-state {shlex.join(options)}"
     state = _read(options, environment)
     files = _checked_ca(state)
     token = "" if state.token_in_vault else _accepted_token(state)
@@ -65,7 +65,7 @@ def main(arguments: list[str], name: str, environment: dict[str, str]) -> int:
         with report.step("Store the runbooks' token in the vault") as step:
             if token:
                 secrets = environment | {"HOLDFAST_GIVEN_SECRETS": json.dumps({"vault_drill_token": token}), "ANSIBLE_NOCOLOR": "1"}
-                playbook.play(report, step, [f"{paths.ROOT}/playbooks/secrets.yml", *options], again, env=secrets)
+                playbook.play(report, step, [f"{paths.ROOT}/playbooks/secrets.yml", *options], retry_command, env=secrets)
             elif not state.token_in_vault:
                 step.note = "not found"
         with report.step("Copy the CA into the inventory"):
@@ -73,19 +73,21 @@ def main(arguments: list[str], name: str, environment: dict[str, str]) -> int:
         with report.step("Switch the inventory to them"):
             _unset(state.inventory, ["pki_ca_file", "pki_ca_key_file"] + ["drill_authorization_file"] * bool(token or state.token_in_vault))
             team.pin_command(state.inventory, given.inventory, name)
-            _retire_old_ca(_read(options, environment), again)
+            _retire_old_ca(_read(options, environment), retry_command)
     except Problem as problem:
         report.fail(problem)
         return problem.code
     except OSError as error:
-        raise Problem(f"cannot write {error.filename or state.inventory}: {error.strerror}", f"fix that, then run {again} again") from None
+        raise Problem(
+            f"cannot write {error.filename or state.inventory}: {error.strerror}", f"fix that, then run {retry_command} again"
+        ) from None
     except KeyboardInterrupt:
-        print(f"\nInterrupted. To resume, run: {again}")
+        print(f"\nInterrupted. To resume, run: {retry_command}")
         return 130
     if not (token or state.token_in_vault):
         rotate = f"{name} run rotate_secrets {shlex.join(options)} -e only=tokens -e stage=use -e 'reason=\"replace a lost token\"'"
         cause = f"the CA has moved, but {state.token_file} is missing or is not among vault_app_api_tokens"
-        raise Problem(cause, f"restore that file, or replace all tokens with {rotate}. Then run {again} again")
+        raise Problem(cause, f"restore that file, or replace all tokens with {rotate}. Then run {retry_command} again")
     print(NEXT.format(inventory=state.inventory, old=state.state_directory, name=name, options=shlex.join(options)))
     return 0
 
@@ -107,8 +109,8 @@ def _checked_ca(state: State) -> dict[str, bytes]:
     try:
         files = {name: path.read_bytes() for name, path in ({"ca.pem": state.ca_file, "ca.key": state.ca_key_file} | others).items()}
     except OSError as error:
-        cure = "run this on the machine that deployed the inventory, or set production_state_dir to a copy of its state directory"
-        raise Problem(f"cannot read {error.filename}: {error.strerror}", cure) from None
+        fix = "run this on the machine that deployed the inventory, or set production_state_dir to a copy of its state directory"
+        raise Problem(f"cannot read {error.filename}: {error.strerror}", fix) from None
     decrypt = [f"{paths.VENV}/bin/python", "-c", DECRYPT, str(state.ca_key_file)]
     done = subprocess.run(decrypt, input=state.ca_passphrase, capture_output=True, encoding="utf-8")
     if done.returncode != 0:
@@ -124,13 +126,13 @@ def _checked_ca(state: State) -> dict[str, bytes]:
 
 
 def _accepted_token(state: State) -> str:
-    """Empty if the file is missing, or if the service would reject its token."""
+    """The runbooks' token. Empty if its file is missing or the service would reject it."""
     token = state.token_file.read_text(errors="replace").strip() if os.access(state.token_file, os.R_OK) else ""
     return token if hashlib.sha256(token.encode()).hexdigest() in state.token_hashes else ""
 
 
 def _copy(files: dict[str, bytes], target: Path) -> None:
-    """Playbooks use the directory as soon as it exists, so it appears complete."""
+    """Create `target` atomically, because playbooks use the directory as soon as it exists."""
     if target.exists():
         return
     draft = target.with_name(".pki.new")
@@ -150,11 +152,11 @@ def _unset(inventory: Path, variables: list[str]) -> None:
             write_atomically(file.resolve(), text, file.stat().st_mode & 0o777)
 
 
-def _retire_old_ca(state: State, again: str) -> None:
-    """Renamed, so that a checkout from before the move cannot go on signing with a CA that has since been replaced."""
+def _retire_old_ca(state: State, retry_command: str) -> None:
+    """Rename the old CA directory, so that a checkout from before the move cannot keep signing with a CA that was since replaced."""
     if not state.ca_has_moved or (state.token_in_vault and state.token_file != state.state_directory / "runbooks.token"):
         cause = "the inventory still sets pki_ca_file, pki_ca_key_file or drill_authorization_file, so the old files stay in use"
-        raise Problem(cause, f"remove those variables, then run {again} again")
+        raise Problem(cause, f"remove those variables, then run {retry_command} again")
     old, moved = state.state_directory / "pki", state.state_directory / "pki.moved"
     is_the_copied_one = (old / "ca.key").is_file() and (old / "ca.key").read_bytes() == state.ca_key_file.read_bytes()
     if is_the_copied_one and not moved.exists() and not old.samefile(state.inventory / "pki"):

@@ -17,7 +17,7 @@ NOTES = "Other options, such as --ask-vault-pass, go to ansible-playbook. Exit c
 
 
 def main(arguments: list[str], name: str, env: dict[str, str]) -> int:
-    """`name` is the command as it is typed here."""
+    """Run `report`. `name` is the program name to show in messages."""
     parser = argparse.ArgumentParser(f"{name} report", description=ABOUT, epilog=NOTES, allow_abbrev=False)
     source = parser.add_mutually_exclusive_group(required=True)
     source.add_argument("-i", "--inventory", action="append", help="first collect the records from this inventory's hosts")

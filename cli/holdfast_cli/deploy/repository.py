@@ -1,4 +1,4 @@
-"""Read-only access to a restic repository, for a machine that has restic and nothing of Holdfast.
+"""Read-only access to a restic repository, from a machine that has restic but not Holdfast.
 
 Role recovery links to this file as its module_utils, so it imports only the standard library.
 """
@@ -98,7 +98,7 @@ SYMPTOMS: dict[type[RepositoryError], str] = {
 
 
 def seconds(stamp: str) -> float:
-    """restic writes up to nine digits of a second."""
+    """Convert a restic timestamp, which has up to nine decimal places, to Unix time."""
     return datetime.fromisoformat(re.sub(r"(\.\d{6})\d*", r"\1", stamp)).timestamp()
 
 
@@ -145,7 +145,7 @@ class Repository:
         return output
 
     def _wait(self, process: subprocess.Popen[bytes], timeout: float) -> tuple[bytes | None, bytes]:
-        """Its stdout, or None if it stalled, and its stderr."""
+        """Wait for restic, and return (stdout, stderr). stdout is None if restic stalled."""
         left = timeout
         try:
             while True:

@@ -1,4 +1,4 @@
-"""Why ssh did not get in, and the fix. Each reason comes from ssh's own message, its effective configuration, or the key file."""
+"""Diagnoses a failed SSH login and suggests a fix, from ssh's error message, its effective configuration and the key file."""
 
 import os
 import re
@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 UNKNOWN = "unknown SSH host key"
-#: Settings of a `Host` block that decide whether ssh gets in.
+#: The settings of a `Host` block that affect whether a login succeeds.
 ROUTE = ("hostname", "port", "user", "proxyjump", "proxycommand", "identityfile", "certificatefile", "identityagent")
 NO_ANSWER = re.compile("Connection (refused|timed out)|No route to host|Network is unreachable|Could not resolve|no answer within")
 
@@ -23,10 +23,10 @@ def settings(ssh: Sequence[str], target: str) -> dict[str, list[str]]:
 
 
 def explain(ssh: Sequence[str], name: str, address: str, errors: str) -> tuple[str, str]:
-    """What is wrong, and the fix. `ssh` is the command without its target; `errors` is what it printed."""
+    """Return (cause, fix). `ssh` is the command without its target, and `errors` its stderr."""
     used = settings(ssh, address)
     if "HOST IDENTIFICATION HAS CHANGED" in errors:
-        forget = re.search("ssh-keygen -f .*", errors)  # as Debian's ssh says it, with file and name
+        forget = re.search("ssh-keygen -f .*", errors)  # Debian's ssh prints the complete command
         return "its SSH host key has changed", f"only if it was reinstalled: {forget[0] if forget else 'remove the old key'}"
     if "host key is known for" in errors:
         if used.get("userknownhostsfile", [""])[0].split(" ")[0] in ("/dev/null", "none"):
@@ -35,8 +35,8 @@ def explain(ssh: Sequence[str], name: str, address: str, errors: str) -> tuple[s
         return UNKNOWN, "answer yes in a terminal, or add --accept-host-keys"
     reason = summary(errors)
     if unused := _only_for_name(used, settings(ssh, name), name):
-        wrong = f"your SSH configuration sets {', '.join(unused)} for {name}, but Ansible connects to {address}: {reason}"
-        return wrong, f"add the address to that block of ~/.ssh/config: Host {name} {address}"
+        cause = f"your SSH configuration sets {', '.join(unused)} for {name}, but Ansible connects to {address}: {reason}"
+        return cause, f"add the address to that block of ~/.ssh/config: Host {name} {address}"
     if "Too many authentication failures" in errors:
         fix = "set ansible_ssh_private_key_file to the right key, and ansible_ssh_common_args: -o IdentitiesOnly=yes"
         return "disconnected because the SSH agent offered too many keys", fix
@@ -48,7 +48,7 @@ def explain(ssh: Sequence[str], name: str, address: str, errors: str) -> tuple[s
 
 
 def summary(output: str) -> str:
-    """The last lines, as one: behind a jump host the very last says only that the connection was closed."""
+    """Join the last three lines. Behind a jump host, the very last one says only that the connection was closed."""
     lines = [line.strip() for line in output.splitlines() if line.strip(" @\r")]
     return "".join(each if each.isprintable() else "?" for each in "; ".join(lines[-3:])) or "no message"
 

@@ -35,7 +35,7 @@ def pin_command(inventory: Path, typed: str, name: str) -> None:
 
 
 def add_first_operator(inventory: Path, key: str) -> None:
-    """`key` is the answer to init. A key in an agent has no file to copy."""
+    """Copy the public half of `key` into operators/. A key that is only in an agent has no file to copy."""
     public = Path(os.path.expanduser(key.removesuffix(".pub") + ".pub"))
     if key and os.path.isfile(public):
         (inventory / "operators").mkdir()

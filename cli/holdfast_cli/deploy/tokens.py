@@ -56,7 +56,7 @@ class Tokens:
 
 
 def main(command: str, arguments: Sequence[str]) -> int:
-    """`command` is holdfast-deploy as it is typed here. Standard output gets only the new token or the list."""
+    """Run `token`. `command` is the program name to show in messages. Standard output gets only the new token or the list."""
     given, output = _parser(command).parse_args(arguments), sys.stdout
     options = ["-i", given.inventory]
     site = f"{command} site {shlex.join(options + vault_options.as_arguments(given))}"
@@ -115,7 +115,7 @@ def _read(options: list[str], command: str, passwords: list[keys.Key]) -> Tokens
 
 
 def _warn_of_returned(tokens: Tokens, given: argparse.Namespace) -> None:
-    """Does not refuse, because these commands are how the vault is repaired."""
+    """Warn about revoked tokens that have reappeared. This is not an error, because these commands are how the vault is repaired."""
     entries = [entry for entry in tokens.entries if given.action != "revoke" or entry["name"] not in (given.name, given.name + OLD)]
     revoked = revocations.from_history(tokens.store, tokens.name, tokens.passwords)
     try:
@@ -165,13 +165,13 @@ def _revoke(tokens: Tokens, name: str, options: list[str], command: str) -> None
         raise Problem(f"runbooks test the service with the token {name}", f"replace it instead: {rotate}", code=2)
     roles_left = {entry["role"] for number, entry in enumerate(tokens.entries) if number not in removed}
     for role in {entry["role"] for entry in removed.values()} - roles_left:
-        cure = f"first add its successor: {command} token add NAME --role {role} {shlex.join(options)}"
-        raise Problem(f"{name} is the only token with the role {role}, and each role needs one", cure, code=2)
+        fix = f"first add its successor: {command} token add NAME --role {role} {shlex.join(options)}"
+        raise Problem(f"{name} is the only token with the role {role}, and each role needs one", fix, code=2)
     _change(tokens, removed, [], options, command)
 
 
 def _change(tokens: Tokens, removed: Collection[int], added: list[Entry], options: list[str], command: str) -> None:
-    """Edit the store, and put it back unless the inventory then evaluates to exactly the wanted tokens."""
+    """Edit the store, and roll the edit back unless the inventory then evaluates to exactly the expected tokens."""
     wanted = [entry for number, entry in enumerate(tokens.entries) if number not in removed] + added
     not_there = Problem(
         f"the tokens in use are not the plain list {tokens.name} in {tokens.store}. Nothing was changed",
@@ -206,7 +206,7 @@ def _edited_directory(tokens: Tokens, wanted: list[Entry]) -> str:
 
 @contextlib.contextmanager
 def _locked(inventory: Path) -> Iterator[None]:
-    """Commands that run at once would undo each other's change."""
+    """Lock the inventory directory, because concurrent commands would overwrite each other's changes."""
     descriptor = os.open(next(filter(os.path.isdir, [inventory, *inventory.absolute().parents])), os.O_RDONLY)
     try:
         fcntl.flock(descriptor, fcntl.LOCK_EX)

@@ -38,7 +38,7 @@ Afterwards, commit and push the inventory, whatever the exit code."""
 
 
 def main(arguments: list[str], name: str) -> int:
-    """`name` is the command as it is typed here."""
+    """Run `upkeep`. `name` is the program name to show in messages."""
     steps = "\n".join(f"  {step.exit_code}  {step.title}" for step in STEPS)
     epilog = f"steps, with the exit code if they fail:\n{steps}"
     formatter = argparse.RawDescriptionHelpFormatter

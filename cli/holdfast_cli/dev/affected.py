@@ -1,7 +1,7 @@
-"""Which proof groups a changed file calls for.
+"""Maps changed files to the proof groups that they affect.
 
-A test calls for the groups that run or import it. For the product, AREAS names the groups most likely to show a fault that the gate
-misses. A file that nothing here accounts for calls for every group.
+A test file affects the groups that run or import it. For product code, AREAS lists the groups most likely to catch a bug that the gate
+misses. Any other file affects every group.
 """
 
 import functools
@@ -106,7 +106,7 @@ def changed_files(base: str, root: Path = paths.ROOT) -> list[str]:
 
 
 def fingerprint(group: str, root: Path = paths.ROOT) -> str:
-    """Changes with the group's commands, and with any file that calls for the group."""
+    """A hash of the group's commands and of every file that affects the group."""
     digest = hashlib.sha256(repr(GROUPS[group].commands).encode())
     for file in sorted(_listed(root, "ls-files", "--cached", "--others", "--exclude-standard")):
         if group in groups_of(file) and (root / file).is_file():

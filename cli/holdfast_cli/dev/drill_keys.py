@@ -1,4 +1,4 @@
-"""Fills the CP face with keys as fast as its nodes take them: by the service's own script, the same register on every node."""
+"""Bulk-loads CP keys for drills, by running the service's own Lua script directly on every node with identical registers."""
 
 import contextlib
 import os
@@ -22,8 +22,8 @@ from holdfast.nodes import scripts
 from holdfast.nodes.guard import MEMBER, Guard
 from holdfast.versions import Tag
 
-#: Says how many keys were loaded; written last, as a client.
-MARK = "__drill:keys"
+#: Holds the number of keys loaded. It is written last, through the API.
+COUNT_KEY = "__drill:keys"
 FIELDS = "state region node region_epoch membership_epoch incarnation"
 CHUNK = 2000
 #: Two million keys take about three minutes.
@@ -40,7 +40,7 @@ def value(number: int) -> str:
 
 
 def tag(number: int, epoch: int, writer: str, clock_ms: int) -> str:
-    """The same on every node: ``writer`` is 16 hex digits of this run, and each key has its own sequence number."""
+    """The key's version tag, identical on every node. `writer` is 16 hex digits that identify this run."""
     return str(Tag(epoch, clock_ms, f"{writer}{number:012x}"))
 
 
@@ -49,7 +49,7 @@ def command(*parts: str) -> bytes:
 
 
 def stores(count: int, guard: Guard, writer: str, clock_ms: int) -> Iterator[bytes]:
-    """What `redis-cli --pipe` feeds a node with this guard: CP's second phase, once a key."""
+    """Input for `redis-cli --pipe`: the store phase of a CP write for each key, conditional on the node's guard."""
     sha = scripts.CP_STORE.sha.decode()
     for first in range(0, count, CHUNK):
         yield b"".join(
@@ -62,7 +62,7 @@ def stores(count: int, guard: Guard, writer: str, clock_ms: int) -> Iterator[byt
 
 
 class Node:
-    """One node, through its container's own redis-cli. ``prefix``: what runs a command in that container."""
+    """A Redis node, accessed with the redis-cli in its container. `prefix` is the command prefix that enters the container."""
 
     def __init__(self, name: str, prefix: list[str]) -> None:
         self.name, self._cli = name, [*prefix, "redis-cli"]
@@ -84,18 +84,18 @@ class Node:
     def fill(self, count: int, writer: str, clock_ms: int) -> None:
         guard = self.guard()
         self.ask("-x", "script", "load", stdin=scripts.CP_STORE.source)
-        # A line for each refusal goes into a file: nobody reads a pipe while the keys are written, and redis-cli would wait for ever.
+        # redis-cli prints a line per error. Use a file: nothing would drain a pipe during the load, and redis-cli would block.
         with tempfile.TemporaryFile() as out:
             code = self._feed(stores(count, guard, writer, clock_ms), out)
-            said = _end_of(out)
-        if code != 0 or f"errors: 0, replies: {count}" not in said:
+            output = _tail(out)
+        if code != 0 or f"errors: 0, replies: {count}" not in output:
             raise Problem(
-                f"{self.name} rejected the keys", "see Redis's output above; bin/lab repairs the lab", said or f"exit code {code}"
+                f"{self.name} rejected the keys", "see Redis's output above; bin/lab repairs the lab", output or f"exit code {code}"
             )
         self._verify(count, guard, writer, clock_ms)
 
     def _feed(self, chunks: Iterator[bytes], out: IO[bytes]) -> int:
-        """redis-cli's exit code."""
+        """Pipe the commands to redis-cli, and return its exit code."""
         process = subprocess.Popen(
             [*self._cli, "--pipe", "--pipe-timeout", "120"], stdin=subprocess.PIPE, stdout=out, stderr=subprocess.STDOUT
         )
@@ -103,7 +103,7 @@ class Node:
         timer.start()
         try:
             assert process.stdin is not None
-            with contextlib.suppress(BrokenPipeError), process.stdin:  # what it says tells why
+            with contextlib.suppress(BrokenPipeError), process.stdin:  # the caller reports redis-cli's output
                 for chunk in chunks:
                     process.stdin.write(chunk)
             return process.wait()
@@ -112,18 +112,18 @@ class Node:
             process.kill()
 
     def _verify(self, count: int, guard: Guard, writer: str, clock_ms: int) -> None:
-        """The script answers a refusal as a list, which --pipe counts as a reply: what is on the node decides."""
+        """Check the stored data, because the script returns a rejection as a list, which --pipe does not count as an error."""
         if (now := self.guard()) != guard:
             raise Problem(f"the guard of {self.name} changed during the load: {guard} before, {now} now", "run bin/lab, then start again")
         for number in (0, count - 1):
-            held = self.ask("--raw", "hget", scripts.cp_key(key(number)), "t")
-            if held != tag(number, guard.region_epoch, writer, clock_ms):
+            stored = self.ask("--raw", "hget", scripts.cp_key(key(number)), "t")
+            if stored != tag(number, guard.region_epoch, writer, clock_ms):
                 raise Problem(
-                    f"{self.name} does not hold {key(number)} as it was written: {held or 'nothing'}", "run bin/lab, then start again"
+                    f"{self.name} does not hold {key(number)} as it was written: {stored or 'nothing'}", "run bin/lab, then start again"
                 )
 
 
-def _end_of(out: IO[bytes]) -> str:
+def _tail(out: IO[bytes]) -> str:
     out.seek(max(0, out.seek(0, os.SEEK_END) - 400))
     return out.read().decode(errors="replace")
 
@@ -132,30 +132,30 @@ def nodes_of(lab: hosts.Lab, region: str) -> list[Node]:
     found = []
     for host in lab.hosts:
         if host.serves and host.region == region:
-            reach = [*hosts.ssh_command(lab, host), "sudo", "docker"]
-            listing = [*reach, "ps", "--format", "'{{.Names}}'", "--filter", "name=^db_g"]
+            docker = [*hosts.ssh_command(lab, host), "sudo", "docker"]
+            listing = [*docker, "ps", "--format", "'{{.Names}}'", "--filter", "name=^db_g"]
             listed = subprocess.run(listing, capture_output=True, text=True, timeout=60)
             if listed.returncode != 0:
                 raise Problem.of(f"cannot list the nodes of {host.name}", listed, "bin/lab repairs the lab")
-            found += [Node(name, [*reach, "exec", "-i", name]) for name in sorted(listed.stdout.split())]
+            found += [Node(name, [*docker, "exec", "-i", name]) for name in sorted(listed.stdout.split())]
     return found
 
 
 def fill(nodes: list[Node], count: int) -> None:
-    """The same registers on all nodes, side by side."""
+    """Write the same registers to all nodes in parallel."""
     writer, now = secrets.token_hex(8), int(time.time() * 1000)
     with ThreadPoolExecutor(max_workers=max(1, len(nodes))) as pool:
         list(pool.map(lambda node: node.fill(count, writer, now), nodes))
 
 
 def loaded(lab: hosts.Lab) -> int:
-    """How many keys an earlier run has loaded, 0 for none; asked as a client."""
-    status, answer = smoke_test.ask(edges.active(lab)[0], "cp", "GET", f"/read/{MARK}", role="read", client=edges.CLIENT)
-    return int(str(answer.get("value"))) if status == 200 else 0
+    """The number of keys that an earlier run loaded, read through the API; 0 if none."""
+    status, response = smoke_test.ask(edges.active(lab)[0], "cp", "GET", f"/read/{COUNT_KEY}", role="read", client=edges.CLIENT)
+    return int(str(response.get("value"))) if status == 200 else 0
 
 
 def load(lab: hosts.Lab, region: str, count: int, step: Step) -> str:
-    """Have so many keys on every node of the region, and read some as a client; returns a note."""
+    """Ensure that every node of the region has `count` keys, and verify a sample. Returns a note for the progress line."""
     before = loaded(lab)
     if before > count:
         raise Problem(f"the lab already holds {before} keys, more than {count}", f"use --keys {before}, or run bin/lab down, then bin/lab")
@@ -165,17 +165,19 @@ def load(lab: hosts.Lab, region: str, count: int, step: Step) -> str:
             raise Problem(f"{region} has {len(found)} running nodes, but needs three", "bin/lab repairs the lab")
         step.say(f"{count} keys on {', '.join(node.name for node in found)}")
         fill(found, count)
-    look(lab, count)
+    verify_sample(lab, count)
     if before < count:
-        smoke_test.until(time.monotonic() + 20, edges.active(lab)[0], "cp", "POST", f"/write/{MARK}", body=str(count), client=edges.CLIENT)
+        smoke_test.retry_until(
+            time.monotonic() + 20, edges.active(lab)[0], "cp", "POST", f"/write/{COUNT_KEY}", body=str(count), client=edges.CLIENT
+        )
     return "already loaded" if before == count else f"{count} loaded"
 
 
-def look(lab: hosts.Lab, count: int) -> None:
-    """A client reads a hundred of them, through every edge that serves; a Problem when one is not what it was."""
+def verify_sample(lab: hosts.Lab, count: int) -> None:
+    """Read about 100 of the keys, spread over the active edges. Raises Problem if one is missing or has changed."""
     found = edges.active(lab)
     for turn, number in enumerate(range(0, count, max(1, count // 100))):
         edge = found[turn % len(found)]
-        smoke_test.until(
+        smoke_test.retry_until(
             time.monotonic() + 20, edge, "cp", "GET", f"/read/{key(number)}", want=value(number), role="read", client=edges.CLIENT
         )

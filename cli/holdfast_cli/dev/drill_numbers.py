@@ -1,15 +1,15 @@
-"""What the records of drills say: each beside the limits, then the middle and the worst of all. Pure."""
+"""Checks drill records against the limits, and computes the median and maximum of each metric. Does no I/O."""
 
 import statistics
 from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field
 
-#: What each drill must stay under; none may be lost.
+#: Each metric must be below its limit, or zero if the limit is zero.
 LIMITS: dict[str, dict[str, float]] = {
     "dr_failover": {"rto_seconds": 30.0, "loss_window_seconds": 2.0},
     "dr_failback": {"lost": 0.0, "refused_seconds": 10.0},
 }
-WORDS = {
+LABELS = {
     "rto_seconds": "RTO, in seconds",
     "loss_window_seconds": "RPO, in seconds",
     "lost": "acknowledged writes lost",
@@ -19,7 +19,10 @@ WORDS = {
 
 @dataclass(frozen=True)
 class Drill:
-    """One record. ``measured`` holds None for what the client could not see; ``phases``: (seconds, Ansible's own of them) by title."""
+    """One drill's results.
+
+    A value in `measured` is None if the client could not measure it. `phases` maps titles to (total seconds, Ansible overhead).
+    """
 
     runbook: str
     evidence: str
@@ -30,12 +33,12 @@ class Drill:
 
 
 def read(record: Mapping[str, object], evidence: str) -> Drill:
-    """Of a record.json. Raises ValueError when it is none."""
+    """Parse a record.json. Raises ValueError unless it is from a failover or failback."""
     phases = record.get("phases")
     if not isinstance(phases, list) or record.get("runbook") not in LIMITS:
         raise ValueError("not the record of a failover or failback drill")
     before, after = _number(record.get("lost_acked_writes")), _number(record.get("lost_acked_after_fault"))
-    measured = {name: _number(record.get(name)) for name in (*WORDS, "rpo_seconds")}
+    measured = {name: _number(record.get(name)) for name in (*LABELS, "rpo_seconds")}
     if "loss_window_seconds" not in record:  # written by an earlier release
         measured["loss_window_seconds"] = measured["rpo_seconds"]
     measured["lost"] = None if before is None or after is None else _number(record.get("lost_acked_total")) or before + after
@@ -49,65 +52,67 @@ def read(record: Mapping[str, object], evidence: str) -> Drill:
     )
 
 
-def _number(held: object) -> float | None:
-    return float(held) if isinstance(held, int | float) and not isinstance(held, bool) else None
+def _number(value: object) -> float | None:
+    return float(value) if isinstance(value, int | float) and not isinstance(value, bool) else None
 
 
-def kept(value: float, limit: float) -> bool:
+def within_limit(value: float, limit: float) -> bool:
     return value < limit or value == limit == 0
 
 
 def broken(drill: Drill) -> list[str]:
-    """Why the drill does not hold; empty if it does."""
-    said = []
+    """The reasons why the drill failed; empty if it passed within the limits."""
+    reasons = []
     for name, limit in LIMITS[drill.runbook].items():
         value = drill.measured.get(name)
         if value is None:
-            said.append(f"{WORDS[name]}: not measured")
-        elif not kept(value, limit):
-            said.append(f"{WORDS[name]}: {value:g}, limit {limit:g}")
+            reasons.append(f"{LABELS[name]}: not measured")
+        elif not within_limit(value, limit):
+            reasons.append(f"{LABELS[name]}: {value:g}, limit {limit:g}")
     if drill.verdict != "passed":
-        said.append("; ".join([drill.verdict, *drill.reasons]))
-    return said
+        reasons.append("; ".join([drill.verdict, *drill.reasons]))
+    return reasons
 
 
 def line(drill: Drill) -> str:
-    """One drill for people. Ansible's own part stands behind each phase's seconds."""
-    numbers = [f"{short} {_shown(drill.measured.get(name))}" for short, name in zip(("RTO", "RPO", "lost", "refused"), WORDS, strict=True)]
-    phases = ", ".join(f"{title} {seconds:.1f}/{own:.1f}" for title, (seconds, own) in drill.phases.items())
-    own = sum(own for _, own in drill.phases.values())
-    return f"{drill.runbook}: {', '.join(numbers)}; Ansible overhead {own:.1f} s; phases (total/overhead): {phases}"
+    """A one-line summary of a drill, with each phase's duration and Ansible overhead."""
+    numbers = [
+        f"{short} {_format(drill.measured.get(name))}" for short, name in zip(("RTO", "RPO", "lost", "refused"), LABELS, strict=True)
+    ]
+    phases = ", ".join(f"{title} {seconds:.1f}/{overhead:.1f}" for title, (seconds, overhead) in drill.phases.items())
+    overhead = sum(overhead for _, overhead in drill.phases.values())
+    return f"{drill.runbook}: {', '.join(numbers)}; Ansible overhead {overhead:.1f} s; phases (total/overhead): {phases}"
 
 
-def _shown(value: float | None) -> str:
+def _format(value: float | None) -> str:
     return "?" if value is None else f"{value:g}"
 
 
-def middle_and_worst(values: list[float]) -> tuple[float, float] | None:
+def median_and_max(values: list[float]) -> tuple[float, float] | None:
     return (statistics.median(values), max(values)) if values else None
 
 
 def table(drills: list[Drill]) -> list[tuple[str, float | None, float | None, float | None]]:
-    """(what, middle, worst, limit or None) of all drills, each measured number of them once; then the phases' seconds."""
+    """Rows of (label, median, maximum, limit or None) for each runbook: first its metrics, then its phase durations."""
     rows: list[tuple[str, float | None, float | None, float | None]] = []
     for runbook, limits in LIMITS.items():
-        of = [drill for drill in drills if drill.runbook == runbook]
-        for name, words in WORDS.items():
-            held = middle_and_worst([value for drill in of if (value := drill.measured.get(name)) is not None])
-            rows.append((f"{runbook}: {words}", *(held or (None, None)), limits.get(name)))
-        for title in dict.fromkeys(title for drill in of for title in drill.phases):
-            for part, words in enumerate(("seconds", "Ansible's own seconds")):
-                found = middle_and_worst([drill.phases[title][part] for drill in of if title in drill.phases])
-                rows.append((f"{runbook}: {title}, {words}", *(found or (None, None)), None))
+        runs = [drill for drill in drills if drill.runbook == runbook]
+        for name, label in LABELS.items():
+            stats = median_and_max([value for drill in runs if (value := drill.measured.get(name)) is not None])
+            rows.append((f"{runbook}: {label}", *(stats or (None, None)), limits.get(name)))
+        for title in dict.fromkeys(title for drill in runs for title in drill.phases):
+            for part, label in enumerate(("seconds", "Ansible's own seconds")):
+                found = median_and_max([drill.phases[title][part] for drill in runs if title in drill.phases])
+                rows.append((f"{runbook}: {title}, {label}", *(found or (None, None)), None))
     return rows
 
 
 def text(drills: list[Drill]) -> str:
-    """The table for people."""
+    """Format `table` for the terminal."""
     lines = [f"{'':<56} {'p50':>8} {'max':>8} {'limit':>8}"]
-    for what, mid, worst, limit in table(drills):
-        ends = ["-" if value is None else f"{value:.1f}" for value in (mid, worst)] + ["" if limit is None else f"{limit:g}"]
-        lines.append(f"{what:<56} " + " ".join(f"{end:>8}" for end in ends).rstrip())
+    for label, median, worst, limit in table(drills):
+        cells = ["-" if value is None else f"{value:.1f}" for value in (median, worst)] + ["" if limit is None else f"{limit:g}"]
+        lines.append(f"{label:<56} " + " ".join(f"{end:>8}" for end in cells).rstrip())
     return "\n".join(lines)
 
 

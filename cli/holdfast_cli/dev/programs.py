@@ -12,7 +12,7 @@ from .. import paths
 from ..lab import machine
 from ..progress import Problem, Report
 
-# What the programs need that are unpacked and not installed.
+# Shared libraries that the unpacked programs need, with their packages.
 LIBRARIES = {
     "libwrap.so.0": "libwrap0",
     "libnftables.so.1": "libnftables1",
@@ -37,7 +37,7 @@ def prepare(report: Report) -> str:
     environment = ThreadPoolExecutor(1).submit(machine.python_environment, report)
     server = paths.VENV / "bin" / "redis-server"
     packages = []
-    if not any(shutil.which(name) for name in ("chromium-headless-shell", "chromium")):  # opens the reports of drills
+    if not any(shutil.which(name) for name in ("chromium-headless-shell", "chromium")):  # renders drill reports
         packages += ["chromium-headless-shell", "fonts-dejavu-core"]
     # Debian's redis-server package would also start a service; the same program is in redis-tools.
     links = not shutil.which("redis-server") and not server.exists()
@@ -47,16 +47,16 @@ def prepare(report: Report) -> str:
     packages += [package for name, package in PROGRAMS.items() if not shutil.which(name)]
     if packages:
         machine.install(report, packages)
-    for package in ("openssh-server", "chrony", "nftables"):  # installed, they would start what they are
+    for package in ("openssh-server", "chrony", "nftables"):  # installing them would start their services
         machine.unpacked(report, package)
     exporters = [f"prometheus-{name}" for name in ("node-exporter", "redis-exporter", "blackbox-exporter")]
-    for package in ("prometheus", "promtool", "prometheus-alertmanager", *exporters):  # of the release that the hosts have
+    for package in ("prometheus", "promtool", "prometheus-alertmanager", *exporters):  # the same versions as on the hosts
         machine.unpacked(report, package, "trixie")
-    machine.unpacked(report, "docker.io", "trixie")  # the hosts' engine checks settings; an older one cannot
-    # With the C library that it was built with: this machine's may be older.
+    machine.unpacked(report, "docker.io", "trixie")  # older versions cannot validate their configuration
+    # Include the C library that rsyslog was built with, because this machine's may be older.
     libraries = ("libc6", "libcap2", "libestr0", "libfastjson4", "libsystemd0", "libuuid1", "zlib1g")
     machine.unpacked(report, "rsyslog-openssl", "trixie", ("rsyslog", "libssl3t64", "libzstd1", *libraries))
-    # The hosts' restic: an older one knows neither --retry-lock nor says by its exit code that there is no repository.
+    # Use the hosts' restic: older versions lack --retry-lock and the exit code for a missing repository.
     for name in ("restic", "restic-rest-server", "docker-registry"):
         program = paths.VENV / "bin" / name
         if not program.exists():
@@ -113,11 +113,11 @@ def _with_libraries(report: Report, name: str, package: str, path: str, librarie
 
 
 def _name_server(report: Report) -> None:
-    """The program of Debian's bind9, which some tests send updates to; its package would also start it, on port 53."""
+    """Unpack BIND's named for the dynamic update tests. Installing the package would also start it on port 53."""
     program = paths.VENV / "bin" / "named"
-    with contextlib.suppress(OSError):  # not there yet; another code: its libraries were upgraded since
+    with contextlib.suppress(OSError):  # not unpacked yet; a nonzero exit code means that its libraries were upgraded
         if subprocess.run([program, "-v"], capture_output=True).returncode == 0:
             return
     machine.install(report, ["bind9-libs"])
-    shutil.rmtree(paths.VENV / "debian" / "bind9", ignore_errors=True)  # of the libraries before these
+    shutil.rmtree(paths.VENV / "debian" / "bind9", ignore_errors=True)  # it was built for the previous libraries
     shutil.copy(machine.unpacked(report, "bind9") / "usr/sbin/named", program)

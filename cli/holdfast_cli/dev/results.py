@@ -39,7 +39,7 @@ def latest() -> dict[str, Result]:
 
 
 def table(results: Iterable[Result]) -> str:
-    """In Markdown, for a pull request or the release notes."""
+    """Format the results as a Markdown table, for a pull request or the release notes."""
     rows = [("group", "commit", "started (UTC)", "minutes", "result"), ("---",) * 5]
     rows += [(one.stage.removeprefix("proofs "), one.commit, one.started, f"{one.seconds / 60:.1f}", one.result) for one in results]
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]

@@ -20,13 +20,13 @@ from ..progress import Problem, Report, Step, answered, explained, last_lines
 from . import affected, lint, programs, proofs, results
 from .commands import TOOLING, molecule, pytest, tool
 
-NAMED = re.compile(r"(FAILED|ERROR) \S+::|E {3}|fatal: |failed: \[")  # how pytest and Ansible begin a line that names a failure
-DURATION = re.compile(r"(\d+\.\d+)s (?:setup|call|teardown) +(\S+::\S+)")  # of pytest's slowest tests
+FAILURE_LINE = re.compile(r"(FAILED|ERROR) \S+::|E {3}|fatal: |failed: \[")  # pytest's and Ansible's failure lines
+DURATION = re.compile(r"(\d+\.\d+)s (?:setup|call|teardown) +(\S+::\S+)")  # a line of pytest's --durations
 COUNTS = re.compile(r"(\d+ (?:passed|failed|errors?|skipped|successful))")
 
 
 def processes(count: int) -> tuple[str, ...]:
-    """A file of tests to each at a time. More of them than cores: most of these tests wait for something."""
+    """xdist options that distribute whole files. `count` may exceed the number of cores, because these tests mostly wait."""
     return "-n", str(count), "--dist", "loadfile"
 
 
@@ -45,30 +45,30 @@ STAGES: dict[str, list[list[str]]] = {
     "pure": [pytest("-n", "2", "-m", "not long", "app/tests/unit")],  # part of unit
     "simulation": [["env", "SIMULATION_SEEDS=2000", *pytest("app/tests/simulation")]],
     "integration": [pytest(*processes(6), "-m", "not (alone or long)", "app/tests/integration"), ALONE],
-    # Molecule remembers, outside the checkout, that it has made hosts which may be gone since.
+    # Reset first: Molecule's state outside the checkout may list hosts that no longer exist.
     "molecule": [tool("molecule", "reset"), molecule("default", "failover")],
     **{f"proofs {name}": group.commands for name, group in proofs.GROUPS.items()},
 }
 FAST = ["policy", "unit", "integration", "lint", "simulation"]
 ALL = ["policy", "unit", "integration", "molecule", "simulation", "lint"]
-#: Two of their commands run at a time. The longest stands first.
+#: These stages run two commands at a time, so they list their longest command first.
 IN_PAIRS = ("lint", "unit", "proofs tooling")
-#: These only compute, and have no limit of time. Right after one of WAITING they run beside it, on what it leaves of the processors.
+#: CPU-bound stages without timeouts. If they directly follow a WAITING stage, they run alongside it at idle priority.
 BACKGROUND = ("lint", "simulation")
-#: Each leaves about a fifth: tests wait for what the service does in its own time, and molecule for one image after the other.
+#: Stages that leave about a fifth of the CPU idle, waiting for the service's timers or for sequential image builds.
 WAITING = ("integration", "molecule")
-#: Linux may share the processors out among terminals (autogroup) first, and only then look at a process's class.
+#: Lower the autogroup's priority too: Linux may divide CPU time between sessions before it considers scheduling classes.
 IDLE_PRIORITY = ("setsid", "sh", "-c", '{ echo 19 > /proc/self/autogroup; } 2> /dev/null; exec chrt --idle 0 "$@"', "sh")
 
 
-class Ran(NamedTuple):
+class CommandResult(NamedTuple):
     command: list[str]
     code: int
     lines: list[str]
 
 
 def stages(arguments: list[str]) -> list[str]:
-    """`proofs` stands for the groups that are named or that `--changed [BASE]` selects, or else for all of them."""
+    """The stages to run. `proofs` expands to the named groups and those that `--changed [BASE]` selects, or else to all groups."""
     if "proofs" not in arguments:
         return FAST if arguments == ["--fast"] else arguments or ALL
     words, selected = [word for word in arguments if word not in ("--list", "--resume")], None
@@ -138,21 +138,21 @@ def _run_stages(chosen: list[str], finished: list[results.Result], install: bool
     report = Report("test", len(chosen) + 1)
     passed, failed = [], []
     seconds: defaultdict[str, float] = defaultdict(float)
-    beside = ThreadPoolExecutor(2)
+    background_pool = ThreadPoolExecutor(2)
     try:
         with report.step("Install what the tests need") as step, explained("cannot install what the tests need"):
             step.note = programs.prepare(report) if install else programs.check_environment()
-        begun: dict[str, list[Future[Ran]]] = {}
+        background: dict[str, list[Future[CommandResult]]] = {}
         for number, name in enumerate(chosen):
-            ahead = _images_ahead() if name == "integration" and "molecule" in chosen[number:] else None
+            image_build = _images_ahead() if name == "integration" and "molecule" in chosen[number:] else None
             if name in WAITING:
                 for later in takewhile(BACKGROUND.__contains__, chosen[number + 1 :]):
-                    begun[later] = [beside.submit(_command, report, one, before=IDLE_PRIORITY) for one in STAGES[later]]
+                    background[later] = [background_pool.submit(_command, report, one, prefix=IDLE_PRIORITY) for one in STAGES[later]]
             try:
                 with _recorded(name, finished), report.step(name) as step:
-                    ran = _run(report, step, name, begun, ahead)
-                    step.note = _summarize(name, ran, defaultdict(float) if name in begun else seconds)
-                passed.append(f"{name} beside them" if name in begun else f"{name} {step.seconds:.0f} s")
+                    outcomes = _run(report, step, name, background, image_build)
+                    step.note = _summarize(name, outcomes, defaultdict(float) if name in background else seconds)
+                passed.append(f"{name} beside them" if name in background else f"{name} {step.seconds:.0f} s")
             except Problem as problem:
                 failed.append(f"{name} {step.seconds:.0f} s")
                 report.fail(problem)
@@ -163,9 +163,9 @@ def _run_stages(chosen: list[str], finished: list[results.Result], install: bool
         print("\nStopped." + ("" if set(chosen) <= set(ALL) else " To continue, run the same command with --resume."))
         return 130
     finally:
-        beside.shutdown(wait=False, cancel_futures=True)
-        for process in list(report.streaming):  # of a run that was stopped
-            _end(process)
+        background_pool.shutdown(wait=False, cancel_futures=True)
+        for process in list(report.streaming):  # still running after an interrupt
+            _terminate(process)
     if seconds:
         print(
             "\nSlowest tests:",
@@ -180,17 +180,17 @@ def _run_stages(chosen: list[str], finished: list[results.Result], install: bool
     return 1 if failed else 0
 
 
-def _end(process: "subprocess.Popen[str]") -> None:
-    """With what it has started, if it leads a process group: Ctrl-C does not reach that."""
+def _terminate(process: "subprocess.Popen[str]") -> None:
+    """Terminate the process, and its process group if it leads one: Ctrl-C does not reach that group."""
     with contextlib.suppress(ProcessLookupError):
         os.killpg(process.pid, signal.SIGTERM)
     process.terminate()
 
 
 def _images_ahead() -> threading.Thread:
-    """Have the engine and the images of the lab's hosts made beside the integration tests, which leave the processors idle at times.
+    """Start Docker and build the lab's images in the background, using CPU time that the integration tests leave idle.
 
-    What fails here fails again, and is told, in the stage that needs them.
+    Errors are ignored here. The stage that needs the images hits and reports them.
     """
 
     def make() -> None:
@@ -206,52 +206,58 @@ def _images_ahead() -> threading.Thread:
     return thread
 
 
-def _command(report: Report, command: list[str], say: Callable[[str], None] | None = None, before: tuple[str, ...] = ()) -> Ran:
+def _command(
+    report: Report, command: list[str], on_status: Callable[[str], None] | None = None, prefix: tuple[str, ...] = ()
+) -> CommandResult:
     env = playbook.playbook_environment() | {"PYTHONPATH": f"{paths.ROOT}/app/src", "PY_COLORS": "0", "NO_COLOR": "1"}
     lines: list[str] = []
 
     def on_line(line: str) -> None:
         lines.append(line)
-        if say:
-            say(line.strip()[:60])
+        if on_status:
+            on_status(line.strip()[:60])
 
-    return Ran(command, report.stream([*before, *command], on_line, cwd=paths.ROOT, env=env, stdin=subprocess.DEVNULL), lines)
+    return CommandResult(command, report.stream([*prefix, *command], on_line, cwd=paths.ROOT, env=env, stdin=subprocess.DEVNULL), lines)
 
 
-def _run(report: Report, step: Step, name: str, begun: dict[str, list[Future[Ran]]], ahead: threading.Thread | None) -> Iterable[Ran]:
-    """The commands of a stage, unless they were ``begun`` before."""
+def _run(
+    report: Report, step: Step, name: str, background: dict[str, list[Future[CommandResult]]], image_build: threading.Thread | None
+) -> Iterable[CommandResult]:
+    """Run a stage's commands, or wait for them if they were already started in the background."""
 
-    def run(command: list[str]) -> Ran:
+    def run(command: list[str]) -> CommandResult:
         if command == ALONE:
-            wait([one for stage in begun.values() for one in stage])
-            if ahead:
-                ahead.join()
+            wait([one for stage in background.values() for one in stage])
+            if image_build:
+                image_build.join()
         return _command(report, command, step.say)
 
-    if name in begun:
-        return [one.result() for one in begun[name]]
+    if name in background:
+        return [one.result() for one in background[name]]
     return ThreadPoolExecutor(2).map(run, STAGES[name]) if name in IN_PAIRS else map(run, STAGES[name])
 
 
-def _summarize(name: str, ran: Iterable[Ran], seconds: defaultdict[str, float]) -> str:
-    """Returns what a stage counted, and adds to ``seconds`` what its slowest tests took."""
-    broken, counts = [], []
-    for command, code, lines in ran:
+def _summarize(name: str, outcomes: Iterable[CommandResult], seconds: defaultdict[str, float]) -> str:
+    """Return the stage's test counts, and add its slowest tests' durations to `seconds`. Raises Problem if a command failed."""
+    failures, counts = [], []
+    for command, code, lines in outcomes:
         for took in filter(None, (DURATION.match(line.strip()) for line in lines)):
             seconds[took[2]] += float(took[1])
         if name != "lint":
             counts += COUNTS.findall(lines[-1] if lines else "")
         if code != 0:
             shown = " ".join(Path(word).name if word.startswith("/") else word for word in command)
-            broken.append(f"$ {shown}   (exit code {code})\n{why(lines)}")
-            if command[:2] == proofs.LAB:  # what follows would fail for lack of a lab, or run on somebody else's
+            failures.append(f"$ {shown}   (exit code {code})\n{why(lines)}")
+            if command[:2] == proofs.LAB:  # the remaining commands would find no lab, or another checkout's
                 break
-    if broken:
-        raise Problem(f"{name}: {len(broken)} of {len(STAGES[name])} commands failed", f"fix it and run bin/test {name}", "\n".join(broken))
+    if failures:
+        raise Problem(
+            f"{name}: {len(failures)} of {len(STAGES[name])} commands failed", f"fix it and run bin/test {name}", "\n".join(failures)
+        )
     return ", ".join(counts) or "ok"
 
 
 def why(lines: list[str]) -> str:
-    """The lines that name what failed, wherever they stand (Molecule goes on for long after a failure), and the last ones."""
-    earlier = [line[:200] for line in lines[:-30] if NAMED.match(line)]
+    """An excerpt of the output: its last lines, and any earlier failure lines, because Molecule continues long after a failure."""
+    earlier = [line[:200] for line in lines[:-30] if FAILURE_LINE.match(line)]
     return "\n".join([*earlier[:30], last_lines("\n".join(lines), 30)])

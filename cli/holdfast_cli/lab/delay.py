@@ -99,7 +99,7 @@ def remove() -> None:
 
 
 class Link:
-    """The devices and processes that delay one host. `number` is the last one of its address."""
+    """The devices and processes that delay one host's packets. `number` is the last octet of its address."""
 
     def __init__(self, number: str) -> None:
         self.directory = LINKS / number
@@ -141,12 +141,12 @@ class Link:
         shutil.rmtree(self.directory, ignore_errors=True)
 
     def _start(self, report: Report, program: str, options: str) -> None:
-        """With a high priority, or a busy machine would add to the delay."""
+        """Start a daemon at high priority, so that a busy machine does not add to the delay."""
         prefix = " ".join(control_container.daemon_prefix())
         _run(report, f"{prefix} nice -n -10 {program} --daemon --pidfile {self.directory}/{program}.pid {options}")
 
     def _processes(self) -> list[int]:
-        """Checks each command line, because a PID may have been reused."""
+        """The PIDs of this link's daemons. Checks each command line, because a PID may have been reused."""
         found = []
         for file in self.directory.glob("*.pid"):
             with contextlib.suppress(OSError, ValueError):

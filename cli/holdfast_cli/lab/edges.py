@@ -20,14 +20,14 @@ def health(edge: Edge, mode: str) -> str:
 
 
 def serving(lab: Lab) -> str:
-    """The region of which an edge says that it is ready; `no region` while none does."""
+    """The names of the regions that have a ready edge, or `no region`."""
     found = of(lab)
     ready = {edge.region for edge, state in zip(found, smoke_test.states(found, CLIENT), strict=True) if state == "ready"}
     return " and ".join(sorted(ready)) or "no region"
 
 
 def active_region(lab: Lab) -> str:
-    return smoke_test.active_among(of(lab), lab.active_at_first, CLIENT)
+    return smoke_test.active_region(of(lab), lab.active_at_first, CLIENT)
 
 
 def active(lab: Lab) -> list[Edge]:
@@ -37,4 +37,4 @@ def active(lab: Lab) -> list[Edge]:
 
 def round_trip(lab: Lab) -> str:
     """Write through each zone in turn and read the value through all; returns a note for the step's line."""
-    return smoke_test.through(active(lab), "lab/round trip", CLIENT)
+    return smoke_test.write_and_read(active(lab), "lab/round trip", CLIENT)

@@ -18,7 +18,7 @@ from . import inventory, machine
 
 LABEL = "io.holdfast.lab"
 NETWORK = "holdfast-lab"
-#: How long a host may take until all its services were started, and then until it lets us in. A busy machine needs most of it.
+#: Timeouts for a host to start all its services, and then to accept SSH. A busy machine needs most of this time.
 BOOT_SECONDS, SSH_SECONDS = 240, 60
 TIMED_OUT = 124  # the exit code of timeout(1)
 CGROUP_V2 = Path("/sys/fs/cgroup/cgroup.controllers")
@@ -48,7 +48,7 @@ class Lab:
 
 
 def read_inventory() -> Lab:
-    """The inventory is the only list of hosts; Ansible reads it for us."""
+    """Read the lab's hosts with ansible-inventory, so that the inventory stays the only list of them."""
     command = [str(ansible("ansible-inventory")), "-i", str(paths.INVENTORY), "--list"]
     done = subprocess.run(command, capture_output=True, text=True, cwd=paths.ROOT, env=playbook_environment())
     if done.returncode != 0:
@@ -61,11 +61,11 @@ def read_inventory() -> Lab:
     hosts = [
         Host(name, v["ansible_host"], v.get("zone", ""), regions.get(name, ""), name in zones) for name, v in sorted(variables.items())
     ]
-    decided = next(iter(variables.values()))
-    watching = _members(data, "monitors") if decided.get("monitoring_wanted", True) else set()
-    monitors = tuple(host for host in hosts if host.name in watching)
+    settings = next(iter(variables.values()))
+    monitor_names = _members(data, "monitors") if settings.get("monitoring_wanted", True) else set()
+    monitors = tuple(host for host in hosts if host.name in monitor_names)
     builders = tuple(sorted(_members(data, "operations")))
-    return Lab(f"{inventory.address_prefix()}.0/24", inventory.USER, hosts, decided["main_region"], monitors, builders)
+    return Lab(f"{inventory.address_prefix()}.0/24", inventory.USER, hosts, settings["main_region"], monitors, builders)
 
 
 def existing() -> Lab:
@@ -97,18 +97,18 @@ def running(name: str) -> bool:
 
 
 def owner() -> str:
-    """What the lab now on this machine belongs to; empty when there is none."""
+    """The checkout or state directory that owns this machine's lab; empty if there is no lab."""
     names = docker("ps", "-aq", "--filter", f"label={LABEL}").stdout.split()
     return docker("container", "inspect", "-f", f'{{{{index .Config.Labels "{LABEL}"}}}}', names[0]).stdout.strip() if names else ""
 
 
 def _may_exist(path: Path) -> bool:
-    """The control container sees no checkout but its own."""
+    """Whether the path may exist. Always true in the control container, which cannot see other checkouts."""
     return IMAGE_VARIABLE in os.environ or path.exists()
 
 
 def check_owner() -> None:
-    """Leave a lab alone that another checkout made, or the package."""
+    """Raise a Problem if the lab belongs to another checkout or installation."""
     if (other := owner()) and other != str(paths.OWNER):
         theirs = f"{other}/bin/lab" if _may_exist(Path(other, "bin/lab")) else "holdfast-deploy lab"
         raise Problem(
@@ -118,18 +118,18 @@ def check_owner() -> None:
 
 
 def make(report: Report, lab: Lab, image: str) -> str:
-    """Have every host running and ready to be used, with our key in and its host key recorded; returns a note."""
+    """Start every host, install our SSH key, record the host keys and wait for SSH. Returns a note for the progress line."""
     if (other := owner()) and not _may_exist(Path(other)):
-        remove(report, any_owner=True)  # of a checkout that is gone, and its keys with it: nobody can use it
+        remove(report, any_owner=True)  # its checkout was deleted along with its keys, so it is unusable
     check_owner()
     _make_key(report)
     make_network(report, lab)
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        made = sum(pool.map(lambda host: _make_host(report, host, image), lab.hosts))
+        started = sum(pool.map(lambda host: _make_host(report, host, image), lab.hosts))
         keys = list(pool.map(lambda host: _prepare_ssh(lab, host), lab.hosts))
         paths.KNOWN_HOSTS.write_text("".join(keys))
         list(pool.map(lambda host: _wait_until_usable(lab, host), lab.hosts))
-    return f"{made} started" if made else "running"
+    return f"{started} started" if started else "running"
 
 
 def _make_key(report: Report) -> None:
@@ -180,7 +180,7 @@ def _make_host(report: Report, host: Host, image: str) -> bool:
 
 
 def systemd_options() -> list[str]:
-    """What systemd as PID 1 and a nested engine need."""
+    """The Docker options needed to run systemd as PID 1 and a nested Docker Engine."""
     options = ["--volume", "/var/lib/docker", "--tmpfs", "/run", "--tmpfs", "/tmp:exec", *UNCONFINED]
     if CGROUP_V2.exists():
         # runc builds a container's cgroup path from the root of the tree, so each host needs its own root. See also host/boot.sh.
@@ -190,13 +190,13 @@ def systemd_options() -> list[str]:
 
 
 def _prepare_ssh(lab: Lab, host: Host) -> str:
-    """Put our public key in and return the host's known_hosts line, both through the engine, not the network."""
+    """Install our public key and return the host's known_hosts line. Uses `docker exec`, so the network need not be trusted."""
     public = paths.SSH_KEY.with_suffix(".pub").read_text()
-    place = f"/home/{lab.user}/.ssh/authorized_keys"
+    authorized_keys = f"/home/{lab.user}/.ssh/authorized_keys"
     script = (
         f"until systemctl is-active --quiet ssh; do sleep 0.2; done; "
-        f"grep -qsF '{public.split()[1]}' {place} || printf %s '{public}' >> {place}; "
-        f"chown {lab.user}: {place}; chmod 0600 {place}; cat /etc/ssh/ssh_host_ed25519_key.pub"
+        f"grep -qsF '{public.split()[1]}' {authorized_keys} || printf %s '{public}' >> {authorized_keys}; "
+        f"chown {lab.user}: {authorized_keys}; chmod 0600 {authorized_keys}; cat /etc/ssh/ssh_host_ed25519_key.pub"
     )
     for _ in range(3):
         done = docker("exec", host.name, "timeout", "60", "bash", "-c", script)
@@ -208,8 +208,8 @@ def _prepare_ssh(lab: Lab, host: Host) -> str:
 
 
 def _wait_until_usable(lab: Lab, host: Host) -> None:
-    """Wait until the host's services were started, and a command can be run there as Ansible does it."""
-    # Joins the start that is under way, and ends with it. Services that fail do not hold it up.
+    """Wait until the host has booted and can run a command over SSH."""
+    # Blocks until the boot in progress completes. Failed services do not delay it.
     booted = docker("exec", host.name, "timeout", str(BOOT_SECONDS), "systemctl", "start", "multi-user.target")
     if booted.returncode not in (0, TIMED_OUT):
         raise Problem.of(f"the host {host.name} did not boot", booted, f"docker logs {host.name}; or {LAB} down, then {LAB}")
@@ -223,12 +223,12 @@ def _wait_until_usable(lab: Lab, host: Host) -> None:
     *command, target = ssh_command(lab, host)
     command += ["-o", "BatchMode=yes", "-o", "ConnectTimeout=5", target, "true"]
     end = time.monotonic() + SSH_SECONDS
-    while (answer := subprocess.run(command, capture_output=True, text=True, stdin=subprocess.DEVNULL)).returncode != 0:
+    while (login := subprocess.run(command, capture_output=True, text=True, stdin=subprocess.DEVNULL)).returncode != 0:
         if time.monotonic() > end:
             raise Problem(
                 f"the host {host.name} is running, but SSH to {host.address} still fails after {SSH_SECONDS} s",
                 f"docker exec {host.name} journalctl -u ssh shows why; fix that, then run the same command again",
-                answer.stderr.strip(),
+                login.stderr.strip(),
             )
         time.sleep(0.5)
 

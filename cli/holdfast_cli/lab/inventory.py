@@ -12,7 +12,7 @@ from ..deploy.decisions import Decisions, Host
 from ..files import write_atomically
 from ..progress import Problem
 
-#: Name -> last number of the address, region, zone.
+#: Name -> (last octet of the address, region, zone).
 HOSTS = {
     "lab-a1": (11, "east", "a"),
     "lab-b1": (12, "east", "b"),
@@ -32,7 +32,7 @@ LINKED = ("pki", "images.lock.yml", "versions.lock.yml", "sbom")
 
 
 def address_prefix() -> str:
-    """The first three numbers of every address. `write` pins them for the life of the lab."""
+    """The first three octets of every address. `write` pins them for the life of the lab."""
     if os.access(PREFIX_FILE, os.R_OK):
         return PREFIX_FILE.read_text().strip()
     prefix = os.environ.get("HOLDFAST_LAB_PREFIX", "172.30.77")

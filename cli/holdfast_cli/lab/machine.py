@@ -1,4 +1,4 @@
-"""What the lab needs of this machine: root, room, a Python environment, a container engine and a Debian base image."""
+"""Checks and installs the lab's prerequisites: root, disk space, a Python environment, Docker and a Debian base image."""
 
 import functools
 import hashlib
@@ -20,39 +20,39 @@ from ..paths import LAB
 from ..progress import Problem, Report
 
 BASE_IMAGE = "debian:trixie-slim"
-#: As role images makes it.
+#: The same mmdebstrap options as in role images.
 SLIM = (f"--dpkgopt={paths.ROOT}/roles/images/files/slim.cfg", '--aptopt=Acquire::Languages "none"')
-ROOM_BYTES = 10 * 1024**3
+MIN_FREE_BYTES = 10 * 1024**3
 ENGINE_PID = paths.STATE / "dockerd.pid"
 ENGINE_LOG = paths.STATE / "dockerd.log"
 OVERCOMMIT = Path("/proc/sys/vm/overcommit_memory")
 KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg"
-INSTALLING = threading.Lock()  # `apt-get update` does not wait for another one
+INSTALLING = threading.Lock()  # concurrent runs of `apt-get update` fail instead of waiting
 
 
 def check() -> None:
-    """Refuse early, before anything is touched."""
+    """Raise a Problem if this machine cannot run the lab. Changes nothing."""
     if os.geteuid() != 0:
         raise Problem(f"{LAB} makes containers that act as hosts, and that needs root", f"sudo {LAB}")
     if not Path("/etc/debian_version").exists():
         raise Problem("this machine is not Debian", "run bin/lab from a checkout, with HOLDFAST_CONTROL unset: it then uses a container")
-    if odd := re.search(r"""[\s%:"'$\\]""", str(paths.OWNER)):  # to SSH and Docker they have a meaning
-        what, cure = "this checkout", "move the checkout, to /srv/holdfast for instance. Playbooks for your own hosts run where it is"
+    if special := re.search(r"""[\s%:"'$\\]""", str(paths.OWNER)):  # special characters for SSH and Docker
+        what, fix = "this checkout", "move the checkout, to /srv/holdfast for instance. Playbooks for your own hosts run where it is"
         if paths.INSTALLED:
-            what, cure = "the lab's state", "name another folder in HOLDFAST_LAB_STATE"
-        raise Problem(f"{what} is in {paths.OWNER}, and the lab cannot work in a folder with {odd[0]!r} in its name", cure)
-    there = next(place for place in (paths.OWNER, *paths.OWNER.parents) if place.exists())
-    for place in (there, Path("/var/lib")):
-        free = shutil.disk_usage(place).free
-        if free < ROOM_BYTES:
+            what, fix = "the lab's state", "name another folder in HOLDFAST_LAB_STATE"
+        raise Problem(f"{what} is in {paths.OWNER}, and the lab cannot work in a folder with {special[0]!r} in its name", fix)
+    existing_parent = next(directory for directory in (paths.OWNER, *paths.OWNER.parents) if directory.exists())
+    for directory in (existing_parent, Path("/var/lib")):
+        free = shutil.disk_usage(directory).free
+        if free < MIN_FREE_BYTES:
             raise Problem(
-                f"{place} has {free / 1e9:.1f} GB free and the lab needs {ROOM_BYTES / 1e9:.0f}",
+                f"{directory} has {free / 1e9:.1f} GB free and the lab needs {MIN_FREE_BYTES / 1e9:.0f}",
                 "free some room (docker system prune removes unused images), then run the same command again",
             )
 
 
 def install(report: Report, packages: list[str]) -> None:
-    """Install Debian packages without starting their services' dialogs."""
+    """Install Debian packages non-interactively."""
     env = {**os.environ, "DEBIAN_FRONTEND": "noninteractive"}
     cause = f"Debian packages could not be installed: {' '.join(packages)}"
     apt = ["apt-get", "-q", "-o", "Acquire::Retries=3", "-o", "DPkg::Lock::Timeout=120"]
@@ -62,40 +62,44 @@ def install(report: Report, packages: list[str]) -> None:
 
 
 @functools.cache
-def _debian(report: Report, suite: str) -> tuple[tempfile.TemporaryDirectory[str], list[str]]:
-    """What apt-get knows of this Debian release, or of another one; read once for all packages of it. Kept until this program ends."""
-    kept = tempfile.TemporaryDirectory()
-    Path(kept.name, "lists/partial").mkdir(parents=True)
-    apt = ["apt-get", "-q", "-o", "Acquire::Retries=3", "-o", f"Dir::State::Lists={kept.name}/lists", "-o", "APT::Sandbox::User=root"]
+def _package_lists(report: Report, suite: str) -> tuple[tempfile.TemporaryDirectory[str], list[str]]:
+    """Fetch the package lists of `suite` (empty: this machine's release), once per process.
+
+    Returns their temporary directory, which the cache keeps alive, and an apt-get command that uses them.
+    """
+    cache = tempfile.TemporaryDirectory()
+    Path(cache.name, "lists/partial").mkdir(parents=True)
+    apt = ["apt-get", "-q", "-o", "Acquire::Retries=3", "-o", f"Dir::State::Lists={cache.name}/lists", "-o", "APT::Sandbox::User=root"]
     cause = "Debian's list of packages could not be fetched"
     if suite:
         mirrors = report.command(["apt-get", "indextargets", "--format", "$(REPO_URI)", "Created-By: Packages"], cause=cause)
         mirror = next((line for line in mirrors.splitlines() if "security" not in line), "")
-        Path(kept.name, "sources.list").write_text(f"deb [signed-by={KEYRING}] {mirror} {suite} main\n")
-        apt += ["-o", f"Dir::Etc::SourceList={kept.name}/sources.list", "-o", "Dir::Etc::SourceParts=/dev/null"]
+        Path(cache.name, "sources.list").write_text(f"deb [signed-by={KEYRING}] {mirror} {suite} main\n")
+        apt += ["-o", f"Dir::Etc::SourceList={cache.name}/sources.list", "-o", "Dir::Etc::SourceParts=/dev/null"]
     report.command([*apt, "update"], cause=cause)
-    return kept, apt
+    return cache, apt
 
 
 def unpacked(report: Report, package: str, suite: str = "", libraries: tuple[str, ...] = ()) -> Path:
-    """Where the files of a Debian package are that is not installed: its service must not start here, or it is of another release.
+    """Extract a Debian package and the packages in `libraries` without installing them, and return the directory.
 
-    Together with those of `libraries`, which are packages too.
+    For packages whose service must not start here, or that come from another Debian release.
     """
-    place = paths.VENV / "debian" / package
-    if place.exists():
-        return place
+    directory = paths.VENV / "debian" / package
+    if directory.exists():
+        return directory
     cause = f"Debian's package {package} could not be fetched"
-    _kept, apt = _debian(report, "" if (suite, debian_release()) == ("trixie", "13") else suite)
-    with tempfile.TemporaryDirectory() as draft:
-        report.command([*apt, "download", package, *libraries], cause=cause, cwd=Path(draft))
-        for archive in Path(draft).glob("*.deb"):
-            report.command(["dpkg-deb", "--extract", str(archive), f"{draft}/files"], cause=cause)
-        place.parent.mkdir(exist_ok=True)
-        # As closed as the home directory that a checkout may lie in: what runs as another user must be copied out of it, everywhere.
-        place.parent.chmod(0o700)
-        shutil.copytree(f"{draft}/files", place, symlinks=True)
-    return place
+    _cache, apt = _package_lists(report, "" if (suite, debian_release()) == ("trixie", "13") else suite)
+    with tempfile.TemporaryDirectory() as scratch:
+        report.command([*apt, "download", package, *libraries], cause=cause, cwd=Path(scratch))
+        for archive in Path(scratch).glob("*.deb"):
+            report.command(["dpkg-deb", "--extract", str(archive), f"{scratch}/files"], cause=cause)
+        directory.parent.mkdir(exist_ok=True)
+        # The checkout may be in a private home directory. Be as strict on every machine, so that tests always have to copy out programs
+        # that they run as another user.
+        directory.parent.chmod(0o700)
+        shutil.copytree(f"{scratch}/files", directory, symlinks=True)
+    return directory
 
 
 def _version(python: str, module: str = "sys") -> tuple[int, ...]:
@@ -121,7 +125,7 @@ def _chosen_python() -> str:
 
 def _create_environment(report: Report, python: str) -> None:
     """Replace the interpreter and packages of `.venv`. The Debian programs that tests unpack into it stay."""
-    # Debian's own first: one that was built without optimizations, as pyenv does, takes 1.4 times as long for Ansible's work.
+    # Prefer Debian's Python: Ansible takes 1.4 times as long on an unoptimized build such as pyenv's.
     python = python or next((each for each in ("/usr/bin/python3", sys.executable) if _supported(each, "ensurepip")), sys.executable)
     if not _version(python, "ensurepip"):
         install(report, ["python3-venv"])
@@ -158,7 +162,7 @@ def python_environment(report: Report) -> str:
 
 
 def engine_answers() -> bool:
-    """Raises a Problem if this user may not ask: an engine and a lab may well be running."""
+    """Whether Docker responds. Raises a Problem if permission is denied, because Docker and a lab may still be running."""
     if not shutil.which("docker"):
         return False
     done = subprocess.run(["docker", "version"], capture_output=True, text=True)
@@ -168,7 +172,7 @@ def engine_answers() -> bool:
 
 
 def engine(report: Report) -> str:
-    """Have a running Docker Engine: use the one that is there, else Debian's; returns a note."""
+    """Ensure that Docker is running, installing Debian's package if needed. Returns a note for the progress line."""
     if engine_answers():
         return "there"
     note = "started"
@@ -209,17 +213,17 @@ def stop_own_engine(report: Report) -> str:
     return "stopped"
 
 
-def keep_overcommit() -> None:
-    """The hosts share this machine's kernel, and a playbook sets vm.overcommit_memory; remember what it was."""
-    kept = paths.STATE / "vm.overcommit_memory"
-    if not kept.exists():
-        kept.write_text(OVERCOMMIT.read_text())
+def save_overcommit() -> None:
+    """Save vm.overcommit_memory, which a playbook changes in the kernel that the hosts share with this machine."""
+    saved = paths.STATE / "vm.overcommit_memory"
+    if not saved.exists():
+        saved.write_text(OVERCOMMIT.read_text())
 
 
 def restore_overcommit() -> None:
-    kept = paths.STATE / "vm.overcommit_memory"
-    if kept.exists():
-        OVERCOMMIT.write_text(kept.read_text())
+    saved = paths.STATE / "vm.overcommit_memory"
+    if saved.exists():
+        OVERCOMMIT.write_text(saved.read_text())
 
 
 def has_image(name: str) -> bool:
@@ -227,7 +231,7 @@ def has_image(name: str) -> bool:
 
 
 def base_image(report: Report) -> str:
-    """Have the Debian base image: there already, pulled, or built from Debian's packages; returns a note."""
+    """Pull the Debian base image if it is missing, or else build it from packages. Returns a note for the progress line."""
     if has_image(BASE_IMAGE):
         return "there"
     if subprocess.run(["timeout", "60", "docker", "pull", "-q", BASE_IMAGE], capture_output=True).returncode == 0:
@@ -247,7 +251,7 @@ def base_image(report: Report) -> str:
 
 
 def share_base_image(report: Report, host: str) -> None:
-    """A base image that could not be pulled here cannot on an empty host either. Its files go where the role images would make them."""
+    """Copy a locally built base image to a new host, which could not pull it either. It goes where role images would build it."""
     pulled = report.command(["docker", "image", "inspect", "-f", "{{len .RepoDigests}}", BASE_IMAGE])
     if pulled.strip() != "0" or subprocess.run(["docker", "exec", host, "test", "-e", "/usr/bin/docker"]).returncode == 0:
         return
@@ -260,11 +264,11 @@ def share_base_image(report: Report, host: str) -> None:
 
 
 def host_image(report: Report) -> tuple[str, str]:
-    """Build the image of a lab host, named by the hash of what it is made from; returns (image, note)."""
+    """Build the lab host image, tagged with the hash of its inputs. Returns (image, note)."""
     packages = (paths.HOST_IMAGE / "cached-packages.txt").read_text().split()
     base = report.command(["docker", "image", "inspect", "-f", "{{.Id}}", BASE_IMAGE]).strip()
-    made_from = base + " ".join(packages) + "".join((paths.HOST_IMAGE / name).read_text() for name in ("Dockerfile", "boot.sh"))
-    name = "holdfast-lab-host:" + hashlib.sha256(made_from.encode()).hexdigest()[:12]
+    inputs = base + " ".join(packages) + "".join((paths.HOST_IMAGE / name).read_text() for name in ("Dockerfile", "boot.sh"))
+    name = "holdfast-lab-host:" + hashlib.sha256(inputs.encode()).hexdigest()[:12]
     if has_image(name):
         return name, "there"
     report.command(

@@ -63,17 +63,17 @@ def _run(words: list[str], description: str) -> int:
         return 0
     if words[0] not in commands.choices:
         raise Problem(f"{LAB} has no command {words[0]!r}", f"choose one of {', '.join(commands.choices)}; see {LAB} --help", code=2)
-    given, unknown = parser.parse_known_args(words[:2] if words[0] == "ssh" else words)
-    given.remote = words[2:]  # argparse would take the remote command's options for ours
-    if unknown and given.command is drill:
+    args, unknown = parser.parse_known_args(words[:2] if words[0] == "ssh" else words)
+    args.remote = words[2:]  # argparse would take the remote command's options for ours
+    if unknown and args.command is drill:
         parser.error(f"drill takes no arguments but --automatic or --zone: {' '.join(unknown)}")
-    if unknown and given.command is reset:
+    if unknown and args.command is reset:
         parser.error(f"reset takes no arguments but --witness: {' '.join(unknown)}")
-    if given.command is delay and (unknown or given.regions is given.zones is None):
+    if args.command is delay and (unknown or args.regions is args.zones is None):
         commands.choices["delay"].error("give --regions MS, --zones MS or both; --regions 0 removes all delay")
     if unknown:
         print(f"Warning: ignoring {' '.join(unknown)}; see {LAB} {words[0]} --help", file=sys.stderr)
-    return int(given.command(given))
+    return int(args.command(args))
 
 
 def _milliseconds(text: str) -> int:
@@ -83,11 +83,11 @@ def _milliseconds(text: str) -> int:
     return int(number)
 
 
-def up(given: argparse.Namespace) -> int:
+def up(args: argparse.Namespace) -> int:
     report = _checked_report("up", 10)
     try:
         lab = _create(report, _prepare_machine(report))
-        if given.witness:
+        if args.witness:
             inventory.add_witness()
         serving = any(edges.health(edge, "cp") == "ready" for edge in edges.active(lab)) if paths.CA_FILE.exists() else False
         with report.step("Run playbooks/site.yml") as step:
@@ -104,7 +104,7 @@ def up(given: argparse.Namespace) -> int:
     return 0
 
 
-def reset(given: argparse.Namespace) -> int:
+def reset(args: argparse.Namespace) -> int:
     report = _checked_report("reset", 8)
     try:
         image = _prepare_machine(report)
@@ -112,14 +112,14 @@ def reset(given: argparse.Namespace) -> int:
             step.note = hosts.remove(report, any_owner=False)
             delays.remove()
             secrets_files.remove(keep=(*snapshot.MACHINE_STATE, inventory.PREFIX_FILE.name))
-        saved = snapshot.Snapshot("witness" if given.witness else "default", snapshot.source_digest(image))
+        saved = snapshot.Snapshot("witness" if args.witness else "default", snapshot.source_digest(image))
         if saved.usable():
             with report.step("Restore the snapshot"):
                 lab = saved.restore(report)
         else:
             report.total += 4
             lab = _create(report, image)
-            if given.witness:
+            if args.witness:
                 inventory.add_witness()
             with report.step("Run playbooks/site.yml") as step:
                 step.note = rollout.converge(report, step, lab, first_time=True)
@@ -154,7 +154,7 @@ def _checked_report(name: str, steps: int) -> Report:
 
 
 def _lock() -> None:
-    """One bin/lab at a time: two would make the same containers. The lock ends with the process, however it ends."""
+    """Allow one bin/lab at a time, because two would create the same containers. The lock is released whenever the process exits."""
     paths.STATE.mkdir(parents=True, exist_ok=True)
     descriptor = os.open(paths.STATE / "lock", os.O_RDWR | os.O_CREAT, 0o600)
     try:
@@ -164,8 +164,8 @@ def _lock() -> None:
 
 
 def _prepare_machine(report: Report) -> str:
-    """Returns the image of a host."""
-    environment = ThreadPoolExecutor(1).submit(machine.python_environment, report)  # the next steps do without it
+    """Set up Docker, the images and the Python environment. Returns the name of the host image."""
+    environment = ThreadPoolExecutor(1).submit(machine.python_environment, report)  # in parallel: the next steps do not need it
     with report.step("Start the Docker Engine") as step:
         step.note = machine.engine(report)
     with report.step("Prepare the Debian base image") as step:
@@ -191,16 +191,16 @@ def _create(report: Report, image: str) -> hosts.Lab:
 
 def _start_hosts(report: Report, lab: hosts.Lab, image: str) -> None:
     with report.step("Start the hosts") as step:
-        machine.keep_overcommit()
+        machine.save_overcommit()
         step.note = hosts.make(report, lab, image)
         delays.apply(report, lab)
         for name in lab.builders:
             machine.share_base_image(report, name)
 
 
-def status(given: argparse.Namespace) -> int:
+def status(args: argparse.Namespace) -> int:
     lab = hosts.existing()
-    if given.json:
+    if args.json:
         print(json.dumps(_as_json(lab), indent=2))
     else:
         _show(lab)
@@ -238,40 +238,40 @@ def _start_page(monitor: hosts.Host) -> str:
     return f"https://{monitor.address}:9090/consoles/start.html"
 
 
-#: Room for the commands below, whose path may be long.
-WIDE = max(54, len(f"{LAB} ssh lab-a1 sudo holdfast health") + 2)
+#: Width of the command column below. The program's path may be long.
+WIDTH = max(54, len(f"{LAB} ssh lab-a1 sudo holdfast health") + 2)
 NEXT = f"""
 Try next:
-  {LAB + " ssh lab-a1 sudo holdfast health":<{WIDE}} check the health of every zone
-  {LAB + " ssh lab-a1 sudo docker ps":<{WIDE}} list a zone's containers
-  {"docker kill lab-b1; " + LAB + " status":<{WIDE}} lose a zone; the others keep serving
-  {LAB:<{WIDE}} bring it back
+  {LAB + " ssh lab-a1 sudo holdfast health":<{WIDTH}} check the health of every zone
+  {LAB + " ssh lab-a1 sudo docker ps":<{WIDTH}} list a zone's containers
+  {"docker kill lab-b1; " + LAB + " status":<{WIDTH}} lose a zone; the others keep serving
+  {LAB:<{WIDTH}} bring it back
   curl --cacert {paths.shown(paths.CA_FILE)} -H "Authorization: Bearer $(cat {paths.shown(paths.TOKENS)}/write)" \\
        -X PUT -d hello {{edge}}/v1/kv/greeting
-  {LAB + " drill":<{WIDE}} lose a region, fail over and fail back
-  {LAB + " down":<{WIDE}} remove the lab"""
+  {LAB + " drill":<{WIDTH}} lose a region, fail over and fail back
+  {LAB + " down":<{WIDTH}} remove the lab"""
 
 
-def ssh(given: argparse.Namespace) -> int:
+def ssh(args: argparse.Namespace) -> int:
     if not paths.STATE.exists():
         raise Problem("there is no lab on this machine", f"sudo {LAB} creates one")
     lab = hosts.read_inventory()
-    host = next((h for h in lab.hosts if h.name == given.host), None)
+    host = next((h for h in lab.hosts if h.name == args.host), None)
     if host is None:
         raise Problem(
-            f"the lab has no host {given.host}" if given.host else "no host was given",
+            f"the lab has no host {args.host}" if args.host else "no host was given",
             f"{LAB} ssh HOST, with one of {', '.join(h.name for h in lab.hosts)}",
         )
     sys.stdout.flush()
-    return subprocess.call([*hosts.ssh_command(lab, host), *given.remote])
+    return subprocess.call([*hosts.ssh_command(lab, host), *args.remote])
 
 
-def drill(given: argparse.Namespace) -> int:
-    return drills.main(given.automatic) if given.zone is None else drills.lose_zone(given.zone)
+def drill(args: argparse.Namespace) -> int:
+    return drills.main(args.automatic) if args.zone is None else drills.lose_zone(args.zone)
 
 
-def delay(given: argparse.Namespace) -> int:
-    wanted = delays.Delay(given.zones if given.regions is None else given.regions, given.zones or 0)
+def delay(args: argparse.Namespace) -> int:
+    wanted = delays.Delay(args.zones if args.regions is None else args.regions, args.zones or 0)
     if wanted.regions_ms < wanted.zones_ms:
         raise Problem("the regions cannot be closer than the zones", f"give --regions {wanted.zones_ms} or more, or leave it out", code=2)
     report = _checked_report("delay", 1)
@@ -294,7 +294,7 @@ def _show_delay(lab: hosts.Lab) -> None:
         print(f"Not in effect on {', '.join(names)}; {LAB} create restores it")
 
 
-def down(given: argparse.Namespace) -> int:
+def down(args: argparse.Namespace) -> int:
     if os.geteuid() != 0:
         raise Problem(f"{LAB} down removes containers, which needs root", f"sudo {LAB} down")
     _lock()
@@ -303,7 +303,7 @@ def down(given: argparse.Namespace) -> int:
         with report.step("Remove hosts, volumes and network") as step:
             if paths.SSH_KEY.exists() and shutil.which("dockerd"):  # a stopped engine still has the hosts
                 machine.engine(report)
-            step.note = hosts.remove(report, given.any) if machine.engine_answers() else "no engine"
+            step.note = hosts.remove(report, args.any) if machine.engine_answers() else "no engine"
             delays.remove()
             machine.restore_overcommit()
         with report.step("Stop the Docker Engine if the lab started it") as step:

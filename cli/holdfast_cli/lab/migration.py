@@ -46,10 +46,10 @@ def migrate() -> None:
 
 
 def _secrets() -> dict[str, Any]:
-    """By variable name, without the prefix vault_."""
+    """The old lab's secrets by variable name, without the prefix vault_."""
     files = {f"{name}_previous": "" for name in ROTATED}
     files |= {file.name: file.read_text().strip() for file in paths.SECRETS.iterdir() if not file.suffix and file != paths.VAULT_PASSWORD}
-    journal = paths.SECRETS / "rotation.json"  # of an unfinished rotation; it is newer than the files
+    journal = paths.SECRETS / "rotation.json"  # left by an unfinished rotation; newer than the files
     return {
         **{name.replace("redis_", "redis_node_").replace("secret_key", "app_secret_key"): value for name, value in files.items()},
         "app_api_tokens": json.loads(TOKEN_LIST.read_text()),

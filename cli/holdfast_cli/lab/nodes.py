@@ -1,4 +1,4 @@
-"""The Redis nodes of the lab's zones: whether they vote, and healing those that lost their data."""
+"""Reports the state of the lab's Redis nodes, and repairs those that lost their data."""
 
 import concurrent.futures
 import json
@@ -11,19 +11,19 @@ from ..progress import Problem, Report
 from . import edges, hosts
 
 HEALTHY_SECONDS = 300
-ASK = """for n in $(docker ps --format '{{.Names}}' --filter name=^db_g | sort); do
+STATE_SCRIPT = """for n in $(docker ps --format '{{.Names}}' --filter name=^db_g | sort); do
     docker exec $n redis-cli --raw role | grep -qx slave && state=replica || state=$(docker exec $n redis-cli hget holdfast:guard state)
     echo "$n $state"
 done"""
 
 
 def states(lab: hosts.Lab) -> dict[str, str]:
-    """Serving host that runs -> its nodes, each a replica or with the state of its guard (`db_g1 member`), or `no answer`."""
+    """Map each running zone host to its nodes' states: `db_g1 replica`, a guard state such as `db_g1 member`, or `no answer`."""
 
-    def ask(host: hosts.Host) -> str:
+    def query(host: hosts.Host) -> str:
         try:
             done = subprocess.run(
-                [*hosts.ssh_command(lab, host), "sudo", "sh", "-c", shlex.quote(ASK)], capture_output=True, text=True, timeout=10
+                [*hosts.ssh_command(lab, host), "sudo", "sh", "-c", shlex.quote(STATE_SCRIPT)], capture_output=True, text=True, timeout=10
             )
         except subprocess.TimeoutExpired:
             return "no answer"
@@ -31,7 +31,7 @@ def states(lab: hosts.Lab) -> dict[str, str]:
 
     serving = [host for host in lab.hosts if host.serves and hosts.running(host.name)]
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        return dict(zip([host.name for host in serving], pool.map(ask, serving), strict=True))
+        return dict(zip([host.name for host in serving], pool.map(query, serving), strict=True))
 
 
 def heal(report: Report, lab: hosts.Lab) -> str:

@@ -10,7 +10,7 @@ from .hosts import Lab
 
 
 def batches(lab: Lab) -> list[int]:
-    """How many zones to work on at a time, in the inventory's order: neighbours of different regions, never two zones of one."""
+    """Batch sizes for Ansible's `serial`, in inventory order. No batch contains two zones of the same region."""
     sizes: list[int] = []
     regions: set[str] = set()
     for host in lab.hosts:
@@ -25,7 +25,7 @@ def batches(lab: Lab) -> list[int]:
 
 
 def converge(report: Report, step: Step, lab: Lab, first_time: bool) -> str:
-    """Run site.yml; on hosts that serve nothing yet all zones at once, else one of a region after the other. Returns a note."""
+    """Run site.yml: on all zones at once the first time, later on one zone per region at a time. Returns a note for the progress line."""
     at_once = json.dumps({"rollout_hosts_at_once": "100%" if first_time else batches(lab)})
     arguments = ["playbooks/site.yml", "-i", "inventories/lab", "-e", at_once]
     return play(report, step, arguments, LAB, cwd=paths.ROOT, env=playbook_environment() | COLLECTIONS)

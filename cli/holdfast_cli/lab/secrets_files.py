@@ -31,16 +31,16 @@ def make(report: Report) -> str:
 
 def _copy_extra_ca() -> None:
     """The private CAs that an administrator added to this machine, for the hosts and image builds."""
-    pems = [place.read_text().strip() for place in sorted(Path("/usr/local/share/ca-certificates").rglob("*.crt"))]
-    place = paths.STATE / "extra_ca.pem"
-    place.unlink(missing_ok=True)
+    pems = [path.read_text().strip() for path in sorted(Path("/usr/local/share/ca-certificates").rglob("*.crt"))]
+    path = paths.STATE / "extra_ca.pem"
+    path.unlink(missing_ok=True)
     if pems:
-        inventory.write_private(place, "\n".join(pems) + "\n")
+        inventory.write_private(path, "\n".join(pems) + "\n")
 
 
 def remove(keep: tuple[str, ...] = ()) -> str:
     """Remove the lab's state, except logs, snapshots and the files named in `keep`."""
-    for place in paths.STATE.iterdir():
-        if place not in (paths.LOGS, paths.SNAPSHOTS) and place.name not in keep:
-            shutil.rmtree(place) if place.is_dir() and not place.is_symlink() else place.unlink()
+    for path in paths.STATE.iterdir():
+        if path not in (paths.LOGS, paths.SNAPSHOTS) and path.name not in keep:
+            shutil.rmtree(path) if path.is_dir() and not path.is_symlink() else path.unlink()
     return "removed"

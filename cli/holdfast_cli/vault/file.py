@@ -89,7 +89,7 @@ class Vault:
         return decrypt(node.value.encode(), self._keys, f"the value on line {node.start_mark.line + 1} of {self.path}")
 
     def _replacements(self, root: yaml.MappingNode, secrets: Collection[str]) -> Iterator[tuple[int, int, str]]:
-        """Start, end and new text."""
+        """Yield the edits for `normalized`, as (start, end, replacement)."""
         for node in _encrypted_values(root):
             yield node.start_mark.index, node.end_mark.index, json.dumps(self._decrypt(node)[0].decode(errors="surrogateescape"))
         for name, value in root.value:

@@ -41,7 +41,7 @@ def decrypt(data: bytes, keys: Sequence[Key], name: str) -> tuple[bytes, Key]:
 
 
 def for_new_vault(keys: Sequence[Key]) -> Key:
-    """Never guesses between passwords, because one of them may belong to another environment."""
+    """Choose the key for a new vault. Never guesses between passwords, because one of them may belong to another environment."""
     if not keys:
         create = f'export ANSIBLE_VAULT_PASSWORD_FILE="$({paths.DEPLOY} vault-password)"'
         raise Problem("there is no vault password", f"add --ask-vault-pass, or create or find a password file with {create}")
@@ -59,7 +59,7 @@ def from_loader(loader: Any) -> list[Key]:
 
 
 def from_file(path: str) -> Key:
-    """An executable file is run, as Ansible does."""
+    """Read a password file, or run it if it is executable, as Ansible does."""
     try:
         secret = get_file_vault_secret(path, loader=DataLoader())
         secret.load()

@@ -18,7 +18,7 @@ CONFLICT = re.compile(rb"^<{7} .*^>{7} ", re.MULTILINE | re.DOTALL)
 
 
 def check_conflicts(inventory: Path) -> None:
-    """Ansible cannot load such a file either, but reports a format error and not its name."""
+    """Raise a Problem for a file with conflict markers. Ansible would only report a format error, without the file's name."""
     files = [file for file in _loaded_files(inventory) if _has_conflict(file)]
     if inventory / PATH in files:
         here = f"git -C {shlex.quote(str(inventory))}"
@@ -34,7 +34,10 @@ def check_conflicts(inventory: Path) -> None:
 
 
 def check_copies(inventory: Path, keys: Sequence[Key]) -> None:
-    """Only in group_vars/all, where the file names decide which value wins. A group or a host may override a secret on purpose."""
+    """Raise a Problem if another file in group_vars/all sets the vault's variables, because file names would decide which wins.
+
+    Other directories are not checked: a group or a host may override a secret on purpose.
+    """
     names = {}
     for file in _loaded_files(inventory):
         with contextlib.suppress(Problem):  # Ansible reports a file that it cannot load
