@@ -19,9 +19,9 @@ from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 DAY = 86400
 #: Peers and clients whose clocks are behind must accept a new certificate at once.
 BACKDATE = DAY
-#: Limits the supply of very short certificates.
+#: Caps the supply of pre-signed renewals when the certificate lifetime is very short.
 MAX_RENEWALS = 250
-#: What a host's certificates are signed for: host, names, public_keys by service, lifetime and renew_before.
+#: A host's signing request: host, names, public_keys by service, lifetime and renew_before.
 Request = Mapping[str, Any]
 CA_ARGUMENTS: dict[str, Any] = {
     "ca_file": {"type": "path", "required": True},
@@ -39,7 +39,7 @@ def pem(certificate: x509.Certificate) -> str:
 
 
 def subject(request: Request, service: str) -> x509.Name:
-    """A common name has room for 64 characters."""
+    """The certificate's subject, truncated to the 64 characters that a common name allows."""
     return x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, f"{service}.{request['host']}"[:64])])
 
 
@@ -63,7 +63,7 @@ def public_key(request: Request, service: str) -> ec.EllipticCurvePublicKey:
 
 
 class Authority:
-    """The first certificate of the CA file signs. Nothing that it signs outlives it."""
+    """The private CA: the first certificate in the CA file. No certificate that it signs expires later than the CA does."""
 
     def __init__(self, arguments: Mapping[str, str]) -> None:
         self.certificate = x509.load_pem_x509_certificate(Path(arguments["ca_file"]).read_bytes())
@@ -108,15 +108,18 @@ class Authority:
         return certificate if matches and start <= now and end >= min(now + request["renew_before"], self.end) else None
 
     def identity(self, request: Request) -> str:
-        """Changes when a supply must be replaced, however long it would last."""
+        """A hash of the CA and the request. When it changes, the pre-signed certificates must be replaced even if still valid."""
         return hashlib.sha256(json.dumps([pem(self.certificate), request], sort_keys=True).encode()).hexdigest()
 
     def horizon(self, request: Request, now: int, seconds: float) -> float:
-        """Until when a supply of `seconds` can last."""
+        """The time that pre-signed certificates should cover: `seconds` from now, limited by MAX_RENEWALS and the CA's expiry."""
         return float(min(now + seconds, now + MAX_RENEWALS * (request["lifetime"] - request["renew_before"]), self.end))
 
     def supply(self, request: Request, ends: Mapping[str, int], until: float) -> dict[str, Any]:
-        """For each service, [due time, certificate] from the installed one, which expires at ends[service], to at least `until`."""
+        """Pre-sign each service's renewals, as [due time, certificate] pairs.
+
+        A series starts with the period of the installed certificate, which expires at ends[service], and lasts to at least `until`.
+        """
         lifetime, series, last = request["lifetime"], {}, []
         period = lifetime - request["renew_before"]
         for service, end in ends.items():

@@ -8,7 +8,7 @@ from typing import Any
 from ansible.plugins.loader import PluginLoader, connection_loader, vars_loader
 
 
-def remember(owner: Any, method: str, key: Callable[..., Hashable | None], keep: Callable[[Any], Any] = lambda result: result) -> None:
+def memoize(owner: Any, method: str, key: Callable[..., Hashable | None], keep: Callable[[Any], Any] = lambda result: result) -> None:
     """Caches `owner.method` under `key`, which gets the same arguments. A call whose key is None is not cached."""
     compute, results = getattr(owner, method), {}
 
@@ -23,19 +23,19 @@ def remember(owner: Any, method: str, key: Callable[..., Hashable | None], keep:
 
 
 def builtin_plugin(loader: Any, name: str, *args: Any, **kwargs: Any) -> Hashable | None:
-    """Other names may resolve differently once a role has added its directories."""
+    """Cache key for built-in plugins only. Other names may resolve differently once a role has added its directories."""
     return (loader, name, repr(args), repr(kwargs)) if name.startswith("ansible.builtin.") else None
 
 
 def variables_files(loader: Any, path: str, entities: Any, cache: bool = True) -> Hashable | None:
-    """Ansible already reads each file of group_vars and host_vars only once, but merges them again for every task."""
+    """Cache key for group_vars and host_vars. Ansible reads each file only once, but merges them again for every task."""
     return (loader, path, *((type(entity), entity.name) for entity in entities)) if cache and isinstance(entities, list) else None
 
 
 def apply() -> None:
-    remember(PluginLoader, "find_plugin_with_context", builtin_plugin)
-    remember(
+    memoize(PluginLoader, "find_plugin_with_context", builtin_plugin)
+    memoize(
         PluginLoader, "_load_config_defs", lambda loader, name, module, path: (loader, name, path)
-    )  # parses YAML if there are no options
-    remember(connection_loader, "all", lambda path_only=False, **_: tuple(connection_loader._get_paths()) if path_only else None, list)
-    remember(vars_loader.get("ansible.builtin.host_group_vars"), "get_vars", variables_files)
+    )  # otherwise a plugin without options has its YAML parsed on every load
+    memoize(connection_loader, "all", lambda path_only=False, **_: tuple(connection_loader._get_paths()) if path_only else None, list)
+    memoize(vars_loader.get("ansible.builtin.host_group_vars"), "get_vars", variables_files)

@@ -18,9 +18,10 @@ from . import ROOT
 from .task_threads import ThreadsMixin
 
 split_at_spaces = transport_config.parse_python_path
-propagate_anew = planner._propagate_deps
-scan_anew = planner.NewStylePlanner.get_module_map
-#: The (context, file) pairs that the hosts have, and the imports of each module. Mitogen asks its multiplexer for both in every task.
+original_propagate_deps = planner._propagate_deps
+original_get_module_map = planner.NewStylePlanner.get_module_map
+#: Caches of the (context, file) pairs already sent to hosts, and of each module's imports. Mitogen would query its multiplexer for both in
+#: every task.
 propagated: set[tuple[int, str]] = set()
 module_maps: dict[str, Any] = {}
 
@@ -46,14 +47,14 @@ def propagate_once(invocation: Any, module_planner: Any, context: Any) -> None:
     if key not in propagated:
         if "ansible_collections" in invocation.module_path:  # Mitogen does this for the first host only, which another may overtake
             find_collections(invocation)
-        propagate_anew(invocation, module_planner, context)
+        original_propagate_deps(invocation, module_planner, context)
         propagated.add(key)
 
 
 def scan_once(module_planner: Any) -> Any:
     path = module_planner._inv.module_path
     if path not in module_maps:
-        module_maps[path] = scan_anew(module_planner)
+        module_maps[path] = original_get_module_map(module_planner)
     return module_maps[path]
 
 

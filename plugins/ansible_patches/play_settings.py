@@ -1,4 +1,4 @@
-"""Gives Holdfast's plays the settings of our ansible.cfg that decide their result. Call `is_tested` before changing any."""
+"""Applies the ansible.cfg settings that Holdfast's plays need for correctness. Check `is_tested` before applying them."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""Ansible starts a process for each task on each host, and each one loads the same plugins and compiles the same templates.
+"""Reduces the cost of Ansible's workers, which are forked per task and host and each load the same plugins and templates.
 
-Here plugins are loaded before the processes start, and what one of them has compiled the others take from it. Tasks that only compute,
-or are skipped, get no process at all: starting one takes longer than they do.
+Plugins are loaded before the fork, and compiled templates are shared through a disk cache. Tasks that only compute, or are skipped, run in
+the main process, because a fork takes longer than they do.
 """
 
 from __future__ import annotations
@@ -25,9 +25,10 @@ from ansible.plugins.loader import action_loader, filter_loader, lookup_loader, 
 from . import series
 
 BEFORE_2_21 = series() < (2, 21)
-compile_anew = AnsibleEnvironment.compile
+original_compile = AnsibleEnvironment.compile
 start_process = WorkerProcess.start
-#: These reach no host and wait for nothing. Not add_host or group_by: since 2.21 they wait for the main thread, and would deadlock.
+#: Actions that contact no host and never block. add_host and group_by are excluded: since 2.21 they wait for the main thread, and would
+#: deadlock.
 COMPUTING = {
     f"ansible.builtin.{name}" for name in "assert debug fail include_role include_tasks set_fact set_stats validate_argument_spec".split()
 }
@@ -94,24 +95,24 @@ def compute_in_place() -> None:
 
 
 def share_templates(directory: str) -> None:
-    """`directory` must be the user's alone: what is in it is run."""
-    place = Path(directory) / "templates"
-    place.mkdir(mode=0o700, exist_ok=True)
+    """Cache compiled templates in `directory`. It must be private to the user, because its contents are executed."""
+    cache_directory = Path(directory) / "templates"
+    cache_directory.mkdir(mode=0o700, exist_ok=True)
     loaded: dict[tuple[Any, ...], Any] = {}
 
     def compile_once(self: Any, source: Any, name: Any = None, filename: Any = None, raw: bool = False, defer_init: bool = False) -> Any:
         if not isinstance(source, str) or name or filename or raw:
-            return compile_anew(self, source, name, filename, raw, defer_init)
+            return original_compile(self, source, name, filename, raw, defer_init)
         key = settings(self), defer_init, str(source)
         if key not in loaded:
             loaded[key] = load_or_compile(self, source, defer_init)
         return loaded[key]
 
     def load_or_compile(self: Any, source: str, defer_init: bool) -> Any:
-        compiled = place / hashlib.sha256(f"{settings(self)} {defer_init} {source}".encode()).hexdigest()
+        compiled = cache_directory / hashlib.sha256(f"{settings(self)} {defer_init} {source}".encode()).hexdigest()
         with contextlib.suppress(FileNotFoundError):
             return marshal.loads(compiled.read_bytes())
-        code = compile_anew(self, source, None, None, False, defer_init)
+        code = original_compile(self, source, None, None, False, defer_init)
         draft = compiled.with_suffix(f".{os.getpid()}")
         with contextlib.suppress(OSError):  # a full disk
             draft.write_bytes(marshal.dumps(code))
@@ -122,10 +123,10 @@ def share_templates(directory: str) -> None:
 
 
 def settings(environment: Any) -> tuple[Any, ...]:
-    """What the compiled template depends on besides its source. A template may set some of it in its first line."""
+    """The Jinja settings that affect compilation, for the cache key. A template can override some of them in its first line."""
     context = _TemplateCompileContext.current(optional=True)
-    signs = environment.block_start_string, environment.variable_start_string, environment.comment_start_string
+    starts = environment.block_start_string, environment.variable_start_string, environment.comment_start_string
     ends = environment.block_end_string, environment.variable_end_string, environment.comment_end_string
     lines = environment.line_statement_prefix, environment.line_comment_prefix, environment.newline_sequence
     spaces = environment.trim_blocks, environment.lstrip_blocks, environment.keep_trailing_newline
-    return type(environment).__name__, signs, ends, lines, spaces, context and context.escape_backslashes
+    return type(environment).__name__, starts, ends, lines, spaces, context and context.escape_backslashes

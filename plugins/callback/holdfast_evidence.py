@@ -53,9 +53,11 @@ from runbook_support.runbook_record import HIDDEN, Phase, Task, now, without_sec
 
 #: "5 Switch: DNS" is a play of phase 5, titled "Switch".
 PHASE = re.compile(r"(\d+)\.? ([^\s:][^:]*)(?::.*)?")
-#: Actions that touch no host: their time is Ansible's own.
-OWN = re.compile(r"(ansible\.builtin\.)?(assert|debug|fail|set_fact|set_stats|meta|add_host|validate_argument_spec|(include|import)_\w+)")
-#: What keeps the lock is no step of the runbook.
+#: Actions that contact no host. Their time counts as Ansible overhead.
+CONTROLLER_ACTIONS = re.compile(
+    r"(ansible\.builtin\.)?(assert|debug|fail|set_fact|set_stats|meta|add_host|validate_argument_spec|(include|import)_\w+)"
+)
+#: The module that maintains the lock. Its changes do not count as changes made by the runbook.
 LOCK = "runbook_lock"
 OPEN, SWITCH, CLOSE = 1, 5, 8
 
@@ -76,7 +78,7 @@ def host_aliases(playbook: Any) -> dict[str, list[str]]:
 
 
 def normalize_arguments(playbook: Any) -> None:
-    """Ansible parses -e once, and every play reads that same dictionary."""
+    """Normalize the -e arguments in place. Ansible parses them once, and every play reads that same dictionary."""
     given = load_extra_vars(playbook._loader)
     given.update(runbook_arguments.normalized(given, lambda: host_aliases(playbook)))
 
@@ -93,21 +95,21 @@ class CallbackModule(CallbackBase):
         super().__init__(*arguments, **named)
         self.run: dict[str, Any] = {}
         self.record: dict[str, Any] = {}
-        self.place: Path | None = None  # of record.json, once Open has succeeded
+        self.record_file: Path | None = None  # set once phase 1 Open has succeeded
         self.phases: list[Phase] = []
         self.phase: Phase | None = None
         self.task: Task | None = None
-        self.wrong: dict[str, runbook_stop.Failure] = {}  # host -> its last failure in this play, even if rescued
-        self.away: dict[str, runbook_stop.Failure] = {}  # host -> where it stopped answering
+        self.failures: dict[str, runbook_stop.Failure] = {}  # host -> its last failure in this play, even if rescued
+        self.unreachable: dict[str, runbook_stop.Failure] = {}  # host -> the task at which it became unreachable
         self.down: set[str] = set()  # hosts that did not answer a probe
-        self.stop: runbook_stop.Stop | None = None  # once a play was not passed
-        self.undo: list[runbook_cleanup.Undo] = []  # how to take back what the run changes, in the order of the changes
+        self.stop: runbook_stop.Stop | None = None  # set when a play fails
+        self.undo: list[runbook_cleanup.Undo] = []  # rollback steps, in the order of the changes they undo
         self.locked: dict[str, tuple[bool, str]] = {}  # host with our lock -> whether become is needed there, and the lock's path
-        self.metrics: dict[str, Any] = {}  # where the numbers of drills are scraped: hosts, directory, become
+        self.metrics: dict[str, Any] = {}  # where to publish drill metrics: hosts, directory, become
         self.shared: dict[str, Any] = {}  # where the team's records are kept: hosts, directory
         self.closed = self.done = False
 
-    # What Ansible tells.
+    # Ansible's callback events.
 
     def v2_playbook_on_start(self, playbook: Any) -> None:
         path = Path(playbook._file_name).resolve()
@@ -128,8 +130,8 @@ class CallbackModule(CallbackBase):
             raise SystemExit("--start-at-task would skip the runbook's lock and checks. Run it from the start, which is safe to repeat.")
         stamp = datetime.datetime.now(datetime.UTC).strftime("%Y%m%dT%H%M%SZ")
         operator = f"{os.environ.get('SUDO_USER') or getpass.getuser()}@{socket.gethostname()}"
-        gate = runbook_gate.Gate(self._passed, over=lambda: self.closed)
-        gate.put_up()
+        gate = runbook_gate.Gate(self._passed, finished=lambda: self.closed)
+        gate.install()
         self.launcher = Launcher(playbook._loader, gate.passwords)
         self._start_module = functools.partial(runbook_cleanup.start_module, self.launcher, self._display.warning)
         given = dict(load_extra_vars(playbook._loader))
@@ -144,155 +146,155 @@ class CallbackModule(CallbackBase):
         signal.signal(signal.SIGTERM, functools.partial(self._terminated, signal.getsignal(signal.SIGTERM)))
 
     def v2_playbook_on_play_start(self, play: Any) -> None:
-        self.wrong.clear()
-        # What a runbook imports from elsewhere has no phases of its own: it belongs to the one under way.
+        self.failures.clear()
+        # Plays imported from outside runbooks/ belong to the current phase.
         if Path(play.get_path().rpartition(":")[0]).parent.name == "runbooks":
-            self._enter(str(play.get_name()).strip())
+            self._enter_phase(str(play.get_name()).strip())
 
     def v2_playbook_on_task_start(self, task: Any, is_conditional: bool) -> None:
-        above = task._parent
-        while above is not None:
-            if type(above).__name__ == "Block" and PHASE.fullmatch(str(above.name or "")):
-                self._enter(str(above.name))
+        parent = task._parent
+        while parent is not None:
+            if type(parent).__name__ == "Block" and PHASE.fullmatch(str(parent.name or "")):
+                self._enter_phase(str(parent.name))
                 break
-            above = above._parent
-        moment = time.monotonic()
-        self.task = Task(str(task.get_name()), bool(OWN.fullmatch(task.action)), task.action == LOCK, moment, moment)
+            parent = parent._parent
+        started = time.monotonic()
+        self.task = Task(str(task.get_name()), bool(CONTROLLER_ACTIONS.fullmatch(task.action)), task.action == LOCK, started, started)
         if self.phase:
             self.phase.tasks.append(self.task)
             title = "" if task.action.endswith("pause") else f"{self.phase.number} {self.phase.title}"
-            self.console.status(title, self.task.name, self.phase.began)
+            self.console.status(title, self.task.name, self.phase.start_clock)
 
     def v2_playbook_on_handler_task_start(self, task: Any) -> None:
         self.v2_playbook_on_task_start(task, False)
 
     def v2_runner_on_ok(self, result: Any) -> None:
-        self._ended(skipped=False, acted=bool(result._result.get("changed")))
+        self._task_ended(skipped=False, acted=bool(result._result.get("changed")))
         task = result._task
-        if task.action.rpartition(".")[2] == "debug" or "success_msg" in task.args:  # what the runbook tells its operator
+        if task.action.rpartition(".")[2] == "debug" or "success_msg" in task.args:  # a message for the operator
             for item in result._result.get("results") or [result._result]:
                 if item.get("msg") and not item.get("skipped"):
                     self.console.message("" if task.run_once else result._host.get_name(), item["msg"])
-        said = custom_stats(result).get("holdfast_evidence")
-        if isinstance(said, dict):
-            self._told(result._host.get_name(), said, bool(result._task_fields.get("become")))
+        data = custom_stats(result).get("holdfast_evidence")
+        if isinstance(data, dict):
+            self._on_role_data(result._host.get_name(), data, bool(result._task_fields.get("become")))
 
     def v2_runner_on_skipped(self, result: Any) -> None:
-        self._ended(skipped=True)
+        self._task_ended(skipped=True)
 
     def v2_runner_on_failed(self, result: Any, ignore_errors: bool = False) -> None:
-        self._ended(skipped=False, acted=True)
+        self._task_ended(skipped=False, acted=True)
         if not ignore_errors:
-            self.wrong[result._host.get_name()] = runbook_stop.Failure.of(result)
+            self.failures[result._host.get_name()] = runbook_stop.Failure.of(result)
 
     def v2_runner_on_unreachable(self, result: Any) -> None:
-        self._ended(skipped=False, acted=True)
-        self.away.setdefault(result._host.get_name(), runbook_stop.Failure.of(result))
+        self._task_ended(skipped=False, acted=True)
+        self.unreachable.setdefault(result._host.get_name(), runbook_stop.Failure.of(result))
 
     def _passed(self, outcome: runbook_gate.Outcome) -> bool:
-        """What the gate asks after each play. Open and Close leave out hosts that do not answer, unless their play needs all of them."""
+        """Whether the run may continue. Open and Close tolerate unreachable hosts, unless the play needs all of them."""
         self.console.status()
         number = self.phase.number if self.phase else None
-        if not outcome.failed and (not outcome.lost or (number in (OPEN, CLOSE) and outcome.left and not outcome.cut)):
+        if not outcome.failed and (not outcome.lost or (number in (OPEN, CLOSE) and outcome.left and not outcome.aborted)):
             return True
         title = f"phase {number} {self.phase.title}" if self.phase else f"the play {outcome.play.get_name()}"
-        found = {host: self.wrong[host] for host in sorted(outcome.failed) if host in self.wrong}
-        found = found or {host: self.away[host] for host in sorted(outcome.lost) if host in self.away}
+        found = {host: self.failures[host] for host in sorted(outcome.failed) if host in self.failures}
+        found = found or {host: self.unreachable[host] for host in sorted(outcome.lost) if host in self.unreachable}
         self.stop = runbook_stop.Stop(title, number, found, lost=not outcome.failed, next_step=runbook_stop.next_step(outcome.play))
         return False
 
     def v2_playbook_on_stats(self, stats: Any) -> None:
         self._end_phase()
-        failure = self._end_there(self.stop) if self.stop else []
+        failure = self._handle_failure(self.stop) if self.stop else []
         self._finish("passed" if self.closed and not self.stop else "failed")
         if self.locked:
-            self._free()
+            self._release_lock()
             self._write()
-        if self.place and self.record["drill"]:
+        if self.record_file and self.record["drill"]:
             self.console.status("Writing the report")
-            drill_evidence.stop_client(self.place.parent)
-            self._after_a_drill()
-        elif self.place:
+            drill_evidence.stop_client(self.record_file.parent)
+            self._publish_drill()
+        elif self.record_file:
             with self._sharing():
                 self.console.status("Sending the record to the monitors")
         checked = [("Verdict", "dry run passed; nothing was changed")] if context.CLIARGS.get("check") and not self.stop else []
         self.console.summary(self._result() or checked, failure)
 
     def _result(self) -> list[summary.Row]:
-        """Read from the file, where a drill's report has added its measurements and may have changed the verdict."""
-        return summary.rows(json.loads(self.place.read_text()), self.place.parent) if self.place else []
+        """The summary rows. Rereads record.json, because a drill's report adds measurements and may change the verdict."""
+        return summary.rows(json.loads(self.record_file.read_text()), self.record_file.parent) if self.record_file else []
 
-    def _end_there(self, stop: runbook_stop.Stop) -> list[summary.Row]:
+    def _handle_failure(self, stop: runbook_stop.Stop) -> list[summary.Row]:
         """Roll back what can be rolled back; returns the cause and the next step."""
         # A runbook without phase 5 changes nothing irreversibly.
-        begun = any(phase.number == SWITCH for phase in self.phases) and any(
+        switch_started = any(phase.number == SWITCH for phase in self.phases) and any(
             phase.number >= SWITCH and phase.acted for phase in self.phases
         )
-        undo = [one for one in self.undo if one.always or not begun]
-        state = runbook_stop.state(stop, begun, rolled_back=bool(undo))
-        if undo and self.place:
-            self.console.say("Cleaning up ..." if begun else "Rolling back ...")
+        undo = [one for one in self.undo if one.always or not switch_started]
+        state = runbook_stop.state(stop, switch_started, rolled_back=bool(undo))
+        if undo and self.record_file:
+            self.console.say("Cleaning up ..." if switch_started else "Rolling back ...")
             self.console.status("Running put_back.yml")
-            state = runbook_cleanup.roll_back(self.launcher, self.place.parent, undo, set(self.away)) or state
-        if (self.record["fault"] or {}).get("kind") == "power" and not begun and "zone" not in self.record["fault"]:
+            state = runbook_cleanup.roll_back(self.launcher, self.record_file.parent, undo, set(self.unreachable)) or state
+        if (self.record["fault"] or {}).get("kind") == "power" and not switch_started and "zone" not in self.record["fault"]:
             state += f" The drill's hosts are still powered off: start them (in the lab: {paths.LAB} create)."
         self.record |= {"failed_phase": stop.title, "failed_hosts": list(stop.failures), "stopped": stop.recorded(state)}
         return stop.shown(state)
 
-    def _after_a_drill(self) -> None:
-        assert self.place
-        drill_evidence.make_pages(self.place.parent, self._display.warning)
-        bring = functools.partial(self._bring_metrics, self.metrics["hosts"])
+    def _publish_drill(self) -> None:
+        assert self.record_file
+        drill_evidence.make_pages(self.record_file.parent, self._display.warning)
+        upload = functools.partial(self._upload_metrics, self.metrics["hosts"])
         with self._sharing():
-            drill_evidence.bring_metrics(self.place.parents[1], self.metrics["hosts"], bring, self._display.warning)
+            drill_evidence.bring_metrics(self.record_file.parents[1], self.metrics["hosts"], upload, self._display.warning)
 
     @contextlib.contextmanager
     def _sharing(self) -> Iterator[None]:
-        """Exchange records with the monitors meanwhile. One that misses this run gets it with the next."""
-        assert self.place
+        """Exchange records with the monitors while the block runs. A monitor that misses this record gets it with the next run."""
+        assert self.record_file
         hosts = self.shared.get("hosts", [])
-        given = {"local": str(self.place.parents[1]), "directory": self.shared.get("directory", "")}
-        down = self.down.union(self.away)
+        given = {"local": str(self.record_file.parents[1]), "directory": self.shared.get("directory", "")}
+        down = self.down.union(self.unreachable)
         wait = self._start_module([host for host in hosts if host not in down], self.metrics["become"], "share_records", given)
         yield
         if left := wait() + [host for host in hosts if host in down]:
             self._display.warning(f"Could not send the record to {', '.join(left)}. The next runbook or `holdfast-deploy site` sends it.")
 
-    def _bring_metrics(self, hosts: list[str], text: str) -> list[str]:
+    def _upload_metrics(self, hosts: list[str], text: str) -> list[str]:
         return self._start_module(hosts, self.metrics["become"], "drill_metrics", {"directory": self.metrics["directory"], "text": text})()
 
-    # What role `evidence` tells.
+    # Data from role `evidence`.
 
-    def _told(self, host: str, said: dict[str, Any], become: bool) -> None:
-        if opened := said.get("open"):
+    def _on_role_data(self, host: str, data: dict[str, Any], become: bool) -> None:
+        if opened := data.get("open"):
             self.locked[host] = (become, opened["lock_file"])
-            if not self.place:
+            if not self.record_file:
                 self.record |= {name: opened[name] for name in ("reason", "drill", "targets")}
                 self.metrics = opened.get("metrics", {}) | {"become": become}
                 self.shared = opened.get("records", {})
-                self.place = Path(opened["directory"]) / self.run["name"] / "record.json"
-                self.place.parent.mkdir(parents=True)
-                self.record["previous_run"] = runbook_record.previous(self.place.parent)
+                self.record_file = Path(opened["directory"]) / self.run["name"] / "record.json"
+                self.record_file.parent.mkdir(parents=True)
+                self.record["previous_run"] = runbook_record.previous(self.record_file.parent)
                 self.record |= operator_key.identify(opened.get("auth_info", ""), opened.get("operators", ""))
             if opened.get("taken_over"):
                 self.record["facts"].setdefault("locks_taken_over", {})[host] = opened["taken_over"]
-        if self.place and "close" in said:
+        if self.record_file and "close" in data:
             self.locked.pop(host, None)
             self.closed = True
-        self.down.update(said.get("down") or ())
-        for one in said.get("undo") or []:
+        self.down.update(data.get("down") or ())
+        for one in data.get("undo") or []:
             runbook_cleanup.remember(self.undo, host, one, become)
-        for name in ("facts", "targets") if self.place else ():
-            self.record[name].update(without_secrets(said.get(name) or {}))
-        self.record["fault"] = said.get("fault") or self.record["fault"]
-        for name, value in (said.get("measured") or {}).items():
+        for name in ("facts", "targets") if self.record_file else ():
+            self.record[name].update(without_secrets(data.get(name) or {}))
+        self.record["fault"] = data.get("fault") or self.record["fault"]
+        for name, value in (data.get("measured") or {}).items():
             if name in ("rto_seconds", "rpo_seconds", "lost_acked_writes"):
                 self.record[name] = value
         self._write()
 
     # Bookkeeping.
 
-    def _enter(self, title: str) -> None:
+    def _enter_phase(self, title: str) -> None:
         found = PHASE.fullmatch(title)
         number = int(found[1]) if found else None
         if self.phase and self.phase.number == number:
@@ -305,27 +307,27 @@ class CallbackModule(CallbackBase):
         self._write()
 
     def _end_phase(self, **shown: str) -> None:
-        if self.phase and self.phase.over is None:
+        if self.phase and self.phase.end_clock is None:
             self.phase.end()
             self.console.phase(self.phase.report(failed=bool(self.stop)) | shown)
 
-    def _ended(self, skipped: bool, acted: bool = False) -> None:
-        if self.phase and self.task and acted and not (self.task.own or self.task.lock) and not context.CLIARGS.get("check"):
+    def _task_ended(self, skipped: bool, acted: bool = False) -> None:
+        if self.phase and self.task and acted and not (self.task.is_overhead or self.task.lock) and not context.CLIARGS.get("check"):
             self.phase.acted = True
         if self.task:
             self.task.last = time.monotonic()
             self.task.skipped = self.task.skipped and skipped
 
     def _write(self) -> None:
-        if not self.place:
+        if not self.record_file:
             return
-        broken = self.stop.number if self.stop else None
-        self.record["phases"] = [phase.report(phase.number == broken) for phase in self.phases]
-        if self.away:
-            self.record["facts"]["unreachable_hosts"] = sorted(self.away)
-        new = self.place.with_suffix(".new")
+        failed_phase = self.stop.number if self.stop else None
+        self.record["phases"] = [phase.report(phase.number == failed_phase) for phase in self.phases]
+        if self.unreachable:
+            self.record["facts"]["unreachable_hosts"] = sorted(self.unreachable)
+        new = self.record_file.with_suffix(".new")
         new.write_text(json.dumps(self.record, indent=2, default=lambda _: HIDDEN) + "\n")
-        new.replace(self.place)
+        new.replace(self.record_file)
 
     def _finish(self, verdict: str) -> None:
         self.done = True
@@ -333,23 +335,23 @@ class CallbackModule(CallbackBase):
         self._write()
 
     def _interrupted(self, report: bool = True) -> None:
-        """The process ends before the run has. The lock stays, because a step may be half done."""
+        """Record a run whose process is exiting early. The lock is kept, because a step may be half done."""
         if self.done or os.getpid() != self.run["pid"]:
             return
         self.console.status()
         self.console.progress("")
         self._end_phase(result="interrupted")
         self._finish("interrupted")
-        if not self.place:
+        if not self.record_file:
             return
         drill = self.record["drill"]
         if drill:
-            drill_evidence.stop_client(self.place.parent)
+            drill_evidence.stop_client(self.record_file.parent)
         cause = f"The run was interrupted, and was not rolled back. It still holds the lock on {', '.join(self.locked) or 'no host'}."
         again = "Run the same command again" + (", without -e drill=true if no region is serving." if drill else ".")
         with contextlib.suppress(KeyboardInterrupt):  # a second Ctrl-C skips the report
             if drill and report:
-                self._after_a_drill()
+                self._publish_drill()
         self.console.summary(self._result(), [("Cause", cause), ("Next", again + runbook_stop.same_command())])
 
     def _terminated(self, ansibles_handler: Any, number: int, frame: Any) -> None:
@@ -359,7 +361,7 @@ class CallbackModule(CallbackBase):
         finally:
             ansibles_handler(number, frame)
 
-    def _free(self) -> None:
+    def _release_lock(self) -> None:
         """Release the lock on the hosts that phase 8 Close did not reach."""
         left = []
         for become, path in sorted(set(self.locked.values())):

@@ -34,7 +34,7 @@ class InventoryModule(BaseInventoryPlugin):
     NAME = "holdfast_other_files"
 
     def verify_file(self, path: str) -> bool:
-        """Only inside a directory that has a source, so that a wrong -i does not pass as an empty inventory."""
+        """Accept files only in a directory that has an inventory source, so that a wrong -i does not pass as an empty inventory."""
         given = [Path(os.path.abspath(source)) for source in context.CLIARGS.get("inventory") or constants.DEFAULT_HOST_LIST]
         return any(directory in Path(path).parents and has_source(directory) for directory in given)
 

@@ -1,4 +1,4 @@
-"""What a recovery from nothing needs of an inventory: access to its backup repository, and an encrypted copy of the inventory itself."""
+"""Provides what is needed to recover from a total loss: the backup repository's credentials and an encrypted inventory archive."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ class Deployment:
         self._url = str(self._own["backup_repository"]) if boolean(self._own["backup_wanted"], strict=False) else ""
 
     def site(self) -> dict[str, Any]:
-        """Where the backups are. `risk` is empty if they are off-site or turned off; `lost` is whether a region takes them with it."""
+        """Where the backups are. `risk` is empty if they are off-site or disabled. `lost`: losing a region would lose them too."""
         if not (server := SERVER.match(self._url)):
             holders = []
         elif self._url.startswith("rest:"):
@@ -99,11 +99,14 @@ class Deployment:
         return self._archive().digests()
 
     def archive(self) -> str:
-        """Encrypted with the vault password. Every host knows the repository's password, and must not read or forge the inventory."""
+        """The inventory archive, encrypted with the vault password.
+
+        Every host knows the repository's password, but must not be able to read or forge the inventory.
+        """
         return self._key().encrypt(self._archive().dumps()).decode()
 
     def access(self) -> dict[str, str]:
-        """For holdfast_cli.deploy.repository. With rest: it is a directory on the operations host."""
+        """The repository's location and credentials, for deploy/repository.py. For rest:, a directory on the operations host."""
         own, kind = self._own, self._url.partition(":")[0]
         directory = own.get("backup_server_directory", "/srv/holdfast/restic")
         found = {"repository": directory if kind == "rest" else self._url, "repository_password": own["backup_repository_password"]}
@@ -113,8 +116,8 @@ class Deployment:
         if kind == "s3" and own["backup_ca_file"] and not boolean(own["backup_trusts_system_cas"], strict=False):
             try:
                 found["ca"] = Path(own["backup_ca_file"]).expanduser().read_text()
-            except OSError as problem:
-                raise AnsibleError(f"backup_ca_file ({problem.filename}) cannot be read: {problem.strerror}. Correct its path.") from None
+            except OSError as error:
+                raise AnsibleError(f"backup_ca_file ({error.filename}) cannot be read: {error.strerror}. Correct its path.") from None
         return {name: str(value) for name, value in found.items()}
 
     def kit(self) -> dict[str, str]:
@@ -141,8 +144,8 @@ class Deployment:
         sources = [Path(source).absolute() for source in self._own["ansible_inventory_sources"]]
         try:
             return inventory_archive.Archive.of(self._directory, sources, referenced, self._hosts(), commit())
-        except OSError as problem:
-            raise AnsibleError(f"The inventory cannot be backed up: {problem.filename}: {problem.strerror}. Make it readable.") from None
+        except OSError as error:
+            raise AnsibleError(f"The inventory cannot be backed up: {error.filename}: {error.strerror}. Make it readable.") from None
 
 
 class LookupModule(LookupBase):

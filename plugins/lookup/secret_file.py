@@ -25,7 +25,7 @@ from ansible.plugins.lookup import LookupBase
 
 
 def write(path: Path, secret: str) -> None:
-    """Atomically, because Ansible's workers evaluate the lookup concurrently."""
+    """Write the file atomically, because Ansible's workers evaluate the lookup concurrently."""
     path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
     with tempfile.NamedTemporaryFile("w", dir=path.parent, delete=False) as new:
         new.write(secret)

@@ -54,7 +54,7 @@ def get(variables: Variables, *names: str, default: Any = None) -> Any:
 
 
 def numbered_edges(hosts: Mapping[str, Variables]) -> dict[int, Record]:
-    """A region's edges in the order of their zones' names, by the number of each host's own node."""
+    """A region's edges, sorted by zone name and keyed by the host's node number."""
     edges: dict[int, Record] = {}
     for position, (name, host) in enumerate(sorted(hosts.items(), key=lambda item: str(item[1]["zone"])), 1):
         given = str(host.get("node_number", position))  # scripts and inventory plugins often return numbers as strings
@@ -102,7 +102,7 @@ class Topology:
         self._placement = cache(self._read_placement)
 
     def _read_placement(self, name: str) -> Record:
-        """Cached, because every access to hostvars merges all variables of the host. set_fact therefore cannot move a host."""
+        """A host's PLACEMENT variables. Cached, because each hostvars access merges all variables; set_fact cannot change them."""
         variables = self.hostvars[name]
         return {key: value for key in PLACEMENT if (value := get(variables, key, default="")) != ""}
 
@@ -175,11 +175,11 @@ class Topology:
         return self._public(name) if self.apart([name, *sources]) else self._private(name)
 
     def addresses(self, names: Sequence[str], source: str = "") -> list[Record]:
-        """As seen from the host `source`; without one, from each host's own network."""
+        """Each host's address as seen from the host `source`, or by default its private address."""
         return [{"name": name, "address": self.address(name, [source or name])} for name in names]
 
     def public_addresses(self, names: Sequence[str]) -> dict[str, str]:
-        """By name, for the hosts whose public address is not their own."""
+        """Host name -> public address, for the hosts behind NAT."""
         return {name: self._public(name) for name in names if self._behind_nat(name)}
 
     def public(self, records: Sequence[Variables], key: str = "host") -> list[Record]:

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 DOCUMENTATION = """
 name: vault_text
-short_description: Reads a vault file so that it can be written again with more in it
+short_description: Reads a vault file so that secrets can be appended to it
 description:
-  - Returns the file's YAML text in the clear, comments included. The file may be encrypted, plain, or plain with single values encrypted
-    (C(!vault)), whose text is put in their place. It is empty where there is no file.
-  - Secrets that YAML takes for numbers are put in quotes; secrets without a value are left out.
+  - Returns the file's decrypted YAML text, comments included. The file may be encrypted, plain, or plain with single values encrypted
+    (C(!vault)), which are decrypted in place. A missing file gives an empty string.
+  - Secrets that YAML would parse as numbers are quoted; secrets without a value are left out.
 options:
   _terms:
     description: The file's path.
@@ -30,7 +30,7 @@ held: "{{ lookup('vault_text', vault_file, secrets=names) | from_yaml or {} }}"
 """
 RETURN = """
 _raw:
-  description: YAML text, or the fault.
+  description: YAML text, or the error message.
   type: list
   elements: str
 """

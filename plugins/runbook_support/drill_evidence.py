@@ -1,6 +1,6 @@
-"""What is left to do when a drill has ended, however it did: its client stops, its page is made, its numbers go where they are scraped.
+"""Cleanup after a drill, whether it passed or not: stops its client, writes its report and publishes its metrics.
 
-Nothing here raises: the run is over, and what did not work is a warning.
+The run is already over, so failures are warnings, never exceptions.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ Warn = Callable[[str], None]
 
 
 def stop_client(run: Path) -> None:
-    """A drill that did not come to its end leaves its client running."""
+    """Stop the drill's client, which is still running if the drill ended early."""
     with contextlib.suppress(OSError, ValueError):
         pid = int((run / "probe.pid").read_text())
         os.kill(pid, signal.SIGTERM)
@@ -33,30 +33,30 @@ def stop_client(run: Path) -> None:
 
 
 def make_pages(run: Path, warn: Warn) -> None:
-    """A drill's page beside its record, with what its client saw, and the index over all runs."""
-    for made in (["report", str(run)], ["index", str(run.parent)]):
-        code, _said, problem = holdfast(*made)
-        if code not in (0, 3, 4):  # 3 and 4: a target was missed, or it was not measured; the page says so
-            warn(f"holdfast evidence {made[0]}: {problem}")
+    """Write the drill's HTML report next to its record, and update the index of all runs."""
+    for arguments in (["report", str(run)], ["index", str(run.parent)]):
+        code, _output, error = holdfast(*arguments)
+        if code not in (0, 3, 4):  # 3 and 4 mean that a target was missed or not measured, which the report shows
+            warn(f"holdfast evidence {arguments[0]}: {error}")
 
 
-def bring_metrics(root: Path, hosts: list[str], bring: Callable[[str], list[str]], warn: Warn) -> None:
-    """The newest drills' numbers to where they are scraped; ``bring`` returns the hosts that did not get them."""
+def bring_metrics(root: Path, hosts: list[str], upload: Callable[[str], list[str]], warn: Warn) -> None:
+    """Publish the latest drill metrics for scraping. `upload` returns the hosts on which it failed."""
     if not hosts:
         return
-    code, said, problem = holdfast("metrics", str(root))
+    code, output, error = holdfast("metrics", str(root))
     if code != 0:
-        warn(f"holdfast evidence metrics: {problem}")
-    if left := bring(said) if code == 0 else hosts:
-        warn(f"Could not publish the drill metrics on {', '.join(left)}. The next drill from this control machine publishes them.")
+        warn(f"holdfast evidence metrics: {error}")
+    if failed := upload(output) if code == 0 else hosts:
+        warn(f"Could not publish the drill metrics on {', '.join(failed)}. The next drill from this control machine publishes them.")
 
 
 def holdfast(*arguments: str) -> tuple[int, str, str]:
-    """Exit code (-1: it did not end), output, and the end of what it said when something was wrong."""
+    """Run `holdfast evidence`. Returns the exit code (-1 if it did not start or timed out), stdout, and the end of its error output."""
     env = os.environ | {"PYTHONPATH": str(SOURCE)}
     command = [sys.executable, "-m", "holdfast", "evidence", *arguments]
     try:
         done = subprocess.run(command, env=env, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=MADE_SECONDS)
-    except (OSError, subprocess.SubprocessError) as problem:
-        return -1, "", str(problem)[-300:]
+    except (OSError, subprocess.SubprocessError) as error:
+        return -1, "", str(error)[-300:]
     return done.returncode, done.stdout, (done.stderr or done.stdout).strip()[-300:]

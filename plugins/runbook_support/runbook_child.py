@@ -29,7 +29,7 @@ OPTIONS = {
     "become_method": "--become-method",
     "become_user": "--become-user",
 }
-#: In the order in which Ansible asks.
+#: In the order in which Ansible prompts for them.
 PROMPTS = {"conn_pass": "--ask-pass", "become_pass": "--ask-become-pass"}
 ENVIRONMENT = {
     "ANSIBLE_ASK_PASS": "false",

@@ -37,7 +37,7 @@ class Undo:
 
 
 def remember(undo: list[Undo], host: str, what: dict[str, Any], become: bool) -> None:
-    """Hosts with the same undo step are rolled back together."""
+    """Register an undo step for a host. Hosts with the same step are rolled back together."""
     for known in undo:
         if (known.what, known.become) == (what, become):
             if host not in known.hosts:
@@ -66,10 +66,10 @@ def write(file: Path, undo: list[Undo]) -> None:
             "vars": one.what.get("vars", {}),
         }
         play = {"name": "Roll back the run's changes", "hosts": one.hosts, "gather_facts": False, "become": one.become}
-        if serial := one.what.get("serial"):  # where all at once would leave nobody to serve
+        if serial := one.what.get("serial"):  # for steps that would cause an outage on all hosts at once
             play["serial"] = serial
         plays.append(play | {"tasks": [task]})
-    plain = json.loads(json.dumps(plays))  # Ansible's own kinds of text are none to YAML
+    plain = json.loads(json.dumps(plays))  # PyYAML cannot dump Ansible's str subclasses
     file.write_text(yaml.dump(plain, Dumper=LiteralDumper, sort_keys=False, width=140))
     for name in ("group_vars", "callback_plugins"):  # the same variables and settings as a runbook
         if not (link := file.with_name(name)).is_symlink():
@@ -77,11 +77,11 @@ def write(file: Path, undo: list[Undo]) -> None:
 
 
 def roll_back(launcher: Launcher, directory: Path, undo: list[Undo], unreachable: set[str]) -> str:
-    """Returns what the operator must do if the rollback is incomplete, else nothing."""
+    """Run the rollback. Returns instructions for the operator if it is incomplete, else an empty string."""
     file, log = directory / PLAYBOOK, directory / "put_back.log"
-    away = {host for one in undo for host in one.hosts} & unreachable
-    limit = ["--limit", ":".join(["all", *(f"!{host}" for host in sorted(away))])] if away else []
-    causes = [f"{', '.join(sorted(away))} did not answer"] if away else []
+    skipped = {host for one in undo for host in one.hosts} & unreachable
+    limit = ["--limit", ":".join(["all", *(f"!{host}" for host in sorted(skipped))])] if skipped else []
+    causes = [f"{', '.join(sorted(skipped))} did not answer"] if skipped else []
     try:
         write(file, undo)
         with log.open("w") as output:
@@ -92,8 +92,8 @@ def roll_back(launcher: Launcher, directory: Path, undo: list[Undo], unreachable
         causes.append(str(error))
     if not causes:
         return ""
-    again = shlex.join(["ansible-playbook", str(file)])
-    return f"The rollback is INCOMPLETE: {'; '.join(causes)}. Fix that, then run {again} with this run's options."
+    retry_command = shlex.join(["ansible-playbook", str(file)])
+    return f"The rollback is INCOMPLETE: {'; '.join(causes)}. Fix that, then run {retry_command} with this run's options."
 
 
 def start_module(

@@ -1,4 +1,4 @@
-"""What an operator sees of a run. Progress is shown only while Ansible's own output goes to a log; the summary always is."""
+"""A runbook's terminal output. Progress is shown only if Ansible's own output goes to a log; the summary is always shown."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def lines(value: Any) -> list[str]:
 
 
 class Console:
-    """A closed pipe or a lost terminal raises nothing here: the gate and the rollback call these methods."""
+    """Prints progress. It ignores a closed pipe or lost terminal, because the gate and the rollback must not fail on output."""
 
     def __init__(self, display: Any) -> None:
         self._display, self._previous = display, ""
@@ -57,13 +57,13 @@ class Console:
             threading.Thread(target=self._tick, daemon=True).start()
 
     def status(self, title: str = "", task: str = "", since: float | None = None) -> None:
-        """What is running, and since when. Without a title nothing is shown, as a prompt requires."""
+        """Set the status line. An empty title hides it, for example during a prompt."""
         with self._lock:
             self._status = (title, task, since or time.monotonic())
             self._show_status()
 
     def _tick(self) -> None:
-        """Ansible sends no event while a task runs."""
+        """Refresh the status line every second, because Ansible sends no events while a task runs."""
         while True:
             time.sleep(1)
             with self._lock:

@@ -24,16 +24,16 @@ def previous(run: Path) -> str | None:
     return max((path.name for path in run.parent.glob("[0-9]*T*Z-*/") if path.name < run.name), default=None)
 
 
-def without_secrets(held: Any, name: str = "") -> Any:
-    if SECRET.search(name) and not isinstance(held, bool):
+def without_secrets(data: Any, name: str = "") -> Any:
+    if SECRET.search(name) and not isinstance(data, bool):
         return HIDDEN
-    if isinstance(held, dict):
-        return {str(key): without_secrets(value, str(key)) for key, value in held.items()}
-    return [without_secrets(value) for value in held] if isinstance(held, list) else held
+    if isinstance(data, dict):
+        return {str(key): without_secrets(value, str(key)) for key, value in data.items()}
+    return [without_secrets(value) for value in data] if isinstance(data, list) else data
 
 
-def arguments_shown(given: dict[str, Any]) -> dict[str, Any]:
-    """Without secrets, also where one is repeated under another name: what is typed to confirm may be the key itself."""
+def redacted_arguments(given: dict[str, Any]) -> dict[str, Any]:
+    """The arguments with secrets redacted, even if repeated under another name: `confirm` may contain the user's key."""
     hidden = {str(value) for name, value in given.items() if SECRET.search(name) and not isinstance(value, bool)}
     return dict(without_secrets({name: HIDDEN if isinstance(value, str) and value in hidden else value for name, value in given.items()}))
 
@@ -41,15 +41,15 @@ def arguments_shown(given: dict[str, Any]) -> dict[str, Any]:
 @dataclasses.dataclass
 class Task:
     name: str
-    own: bool
+    is_overhead: bool
     lock: bool
-    began: float
+    start_clock: float
     last: float
     skipped: bool = True
 
     @property
     def seconds(self) -> float:
-        return self.last - self.began
+        return self.last - self.start_clock
 
 
 @dataclasses.dataclass
@@ -57,20 +57,20 @@ class Phase:
     number: int
     title: str
     started: str = dataclasses.field(default_factory=now)
-    began: float = dataclasses.field(default_factory=time.monotonic)
+    start_clock: float = dataclasses.field(default_factory=time.monotonic)
     ended: str | None = None
-    over: float | None = None
-    #: Whether a task has changed something on a host, or may have when it failed.
+    end_clock: float | None = None
+    #: Whether a task changed a host, or failed and so may have.
     acted: bool = False
     tasks: list[Task] = dataclasses.field(default_factory=list)
 
     def end(self) -> None:
-        if self.over is None:
-            self.ended, self.over = now(), time.monotonic()
+        if self.end_clock is None:
+            self.ended, self.end_clock = now(), time.monotonic()
 
     def report(self, failed: bool) -> dict[str, Any]:
-        seconds = (self.over or time.monotonic()) - self.began
-        busy = sum(task.seconds for task in self.tasks if not task.own)
+        seconds = (self.end_clock or time.monotonic()) - self.start_clock
+        busy = sum(task.seconds for task in self.tasks if not task.is_overhead)
         slowest = sorted(self.tasks, key=lambda task: task.seconds, reverse=True)[:SLOWEST]
         return {
             "number": self.number,
@@ -86,7 +86,7 @@ class Phase:
 
 
 def new(runbook: str, operator: str, commit: str, inventory: str, given: dict[str, Any]) -> dict[str, Any]:
-    """The verdict starts as "interrupted", so that it is right even after kill -9."""
+    """A new record. Its verdict starts as "interrupted", so that it is correct even after kill -9."""
     return {
         "format": 1,
         "runbook": runbook,
@@ -97,7 +97,7 @@ def new(runbook: str, operator: str, commit: str, inventory: str, given: dict[st
         "inventory": inventory,
         "started": now(),
         "ended": None,
-        "arguments": arguments_shown(given),
+        "arguments": redacted_arguments(given),
         "phases": [],
         "fault": None,
         "verdict": "interrupted",

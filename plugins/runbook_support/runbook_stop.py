@@ -47,7 +47,7 @@ class Failure:
 
 
 def _readable(line: str) -> Any:
-    """The service's commands print JSON; its explanatory fields read better."""
+    """Extract the explanatory fields from a JSON line of the service's commands. Other lines are returned unchanged."""
     with contextlib.suppress(ValueError, AttributeError):
         fields = json.loads(line)
         return [fields[name] for name in ("reasons", "why", "cure") if fields.get(name)] or line
@@ -95,9 +95,9 @@ def same_command() -> str:
     return "" if CREDENTIAL.search(command) else f"\n{command}"
 
 
-def state(stop: Stop, begun: bool, rolled_back: bool) -> str:
-    """`begun`: a step of phase 5 Switch has changed something, or may have."""
-    if begun:
+def state(stop: Stop, switch_started: bool, rolled_back: bool) -> str:
+    """Describe the state that the run leaves behind. `switch_started`: phase 5 Switch has changed something, or may have."""
+    if switch_started:
         return "The switch (phase 5) had begun, so it was not rolled back."
     if rolled_back:
         return "The run's changes were rolled back."
@@ -105,7 +105,7 @@ def state(stop: Stop, begun: bool, rolled_back: bool) -> str:
 
 
 def next_step(play: Any) -> str:
-    """The play's variable of that name: how to continue when repeating the same command is wrong."""
+    """The play's `next_step` variable, which says how to continue when repeating the same command would be wrong."""
     template = play.vars.get("next_step", "")
     with contextlib.suppress(AnsibleError):
         return str(Templar(play._loader, variables=play._variable_manager.get_vars(play=play)).template(template)).rstrip(". ")

@@ -1,8 +1,8 @@
-"""Keeps `localhost` the control machine, whatever an inventory says for all hosts.
+"""Ensures that `localhost` is the control machine, whatever an inventory sets for all hosts.
 
-A variable of the inventory wins over the keywords `connection: local` and `become: false`. So `ansible_become: true` under `all`, or an
-entry `localhost` that inherits `ansible_connection: ssh`, would move the steps that handle the CA's key, the vault and the evidence to
-another user or another machine. Ansible ranks what a vars plugin says of a host above everything in the inventory.
+Inventory variables override the keywords `connection: local` and `become: false`. So `ansible_become: true` under `all`, or a `localhost`
+entry that inherits `ansible_connection: ssh`, would run the tasks that handle the CA key, the vault and the evidence as another user or on
+another machine. Host variables from a vars plugin take precedence over the inventory.
 """
 
 from __future__ import annotations

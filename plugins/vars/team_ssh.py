@@ -27,7 +27,7 @@ from ansible.plugins.vars import BaseVarsPlugin
 
 @functools.cache
 def ssh_args(known_hosts: str) -> str:
-    """As a global file, which ssh reads in addition to the user's own and never writes."""
+    """Add `known_hosts` to ssh_args as a global file, which ssh reads in addition to the user's own and never writes."""
     connection_loader.get("ssh", class_only=True)  # defines its settings
     configured = constants.config.get_config_value("ssh_args", plugin_type="connection", plugin_name="ssh")
     quoted = known_hosts.replace("\\", "\\\\").replace('"', '\\"')
