@@ -1,5 +1,5 @@
 ---
-# Another region takes over and gives back, as drills: the runbooks of on-call, measured by a client.
+# Failover and failback drills: runs the on-call runbooks while a client measures the outage.
 shared_state: true
 scenario:
   test_sequence:

@@ -38,6 +38,6 @@
       args:
         chdir: /srv/try
       environment:
-        BUILD_NETWORK: host  # networks nested in a lab host reach no name server
+        BUILD_NETWORK: host  # DNS does not work from Docker networks nested in a lab host
         EXTRA_CA_FILE: "{{ '/srv/try/extra_ca.pem' if extra_ca_certificates != '' else '/dev/null' }}"
       changed_when: true

@@ -1,5 +1,5 @@
 ---
-# The quick try of the service with Compose alone, as app/README.md tells it, on the operations host (it has Compose).
+# The Docker Compose quick start from app/README.md. It runs on the operations host, which has Compose.
 shared_state: true
 scenario:
   test_sequence:

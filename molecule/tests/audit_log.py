@@ -5,12 +5,12 @@ import time
 WITHIN_SEC = 10
 
 
-def wait_for(look) -> list[dict]:
-    """What ``look`` returns, once there is something. A look takes time: only one that began too late shows that the line is late."""
+def wait_for(fetch) -> list[dict]:
+    """Poll `fetch` until it returns entries. A poll can be slow, so fail only if an empty one started after the deadline."""
     end = time.monotonic() + WITHIN_SEC
     while True:
-        began = time.monotonic()
-        if found := look():
+        started = time.monotonic()
+        if found := fetch():
             return found
-        assert began < end, f"not on record within {WITHIN_SEC} s"
+        assert started < end, f"not on record within {WITHIN_SEC} s"
         time.sleep(0.3)

@@ -24,13 +24,13 @@ def back_up(lab, hosts: Iterable[str]) -> None:
             lab.host(name).check_output(f"systemctl start holdfast-backup@{node}")
 
 
-def backed_up_moment(lab, hosts: Iterable[str]) -> str:
+def take_restore_point(lab, hosts: Iterable[str]) -> str:
     """Takes backups, and returns a time between them and any later write."""
     back_up(lab, hosts)
-    time.sleep(1)  # moments are whole seconds
-    moment = datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+    time.sleep(1)  # restore points have one-second resolution
+    restore_point = datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
     time.sleep(1)
-    return moment
+    return restore_point
 
 
 def write_and_back_up(lab) -> None:

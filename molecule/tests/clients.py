@@ -1,4 +1,4 @@
-"""What several scenarios need: playbook runs as a user's, clients that write and read through an edge, and waiting for the zones."""
+"""Shared test helpers: running playbooks, generating load through an edge, and waiting for the zones to be ready."""
 
 import json
 import os
@@ -16,7 +16,7 @@ from holdfast_client import Client as KvClient
 
 ROOT = Path(__file__).resolve().parents[2]
 
-# Molecule sets Ansible up for itself; the commands under test shall run as a user's would.
+# Without Molecule's Ansible settings, so that the commands under test run as they would for a user.
 USERS_ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith(("ANSIBLE_", "MOLECULE_"))}
 
 
@@ -48,9 +48,9 @@ def wait_until_ready(lab) -> None:
         for mode in ("cp", "ap"):
             while True:
                 try:
-                    answer = lab.client(None).get(f"{edge[mode]}/health", timeout=5)
-                    # Another zone's answer, handed over by this edge, does not count.
-                    if answer.status_code == 200 and answer.json()["zone"] == edge["zone"]:
+                    response = lab.client(None).get(f"{edge[mode]}/health", timeout=5)
+                    # Ignore a response that this edge got from another zone.
+                    if response.status_code == 200 and response.json()["zone"] == edge["zone"]:
                         break
                 except OSError:
                     pass
@@ -59,17 +59,17 @@ def wait_until_ready(lab) -> None:
 
 
 class Client(threading.Thread):
-    """Writes and reads back through one edge, ten times a second, until it is told to stop."""
+    """Writes a key and reads it back through one edge, ten times a second, until `stopping` is set."""
 
     def __init__(self, lab, edge, mode) -> None:
         super().__init__(daemon=True)
         self.lab, self.edge, self.mode = lab, edge, mode
-        self.over = threading.Event()
+        self.stopping = threading.Event()
         self.done, self.failed, self.slowest = 0, [], 0.0
 
     def run(self) -> None:
         client = self.lab.client()
-        while not self.over.wait(0.1):
+        while not self.stopping.wait(0.1):
             key, value = f"loss-{uuid.uuid4()}", str(self.done)
             started = time.monotonic()
             try:
@@ -85,9 +85,9 @@ class Client(threading.Thread):
 
 
 class Disks:
-    """Whether a node's disk stood still: all nodes of the lab share one, and a write that it holds up is not the network's fault.
+    """Detects disk stalls. All of the lab's nodes share one disk, so a stall can fail requests regardless of the network.
 
-    Redis itself says so, by its latency monitor: an fsync that took longer than a request may wait for a node.
+    Uses Redis's latency monitor, which records every fsync that takes longer than LONGEST_MS.
     """
 
     LONGEST_MS = 250
@@ -95,16 +95,16 @@ class Disks:
     def __init__(self, lab) -> None:
         self.lab = lab
 
-    def _ask(self, name: str, command: str) -> str:
+    def _redis_cli(self, name: str, command: str) -> str:
         node = "$(docker ps --format '{{.Names}}' --filter name=^db_g)"
         return self.lab.host(name).check_output(f"docker exec {node} redis-cli {command}")
 
     def watch(self) -> None:
         for name in self.lab.serving:
-            self._ask(name, f"config set latency-monitor-threshold {self.LONGEST_MS}")
-            self._ask(name, "latency reset")
+            self._redis_cli(name, f"config set latency-monitor-threshold {self.LONGEST_MS}")
+            self._redis_cli(name, "latency reset")
 
     def stalls(self) -> dict[str, str]:
-        """Host -> what its node's latency monitor has noted about writing to disk since `watch`."""
-        noted = {name: self._ask(name, "latency latest") for name in self.lab.serving}
-        return {name: text for name, text in noted.items() if "aof" in text or "fsync" in text}
+        """Host -> the disk latency events that its node has recorded since `watch`."""
+        events = {name: self._redis_cli(name, "latency latest") for name in self.lab.serving}
+        return {name: text for name, text in events.items() if "aof" in text or "fsync" in text}

@@ -10,7 +10,7 @@ from holdfast_cli import paths
 from programs import succeeded
 from regions import runbook
 
-#: Nothing of the first operator's state directory is used. Without the option, ssh would find the real home directory.
+#: Isolates the colleague from the first operator's state directory and known_hosts, which ssh finds regardless of $HOME.
 SETTINGS = {
     "production_state_dir": "~/holdfast-clone",
     "ansible_ssh_common_args": "-o UserKnownHostsFile=/dev/null -o IdentitiesOnly=yes",
@@ -19,7 +19,7 @@ SETTINGS = {
 
 
 class Colleague:
-    """Their clone is stale: it lacks the last commit that was deployed to the standby."""
+    """An operator with a stale clone, which lacks the last commit that was deployed to the standby."""
 
     def __init__(self, place: Path) -> None:
         home, origin = place / "home", place / "origin"

@@ -1,4 +1,4 @@
-"""What the tests of all scenarios share: the lab as `bin/lab status --json` tells it, its hosts over SSH, its edges over TLS."""
+"""Shared fixtures: the lab as `bin/lab status --json` describes it, with SSH access to its hosts and TLS clients for its edges."""
 
 import functools
 import json
@@ -16,7 +16,7 @@ PORTS = {"cp": 5001, "ap": 5002}
 
 
 class Lab:
-    """The lab from outside, as made by the checkout in `root`."""
+    """Access to the lab that the checkout in `root` created."""
 
     #: The hosts that are name servers and monitors.
     watchers = ("lab-ops1", "lab-dr1")
@@ -30,7 +30,7 @@ class Lab:
         self.ca_file: str = self.data["ca_file"]
 
     def host(self, name: str):
-        """A testinfra host over the network: what SSH, sudo and the host itself say."""
+        """A testinfra host that runs commands over SSH with sudo."""
         ssh = self.data["ssh"]
         extra = f"-o UserKnownHostsFile={ssh['known_hosts_file']} -o IdentitiesOnly=yes -o StrictHostKeyChecking=yes {self.ssh_options}"
         return testinfra.get_host(
@@ -60,7 +60,7 @@ class Lab:
 
 @pytest.fixture(scope="session")
 def ssh_options() -> str:
-    """More options of the tests' own SSH connections, for a scenario to set."""
+    """Extra options for the tests' SSH connections. A scenario can override this fixture."""
     return ""
 
 
@@ -71,7 +71,7 @@ def lab(ssh_options) -> Lab:
 
 @pytest.fixture(scope="module")
 def registry(lab):
-    """Its address and port. The firewall admits only the hosts, so this machine is let in meanwhile."""
+    """The registry's address and port. Temporarily opens its firewall, which admits only the hosts, to this machine."""
     host, address = lab.host("lab-ops1"), lab.hosts["lab-ops1"]["address"]
     rule = f"ip saddr {address.rpartition('.')[0]}.1 tcp dport 5000 accept"
     handle = re.search(r"# handle (\d+)", host.check_output(f"nft --echo --handle insert rule inet holdfast arriving {rule}"))[1]
@@ -80,21 +80,21 @@ def registry(lab):
 
 
 @functools.cache
-def _as_collected() -> Lab:
+def _lab_at_collection() -> Lab:
     return Lab()
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
-    """`host_name`: every host; `serving_name`: every host of a zone with an edge; `mode`: both faces."""
-    further = [pytest.mark.long] if metafunc.definition.get_closest_marker("first_is_enough") else []
+    """Parametrize `host_name` (all hosts), `serving_name` (the active region's hosts), `edge` (its edges) and `mode` (CP and AP)."""
+    later_marks = [pytest.mark.long] if metafunc.definition.get_closest_marker("first_is_enough") else []
 
     def each(argument: str, cases: dict[str, object]) -> None:
         if argument in metafunc.fixturenames:
-            marked = [pytest.param(case, id=name, marks=further if number else []) for number, (name, case) in enumerate(cases.items())]
+            marked = [pytest.param(case, id=name, marks=later_marks if number else []) for number, (name, case) in enumerate(cases.items())]
             metafunc.parametrize(argument, marked)
 
     if {"host_name", "serving_name", "edge"} & set(metafunc.fixturenames):
-        lab = _as_collected()
+        lab = _lab_at_collection()
         each("host_name", {name: name for name in sorted(lab.hosts)})
         each("serving_name", {name: name for name in lab.serving})
         each("edge", {edge["zone"]: edge for edge in lab.edges})

@@ -1,4 +1,4 @@
-"""Faults of the lab, each with what `holdfast health` must find. What cures it is the command that it names, typed as it stands."""
+"""Faults to inject into the lab, each with the finding that `holdfast health` must report. Tests run its suggested fix verbatim."""
 
 import json
 import os
@@ -16,41 +16,43 @@ from regions import start_hosts, until
 
 DATA = "/srv/holdfast/redis"
 ANSIBLE = {"PATH": f"{ROOT}/.venv/bin:{os.environ['PATH']}"}
-Act = Callable[..., object]
+Action = Callable[..., object]
 
 
 @dataclass(frozen=True)
 class Fault:
-    """`holdfast health` is asked on `host`.
+    """A fault, and the finding (`code`, `node`) that `holdfast health` must report on `host`.
 
-    ``alert``: what the monitors tell people of it; empty: nothing, or not within a test's time.
-    ``typed``: what the operator adds to the command that is named.
-    ``outside``: ends a fault whose cause lies outside Holdfast; then the command only shows it.
-    ``zone``: where clients notice, and are not asked. ``wakes``: somebody is woken. ``after``: clears up.
-    ``short``: tried with every change.
+    - `alert`: the alert that must fire; empty if none fires within a test's duration.
+    - `extra_arguments`: appended to the suggested command.
+    - `external_fix`: removes a cause outside Holdfast, which the suggested command can only diagnose.
+    - `cleanup`: runs after the test.
+    - `zone`: a zone whose clients are affected, so it gets no test load.
+    - `pages`: whether a critical alert must fire.
+    - `short`: whether the gate tests this fault too.
     """
 
     name: str
     host: str
-    inject: Act
+    inject: Action
     code: str
     alert: str = ""
     node: str = ""
-    typed: str = ""
-    outside: Act | None = None
-    after: Act | None = None
+    extra_arguments: str = ""
+    external_fix: Action | None = None
+    cleanup: Action | None = None
     zone: str = ""
-    wakes: bool = False
+    pages: bool = False
     short: bool = False
 
 
-def on(host: str, command: str) -> Act:
-    """A shell command there; `<lab-x>` is the address of that host."""
+def on(host: str, command: str) -> Action:
+    """An action that runs a shell command on `host`. Each `<lab-x>` in it is replaced by that host's address."""
     return lambda lab: lab.host(host).check_output(re.sub("<(lab-.*?)>", lambda found: lab.hosts[found[1]]["address"], command))
 
 
 def _expire(lab) -> None:
-    """The node shows a certificate of the lab's own authority that ended yesterday."""
+    """Give a node a certificate from the lab's CA that expired yesterday."""
     authority, secret = Authority("any"), vault()["vault_pki_ca_passphrase"].encode()
     key = serialization.load_pem_private_key((ROOT / ".lab/pki/ca.key").read_bytes(), secret)
     authority.key, authority.name = key, x509.load_pem_x509_certificate((ROOT / ".lab/pki/ca.pem").read_bytes()).subject
@@ -60,26 +62,26 @@ def _expire(lab) -> None:
     host.check_output("docker restart db_g2")
 
 
-def _make_room(lab) -> None:
-    """The operator names what the command has listed."""
-    place = f"lab-b1 directory {DATA}/db_g2.before-20260101T000000Z-restore_node"
-    _type(f"""ansible-playbook playbooks/leftovers.yml -i inventories/lab -e '{json.dumps({"remove": [place]})}'""")
+def _remove_leftover(lab) -> None:
+    """Free disk space as an operator would, by removing the leftover that the suggested command lists."""
+    leftover = f"lab-b1 directory {DATA}/db_g2.before-20260101T000000Z-restore_node"
+    _run_locally(f"""ansible-playbook playbooks/leftovers.yml -i inventories/lab -e '{json.dumps({"remove": [leftover]})}'""")
 
 
 def _block_log(lab) -> None:
-    """Nobody reads what containers say, and clients ask until there is no room for more of it. Keys are long, and each is in the log."""
+    """Suspend dockerd so that nothing reads container logs, then fill the log buffers with requests for long keys."""
     lab.host("lab-b1").check_output("kill -STOP $(pidof dockerd)")
 
-    def ask(number: int) -> None:
+    def flood(number: int) -> None:
         client = lab.client()
         for count in range(1500):
             client.post(f"{lab.edges[1]['ap']}/write/{number}-{count}-{'k' * 400}", data="", timeout=10)
 
     with ThreadPoolExecutor(6) as pool:
-        list(pool.map(ask, range(6)))
+        list(pool.map(flood, range(6)))
 
 
-#: The nodes' data moves to a small disk, which what a restore has kept fills to the last byte.
+#: Moves the node's data to a small tmpfs, and fills that with a directory that looks like a restore's leftover.
 FILL = f"""set -e
 docker stop db_g2
 mv {DATA} {DATA}.away; mkdir {DATA}
@@ -93,7 +95,7 @@ docker stop db_g2
 rm -rf {DATA}/db_g2.before-20260101T000000Z-restore_node
 rm -rf {DATA}.away; cp -a {DATA} {DATA}.away; umount {DATA}; rmdir {DATA}; mv {DATA}.away {DATA}
 docker start db_g2"""
-#: Within the log a command begins with another sign. What follows it is whole, so it was not cut short by a lost power.
+#: Corrupts the first byte of a command inside the AOF. Intact commands follow, so it cannot pass as truncation by a power loss.
 DAMAGE = f"""set -e
 docker stop db_g2
 log=$(ls {DATA}/db_g2/appendonlydir/*.incr.aof | tail -n 1)
@@ -104,7 +106,7 @@ LOCK_OUT = f"""set -e
 sed -i '/^user service/s/#[0-9a-f]*/#{WRONG}/' /etc/holdfast/redis/db_g2/users.acl
 docker exec db_g2 redis-cli -e acl load
 docker exec db_g2 redis-cli -e client kill user service"""
-#: What runs in the node's container from now on reads a clock that is three seconds ahead.
+#: Sets the clock in the node's container three seconds ahead, with a preloaded library.
 AHEAD = r"""set -e
 apt-get update --quiet
 apt-get install --yes --quiet --no-install-recommends tcc libc6-dev
@@ -116,14 +118,14 @@ cat > /tmp/clock.c << 'END'
 #include <time.h>
 #include <unistd.h>
 int clock_gettime(clockid_t clock, struct timespec *now) {
-  int said = syscall(SYS_clock_gettime, clock, now);
+  int result = syscall(SYS_clock_gettime, clock, now);
   if (clock == CLOCK_REALTIME) now->tv_sec += 3;
-  return said;
+  return result;
 }
 int gettimeofday(struct timeval *now, void *zone) {
-  int said = syscall(SYS_gettimeofday, now, zone);
+  int result = syscall(SYS_gettimeofday, now, zone);
   now->tv_sec += 3;
-  return said;
+  return result;
 }
 END
 tcc -shared -o $top/clock.so /tmp/clock.c
@@ -134,7 +136,7 @@ docker stop db_g2
 top=$(docker inspect --format '{{.GraphDriver.Data.UpperDir}}' db_g2)
 rm $top/etc/ld.so.preload $top/clock.so
 docker start db_g2"""
-#: The node may hold a little more than it does.
+#: Sets maxmemory just below the node's current usage.
 TOO_SMALL = """used=$(docker exec db_g2 redis-cli --raw info memory | tr -d '\\r' | sed -n 's/^used_memory://p')
 docker exec db_g2 redis-cli -e config set maxmemory $((used - 65536))"""
 CUT = """nft -f - << 'END'
@@ -150,7 +152,7 @@ FAULTS = [
     Fault("a stopped replicator", "lab-c1", on("lab-c1", "docker stop app_replicate"), "ContainerDown", "HighStaleness", short=True),
     Fault("a stopped edge", "lab-b1", on("lab-b1", "docker kill edge"), "ContainerDown", "EdgeDown", zone="b"),
     Fault("a wrong password", "lab-b1", on("lab-b1", LOCK_OUT), "NodeDown", "CircuitBreakerOpen", "db_g2"),
-    Fault("an expired certificate", "lab-b1", _expire, "NodeDown", "NodeDown", "db_g2", typed="-e confirm=leaves"),
+    Fault("an expired certificate", "lab-b1", _expire, "NodeDown", "NodeDown", "db_g2", extra_arguments="-e confirm=leaves"),
     Fault(
         "a full disk",
         "lab-b1",
@@ -158,10 +160,10 @@ FAULTS = [
         "NodeDiskWriteFailed",
         "NodeDown",
         "db_g2",
-        outside=_make_room,
-        after=on("lab-b1", EMPTY),
+        external_fix=_remove_leftover,
+        cleanup=on("lab-b1", EMPTY),
     ),
-    Fault("a damaged log", "lab-b1", on("lab-b1", DAMAGE), "NodeDiskWriteFailed", "NodeDown", "db_g2", typed="-e confirm=db_g2"),
+    Fault("a damaged log", "lab-b1", on("lab-b1", DAMAGE), "NodeDiskWriteFailed", "NodeDown", "db_g2", extra_arguments="-e confirm=db_g2"),
     Fault(
         "a cut network between two zones",
         "lab-b1",
@@ -169,7 +171,7 @@ FAULTS = [
         "NodeDown",
         "CircuitBreakerOpen",
         "db_g3",
-        outside=on("lab-b1", "nft delete table inet cut"),
+        external_fix=on("lab-b1", "nft delete table inet cut"),
     ),
     Fault(
         "a lost host",
@@ -178,19 +180,19 @@ FAULTS = [
         "NodeDown",
         "HostDown",
         "db_g3",
-        outside=start_hosts,
+        external_fix=start_hosts,
         zone="c",
     ),
-    Fault("a clock ahead", "lab-b1", on("lab-b1", AHEAD), "NodeClockWrong", "NodeClockWrong", "db_g2", outside=on("lab-b1", ON_TIME)),
+    Fault("a clock ahead", "lab-b1", on("lab-b1", AHEAD), "NodeClockWrong", "NodeClockWrong", "db_g2", external_fix=on("lab-b1", ON_TIME)),
     Fault(
         "a blocked log",
         "lab-a1",
         _block_log,
         "LogBlocked",
         "LogBlocked",
-        outside=on("lab-b1", "systemctl restart docker"),
+        external_fix=on("lab-b1", "systemctl restart docker"),
         zone="b",
-        wakes=True,
+        pages=True,
     ),
     Fault(
         "a full memory",
@@ -198,43 +200,43 @@ FAULTS = [
         on("lab-b1", TOO_SMALL),
         "NodeMemoryNearlyFull",
         node="db_g2",
-        outside=on("lab-b1", "docker restart db_g2"),
+        external_fix=on("lab-b1", "docker restart db_g2"),
     ),
 ]
 
 
 def health(lab, host_name: str) -> dict[str, dict]:
-    """Each finding by its code and node, as seen from that host."""
-    said = lab.host(host_name).run("holdfast health --json")
-    assert said.rc in (0, 3, 4), said.stderr
-    return {" ".join([f["code"], f["labels"].get("node", "")]).strip(): f for f in json.loads(said.stdout)["findings"]}
+    """The findings of `holdfast health` on that host, keyed by code and node."""
+    result = lab.host(host_name).run("holdfast health --json")
+    assert result.rc in (0, 3, 4), result.stderr
+    return {" ".join([f["code"], f["labels"].get("node", "")]).strip(): f for f in json.loads(result.stdout)["findings"]}
 
 
-def found(lab, fault: Fault) -> dict:
-    """The finding, once it is there."""
+def wait_for_finding(lab, fault: Fault) -> dict:
+    """Wait until `holdfast health` reports the fault, and return the finding."""
     name = f"{fault.code} {fault.node}".strip()
     seen: dict[str, dict] = {}
     until(name, 60, lambda: seen.update(health(lab, fault.host)) or name in seen)
     return seen[name]
 
 
-def cure(lab, fault: Fault, finding: dict) -> None:
-    """What it says, where it says. Playbooks are run from the control machine."""
-    place, command = re.fullmatch(r"(?:on (\S+): )?(.*)", finding["next"]).groups()
+def apply_fix(lab, fault: Fault, finding: dict) -> None:
+    """Run the finding's suggested command on the host that it names, or on the control machine if it is a playbook."""
+    address, command = re.fullmatch(r"(?:on (\S+): )?(.*)", finding["next"]).groups()
     by_address = {host["address"]: name for name, host in lab.hosts.items()}
     if command.startswith("bin/holdfast-deploy "):
-        _type(f"{command} {fault.typed}")
-    elif not fault.outside:
-        lab.host(by_address[place] if place else fault.host).check_output(command)
-    if fault.outside:
-        fault.outside(lab)
+        _run_locally(f"{command} {fault.extra_arguments}")
+    elif not fault.external_fix:
+        lab.host(by_address[address] if address else fault.host).check_output(command)
+    if fault.external_fix:
+        fault.external_fix(lab)
 
 
-def _type(command: str) -> None:
+def _run_locally(command: str) -> None:
     done = subprocess.run(["sh", "-c", command], cwd=ROOT, env=USERS_ENVIRONMENT | ANSIBLE, capture_output=True, text=True)
     assert done.returncode == 0, f"{command}\n{done.stdout[-4000:]}{done.stderr[-1000:]}"
 
 
-def well(lab, host_name: str) -> bool:
-    """Nothing that was seen directly is wrong; alerts take a while to end."""
+def is_healthy(lab, host_name: str) -> bool:
+    """Whether `holdfast health` reports none of the faults' codes. Other findings are ignored, because alerts take time to resolve."""
     return not {finding["code"] for finding in health(lab, host_name).values()} & {fault.code for fault in FAULTS}

@@ -15,19 +15,22 @@ from pathlib import Path
 
 from clients import ROOT, wait_until_ready
 
-#: Writes and as many reads a second, on each face.
+#: Writes per second in each mode. Reads run at the same rate.
 RATE = int(os.environ.get("PROBE_REQUESTS", "40")) // 4
-SLOWEST_MS = 500
-#: The weight of all containers together, where no systemd shares the processors out between services and users.
+MAX_P99_MS = 500
+#: The CPU weight of all containers together, on machines where systemd does not manage the cgroups.
 SHARES = Path("/sys/fs/cgroup/cpu/docker/cpu.shares")
 
 
 @contextmanager
 def hosts_first() -> Iterator[None]:
-    """In real life the control machine is another one. Here each of Ansible's processes would weigh as much as all hosts together."""
-    with ExitStack() as afterwards:
+    """Give the hosts CPU priority over Ansible, which in production runs on a separate machine.
+
+    By default each Ansible process would get as much CPU as all hosts together.
+    """
+    with ExitStack() as cleanup:
         if os.access(SHARES, os.W_OK):
-            afterwards.callback(SHARES.write_text, SHARES.read_text())
+            cleanup.callback(SHARES.write_text, SHARES.read_text())
             SHARES.write_text(str(8 * 1024))
         yield
 
@@ -38,10 +41,10 @@ def steady_writeback() -> Iterator[None]:
 
     Setting up a host leaves hundreds of MB of dirty pages. Flushed at once, they delay every node's fsync by up to a request's timeout.
     """
-    over = threading.Event()
+    stopping = threading.Event()
 
     def flush() -> None:
-        while not over.wait(0.25):
+        while not stopping.wait(0.25):
             os.sync()
 
     thread = threading.Thread(target=flush)
@@ -49,38 +52,38 @@ def steady_writeback() -> Iterator[None]:
     try:
         yield
     finally:
-        over.set()
+        stopping.set()
         thread.join()
 
 
 @contextmanager
-def measured(lab, place: Path) -> Iterator[None]:
-    """No request fails meanwhile, and of a hundred 99 are answered within SLOWEST_MS."""
+def measured(lab, directory: Path) -> Iterator[None]:
+    """Run load during the block, and assert that no request fails and that p99 latency stays below MAX_P99_MS."""
     os.sync()
     wait_until_ready(lab)
-    record = place / "probe.jsonl"
+    record = directory / "probe.jsonl"
     holdfast = [sys.executable, "-m", "holdfast", "probe"]
     env = os.environ | {"PYTHONPATH": str(ROOT / "app/src")}
     servers = [f"--resolver={lab.hosts[name]['address']}" for name in lab.watchers]
     given = ["--ca-file", lab.ca_file, "--token-file", lab.data["token_files"]["write"], *servers]
-    how = [f"--rate={RATE}", "--duration=3600", "--realtime"]
+    options = [f"--rate={RATE}", "--duration=3600", "--realtime"]
     targets = [
-        part for face, port in (("cp", 5001), ("ap", 5002)) for part in ("--target", f"{face}/{face}=https://{face}.holdfast.test:{port}")
+        part for mode, port in (("cp", 5001), ("ap", 5002)) for part in ("--target", f"{mode}/{mode}=https://{mode}.holdfast.test:{port}")
     ]
-    client = subprocess.Popen([*holdfast, "run", *targets, *given, "--out", record, *how], env=env, stdout=subprocess.DEVNULL)
+    client = subprocess.Popen([*holdfast, "run", *targets, *given, "--out", record, *options], env=env, stdout=subprocess.DEVNULL)
     try:
         with hosts_first(), steady_writeback():
             yield
     finally:
         client.send_signal(signal.SIGTERM)
         client.wait(timeout=60)
-    said = subprocess.run([*holdfast, "report", record, "--json"], env=env, capture_output=True, text=True, check=True)
-    report = json.loads(said.stdout)
-    seen = {(face, name): one for face, held in report["modes"].items() for name, one in held["operations"].items()}
-    for (face, name), one in seen.items():
-        print(face, name, one["outcomes"], {p: one["latency_ms"][p] for p in ("p50", "p99", "max")})
-    print(f"{report['seconds']:.0f} s, the client stood still for {report['probe']['stalled_seconds']} s")
-    assert sum(one["offered"] for one in seen.values()) > report["seconds"] * RATE, "the control: the client got through"
-    for what, one in seen.items():
+    result = subprocess.run([*holdfast, "report", record, "--json"], env=env, capture_output=True, text=True, check=True)
+    report = json.loads(result.stdout)
+    operations = {(mode, name): one for mode, stats in report["modes"].items() for name, one in stats["operations"].items()}
+    for (mode, name), one in operations.items():
+        print(mode, name, one["outcomes"], {p: one["latency_ms"][p] for p in ("p50", "p99", "max")})
+    print(f"{report['seconds']:.0f} s, the client stalled for {report['probe']['stalled_seconds']} s")
+    assert sum(one["offered"] for one in operations.values()) > report["seconds"] * RATE, "the client sent too few requests"
+    for what, one in operations.items():
         assert one["availability"] == 1.0, (what, one["outcomes"])
-        assert one["latency_ms"]["p99"] < SLOWEST_MS, (what, one["latency_ms"])
+        assert one["latency_ms"]["p99"] < MAX_P99_MS, (what, one["latency_ms"])

@@ -4,7 +4,7 @@ import socket
 
 
 def connects(address: str, port: int, seconds: float = 2.0) -> bool:
-    """From this machine, which is the control machine."""
+    """Whether this machine, the control machine, can connect."""
     try:
         with socket.create_connection((address, port), timeout=seconds):
             return True
@@ -13,5 +13,5 @@ def connects(address: str, port: int, seconds: float = 2.0) -> bool:
 
 
 def connects_from(host, address: str, port: int, prefix: str = "") -> bool:
-    """From a testinfra host. `prefix` goes before the command, such as `ip netns exec x`."""
+    """Whether a testinfra host can connect. `prefix` goes before the command, such as `ip netns exec x`."""
     return host.run(f"{prefix} timeout 2 bash -c '</dev/tcp/{address}/{port}'").rc == 0

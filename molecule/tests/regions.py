@@ -1,4 +1,4 @@
-"""What tests of the two regions need: a runbook's run with its record, its judgement, and what a region says of itself."""
+"""Helpers for tests with two regions: running runbooks, checking their records, and reading a region's status."""
 
 import json
 import subprocess
@@ -16,11 +16,11 @@ REGION = ["holdfast", "region"]
 
 
 def runbook(name: str, *arguments: str, evidence=EVIDENCE, machine=None, **variables) -> tuple[subprocess.CompletedProcess[str], dict]:
-    """Run one, and what its record says. `machine` is another operator's inventory and environment."""
+    """Run a runbook, and return its process and record. `machine` is another operator's inventory and environment."""
     started = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())  # earlier records may arrive from the monitors
     done = play(f"runbooks/{name}.yml", *arguments, variables={"reason": "a test of the lab", **variables}, **machine or {})
-    made = sorted(run for run in evidence.glob(f"*-{name}") if run.name >= started)
-    return done, json.loads((made[-1] / "record.json").read_text()) if made else {}
+    runs = sorted(run for run in evidence.glob(f"*-{name}") if run.name >= started)
+    return done, json.loads((runs[-1] / "record.json").read_text()) if runs else {}
 
 
 def assert_passed(done: subprocess.CompletedProcess[str], record: dict) -> None:
@@ -68,23 +68,23 @@ def region_status(lab, name: str) -> dict:
 
 def health(lab, url: str) -> str:
     """The reason for which an edge is not ready, or `ready`."""
-    answer = lab.client(None).get(f"{url}/health", timeout=5)
-    return "ready" if answer.status_code == 200 else answer.json()["reason"]
+    response = lab.client(None).get(f"{url}/health", timeout=5)
+    return "ready" if response.status_code == 200 else response.json()["reason"]
 
 
-def until(what: str, seconds: float, holds) -> None:
+def until(what: str, seconds: float, condition) -> None:
     end = time.monotonic() + seconds
-    while not holds():
+    while not condition():
         assert time.monotonic() < end, f"not within {seconds} s: {what}"
         time.sleep(0.3)
 
 
-def last_answer(seconds: float, ask, good, pause: float = 0.1):
-    """Ask until the answer is good or the time is up, and return the last answer."""
+def last_answer(seconds: float, fetch, accept, pause: float = 0.1):
+    """Poll `fetch` until `accept` approves its result or the time is up. Returns the last result either way."""
     end = time.monotonic() + seconds
-    while not good(answer := ask()) and time.monotonic() < end:
+    while not accept(result := fetch()) and time.monotonic() < end:
         time.sleep(pause)
-    return answer
+    return result
 
 
 def west(lab, mode: str) -> str:

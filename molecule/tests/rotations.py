@@ -1,4 +1,4 @@
-"""Runs of the rotation's runbooks, with clients at every edge and on both faces all the while."""
+"""Helpers that run or kill runbooks, and keep load on every edge in both modes meanwhile."""
 
 import os
 import signal
@@ -11,7 +11,7 @@ from clients import ROOT, USERS_ENVIRONMENT, Client, play, wait_until_ready
 
 
 def runbook(name: str, **variables: object) -> str:
-    """Run one to its end, and what it said."""
+    """Run a runbook that must succeed, and return its output."""
     started = time.monotonic()
     done = play(f"runbooks/{name}.yml", variables={"reason": "a test of the lab", **variables})
     print(f"{name} {variables}: {time.monotonic() - started:.0f} s")
@@ -20,37 +20,37 @@ def runbook(name: str, **variables: object) -> str:
 
 
 def refused(name: str, **variables: object) -> str:
-    """Run one that is to fail, and what it said."""
+    """Run a runbook that must fail, and return its output."""
     done = play(f"runbooks/{name}.yml", variables={"reason": "a test of the lab", **variables})
     assert done.returncode != 0
     return done.stdout + done.stderr
 
 
 def killed(name: str, at: str, **variables: object) -> None:
-    """Run one and kill it, with all its processes, while the task of that name is at work."""
+    """Start a runbook, and kill its process group during the task named `at`."""
     given = [part for pair in ({"reason": "a test of the lab"} | variables).items() for part in ("-e", "{}='{}'".format(*pair))]
     command = [ROOT / ".venv/bin/ansible-playbook", f"runbooks/{name}.yml", "-i", "inventories/lab", *given]
     kill_at(at, command, cwd=ROOT, env=USERS_ENVIRONMENT)
 
 
 def kill_at(at: str, command: list, **where) -> None:
-    process, said = subprocess.Popen(command, stdout=subprocess.PIPE, text=True, start_new_session=True, **where), ""
+    process, output = subprocess.Popen(command, stdout=subprocess.PIPE, text=True, start_new_session=True, **where), ""
     assert process.stdout
     for line in process.stdout:
-        said = said[-4000:] + line
+        output = output[-4000:] + line
         if line.startswith("TASK [") and at in line:
             time.sleep(1)
             os.killpg(process.pid, signal.SIGKILL)
             process.wait()
             return
-    raise AssertionError(f"the run ended before the task {at!r}: {process.wait()}\n{said}")
+    raise AssertionError(f"the run ended before the task {at!r}: {process.wait()}\n{output}")
 
 
 @contextmanager
 def load(lab, without: str = "", lost: int = 0) -> Iterator[None]:
-    """Clients of every edge and face, but those of a zone that is to fail; each got through many requests.
+    """Run clients against every edge in both modes during the block, except in the zone `without`, which is expected to fail.
 
-    `lost`: how many requests of each may fail, as they are on their way when something breaks.
+    `lost` is how many requests each client may lose, because they were in flight when a fault hit.
     """
     wait_until_ready(lab)
     clients = [Client(lab, edge, mode) for edge in lab.edges if edge["zone"] != without for mode in ("cp", "ap")]
@@ -62,7 +62,7 @@ def load(lab, without: str = "", lost: int = 0) -> Iterator[None]:
         yield
     finally:
         for client in clients:
-            client.over.set()
+            client.stopping.set()
         for client in clients:
             client.join(timeout=30)
     seconds = time.monotonic() - started

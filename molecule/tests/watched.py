@@ -1,4 +1,4 @@
-"""What the monitors say of the lab."""
+"""Queries the lab's Prometheus and Alertmanager."""
 
 import re
 import time
@@ -10,17 +10,19 @@ ACCESS = "/etc/holdfast/monitoring/amtool.yml"
 MONITORS = ("lab-ops1", "lab-dr1")
 
 
-def query(lab, monitor: str, what: str) -> list[str]:
+def query(lab, monitor: str, expression: str) -> list[str]:
     address = lab.hosts[monitor]["address"]
     return (
-        lab.host(monitor).check_output(f"promtool query instant --http.config.file={ACCESS} https://{address}:9090 '{what}'").splitlines()
+        lab.host(monitor)
+        .check_output(f"promtool query instant --http.config.file={ACCESS} https://{address}:9090 '{expression}'")
+        .splitlines()
     )
 
 
-def alerts(lab, monitor: str, *which: str) -> str:
-    """What Alertmanager holds, as amtool shows it."""
+def alerts(lab, monitor: str, *filters: str) -> str:
+    """Alertmanager's current alerts, as amtool prints them."""
     url = f"https://{lab.hosts[monitor]['address']}:9093"
-    return lab.host(monitor).check_output(f"amtool --alertmanager.url={url} --http.config.file={ACCESS} alert query {' '.join(which)}")
+    return lab.host(monitor).check_output(f"amtool --alertmanager.url={url} --http.config.file={ACCESS} alert query {' '.join(filters)}")
 
 
 def fired(lab, since: float) -> dict[str, list[str]]:
@@ -34,10 +36,10 @@ def fired(lab, since: float) -> dict[str, list[str]]:
 
 
 @contextmanager
-def nobody_woken(lab) -> Iterator[None]:
-    """For work after which nothing is wrong: an alert that is raised during it is a false one."""
-    began = time.time()
-    before = fired(lab, began - 60)
+def no_new_alerts(lab) -> Iterator[None]:
+    """Assert that no new alert fires during the block. During routine work, any alert is a false alarm."""
+    started = time.time()
+    before = fired(lab, started - 60)
     yield
-    raised = [series for name, series in fired(lab, began).items() if name not in before]
+    raised = [series for name, series in fired(lab, started).items() if name not in before]
     assert not raised, f"raised: {raised}"

@@ -1,5 +1,5 @@
 ---
-# Any one zone goes away and comes back, seen by clients of the others; a playbook run meets a host that is down.
+# Stops and restarts each zone while clients use the others. Also runs a playbook while a host is down.
 shared_state: true
 scenario:
   test_sequence:

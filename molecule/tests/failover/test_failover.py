@@ -1,4 +1,4 @@
-"""A region without power, its return, and a promotion that nobody fenced: by the shipped runbooks, judged by what a client saw.
+"""Failover after a power loss, failback, and an unfenced promotion, using the real runbooks and measured by a client.
 
 A second operator runs both drills, on a new laptop.
 """
@@ -16,13 +16,13 @@ from measured import hosts_first
 from programs import succeeded
 from regions import REGION, health, measured_drill, region_status, runbook, start_hosts, switch_to, until, west
 
-#: Two processors may do the work of all hosts: a client that asks more often would measure them.
+#: All hosts may share two cores. At higher rates the drill would measure CPU saturation.
 CLIENT = {"drill": True, "drill_writes_per_second": 20, "drill_reads_per_second": 5}
 EAST = (("lab-a1", "db_g1"), ("lab-b1", "db_g2"), ("lab-c1", "db_g3"))
 
 
 @pytest.fixture(scope="module", autouse=True)
-def control_machine_apart():
+def hosts_get_cpu_priority():
     with hosts_first():
         yield
 
@@ -34,7 +34,7 @@ def colleague(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def failed_over(lab, colleague):
-    """The region east loses its power; west has taken over."""
+    """Cut the power to east and fail over to west. Returns the runbook's process and record."""
     wait_until_ready(lab)
     edges = {edge["zone"]: edge for edge in lab.edges}
     lab.client().post(f"{edges['a']['cp']}/write/before", data="the fault", timeout=5).raise_for_status()
@@ -46,19 +46,18 @@ def test_west_takes_over_from_a_region_without_power(lab, failed_over):
     print({phase["title"]: (phase["seconds"], phase["ansible_seconds"]) for phase in record["phases"]})
     assert record["drill"] is True and record["fault"]["kind"] == "power"
     assert [phase["title"] for phase in record["phases"]] == ["Open", "Preflight", "Confirm", "Prepare", "Switch", "Verify", "Close"]
-    assert 0 < record["rto_seconds"] < 120, "the client saw an outage, and its end"
+    assert 0 < record["rto_seconds"] < 120, "the client must see the outage begin and end"
     assert record["loss_window_seconds"] < 5
     assert record["measurement"]["lock_and_counter"]["grants"] > 0
     assert lab.client("read").get(f"{west(lab, 'cp')}/read/before", timeout=5).json()["value"] == "the fault"
 
 
-def test_who_is_on_call_would_have_been_told(failed_over):
-    """Of the region, once; and of nothing that is well."""
+def test_failover_fires_the_region_alert_and_no_unrelated_alerts(failed_over):
     fired = failed_over[1]["facts"]["alerts_fired_after_seconds"]
     assert "RegionUnseen east" in fired, fired
-    of_the_fault = {"RegionUnseen", "HostDown", "ServiceDown", "NoRegionServes", "TargetDown"}
-    of_a_busy_machine = {"SlowRequests", "HighErrorRate", "ErrorBudgetBurns"}
-    assert {alert.split()[0] for alert in fired} <= of_the_fault | of_a_busy_machine, fired
+    fault_alerts = {"RegionUnseen", "HostDown", "ServiceDown", "NoRegionServes", "TargetDown"}
+    load_alerts = {"SlowRequests", "HighErrorRate", "ErrorBudgetBurns"}
+    assert {alert.split()[0] for alert in fired} <= fault_alerts | load_alerts, fired
 
 
 def test_a_stale_checkout_was_only_a_warning(failed_over):
@@ -77,12 +76,12 @@ def test_every_monitor_shows_the_drill(lab, colleague, failed_over):
         assert "<svg" in page and "http://" not in page.replace("http://www.w3.org", "")
 
 
-def test_west_settles_by_itself(lab, failed_over):
+def test_promoted_nodes_become_members_without_intervention(lab, failed_over):
     until("all nodes are members", 60, lambda: {n["state"] for n in region_status(lab, "lab-dr1")["nodes"].values()} == {"member"})
 
 
-def test_returned_region_serves_nobody(lab, failed_over):
-    """East has its power again, its disks hold what they held, and clients still know its addresses."""
+def test_old_region_is_fenced_when_its_power_returns(lab, failed_over):
+    """East comes back with its data intact, and clients still know its addresses."""
     start_hosts(lab)
     reasons: set[str] = set()
 
@@ -91,17 +90,17 @@ def test_returned_region_serves_nobody(lab, failed_over):
         for edge in lab.edges:
             for mode in ("cp", "ap"):
                 try:
-                    said = lab.client().post(f"{edge[mode]}/write/late", data="x", timeout=5)
+                    response = lab.client().post(f"{edge[mode]}/write/late", data="x", timeout=5)
                 except OSError:
                     return False
-                assert said.status_code != 200, f"{edge['zone']} acknowledged a write: {said.text}"
-                reasons.add(said.json()["error"]["code"])
+                assert response.status_code != 200, f"{edge['zone']} acknowledged a write: {response.text}"
+                reasons.add(response.json()["error"]["code"])
         return reasons == {"fenced"}
 
     until("every edge of east says fenced", 90, closed)
 
 
-def test_a_deploy_keeps_west_primary_and_removes_a_replica_too_many(lab, failed_over):
+def test_deploy_keeps_west_primary_and_removes_a_surplus_app_instance(lab, failed_over):
     host = lab.host("lab-dr1")
 
     def containers() -> list[str]:
@@ -118,7 +117,7 @@ def test_a_deploy_keeps_west_primary_and_removes_a_replica_too_many(lab, failed_
     assert health(lab, west(lab, "cp")) == "ready"
 
 
-def test_east_comes_back_without_losing_a_write(lab, colleague, failed_over):
+def test_failback_to_east_loses_no_write(lab, colleague, failed_over):
     lab.client().post(f"{west(lab, 'cp')}/write/meanwhile", data="in west", timeout=5).raise_for_status()
     _, record = measured_drill(lambda: colleague.runbook("dr_failback", to="east", replay="none", **CLIENT), lambda: switch_to(lab, "west"))
     assert record["lost_acked_total"] == 0 and record["rto_seconds"] < 60
@@ -128,13 +127,15 @@ def test_east_comes_back_without_losing_a_write(lab, colleague, failed_over):
     for key, value in (("before", "the fault"), ("meanwhile", "in west")):
         assert lab.client("read").get(f"{lab.edges[-1]['cp']}/read/{key}", timeout=5).json()["value"] == value
     assert {n["role"] for n in region_status(lab, "lab-a1")["peers"].values()} == {"replica"}
-    # West's nodes went on from where they ended. Redis's own ping, every ten seconds, may fall into the switch of one: that one is copied.
-    copied = [lab.host(h).check_output(f"docker exec {n} redis-cli --raw info stats | grep -c ^sync_full:0; true") == "0" for h, n in EAST]
-    assert copied.count(True) <= 1, copied
+    # West's nodes should resync partially. Allow one full resync: Redis's ping, sent every 10 s, can land during a node's switch.
+    full_resyncs = [
+        lab.host(h).check_output(f"docker exec {n} redis-cli --raw info stats | grep -c ^sync_full:0; true") == "0" for h, n in EAST
+    ]
+    assert full_resyncs.count(True) <= 1, full_resyncs
 
 
 @pytest.mark.parametrize(
-    ("variables", "said"),
+    ("variables", "message"),
     [
         pytest.param(
             {"to": "north"},
@@ -146,9 +147,9 @@ def test_east_comes_back_without_losing_a_write(lab, colleague, failed_over):
         ({"to": "west", "confirm": "east"}, "-e confirm=west"),
     ],
 )
-def test_refused_before_anything_changes(lab, variables, said):
+def test_invalid_failover_is_refused_before_any_change(lab, variables, message):
     done, _ = runbook("dr_failover", **variables)
-    assert done.returncode != 0 and said in done.stdout + done.stderr, done.stdout[-3000:]
+    assert done.returncode != 0 and message in done.stdout + done.stderr, done.stdout[-3000:]
     wait_until_ready(lab)
 
 
@@ -160,7 +161,7 @@ def test_check_mode_changes_nothing(lab):
 
 @pytest.fixture(scope="module")
 def probe(lab, tmp_path_factory):
-    """`holdfast probe` with the lab's CA and token, and the file of the run that nobody fenced."""
+    """The probe's log file, a function that runs `holdfast probe` on the lab, and one that counts lost CP writes."""
     file = tmp_path_factory.mktemp("probe") / "probe.jsonl"
     env = {"PYTHONPATH": str(ROOT / "app/src"), "PATH": "/usr/bin:/bin"}
     access = ["--ca-file", lab.ca_file, "--token-file", lab.data["token_files"]["write"]]
@@ -171,15 +172,15 @@ def probe(lab, tmp_path_factory):
 
     def lost(*targets: str) -> int:
         assert command("verify", str(file), *(f"--target={target}" for target in targets)).wait() == 0
-        said = json.loads(command("report", str(file), "--json").communicate()[0])
-        return said["modes"]["cp"]["recovery"]["lost"]
+        report = json.loads(command("report", str(file), "--json").communicate()[0])
+        return report["modes"]["cp"]["recovery"]["lost"]
 
     return file, command, lost
 
 
 @pytest.mark.long
-def test_promotion_without_a_fence_loses_writes_and_the_probe_says_so(lab, probe):
-    """The negative control: nobody closes east, which goes on acknowledging until it learns of the promotion, in seconds."""
+def test_probe_detects_the_writes_lost_by_an_unfenced_promotion(lab, probe):
+    """Negative control: east is not fenced, so it acknowledges writes for the few seconds until it learns of the promotion."""
     wait_until_ready(lab)
     file, command, lost = probe
     targets = [f"--target={edge['zone']}/cp={edge['cp']}" for edge in lab.edges]
@@ -199,8 +200,8 @@ def test_promotion_without_a_fence_loses_writes_and_the_probe_says_so(lab, probe
 
 
 @pytest.mark.long
-def test_what_only_east_held_is_written_back(lab, probe):
-    """East acknowledged writes that west never saw. The way back finds them, stops, and on approval none of them is lost."""
+def test_failback_replays_unreplicated_writes(lab, probe):
+    """The failback finds the writes that never reached west and stops. With replay=safe it recovers all of them."""
     _file, _command, lost = probe
     done, _ = runbook("dr_failback", to="east", confirm="east")
     assert done.returncode != 0 and "replay=safe" in done.stdout, done.stdout[-3000:]

@@ -1,4 +1,4 @@
-"""The host firewall from the network's side: each rule is tried by somebody who is let in and by somebody who is not."""
+"""The host firewalls, tested over the network from both allowed and denied sources."""
 
 import concurrent.futures
 import itertools
@@ -9,12 +9,12 @@ from ports import connects
 from programs import succeeded
 
 HOSTS = "playbooks/hosts.yml"
-#: What listens anywhere in the lab, and where.
+#: The ports that services in the lab listen on.
 EDGE, NODE, REGISTRY, NAMES, INSIDE = (5001, 5002), (6379, 6380, 6381), 5000, 53, (8000, 8404)
 CERTIFICATES, DISTRIBUTORS = 8200, {"lab-ops1", "lab-dr1", "lab-a1"}
 PORTS = (22, NAMES, REGISTRY, CERTIFICATES, *EDGE, *NODE, *INSIDE)
 NAME_SERVERS = {"lab-ops1", "lab-dr1"}
-#: The standby region's one host has a node for each zone of the other.
+#: Redis ports by host. The standby's single host runs one node for each zone of the active region.
 NODES = {"lab-a1": {6379}, "lab-b1": {6379}, "lab-c1": {6379}, "lab-dr1": {6379, 6380, 6381}}
 
 
@@ -23,7 +23,7 @@ def table(lab, name: str) -> str:
 
 
 def may_reach(source: str | None, target: str, port: int) -> bool:
-    """What architecture and inventory promise; ``None`` is the control machine."""
+    """Whether the firewall should allow this connection. A `source` of None is the control machine."""
     if port == CERTIFICATES:
         return source is not None and target in DISTRIBUTORS
     if port == REGISTRY:
@@ -33,8 +33,8 @@ def may_reach(source: str | None, target: str, port: int) -> bool:
     return {22: source is None, NAMES: target in NAME_SERVERS}.get(port, port in EDGE and target in NODES)
 
 
-def seen_from(lab, source: str | None) -> set[tuple[str, int]]:
-    """Every (host, port) that answers ``source``; all are tried at once."""
+def reachable_from(lab, source: str | None) -> set[tuple[str, int]]:
+    """Every (host, port) that accepts a connection from `source`, probed in parallel."""
     tried = [(name, port) for name, port in itertools.product(lab.hosts, PORTS) if name != source]
     if source is None:
         with concurrent.futures.ThreadPoolExecutor(len(tried)) as pool:
@@ -46,25 +46,24 @@ def seen_from(lab, source: str | None) -> set[tuple[str, int]]:
     return {(line.split()[0], int(line.split()[1])) for line in lines}
 
 
-def test_who_reaches_what(lab):
-    """From everybody, to everybody, on every port that something listens on: open is what must be, and nothing else."""
+def test_each_source_reaches_exactly_the_allowed_ports(lab):
     for source in [None, *lab.hosts]:
         wanted = {(name, port) for name, port in itertools.product(lab.hosts, PORTS) if name != source and may_reach(source, name, port)}
-        assert seen_from(lab, source) == wanted, f"from {source or 'the control machine'}"
+        assert reachable_from(lab, source) == wanted, f"from {source or 'the control machine'}"
 
 
-def test_the_look_at_who_reaches_what_notices_an_opening_too_many(lab):
+def test_port_scan_detects_an_extra_open_port(lab):
     zone = lab.serving[0]
     lab.host(zone).check_output("nft insert rule inet holdfast arriving tcp dport 6379 accept")
     try:
-        assert (zone, 6379) in seen_from(lab, "lab-ops1") and (zone, 6379) in seen_from(lab, None)
+        assert (zone, 6379) in reachable_from(lab, "lab-ops1") and (zone, 6379) in reachable_from(lab, None)
     finally:
         lab.host(zone).check_output("systemctl restart holdfast-firewall")
 
 
 @pytest.mark.long
 def test_changing_the_rules_under_load_fails_no_request(lab):
-    """A round in which a node's disk stood still says nothing about the rules, and is made again."""
+    """Failures during a disk stall say nothing about the rules, so such a round is repeated."""
     disks = Disks(lab)
     for _ in range(3):
         disks.watch()
@@ -72,12 +71,12 @@ def test_changing_the_rules_under_load_fails_no_request(lab):
         stalls = disks.stalls() if failed else {}
         if not failed or not stalls:
             break
-        print(f"made again, for a disk stood still: {stalls}; {failed}")
+        print(f"repeating after a disk stall: {stalls}; {failed}")
     assert not failed
 
 
 def change_the_rules_under_load(lab) -> list[str]:
-    """There and back again by the playbook; the requests that failed meanwhile."""
+    """Change the rules and revert them with the playbook. Returns the requests that failed meanwhile."""
     wait_until_ready(lab)
     clients = [Client(lab, edge, mode) for edge in lab.edges for mode in ("cp", "ap")]
     for client in clients:
@@ -86,13 +85,13 @@ def change_the_rules_under_load(lab) -> list[str]:
     zones = [h["address"] for h in lab.hosts.values() if h["region"] == "east"]
     base = [{"name": "edge", "ports": [5001, 5002], "from": ["any"]}, {"name": "node", "ports": [6379], "from": [*zones, "containers"]}]
     try:
-        # Where two cores are hosts, clients and control machine, a host may need longer than ten seconds for a connection.
+        # With hosts, clients and the control machine on two cores, an SSH connection can take over ten seconds.
         succeeded(play(HOSTS, "--tags", "firewall", "--limit", "zones", variables={"firewall_openings": base + more}, ANSIBLE_TIMEOUT="60"))
         assert all("8999" in table(lab, name) for name in lab.serving)
     finally:
         back = play(HOSTS, "--tags", "firewall", "--limit", "zones", ANSIBLE_TIMEOUT="60")
         for client in clients:
-            client.over.set()
+            client.stopping.set()
             client.join(timeout=30)
     assert back.returncode == 0, back.stdout[-3000:]
     assert all("8999" not in table(lab, name) for name in lab.serving)
@@ -101,8 +100,8 @@ def change_the_rules_under_load(lab) -> list[str]:
 
 
 @pytest.mark.long
-def test_rules_hold_when_the_host_is_reached_through_another_one(lab):
-    """The control machine behind a jump host: it gets no TCP connection to the host itself, and the new rules are kept all the same."""
+def test_new_rules_are_kept_when_connecting_through_a_jump_host(lab):
+    """The control machine cannot connect to the host directly, which must not be mistaken for a lockout."""
     name, jump, data = "lab-dr1", lab.hosts["lab-ops1"]["address"], lab.data["ssh"]
     here = f"{lab.hosts[name]['address'].rpartition('.')[0]}.1"
     given = f"-o UserKnownHostsFile={data['known_hosts_file']} -o IdentitiesOnly=yes"

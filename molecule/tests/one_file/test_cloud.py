@@ -22,7 +22,7 @@ from holdfast_cli import paths
 from holdfast_cli.lab import hosts
 from holdfast_cli.lab.inventory import address_prefix
 from measured import hosts_first
-from own_servers import SITE, UNCHANGED, Own, has_nodes, make_hosts
+from own_servers import SITE, UNCHANGED, Deployer, assert_node_count, make_hosts
 from regions import health, until
 
 PLACES = {"lab-a1": "east,a", "lab-b1": "east,b", "lab-c1": "east,c", "lab-dr1": "west,d"}
@@ -50,7 +50,7 @@ WITHOUT_TOKEN = (
 )
 
 
-class Operator(Own):
+class Operator(Deployer):
     def __init__(self, place: Path) -> None:
         super().__init__(place)
         self.deploy, self.address = ROOT / "bin/holdfast-deploy", f"{address_prefix()}.1"
@@ -65,7 +65,7 @@ class Operator(Own):
         return f"https://{self.cloud.public[name]}:{PORTS[mode]}"
 
     def opens_ports(self, first: str = "") -> None:
-        self.cloud.allow(self.types("ports", "-i", "mine"), first)
+        self.cloud.allow(self.run_cli("ports", "-i", "mine"), first)
 
     @contextmanager
     def overrides(self, variables: dict[str, dict[str, str]]):
@@ -83,9 +83,9 @@ class Operator(Own):
         """Output and record of a runbook that passed."""
         command = [self.deploy, "run", runbook, "-i", "mine", "-e", " ".join(["reason='a test of the lab'", *variables])]
         with hosts_first():
-            done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, **self.where)
+            done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, **self.process_options)
         print(done.stdout, done.stderr)
-        record = json.loads(max(self.kept.glob(f"evidence/*-{runbook}/record.json")).read_text())
+        record = json.loads(max(self.state_directory.glob(f"evidence/*-{runbook}/record.json")).read_text())
         assert done.returncode == 0, record.get("reasons")
         return done.stdout + done.stderr, record
 
@@ -112,44 +112,44 @@ def test_the_networks_are_private_and_do_not_hairpin(user):
     assert user.host("lab-b1").run("getent hosts lab-ops1").rc == 0, "Docker's resolver must survive the move"
 
 
-def test_init(user):
+def test_init_accepts_hosts_behind_nat(user):
     cloud = user.cloud
     shutil.rmtree(user.file.parent, ignore_errors=True)
     given = [f"--host={name},{cloud.private[name]},{place},public={cloud.public[name]}" for name, place in PLACES.items()]
     given += ["--between-regions=public", "--user=admin", f"--key={paths.SSH_KEY}", f"--admins={user.address},{cloud.gateway}"]
-    user.types("init", "mine", *given, "--domain=holdfast.test", "--clients=any", "--backups=operations")
-    user.says_that_hosts_are_containers()
+    user.run_cli("init", "mine", *given, "--domain=holdfast.test", "--clients=any", "--backups=operations")
+    user.set_container_variables()
     balancer = {"load_balancer_names": [cloud.public[BALANCER]], "load_balancer_networks": [cloud.subnet]}
-    user.says("network", drills_allowed=True, app_rate_limits="100 per hour", app_audit_pseudonymise=False, **balancer)
+    user.set_variables("network", drills_allowed=True, app_rate_limits="100 per hour", app_audit_pseudonymise=False, **balancer)
 
 
 def test_bad_addresses_and_a_closed_port_are_refused_before_any_change(user):
     cloud = user.cloud
     user.opens_ports()
     with user.overrides({"lab-b1": {"address": cloud.public["lab-b1"]}}):
-        said = user.types(*SITE, fails=True)
-    assert re.search(rf"lab-b1 .*{cloud.public['lab-b1']}.* {cloud.private['lab-b1']} ", said), said
+        output = user.run_cli(*SITE, fails=True)
+    assert re.search(rf"lab-b1 .*{cloud.public['lab-b1']}.* {cloud.private['lab-b1']} ", output), output
     with user.overrides({"lab-b1": {"public_address": cloud.public[OTHER_CLIENT]}}):
-        said = user.types(*SITE, fails=True)
-    assert f"public_address {cloud.public[OTHER_CLIENT]} of lab-b1" in " ".join(said.split()), said
+        output = user.run_cli(*SITE, fails=True)
+    assert f"public_address {cloud.public[OTHER_CLIENT]} of lab-b1" in " ".join(output.split()), output
     user.opens_ports("tcp dport 6380 drop")
-    said = user.types(*SITE, fails=True)
-    assert f"{cloud.public['lab-dr1']}:6380" in said, said
+    output = user.run_cli(*SITE, fails=True)
+    assert f"{cloud.public['lab-dr1']}:6380" in output, output
     assert [name for name in PLACES if user.host(name).file("/etc/holdfast").exists] == []
 
 
-def test_site_with_only_the_printed_ports_open(user):
+def test_site_succeeds_with_only_the_printed_ports_open(user):
     user.opens_ports()
-    said = user.types(*SITE)
-    assert "18 reads ok" in said, said
+    output = user.run_cli(*SITE)
+    assert "18 reads ok" in output, output
     until("the standby has synced", 120, lambda: health(user, user.url("lab-dr1")) == "standby")
-    has_nodes(user, 3)
+    assert_node_count(user, 3)
 
 
 def test_verify_and_health_pass_and_site_is_idempotent(user):
-    assert UNCHANGED.search(user.types("site", "-i", "mine"))
+    assert UNCHANGED.search(user.run_cli("site", "-i", "mine"))
     for command in ("verify", "health"):
-        user.types(command, "-i", "mine")
+        user.run_cli(command, "-i", "mine")
 
 
 def test_both_name_servers_see_every_edge_of_the_active_region(user):
@@ -190,28 +190,28 @@ def test_behind_a_load_balancer_the_service_sees_the_real_client(user, tmp_path)
         balancer.wait()
 
 
-def test_a_rollout(user):
-    user.says("rollout", app_max_value_bytes=500000)
+def test_rollout_reaches_every_host_behind_nat(user):
+    user.set_variables("rollout", app_max_value_bytes=500000)
     user.runs("deploy")
     for name in PLACES:
         assert user.host(name).check_output("docker exec app_cp_1 printenv MAX_VALUE_BYTES") == "500000"
 
 
-def test_the_failover_drill(user):
+def test_failover_drill_passes_behind_nat(user):
     _, record = user.runs("dr_failover", "to=west", "confirm=west", "drill=true", "fault=partition")
     assert record["drill"] and health(user, user.url("lab-dr1")) == "ready"
 
 
-def test_the_failback_drill(user):
+def test_failback_drill_loses_no_write_behind_nat(user):
     _, record = user.runs("dr_failback", "to=east", "confirm=east", "drill=true", "replay=none")
     assert record["drill"] and record["lost_acked_total"] == 0
     wait_until_ready(user)
-    has_nodes(user, 3)
+    assert_node_count(user, 3)
 
 
 @pytest.fixture
 def jump_hosts(user):
-    """The control machine reaches nothing else."""
+    """Route SSH through jump hosts, and block the control machine's direct access to the hosts."""
     cloud, config = user.cloud, user.place / "ssh_config"
     blocks = [
         f"Host {name}\n  HostName {cloud.private[name]}\n  HostKeyAlias {name}\n  ProxyJump admin@{cloud.public[router]}\n"
@@ -226,18 +226,18 @@ def jump_hosts(user):
 
 
 def test_behind_jump_hosts_playbooks_work_or_say_what_they_cannot_verify(user, jump_hosts):
-    said = user.types("site", "-i", "mine")
-    assert said.index("cannot verify") < said.index("Run playbooks/site.yml") and "skipped: no route" in said, said
-    user.types("health", "-i", "mine")
-    said = user.types("verify", "-i", "mine", fails=True)
-    assert " 1 failed" in said and f"cannot reach {user.cloud.public['lab-a1']}" in said, said
+    output = user.run_cli("site", "-i", "mine")
+    assert output.index("cannot verify") < output.index("Run playbooks/site.yml") and "skipped: no route" in output, output
+    user.run_cli("health", "-i", "mine")
+    output = user.run_cli("verify", "-i", "mine", fails=True)
+    assert " 1 failed" in output and f"cannot reach {user.cloud.public['lab-a1']}" in output, output
 
 
 def test_behind_jump_hosts_runbooks_refuse_or_warn_before_they_start(user, jump_hosts):
     for refused in (["deploy"], ["dr_failover", "-e", "to=west confirm=west drill=true fault=partition"]):
-        said = user.types("run", *refused, "-i", "mine", "-e", "reason='a test of the lab'", fails=True)
-        assert "reaches no edge" in " ".join(said.split()), said
-    said, record = user.runs("dr_failback", "to=west", "confirm=west", "replay=none")
-    assert said.index("cannot verify") < said.index("3 Confirm") and record["facts"]["outcome"] == "not verified as a client"
+        output = user.run_cli("run", *refused, "-i", "mine", "-e", "reason='a test of the lab'", fails=True)
+        assert "reaches no edge" in " ".join(output.split()), output
+    output, record = user.runs("dr_failback", "to=west", "confirm=west", "replay=none")
+    assert output.index("cannot verify") < output.index("3 Confirm") and record["facts"]["outcome"] == "not verified as a client"
     user.opens_ports()
     assert health(user, user.url("lab-dr1")) == "ready"

@@ -35,7 +35,7 @@ def installed(tmp_path):
     return tmp_path / "venv/bin"
 
 
-def test_it_deploys_and_fails_over(installed, tmp_path):
+def test_wheel_deploys_and_fails_over_on_the_newest_python(installed, tmp_path):
     assert f"[core {CORE}]" in run(installed / "ansible", "--version")
     run(ROOT / "bin/lab", "down")
     lab = (installed / "holdfast-deploy", "lab")

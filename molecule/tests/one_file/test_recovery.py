@@ -21,7 +21,7 @@ from conftest import PORTS
 from holdfast_cli.deploy import kit_page
 from holdfast_cli.lab.inventory import address_prefix
 from local_servers import free_port
-from own_servers import SITE, UNCHANGED, Own, _have_all, make_hosts
+from own_servers import SITE, UNCHANGED, Deployer, make_hosts, start_all_hosts
 from regions import region_status, until
 from stored import Stored
 
@@ -40,13 +40,13 @@ ROUND_TRIP_SECONDS = 0.09
 NODES = ("db_g1", "db_g2", "db_g3")
 
 
-class Survivor(Own):
+class Survivor(Deployer):
     """Keeps only what outlives the disaster: the kit, and the clients' token and CA certificate."""
 
     def __init__(self) -> None:
         (PLACE / "control").mkdir(parents=True, exist_ok=True)
         super().__init__(PLACE / "control")
-        self.where["env"]["PATH"] += f":{ROOT}/.venv/bin"  # restic
+        self.process_options["env"]["PATH"] += f":{ROOT}/.venv/bin"  # restic
         self.ca_file, self.data["token_files"] = str(PLACE / "ca.pem"), {"write": str(PLACE / "write")}
 
     @property
@@ -61,17 +61,17 @@ class Survivor(Own):
         self.loses_every_host()
         shutil.rmtree(self.place)
         self.home.mkdir(parents=True)
-        _have_all()
+        start_all_hosts()
         public = new_key(self.home / "key")
         for name in self.hosts:
             subprocess.run(["docker", "exec", "-i", name, "tee", "/root/.ssh/authorized_keys"], input=f"{public}\n", text=True, check=True)
-        self.installs()
+        self.install()
 
     def fetches_the_inventory(self) -> None:
-        self.types("fetch-inventory", str(PLACE / "kit.ini"), "mine")
+        self.run_cli("fetch-inventory", str(PLACE / "kit.ini"), "mine")
         for name, machine in MOVED.items():
-            self.edits(re.escape(self.hosts[name]["address"]) + r"\b", self.hosts[machine]["address"])
-        self.edits(r"ansible_ssh_private_key_file: [^}]+", f"ansible_ssh_private_key_file: {self.home}/key")
+            self.edit_inventory(re.escape(self.hosts[name]["address"]) + r"\b", self.hosts[machine]["address"])
+        self.edit_inventory(r"ansible_ssh_private_key_file: [^}]+", f"ansible_ssh_private_key_file: {self.home}/key")
         (self.place / "mine/operators").mkdir(exist_ok=True)
         shutil.copy(self.home / "key.pub", self.place / "mine/operators/survivor.pub")
 
@@ -86,20 +86,20 @@ def recall(name: str):
 
 
 def stored_files() -> dict[Path, int]:
-    """restic names each file by its checksum, and never changes one."""
+    """The sizes of the repository's files. That suffices to compare them: restic names each by its checksum and never changes it."""
     found = (path for path in recall("server").repositories.rglob("*") if path.is_file() and path.parent.name != "locks")
     return {path: path.stat().st_size for path in found if "-restic-temp-" not in path.name}
 
 
 def backed_up_until(user) -> list[float]:
-    """The moment of each active node's last complete upload, by the host's own record."""
+    """The time of each active node's last uploaded backup, according to its host."""
     states = [user.host("lab-dr1").run(f"cat /var/lib/holdfast/backup/{node}.json").stdout for node in NODES]
     return [json.loads(state or "{}").get("moment", 0) for state in states]
 
 
 @pytest.fixture
 def link():
-    """To the SFTP server. Only the tests that measure something delay it."""
+    """A relay to the SFTP server. Tests that measure recovery time add latency to it."""
     server = recall("server")
     server.start()
     try:
@@ -114,46 +114,46 @@ def user(link):
     return Survivor()
 
 
-def test_there_are_empty_servers_and_an_sftp_server():
+def test_set_up_empty_servers_and_an_sftp_server():
     assert (ROOT / ".venv/bin/restic").exists(), "bin/test installs it"
     shutil.rmtree(PLACE, ignore_errors=True)
     PLACE.mkdir(mode=0o700)
     make_hosts()
     remember("server", Sshd(f"{address_prefix()}.1"))
     remember("port", free_port())
-    Survivor().installs()
+    Survivor().install()
 
 
 def test_a_deployment_prints_its_kit_and_moves_to_the_standby(user, link):
     server = recall("server")
-    user.inits()
-    user.adds_standby()
-    user.says("backup", backup_repository=link.url, backup_access=server.let_in(user.home))
-    user.types(*SITE)
-    (PLACE / "kit.ini").write_text(user.types("kit", "-i", "mine"))
-    for kept in (user.kept / "tokens/write", user.place / "mine/pki/ca.pem"):
+    user.init_inventory()
+    user.add_standby()
+    user.set_variables("backup", backup_repository=link.url, backup_access=server.let_in(user.home))
+    user.run_cli(*SITE)
+    (PLACE / "kit.ini").write_text(user.run_cli("kit", "-i", "mine"))
+    for kept in (user.state_directory / "tokens/write", user.place / "mine/pki/ca.pem"):
         shutil.copy(kept, PLACE)
-    user.types("run", "dr_failback", "-i", "mine", "-e", f"{REASON} to=west confirm=west")
+    user.run_cli("run", "dr_failback", "-i", "mine", "-e", f"{REASON} to=west confirm=west")
 
 
 def test_everything_is_destroyed_while_a_client_writes(user):
     """Only the timers take backups."""
     stored, client, acknowledged = Stored(user, "before"), user.client(), []
     stored.write()
-    began = time.time()
+    started = time.time()
 
     def writes_until_backed_up() -> bool:
         for mode in PORTS:
             key = f"stream-{len(acknowledged)}"
             client.post(f"{user.edges[0][mode]}/write/{key}", data=key, timeout=10).raise_for_status()
             acknowledged.append((time.time(), mode, key))
-        return min(backed_up_until(user)) > began + 5
+        return min(backed_up_until(user)) > started + 5
 
     until("every node has uploaded a backup", 600, writes_until_backed_up)
     last = {"epoch": region_status(user, "lab-dr1")["epoch"], "backup": max(backed_up_until(user)), "lost": time.time()}
     user.loses_every_host()
     remember("before", last | {"expected": stored.expected, "acknowledged": acknowledged})
-    _have_all()
+    start_all_hosts()
 
 
 def test_the_repository_gets_three_days_of_earlier_backups():
@@ -168,12 +168,12 @@ def test_bad_input_and_a_plain_site_are_refused(user):
     kit = (PLACE / "kit.ini").read_text()
     for field in ("vault_password", "repository_password"):
         (user.place / "wrong.ini").write_text(re.sub(rf"(?m)^{field} = .*", f"{field} = of another deployment", kit))
-        assert field in user.types("fetch-inventory", "wrong.ini", "mine", fails=True)
+        assert field in user.run_cli("fetch-inventory", "wrong.ini", "mine", fails=True)
     user.fetches_the_inventory()
     empty = ("-e", f"{REASON} confirm=west", "-e", f"backup_repository={recall('server').url}/empty")
-    assert "Nothing was changed" in user.types("run", "recover", "-i", "mine", "--accept-host-keys", *empty, fails=True)
+    assert "Nothing was changed" in user.run_cli("run", "recover", "-i", "mine", "--accept-host-keys", *empty, fails=True)
     assert user.host("lab-b1").run("find /etc/holdfast /opt/holdfast -type f").stdout == ""
-    assert "run recover" in user.types(*SITE, fails=True)
+    assert "run recover" in user.run_cli(*SITE, fails=True)
     assert user.host("lab-b1").check_output("docker ps --all --quiet") == ""
     assert stored_files() == recall("files")
 
@@ -181,10 +181,10 @@ def test_bad_input_and_a_plain_site_are_refused(user):
 def test_the_service_is_recovered_in_time(user, link):
     link.round_trip = ROUND_TRIP_SECONDS
     user.starts_from_nothing()
-    began = time.monotonic()
+    started = time.monotonic()
     user.fetches_the_inventory()
-    print(user.types("run", "recover", "-i", "mine", "--accept-host-keys", "-e", f"{REASON} confirm=west"))
-    print(f"RTO: {(seconds := time.monotonic() - began):.0f} s")
+    print(user.run_cli("run", "recover", "-i", "mine", "--accept-host-keys", "-e", f"{REASON} confirm=west"))
+    print(f"RTO: {(seconds := time.monotonic() - started):.0f} s")
     assert seconds < RTO_SECONDS
 
 
@@ -193,7 +193,7 @@ def test_every_key_of_the_last_backup_is_read_with_the_old_token_and_ca(user):
     stored.expected, stored.sessions = before["expected"], {mode: {} for mode in PORTS}
     assert stored.missing() == []
     read = {key: client.get(f"{user.edges[0][mode]}/read/{key}", timeout=10) for _, mode, key in before["acknowledged"]}
-    assert {answer.status_code for answer in read.values()} <= {200, 404}
+    assert {response.status_code for response in read.values()} <= {200, 404}
     lost = [when for when, _, key in before["acknowledged"] if read[key].json().get("value") != key]
     rpo = before["lost"] - min(lost, default=before["lost"])
     print(f"RPO: {rpo:.0f} s; {len(lost)} of {len(read)} writes of the last minutes were lost")
@@ -203,13 +203,13 @@ def test_every_key_of_the_last_backup_is_read_with_the_old_token_and_ca(user):
     assert [peer["link"] for peer in status["peers"].values()] == ["up"] * 3
 
 
-def test_it_is_an_ordinary_deployment_again_and_no_backup_was_harmed(user):
+def test_recovered_deployment_works_normally_and_old_backups_are_intact(user):
     until("backups have resumed", 600, lambda: min(backed_up_until(user)) > recall("before")["lost"])
     user.host(MOVED["lab-a1"]).check_output("systemctl start holdfast-backup-keep")
     assert recall("files").items() <= stored_files().items()
-    assert "has data" in user.types("run", "recover", "-i", "mine", "-e", f"{REASON} confirm=west", fails=True)
-    assert UNCHANGED.search(user.types("site", "-i", "mine"))
-    assert "PASS  The inventory is backed up off-site" in user.types("verify", "-i", "mine")
+    assert "has data" in user.run_cli("run", "recover", "-i", "mine", "-e", f"{REASON} confirm=west", fails=True)
+    assert UNCHANGED.search(user.run_cli("site", "-i", "mine"))
+    assert "PASS  The inventory is backed up off-site" in user.run_cli("verify", "-i", "mine")
     subprocess.run([ROOT / "bin/lab", "down"], env=USERS_ENVIRONMENT, check=True, capture_output=True)
     for place in (recall("server").place, PLACE):
         shutil.rmtree(place)

@@ -16,7 +16,7 @@ from ansible.parsing.vault import VaultLib, VaultSecret
 from clients import ROOT, wait_until_ready
 from git_clones import clone, commit, git
 from holdfast_cli import paths
-from own_servers import REGION, SITE, UNCHANGED, Own, has_nodes, make_hosts
+from own_servers import REGION, SITE, UNCHANGED, Deployer, assert_node_count, make_hosts
 from regions import health, west
 from stored import Stored
 
@@ -27,16 +27,16 @@ PASSWORD = ".holdfast-vault-password"
 CLONE = "work/kv"
 
 
-def run(operator: Own, runbook: str, variables: str, **options) -> str:
-    return operator.types("run", runbook, "-i", CLONE, "-e", f"reason='a test of the lab' {variables}", **options)
+def run(operator: Deployer, runbook: str, variables: str, **options) -> str:
+    return operator.run_cli("run", runbook, "-i", CLONE, "-e", f"reason='a test of the lab' {variables}", **options)
 
 
-def logs_in_as_root(lab: Own, key) -> bool:
+def logs_in_as_root(lab: Deployer, key) -> bool:
     options = ["-F/dev/null", "-oBatchMode=yes", "-oIdentitiesOnly=yes", f"-oUserKnownHostsFile={paths.KNOWN_HOSTS}", "-i", key]
     return subprocess.run(["ssh", *options, f"root@{lab.hosts['lab-b1']['address']}", "true"]).returncode == 0
 
 
-def served_certificates(lab: Own) -> set[str]:
+def served_certificates(lab: Deployer) -> set[str]:
     return {
         ssl.get_server_certificate((lab.hosts[name]["address"], 5001), timeout=10) for name in ("lab-a1", "lab-b1", "lab-c1", "lab-dr1")
     }
@@ -47,24 +47,24 @@ def anna():
     if not PLACE.exists():
         make_hosts()
     (PLACE / "anna").mkdir(parents=True, exist_ok=True)
-    anna = Own(PLACE / "anna")
+    anna = Deployer(PLACE / "anna")
     if not anna.file.exists():
-        anna.installs()
-        anna.inits()
-        anna.adds_standby()
+        anna.install()
+        anna.init_inventory()
+        anna.add_standby()
         # ssh expands the variable. It would otherwise find the real home directory.
-        anna.says("personal", ansible_ssh_common_args="-o UserKnownHostsFile=${HOME}/known_hosts -o IdentitiesOnly=yes")
+        anna.set_variables("personal", ansible_ssh_common_args="-o UserKnownHostsFile=${HOME}/known_hosts -o IdentitiesOnly=yes")
     return anna
 
 
 @pytest.fixture
 def ben(anna):
-    """On a new laptop for each step."""
+    """The second operator, with a new home directory and clone for each test."""
     shutil.rmtree(PLACE / "ben", ignore_errors=True)
     (PLACE / "ben").mkdir()
-    ben = Own(PLACE / "ben")
+    ben = Deployer(PLACE / "ben")
     ben.deploy = ROOT / "bin/holdfast-deploy"
-    ben.where["env"] |= {"HOLDFAST_SSH_KEY": str(BENS_KEY), "SSH_AUTH_SOCK": "", "SUDO_USER": "ben", "TZ": "Asia/Tokyo"}
+    ben.process_options["env"] |= {"HOLDFAST_SSH_KEY": str(BENS_KEY), "SSH_AUTH_SOCK": "", "SUDO_USER": "ben", "TZ": "Asia/Tokyo"}
     shutil.copy(anna.home / PASSWORD, ben.home)
     umask = os.umask(0o002)
     clone(ORIGIN, ben.place / CLONE)
@@ -73,8 +73,8 @@ def ben(anna):
 
 
 def test_anna_deploys(anna):
-    assert "18 reads ok" in anna.types(*SITE)
-    assert not (anna.kept / "pki").exists()
+    assert "18 reads ok" in anna.run_cli(*SITE)
+    assert not (anna.state_directory / "pki").exists()
 
 
 def test_anna_adds_ben_and_pushes(anna):
@@ -84,12 +84,12 @@ def test_anna_adds_ben_and_pushes(anna):
         assert not logs_in_as_root(anna, BENS_KEY)
     commit(inventory)
     shutil.copy(BENS_KEY.with_suffix(".pub"), inventory / "operators/ben.pub")
-    assert "operators/ben.pub" in anna.types("site", "-i", "mine"), "she is reminded to commit it"
+    assert "operators/ben.pub" in anna.run_cli("site", "-i", "mine"), "she is reminded to commit it"
     assert logs_in_as_root(anna, BENS_KEY)
     commit(inventory)
     shutil.rmtree(ORIGIN, ignore_errors=True)
     clone(inventory, ORIGIN, "--bare")
-    secrets = [token.read_text() for token in (anna.kept / "tokens").iterdir()]
+    secrets = [token.read_text() for token in (anna.state_directory / "tokens").iterdir()]
     committed = git(ORIGIN, "log", "--patch")
     assert not any(secret in committed for secret in secrets) and "ENCRYPTED" in (inventory / "pki/ca.key").read_text()
 
@@ -97,21 +97,21 @@ def test_anna_adds_ben_and_pushes(anna):
 def test_a_wrong_vault_password_is_refused_before_anything_changes(anna, ben):
     (ben.home / PASSWORD).write_text("another team's password\n")
     before = anna.host("lab-dr1").check_output("cat /etc/holdfast/deployed.json")
-    for said in (ben.types("site", "-i", CLONE, fails=True), run(ben, "dr_failover", "to=west confirm=west", fails=True)):
-        assert PASSWORD in said, said
+    for output in (ben.run_cli("site", "-i", CLONE, fails=True), run(ben, "dr_failover", "to=west confirm=west", fails=True)):
+        assert PASSWORD in output, output
     assert anna.host("lab-dr1").check_output("cat /etc/holdfast/deployed.json") == before
     assert {health(anna, edge["cp"]) for edge in anna.edges} == {"ready"}
 
 
-def test_site_changes_nothing(ben):
-    said = ben.types("site", "-i", CLONE)
-    log = "".join(file.read_text() for file in (ben.kept / "log").iterdir())
+def test_site_from_a_fresh_clone_changes_nothing(ben):
+    output = ben.run_cli("site", "-i", CLONE)
+    log = "".join(file.read_text() for file in (ben.state_directory / "log").iterdir())
     changed = [task.partition("\n")[0] for task in log.split("\nTASK ") if "\nchanged: " in task]
-    assert UNCHANGED.search(said) and "18 reads ok" in said, (changed, said)
+    assert UNCHANGED.search(output) and "18 reads ok" in output, (changed, output)
     assert git(ben.place / CLONE, "status", "--porcelain") == ""
 
 
-def test_a_node_is_restored(anna, ben):
+def test_ben_can_restore_a_node(anna, ben):
     stored = Stored(anna, "restored")
     stored.write()
     anna.host("lab-b1").check_output("systemctl start holdfast-backup@db_g2")
@@ -119,27 +119,27 @@ def test_a_node_is_restored(anna, ben):
     assert stored.missing() == []
 
 
-def test_failover(anna, ben):
+def test_ben_can_fail_over(anna, ben):
     anna.client().post(f"{anna.edges[0]['cp']}/write/before", data="the failover", timeout=10).raise_for_status()
     assert "checkout is stale" not in run(ben, "dr_failover", "to=west confirm=west")
     assert anna.client().get(f"{west(anna, 'cp')}/read/before", timeout=10).json()["value"] == "the failover"
 
 
-def test_failback(anna, ben):
+def test_ben_can_fail_back_and_receives_earlier_records(anna, ben):
     run(ben, "dr_failback", f"to={REGION} confirm={REGION} replay=safe")
     wait_until_ready(anna)
-    has_nodes(anna, 3)
-    assert list(ben.kept.glob("evidence/*-restore_node/record.json")), "the record of his previous laptop came from the monitors"
+    assert_node_count(anna, 3)
+    assert list(ben.state_directory.glob("evidence/*-restore_node/record.json")), "the record of his previous laptop came from the monitors"
 
 
 def test_certificates_are_renewed_and_rotated(anna, ben):
     first = served_certificates(anna)
-    ben.types("site", "-i", CLONE, "-e", "pki_certificate_days=120 pki_renew_before_days=100")
+    ben.run_cli("site", "-i", CLONE, "-e", "pki_certificate_days=120 pki_renew_before_days=100")
     second = served_certificates(anna)
     assert not first & second
     run(ben, "rotate_certificates", "renew=leaves confirm=leaves")
     assert not second & served_certificates(anna)
-    wait_until_ready(anna)  # under the CA that Anna made
+    wait_until_ready(anna)  # verifies against Anna's original CA
 
 
 def test_both_monitors_show_bens_runs(anna):
@@ -159,16 +159,16 @@ def test_ben_removes_anna_but_not_himself_and_a_stale_clone_cannot_undo_it(anna,
     inventory, stale = ben.place / CLONE, clone(ORIGIN, ben.place / "stale")
     hosts = ("-i", CLONE, "--tags", "baseline")
     (inventory / "operators/ben.pub").unlink()
-    assert "operators/ben.pub" in ben.types("site", *hosts, fails=True) and logs_in_as_root(anna, BENS_KEY)
+    assert "operators/ben.pub" in ben.run_cli("site", *hosts, fails=True) and logs_in_as_root(anna, BENS_KEY)
     git(inventory, "checkout", "--quiet", "operators")
 
     [annas] = set((inventory / "operators").iterdir()) - {inventory / "operators/ben.pub"}
     annas.unlink()
     commit(inventory)
-    ben.types("site", *hosts)
+    ben.run_cli("site", *hosts)
     git(inventory, "push", "--quiet")
     assert not logs_in_as_root(anna, paths.SSH_KEY)
 
-    assert "accept_stale_checkout" in ben.types("site", "-i", "stale", fails=True) and not logs_in_as_root(anna, paths.SSH_KEY)
+    assert "accept_stale_checkout" in ben.run_cli("site", "-i", "stale", fails=True) and not logs_in_as_root(anna, paths.SSH_KEY)
     git(stale, "pull", "--quiet")
-    ben.types("preflight", "-i", "stale")
+    ben.run_cli("preflight", "-i", "stale")

@@ -30,7 +30,7 @@ from holdfast_cli.lab.inventory import address_prefix
 from holdfast_cli.progress import Report
 from holdfast_client import Client, ConditionFailed
 from local_servers import free_port
-from own_servers import REGION, SERVERS, SITE, UNCHANGED, Own, make_hosts
+from own_servers import REGION, SERVERS, SITE, UNCHANGED, Deployer, make_hosts
 from regions import last_answer, region_status, until
 from watched import fired, query
 
@@ -48,23 +48,23 @@ RTO_SECONDS, REST_SECONDS = 10, 180
 LARGE = bytes(range(256)) * 4096
 
 
-class Operator(Own):
+class Operator(Deployer):
     watchers = (FIRST, SECOND)
 
     def __init__(self) -> None:
         super().__init__(PLACE)
-        self.where["env"]["PATH"] += f":{ROOT}/.venv/bin"  # restic
+        self.process_options["env"]["PATH"] += f":{ROOT}/.venv/bin"  # restic
 
     def url(self, name: str, mode: str = "cp") -> str:
         return f"https://{self.hosts[name]['address']}:{PORTS[mode]}"
 
     def sets_distance(self, one_way_ms: dict[str, int] = ONE_WAY_MS) -> None:
-        """A restarted host has no delay until this runs again."""
+        """Apply the packet delay between the sites. A restarted host has none until this runs again."""
         links = {hosts.Host(name, self.hosts[name]["address"], "", "", True): ms for name, ms in one_way_ms.items()}
         delay.set_links(Report("delay", 1), links)
 
     def last_drill(self) -> Path:
-        return max(self.kept.glob("evidence/*-zone_drill"))
+        return max(self.state_directory.glob("evidence/*-zone_drill"))
 
     def reaches(self, name: str) -> bool:
         with suppress(OSError):
@@ -90,17 +90,17 @@ def clients_of(user, name: str):
             client.start()
         try:
             until("the clients write", 30, lambda: all(client.acknowledged(0) for client in clients))
-            began = time.time()
+            started = time.time()
             yield
             ended = time.time()
             until("the clients write again", 60, lambda: all(client.acknowledged(ended) for client in clients))
-            downtimes = {client.mode: round(client.downtime(began), 1) for client in clients}
+            downtimes = {client.mode: round(client.downtime(started), 1) for client in clients}
         finally:
             for client in clients:
                 client.stopping.set()
                 client.join()
     print(f"Python client of {name}: downtime in s {downtimes}")
-    assert all(2 < seconds < RTO_SECONDS for seconds in downtimes.values()), "with less, it was not connected to the lost site"
+    assert all(2 < seconds < RTO_SECONDS for seconds in downtimes.values()), "under 2 s means that the client was not using the lost site"
     assert clients[0].missing(user, user.hosts[SECOND if name == FIRST else FIRST]["address"], 0) == []
 
 
@@ -123,35 +123,35 @@ def user(outside):
     return operator
 
 
-def test_there_are_empty_servers():
+def test_set_up_empty_servers():
     shutil.rmtree(PLACE, ignore_errors=True)
     PLACE.mkdir(mode=0o700)
     make_hosts()
     (PLACE / "outside").write_bytes(pickle.dumps((Sshd(f"{address_prefix()}.1"), free_port())))
-    Operator().installs()
+    Operator().install()
 
 
 def test_init_writes_the_inventory(user, outside):
     server, pager = outside
     given = [f"--host={name},{user.hosts[name]['address']},{REGION},{zone}" for name, zone in SERVERS.items()]
     given += ["--user=root", f"--key={paths.SSH_KEY}", f"--admins={address_prefix()}.1", "--clients=any"]
-    user.types("init", "mine", *given, "--stretched=80", f"--domain={DOMAIN}", f"--backups={server.url}")
-    user.edits("^    backup_access: .*\n", "")  # in a terminal, site would ask for the key
-    user.says_that_hosts_are_containers()
+    user.run_cli("init", "mine", *given, "--stretched=80", f"--domain={DOMAIN}", f"--backups={server.url}")
+    user.edit_inventory("^    backup_access: .*\n", "")  # in a terminal, site would ask for the key
+    user.set_container_variables()
     receiver = {"name": "critical", "webhook_configs": [{"url": f"{pager.url}/page", "send_resolved": False}]}
-    user.says("outside", backup_access=server.let_in(user.home), monitoring_receivers=[receiver])
-    user.says("drills", drills_allowed=True, drill_power_off_command=" ".join(POWER_OFF), drill_power_on_command="docker start")
+    user.set_variables("outside", backup_access=server.let_in(user.home), monitoring_receivers=[receiver])
+    user.set_variables("drills", drills_allowed=True, drill_power_off_command=" ".join(POWER_OFF), drill_power_on_command="docker start")
 
 
 def test_distant_sites_are_refused(user):
     user.sets_distance(ONE_WAY_MS | {THIRD: 45})
-    output = user.types(*SITE, fails=True)
+    output = user.run_cli(*SITE, fails=True)
     assert re.search(rf"{SECOND} and {THIRD} is 1[23]\d ms", output), output
     assert user.host(THIRD).run("find /etc/holdfast /opt/holdfast -type f").stdout == ""
 
 
 def test_the_sites_are_deployed(user):
-    output = user.types(*SITE)
+    output = user.run_cli(*SITE)
     assert "18 reads ok" in output and "zone_round_trip_ms" not in output, output
 
 
@@ -166,8 +166,8 @@ def test_no_alert_fires_at_rest(user):
     print("Median write in ms, less the client's round trip:", {key: round(1000 * statistics.median(s)) for key, s in seconds.items()})
     assert statistics.median(seconds[THIRD, "cp"]) > 0.06, "the delay is not in effect"
     assert fired(user, began) == {}
-    user.types("health", "-i", "mine")
-    output = user.types("run", "find_slow", "-i", "mine", "-e", REASON)
+    user.run_cli("health", "-i", "mine")
+    output = user.run_cli("run", "find_slow", "-i", "mine", "-e", REASON)
     assert "-e out=" not in output, output
 
 
@@ -190,22 +190,22 @@ def test_the_isolation_ends_without_the_control_machine(user):
     """The next drill takes over the dead run's lock."""
     wait_until_ready(user)
     command = [user.deploy, *drill(THIRD, "drill_outage_seconds=15")]
-    with subprocess.Popen(command, stdin=subprocess.DEVNULL, start_new_session=True, **user.where) as run:
+    with subprocess.Popen(command, stdin=subprocess.DEVNULL, start_new_session=True, **user.process_options) as run:
         until("the site is isolated", 240, lambda: run.poll() is not None or not user.reaches(THIRD))
         assert run.poll() is None
         os.killpg(run.pid, signal.SIGKILL)
     os.kill(int((user.last_drill() / "probe.pid").read_text()), signal.SIGKILL)
-    assert "db_g3" in user.types(*drill(FIRST), fails=True)
+    assert "db_g3" in user.run_cli(*drill(FIRST), fails=True)
     assert json.loads((user.last_drill() / "record.json").read_text())["failed_phase"] == "phase 2 Preflight"
     until("the site is back", 240, lambda: user.reaches(THIRD))
     wait_until_ready(user)
 
 
 @pytest.mark.parametrize(("name", "fault"), [(FIRST, "partition"), (SECOND, "partition"), (THIRD, "power")])
-def test_the_drill_passes(user, name, fault):
+def test_zone_drill_meets_the_rto_and_loses_no_cp_write(user, name, fault):
     wait_until_ready(user)
     with clients_of(user, name):
-        print(user.types(*drill(name, f"fault={fault}")))
+        print(user.run_cli(*drill(name, f"fault={fault}")))
     record = json.loads((user.last_drill() / "record.json").read_text())
     measured = record["measurement"]
     assert record["verdict"] == "passed" and record["rto_seconds"] < RTO_SECONDS
@@ -217,7 +217,7 @@ def test_the_drill_passes(user, name, fault):
 def test_the_drill_counts_for_the_alert_and_the_checklist(user):
     metric = f'holdfast_drill_last_success_timestamp_seconds{{runbook="zone_drill", instance="{SECOND}"}}'
     until("the drill is scraped", 60, lambda: any(query(user, SECOND, metric)))
-    assert "PASS  A failover drill passed" in user.types("verify", "-i", "mine")
+    assert "PASS  A failover drill passed" in user.run_cli("verify", "-i", "mine")
 
 
 def test_paging_dns_and_health_survive_the_first_site(user, outside):
@@ -231,27 +231,27 @@ def test_paging_dns_and_health_survive_the_first_site(user, outside):
     left = {user.hosts[name]["address"] for name in (SECOND, THIRD)}
     server = NameServer.parse(user.hosts[SECOND]["address"])
     assert last_answer(30, lambda: set(ask(server, f"cp.{DOMAIN}")[0]), left.__eq__) == left
-    output = user.types("health", "-i", "mine", fails=True)
+    output = user.run_cli("health", "-i", "mine", fails=True)
     assert FIRST in output and "HTML report" in output, output
     outside[1].wait_for("/page", f"ssh {FIRST} uptime", seconds=480)  # HostDown, after up to one group_interval
 
 
 def test_the_first_host_is_replaced(user):
     images = yaml.safe_load((PLACE / "mine/images.lock.yml").read_text())
-    user.gets_empty(FIRST)
+    user.replace_with_empty_host(FIRST)
     user.sets_distance()
-    user.types("run", "replace_host", "-i", "mine", "-e", f"{REASON} host={FIRST} confirm={FIRST}")
+    user.run_cli("run", "replace_host", "-i", "mine", "-e", f"{REASON} host={FIRST} confirm={FIRST}")
     assert yaml.safe_load((PLACE / "mine/images.lock.yml").read_text()) == images
 
 
-def test_it_is_an_ordinary_deployment_again(user):
+def test_replaced_host_serves_the_old_data_and_site_is_idempotent(user):
     assert [node["state"] for node in region_status(user, FIRST)["nodes"].values()] == ["member"] * 3
     assert user.host(FIRST).check_output(f"docker exec db_g1 redis-cli --raw exists cp:large-{FIRST}") == "1", "before a read repairs it"
     for mode in PORTS:
         url = f"{user.url(FIRST, mode)}/v1/kv/large-{FIRST}"
         until("the new host serves the old value", 60, lambda url=url: user.client().get(url, timeout=30).content == LARGE)
     assert len(ask(NameServer.parse(user.hosts[FIRST]["address"]), f"cp.{DOMAIN}")[0]) == 3
-    assert UNCHANGED.search(user.types("site", "-i", "mine"))
+    assert UNCHANGED.search(user.run_cli("site", "-i", "mine"))
 
 
 def test_the_servers_are_removed(outside):

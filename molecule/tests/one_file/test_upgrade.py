@@ -6,12 +6,12 @@ import subprocess
 import sys
 
 import pytest
-from backed_up import backed_up_moment
+from backed_up import take_restore_point
 from clients import ROOT, USERS_ENVIRONMENT, wait_until_ready
 from holdfast_cli import paths
 from holdfast_cli.lab.inventory import address_prefix
 from measured import measured
-from own_servers import SITE, UNCHANGED, Own, make_hosts
+from own_servers import SITE, UNCHANGED, Deployer, make_hosts
 from programs import succeeded
 from regions import region_status, until
 from stored import Stored
@@ -20,27 +20,27 @@ ZONES = {"lab-a1": "east,a", "lab-b1": "east,b", "lab-c1": "east,c", "lab-dr1": 
 REASON = "reason='a test of the upgrade'"
 
 
-class Checkout(Own):
+class Checkout(Deployer):
     """f06a5c5 ran from a checkout, on an edited copy of its example inventory."""
 
     watchers = ("lab-ops1", "lab-dr1")
 
     def deploys_the_release(self) -> None:
-        self.checkout, self.kept = self.place / "release", self.home / "holdfast-production"
+        self.checkout, self.state_directory = self.place / "release", self.home / "holdfast-production"
         self.checkout.mkdir()
         subprocess.run(["tar", "-xC", self.checkout], input=subprocess.check_output(["git", "archive", "f06a5c5"], cwd=ROOT), check=True)
         self.in_checkout(sys.executable, "-m", "venv", ".venv")
         self.in_checkout(".venv/bin/pip", "install", "--quiet", "--require-hashes", "-r", "requirements.txt")
         self.adapts_the_example()
-        self.says_that_hosts_are_containers(app_rate_limits="unlimited")
-        self.says("undelegated", drill_resolvers=[self.hosts[name]["address"] for name in self.watchers])
+        self.set_container_variables(app_rate_limits="unlimited")
+        self.set_variables("undelegated", drill_resolvers=[self.hosts[name]["address"] for name in self.watchers])
         shutil.copy(paths.KNOWN_HOSTS, self.home / "known_hosts")
         (self.home / ".holdfast-vault-password").write_text("the vault password\n")
         self.plays("secrets")
         self.plays("site", "-e", "rollout_hosts_at_once=100%")
 
     def adapts_the_example(self) -> None:
-        """To the lab's hosts, where one host has all three nodes of the standby."""
+        """Adapt the example inventory to the lab, where one host runs all three standby nodes."""
         prefix = address_prefix()
         edits = {
             r"^ +(- \{zone: [ef],|[ef]1\.west).*\n": "",
@@ -69,7 +69,7 @@ class Checkout(Own):
 
     def in_checkout(self, *command) -> None:
         password = {"ANSIBLE_VAULT_PASSWORD_FILE": str(self.home / ".holdfast-vault-password")}
-        env = self.where["env"] | password | {"PATH": f"{self.checkout}/.venv/bin:{self.where['env']['PATH']}"}
+        env = self.process_options["env"] | password | {"PATH": f"{self.checkout}/.venv/bin:{self.process_options['env']['PATH']}"}
         succeeded(subprocess.run(command, cwd=self.checkout, env=env, stdin=subprocess.DEVNULL, capture_output=True, text=True))
 
     def plays(self, playbook: str, *options: str) -> None:
@@ -80,22 +80,22 @@ class Checkout(Own):
         self.plays("site")
 
 
-class Installed(Own):
+class Installed(Deployer):
     """78c018f was installed with pip, and had `init`."""
 
     def deploys_the_release(self) -> None:
-        self.installs("78c018f")
+        self.install("78c018f")
         given = [f"--host={name},{self.hosts[name]['address']},{zone}" for name, zone in ZONES.items()]
         given += ["--user=admin", f"--key={paths.SSH_KEY}", f"--admins={address_prefix()}.1"]
-        self.types("init", "mine", *given, "--domain=holdfast.test", "--clients=any", "--backups=operations")
-        self.says_that_hosts_are_containers(app_rate_limits="unlimited")
-        self.says("small", app_replicas=1)
-        self.types(*SITE)
+        self.run_cli("init", "mine", *given, "--domain=holdfast.test", "--clients=any", "--backups=operations")
+        self.set_container_variables(app_rate_limits="unlimited")
+        self.set_variables("small", app_replicas=1)
+        self.run_cli(*SITE)
 
     def downgrades(self) -> None:
-        self.installs("78c018f")
-        self.types("hosts", "-i", "mine", "--tags", "docker_engine")
-        self.types(*SITE)
+        self.install("78c018f")
+        self.run_cli("hosts", "-i", "mine", "--tags", "docker_engine")
+        self.run_cli(*SITE)
 
 
 @pytest.fixture(params=[Checkout, Installed], ids=["f06a5c5", "78c018f"])
@@ -103,31 +103,31 @@ def user(request, tmp_path):
     make_hosts()
     own = request.param(tmp_path)
     own.deploys_the_release()
-    own.ca_file, own.data["token_files"]["write"] = str(own.kept / "pki/ca.pem"), str(own.kept / "tokens/write")
+    own.ca_file, own.data["token_files"]["write"] = str(own.state_directory / "pki/ca.pem"), str(own.state_directory / "tokens/write")
     failed_before = request.session.testsfailed
     yield own
     if request.session.testsfailed == failed_before:  # otherwise the hosts stay, for debugging
         subprocess.run([ROOT / "bin/lab", "down"], env=USERS_ENVIRONMENT, check=True, capture_output=True)
 
 
-def test_no_request_fails_and_everything_stored_opens(user, tmp_path):
+def test_upgrade_fails_no_request_and_data_survives_a_downgrade(user, tmp_path):
     wait_until_ready(user)
     before = Stored(user, "before")
     before.write()
-    moment = backed_up_moment(user, ZONES)
+    restore_point = take_restore_point(user, ZONES)
     user.client().post(f"{user.edges[0]['cp']}/write/before-1", data="overwritten by mistake", timeout=10).raise_for_status()
 
-    user.installs()
+    user.install()
     with measured(user, tmp_path):
-        user.types(*SITE)
-    user.types("run", "restore_key", "-i", "mine", "-e", f"{REASON} mode=cp key=before-1 to={moment} write=true confirm=before-1")
+        user.run_cli(*SITE)
+    user.run_cli("run", "restore_key", "-i", "mine", "-e", f"{REASON} mode=cp key=before-1 to={restore_point} write=true confirm=before-1")
     assert before.missing() == []
     after = Stored(user, "after")
     after.write()
     assert after.missing() == []
     until("the standby follows", 120, lambda: {one["link"] for one in region_status(user, "lab-dr1")["nodes"].values()} == {"up"})
-    assert UNCHANGED.search(user.types(*SITE))
-    user.types("health", "-i", "mine")
+    assert UNCHANGED.search(user.run_cli(*SITE))
+    user.run_cli("health", "-i", "mine")
 
     user.downgrades()  # not measured: the releases close an edge's ports while they replace it
     wait_until_ready(user)

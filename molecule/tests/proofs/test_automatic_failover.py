@@ -29,8 +29,8 @@ def arm(lab) -> tuple[str, str]:
     """Returns the active region and the standby."""
     regions = ("east", "west") if region_status(lab, "lab-a1")["serving_epoch"] else ("west", "east")
     end = time.monotonic() + 90
-    while (said := auto(lab, regions[0], "on")).get("state") != "armed":
-        assert time.monotonic() < end, said
+    while (status := auto(lab, regions[0], "on")).get("state") != "armed":
+        assert time.monotonic() < end, status
     return regions
 
 
@@ -43,7 +43,7 @@ def follow(lab, region: str) -> None:
 
 # The direction alternates, so a round needs dr_follow instead of a failback. Each direction gets both faults.
 @pytest.mark.parametrize(("number", "fault"), list(enumerate((["power", "partition", "partition", "power"] * 3)[:DRILLS], 1)))
-def test_timed_drill(lab, number, fault):
+def test_timed_drill_fails_over_within_the_target(lab, number, fault):
     active, standby = arm(lab)
     done, record = runbook("dr_failover", to=standby, drill=True, fault=fault, by="itself")
     assert record, done.stdout[-4000:]
@@ -56,7 +56,7 @@ def test_timed_drill(lab, number, fault):
     assert auto(lab, standby)["state"] == "off"
 
 
-def test_timed_one_way_partition(lab, tmp_path):
+def test_timed_one_way_partition_fails_over_without_losing_writes(lab, tmp_path):
     """The active region accepts connections, but can open none to the standby or the witness."""
     active, standby = arm(lab)
     inside = {name: host["address"] for name, host in lab.hosts.items() if host["region"] == active}
@@ -89,8 +89,8 @@ def no_failover(lab):
     assert region_status(lab, HOST[active])["serving_epoch"] == epoch
 
 
-def test_a_restarted_witness_and_a_flapping_link(lab):
-    # Both of the standby's links at once, so that only the witness's view prevents a failover; then the witness's own.
+def test_witness_restart_and_flapping_link_cause_no_failover(lab):
+    # First stop the witness. Then cut the standby off from east, so that only the witness prevents a failover.
     cut = "nft 'add table inet cut; add chain inet cut in { type filter hook prerouting priority -400; }; add rule inet cut in %s drop'"
     east = ", ".join(lab.hosts[name]["address"] for name in ("lab-a1", "lab-b1", "lab-c1"))
     flap = f"for n in 3 12 3; do {cut % f'ip saddr {{ {east} }}'}; sleep $n; nft delete table inet cut; sleep 5; done"
@@ -99,7 +99,7 @@ def test_a_restarted_witness_and_a_flapping_link(lab):
         lab.host("lab-dr1").check_output(flap)
 
 
-def test_a_lost_zone(lab):
+def test_zone_loss_causes_no_failover(lab):
     with no_failover(lab):
         subprocess.run(["docker", "kill", "lab-b1"], check=True, capture_output=True)
         time.sleep(20)  # the fault's duration: three times the detection time
@@ -107,7 +107,7 @@ def test_a_lost_zone(lab):
         wait_until_ready(lab)
 
 
-def test_a_saturated_machine(lab):
+def test_cpu_saturation_causes_no_failover(lab):
     spin = [sys.executable, "-c", "import time\nend = time.monotonic() + 45\nwhile time.monotonic() < end: pass"]
     with no_failover(lab):
         for process in [subprocess.Popen(spin, cwd=ROOT) for _ in range(4 * os.cpu_count())]:
@@ -123,19 +123,19 @@ def test_a_saturated_machine(lab):
         ("update_hosts", {"confirm": "update", "reboot": True}),
     ],
 )
-def test_maintenance(lab, name, arguments):
+def test_maintenance_runbook_causes_no_failover(lab, name, arguments):
     with no_failover(lab):
         rotations.runbook(name, **arguments)
 
 
 # After the maintenance runbooks, because it leaves a running version that the inventory does not describe.
-def test_a_rollout_without_a_lock(lab):
+def test_rollout_without_the_runbook_lock_causes_no_failover(lab):
     with no_failover(lab), rotations.load(lab):
         done = play("playbooks/zones.yml", "--tags", "app", variables={"app_log_level": "INFO"})
         assert done.returncode == 0, done.stdout[-4000:]
 
 
-def test_a_manual_failover_claims_instead_of_asking_for_accept_unfenced(lab):
+def test_manual_failover_needs_no_accept_unfenced_while_armed(lab):
     assert arm(lab) == ("east", "west")
     lab.host("lab-dr1").check_output("docker stop failover")
     subprocess.run(["docker", "kill", "lab-a1", "lab-b1", "lab-c1"], check=True, capture_output=True)

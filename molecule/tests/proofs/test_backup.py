@@ -1,6 +1,6 @@
-"""Backups leave the hosts, hosts cannot take them back, damage is noticed, and what comes out of the repository is what was there.
+"""Backups are uploaded, hosts cannot delete them, corruption is detected, and restored data matches the original.
 
-The hosts' own credentials are used against them, on the hosts, with restic and with plain requests.
+The append-only tests run on the hosts with their real credentials, using both restic and plain HTTP requests.
 """
 
 import json
@@ -18,12 +18,12 @@ from regions import runbook
 KEEP = "/usr/local/lib/holdfast/holdfast-backup-keep"
 REPOSITORIES = "/srv/holdfast/restic"
 RESTIC = f"restic --repository-file {ACCESS}/repository --password-file {ACCESS}/password --cacert {ACCESS}/ca.pem --retry-lock 2m --quiet"
-#: On the operations host, as the server's user, who owns the files.
+#: Runs restic on the operations host as the backup server's user, who owns the files.
 LOCAL = f"runuser -u restic-rest-server -- restic --no-cache --retry-lock 2m --quiet -r {REPOSITORIES}"
 METRICS = "/var/lib/prometheus/node-exporter"
 
-# On a host with nodes: what its own credentials may do at the server. Prints method, path and status, one request each line.
-ASK = """
+# Runs on a zone host: sends requests to the backup server with the host's credentials, and prints each method, path and status.
+REQUEST_SCRIPT = """
 import base64, re, ssl, sys, urllib.error, urllib.request
 place = open("/etc/holdfast/backup/restic/repository").read()
 user, password, server = re.match(r"rest:https://([^:]+):([^@]+)@([^/]+)/", place).groups()
@@ -48,10 +48,10 @@ for place in sys.argv[1:]:
 """
 
 
-def asked(host, *requests: str, stranger: bool = False) -> dict[str, int]:
+def request_statuses(host, *requests: str, stranger: bool = False) -> dict[str, int]:
     lines = "\\n".join(requests)
-    said = host.check_output(f"printf '{lines}\\n' | python3 -c {shlex.quote(ASK)} {'stranger' if stranger else ''}")
-    return {line.rsplit(" ", 1)[0]: int(line.rsplit(" ", 1)[1]) for line in said.splitlines()}
+    output = host.check_output(f"printf '{lines}\\n' | python3 -c {shlex.quote(REQUEST_SCRIPT)} {'stranger' if stranger else ''}")
+    return {line.rsplit(" ", 1)[0]: int(line.rsplit(" ", 1)[1]) for line in output.splitlines()}
 
 
 def as_server(ops, command: str) -> str:
@@ -79,20 +79,20 @@ def test_a_second_run_changes_nothing_and_check_mode_works(backed_up):
         assert not re.search(r"changed=[1-9]", again.stdout), again.stdout[-4000:]
 
 
-def test_without_being_wanted_nothing_is_touched(lab):
+def test_playbook_does_nothing_when_backups_are_disabled(lab):
     done = play("playbooks/backup.yml", variables={"backup_wanted": False})
     assert done.returncode == 0 and not re.search(r"(ok|changed)=[1-9]", done.stdout), done.stdout[-2000:]
 
 
-def test_every_node_is_in_the_repository_and_its_metrics_say_when(lab, ops, backed_up):
+def test_every_node_has_a_backup_and_a_recent_success_metric(lab, ops, backed_up):
     expected = {(name, node) for name in with_nodes(lab) for node in nodes(lab.host(name))}
-    held = [json.loads(line) for line in ops.check_output(f"{KEEP} list").splitlines()]
-    assert {(one["host"], one["node"]) for one in held} == expected and len(expected) == 6
+    listed = [json.loads(line) for line in ops.check_output(f"{KEEP} list").splitlines()]
+    assert {(one["host"], one["node"]) for one in listed} == expected and len(expected) == 6
     for name, node in expected:
-        told = lab.host(name).check_output(f"cat {METRICS}/holdfast_backup_{node}.prom")
-        newest = re.search(rf'^holdfast_backup_last_success_timestamp_seconds{{node="{node}"}} (\d+)$', told, re.M)
-        assert newest and time.time() - int(newest[1]) < 600, told
-        assert f'holdfast_backup_last_run_success{{node="{node}"}} 1' in told
+        metrics = lab.host(name).check_output(f"cat {METRICS}/holdfast_backup_{node}.prom")
+        newest = re.search(rf'^holdfast_backup_last_success_timestamp_seconds{{node="{node}"}} (\d+)$', metrics, re.M)
+        assert newest and time.time() - int(newest[1]) < 600, metrics
+        assert f'holdfast_backup_last_run_success{{node="{node}"}} 1' in metrics
 
 
 def test_the_timer_makes_backups_by_itself(lab, ops, backed_up):
@@ -108,21 +108,21 @@ def test_a_host_can_neither_delete_nor_overwrite(lab, ops, backed_up):
     host, before = lab.host("lab-a1"), snapshots(ops, "lab-a1")
     pack = ops.check_output(f"cd {REPOSITORIES}/lab-a1/data && ls -d */* | head -1").split("/")[1]
     own = [f"lab-a1/data/{pack}", "lab-a1/config", f"lab-a1/snapshots/{before[0]}"]
-    seen = asked(
+    statuses = request_statuses(
         host, *[f"{method} {path}" for path in own for method in ("DELETE", "POST", "GET")], "GET lab-b1/config", "DELETE lab-b1/config"
     )
-    assert {status for request, status in seen.items() if request.startswith(("DELETE", "POST"))} <= {401, 403}, seen
-    assert all(seen[f"GET {path}"] == 200 for path in own), "the control: what it may, it can"
-    assert seen["GET lab-b1/config"] == 401
-    assert set(asked(host, f"GET {own[0]}", stranger=True).values()) == {401}
+    assert {status for request, status in statuses.items() if request.startswith(("DELETE", "POST"))} <= {401, 403}, statuses
+    assert all(statuses[f"GET {path}"] == 200 for path in own), "control: the host must be able to read its own repository"
+    assert statuses["GET lab-b1/config"] == 401
+    assert set(request_statuses(host, f"GET {own[0]}", stranger=True).values()) == {401}
     host.run(f"{RESTIC} forget --keep-last 1 --prune")
     host.run(f"{RESTIC} forget {before[0]}")
     assert set(snapshots(ops, "lab-a1")) >= set(before)
     ops.check_output(as_server(ops, "lab-a1 check --read-data"))
 
 
-def test_nobody_else_reaches_the_server(lab, ops, backed_up):
-    """The firewall lets hosts with nodes in; this machine is none of them."""
+def test_firewall_blocks_the_backup_server_for_other_machines(lab, ops, backed_up):
+    """Only hosts with Redis nodes are allowed, and this machine has none."""
     with pytest.raises(OSError, match=r"timed out|Timeout"):
         lab.client(None).get(f"https://{lab.hosts['lab-ops1']['address']}:8100/", timeout=3)
 
@@ -140,7 +140,7 @@ def test_a_flipped_bit_in_the_repository_is_noticed(ops, backed_up):
         ops.check_output(f"rm -rf {copy}")
 
 
-def test_every_node_comes_back_from_the_repository(lab, ops, backed_up):
+def test_restore_drill_verifies_every_node(lab, ops, backed_up):
     done, record = runbook("restore_drill")
     assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-4000:]
     assert record["operator_name"] and record["operator_key"] in ops.check_output("journalctl --unit ssh --grep Accepted")
@@ -148,9 +148,9 @@ def test_every_node_comes_back_from_the_repository(lab, ops, backed_up):
     assert len(restored) == 6 and all(one["event"] == "RESTORE_VERIFIED" for one in restored.values())
     for node in (("lab-a1", "db_g1"), ("lab-b1", "db_g2"), ("lab-c1", "db_g3")):
         assert restored[node]["compared"] >= 100 and len(restored[node]["load_seconds"]) == 3, restored[node]
-    told = ops.check_output(f"cat {METRICS}/holdfast_backup_server.prom")
-    assert 'holdfast_backup_verified_restore_last_run_success{host="lab-a1",node="db_g1"} 1' in told
-    assert ops.run("test -e /srv/holdfast/restore_drill").rc != 0, "nothing is left of it"
+    metrics = ops.check_output(f"cat {METRICS}/holdfast_backup_server.prom")
+    assert 'holdfast_backup_verified_restore_last_run_success{host="lab-a1",node="db_g1"} 1' in metrics
+    assert ops.run("test -e /srv/holdfast/restore_drill").rc != 0, "the drill left files behind"
 
 
 def test_a_scheduled_restore_test_reaches_the_report(ops, backed_up, tmp_path):
@@ -160,7 +160,7 @@ def test_a_scheduled_restore_test_reaches_the_report(ops, backed_up, tmp_path):
     assert len(json.loads((tmp_path / "evidence" / run["run"] / "record.json").read_text())["facts"]["restores"]) == 6
 
 
-def test_the_audit_log_of_every_host_comes_back_from_the_archive(lab, ops, backed_up):
+def test_audit_log_of_every_host_can_be_restored_from_the_archive(lab, ops, backed_up):
     for name in lab.hosts:
         lab.host(name).check_output("systemctl start holdfast-logs-archive")
     today = ops.check_output("date --utc +%F")
@@ -172,8 +172,8 @@ def test_the_audit_log_of_every_host_comes_back_from_the_archive(lab, ops, backe
         ops.check_output("rm -r /run/archived")
 
 
-def test_the_checklist_sees_that_backups_are_recent_and_proven(backed_up):
-    """As it sees that there are none in a lab without them: molecule/tests/serving/test_verify.py."""
+def test_checklist_passes_for_recent_and_tested_backups(backed_up):
+    """See serving/test_verify.py for the checklist on a lab that may have no backups yet."""
     done = play("playbooks/verify.yml")
     verdicts = {item["item"]: item for item in json.loads((ROOT / ".lab/evidence/verify.json").read_text())["items"]}
     for item in ("Backups are made and recent", "A restore was proven within a week", "Open ports are the declared ones"):
@@ -181,22 +181,22 @@ def test_the_checklist_sees_that_backups_are_recent_and_proven(backed_up):
 
 
 @pytest.mark.parametrize(
-    ("arguments", "said", "verdict"),
+    ("arguments", "message", "verdict"),
     [
         ({"host": "nobody"}, "There is no backup of node all of host nobody", "failed"),
-        ({"to": "yesterday"}, "-e to='yesterday'", None),  # no moment at all: there was no run
+        ({"to": "yesterday"}, "-e to='yesterday'", None),  # an invalid time is refused before a record exists
         ({"to": "2020-01-01T00:00:00Z", "host": "lab-a1"}, "is before the first", "failed"),
         ({"to": "2090-01-01T00:00:00Z", "host": "lab-a1"}, "is after the newest backup", "failed"),
     ],
 )
-def test_what_cannot_be_restored_is_refused(backed_up, arguments, said, verdict):
+def test_restore_drill_refuses_an_unknown_host_or_unavailable_time(backed_up, arguments, message, verdict):
     done, record = runbook("restore_drill", **arguments)
-    assert done.returncode != 0 and said in " ".join(done.stdout.split()), done.stdout[-3000:]
+    assert done.returncode != 0 and message in " ".join(done.stdout.split()), done.stdout[-3000:]
     assert record.get("verdict") == verdict
 
 
-def test_a_copy_whose_files_are_not_what_was_backed_up_fails_the_drill(lab, ops, backed_up):
-    """A host lays in a copy with a flipped bit in each file. The control is the drill without it, afterwards."""
+def test_corrupted_backup_fails_the_restore_drill(lab, ops, backed_up):
+    """A host uploads a snapshot with a flipped bit in each file. As a control, the drill passes once that snapshot is removed."""
     host, place, store = lab.host("lab-a1"), f"/srv/holdfast/doctored-{uuid.uuid4()}/db_g1", "/srv/holdfast/backup/db_g1"
     before = snapshots(ops, "lab-a1")
     host.check_output("systemctl stop holdfast-backup@db_g1.timer")
@@ -216,11 +216,11 @@ def test_a_copy_whose_files_are_not_what_was_backed_up_fails_the_drill(lab, ops,
     assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-3000:]
 
 
-def test_retention_on_the_server_leaves_what_is_young_and_the_hosts_can_go_on(lab, ops, backed_up):
+def test_pruning_keeps_recent_snapshots_and_backups_continue(lab, ops, backed_up):
     before = snapshots(ops, "lab-a1")
     ops.check_output("systemctl start holdfast-backup-keep")
     assert set(snapshots(ops, "lab-a1")) >= set(before)
-    told = ops.check_output(f"cat {METRICS}/holdfast_backup_server.prom")
-    assert 'holdfast_backup_check_last_success_timestamp_seconds{host="lab-a1"}' in told
+    metrics = ops.check_output(f"cat {METRICS}/holdfast_backup_server.prom")
+    assert 'holdfast_backup_check_last_success_timestamp_seconds{host="lab-a1"}' in metrics
     lab.host("lab-a1").check_output("systemctl start holdfast-backup@db_g1")
     assert len(snapshots(ops, "lab-a1")) > len(before)

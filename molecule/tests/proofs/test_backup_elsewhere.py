@@ -1,4 +1,4 @@
-"""Copies go to an SSH server and into a bucket outside the lab, are looked after there and come back."""
+"""Backups to an SFTP server and an S3 bucket outside the lab: upload, maintenance and restore."""
 
 import json
 import re
@@ -24,7 +24,7 @@ def backed_up(lab):
 
 @pytest.fixture(scope="module", params=KINDS)
 def elsewhere(request, lab, backed_up, tmp_path_factory):
-    """The hosts copy to such a server, each with a key of its own, and have made a backup of every node there."""
+    """Point backups at an external server, with separate credentials per host, and back up every node to it."""
     gateway = re.sub(r"\.\d+$", ".1", lab.hosts["lab-ops1"]["address"])
     with served(request.param, gateway) as server:
         access = {name: server.let_in(tmp_path_factory.mktemp(name)) for name in [*with_nodes(lab), "lab-ops1"]}
@@ -40,29 +40,29 @@ def elsewhere(request, lab, backed_up, tmp_path_factory):
 def test_every_node_is_in_the_repository_and_a_second_run_changes_nothing(lab, elsewhere):
     server, variables = elsewhere
     expected = {(name, node) for name in with_nodes(lab) for node in nodes(lab.host(name))}
-    held = [json.loads(line) for line in lab.host("lab-ops1").check_output(f"{KEEP} list").splitlines()]
-    assert {(one["host"], one["node"]) for one in held} == expected and len(expected) == 6
+    listed = [json.loads(line) for line in lab.host("lab-ops1").check_output(f"{KEEP} list").splitlines()]
+    assert {(one["host"], one["node"]) for one in listed} == expected and len(expected) == 6
     assert sorted(path.name for path in server.repositories.iterdir()) == ["_inventory", *sorted(lab.hosts)]
     assert [path.name for path in (server.repositories / "lab-ops1").iterdir()] == ["logs"], "it has an audit log, but no node"
     again = play("playbooks/backup.yml", variables=variables)
     assert again.returncode == 0 and not re.search(r"changed=[1-9]", again.stdout), again.stdout[-4000:]
 
 
-def test_the_operations_host_looks_after_it(lab, elsewhere):
+def test_operations_host_checks_the_external_repository(lab, elsewhere):
     ops = lab.host("lab-ops1")
     ops.check_output("systemctl start holdfast-backup-keep")
-    told = ops.check_output(f"cat {METRICS}/holdfast_backup_server.prom")
+    metrics = ops.check_output(f"cat {METRICS}/holdfast_backup_server.prom")
     for name in with_nodes(lab):
-        assert f'holdfast_backup_check_last_success_timestamp_seconds{{host="{name}"}}' in told
+        assert f'holdfast_backup_check_last_success_timestamp_seconds{{host="{name}"}}' in metrics
 
 
-def test_every_node_comes_back_from_it_in_a_drill(lab, elsewhere):
+def test_restore_drill_verifies_every_node_from_the_external_repository(lab, elsewhere):
     done, record = runbook("restore_drill")
     assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-4000:]
     assert [one["event"] for one in record["facts"]["restores"]] == ["RESTORE_VERIFIED"] * 6
 
 
-def test_a_node_is_restored_from_it(lab, elsewhere):
+def test_node_is_restored_from_the_external_repository(lab, elsewhere):
     host = lab.host("lab-a1")
     before = int(host.check_output("docker exec db_g1 redis-cli dbsize"))
     try:
@@ -75,8 +75,8 @@ def test_a_node_is_restored_from_it(lab, elsewhere):
         host.check_output("rm -rf /srv/holdfast/redis/db_g1.before-*")
 
 
-def test_a_server_that_is_gone_is_named(lab, elsewhere):
-    """The control of the others: nothing came from anywhere else."""
+def test_restore_drill_fails_when_the_server_is_down(lab, elsewhere):
+    """Negative control: shows that the other tests really restored from this server."""
     server, _variables = elsewhere
     server.stop()
     try:

@@ -11,7 +11,7 @@ from programs import succeeded
 from regions import EVIDENCE, last_answer
 from watched import query
 
-#: The checklist's names, on the lab. Health exits with 3 for warnings, such as DrillOverdue.
+#: Substitutions that adapt the checklist's commands to the lab. Health exits with 3 for warnings, such as DrillOverdue.
 ON_THE_LAB = {
     "holdfast-deploy ": "bin/holdfast-deploy ",
     "-i prod": "-i inventories/lab",
@@ -24,7 +24,7 @@ RECEIVER = "sleep 1800 | openssl s_server -quiet -accept 127.0.0.1:16514 -cert /
 
 
 def sections(page: str) -> dict[str, str]:
-    """By the last word of their headings."""
+    """A page's sections, keyed by the last word of their headings."""
     return {text.splitlines()[0].split()[-1].lower(): text for text in (ROOT / "docs" / page).read_text().split("\n## ")[1:]}
 
 
@@ -62,7 +62,7 @@ def ready(lab):
 
 
 @pytest.mark.parametrize("section", [name for name in CHECKLIST if name not in ("verification", "audit")])
-def test_commands(lab, section):
+def test_checklist_commands_succeed(lab, section):
     succeeded(follow(lab, section))
 
 
@@ -107,7 +107,7 @@ def test_forwarding_alerts_catches_up_and_can_be_removed(lab, tmp_path):
 
 
 @pytest.mark.parametrize("name", EXERCISES)
-def test_exercise(lab, name):
+def test_exercise_raises_its_alert_and_the_fix_resolves_it(lab, name):
     fault, fix = scripts(EXERCISES[name])
     alert = 'alertstate="firing", alertname="{}"'.format(re.search(r"\(alerts/(\w+)", EXERCISES[name])[1])
     wait_for_alert(lab, alert, False)

@@ -2,17 +2,17 @@
 
 from clients import play
 from rotations import load
-from watched import nobody_woken
+from watched import no_new_alerts
 
 
-def test_a_deploy_is_noticed_by_nobody(lab):
+def test_deploy_fails_no_request_and_raises_no_alert(lab):
     instances = "docker ps --filter name=^app_ --format '{{.ID}}' | sort"
     before = {name: set(lab.host(name).check_output(instances).split()) for name in lab.serving}
     try:
-        with load(lab), nobody_woken(lab):
+        with load(lab), no_new_alerts(lab):
             done = play("playbooks/site.yml", "--tags", "app", variables={"app_log_level": "INFO"})
             assert done.returncode == 0, done.stdout[-4000:]
         for name, old in before.items():
-            assert not old & set(lab.host(name).check_output(instances).split()), f"the control: {name} was to get new instances"
+            assert not old & set(lab.host(name).check_output(instances).split()), f"the instances on {name} were not replaced"
     finally:
         assert play("playbooks/site.yml", "--tags", "app").returncode == 0

@@ -1,4 +1,4 @@
-"""A zone's edge is replaced by another container while clients write and read through it: none is refused."""
+"""Replacing a zone's edge container under load must not fail any request."""
 
 import pytest
 from clients import play
@@ -8,31 +8,31 @@ CREATED = "docker inspect --format '{{.Created}}' edge"
 ONE_EDGE = ("playbooks/zones.yml", "--tags", "edge", "--limit", "lab-a1")
 
 
-def test_an_edge_is_replaced_and_nobody_is_refused(lab):
+def test_replacing_an_edge_fails_no_request(lab):
     before = {name: lab.host(name).check_output(CREATED) for name in lab.serving}
     try:
         with load(lab):
             done = play("playbooks/site.yml", "--tags", "edge", variables={"edge_memory_limit": "300M"})
             assert done.returncode == 0, done.stdout[-4000:]
         for name, old in before.items():
-            assert lab.host(name).check_output(CREATED) != old, f"the control: {name} was to get a new edge"
+            assert lab.host(name).check_output(CREATED) != old, f"the edge on {name} was not replaced"
     finally:
         assert play("playbooks/site.yml", "--tags", "edge").returncode == 0
 
 
 @pytest.mark.parametrize("cause", ["Docker failed to start", "failed its health check"])
-def test_one_that_does_not_start_leaves_the_old_one_alone(lab, cause):
-    """With less memory than it reserves, and with an image that is no edge."""
+def test_old_edge_keeps_serving_if_the_new_one_fails_to_start(lab, cause):
+    """The new edge gets either a memory limit below its reservation, or the wrong image."""
     host, client, url = lab.host("lab-a1"), lab.client(), f"{lab.edges[0]['cp']}/read/nothing"
     no_edge = host.check_output("docker inspect --format '{{.Config.Image}}' app_cp_1")
     wrong = {"edge_memory_limit": "6M"} if cause.startswith("Docker") else {"edge_image": no_edge}
     before = host.check_output(CREATED)
     try:
-        for _ in range(2):  # the second run finds the Compose file written, as after one that was killed
+        for _ in range(2):  # the second run finds the Compose file already written, as after a killed run
             done = play(*ONE_EDGE, variables=wrong)
             assert done.returncode != 0 and cause in done.stdout and "still running" in done.stdout, done.stdout[-4000:]
             assert client.get(url, timeout=5).status_code == 404
-        assert host.check_output("docker ps -aq --filter name=edge_stand_in") == "", "it is removed"
+        assert host.check_output("docker ps -aq --filter name=edge_stand_in") == "", "the temporary edge was not removed"
     finally:
         assert play(*ONE_EDGE).returncode == 0
     assert host.check_output(CREATED) == before

@@ -1,10 +1,10 @@
-"""From the fault to its alert and its cure: what on-call does, as it does it."""
+"""The on-call workflow for each fault: its alert fires, the suggested fix is applied, and the alert resolves."""
 
 import time
 
 import pytest
 from clients import wait_until_ready
-from faults import FAULTS, cure, found, well
+from faults import FAULTS, apply_fix, is_healthy, wait_for_finding
 from regions import until
 from rotations import load
 from watched import MONITORS, query
@@ -13,8 +13,8 @@ CRITICAL = 'ALERTS{alertstate="firing", severity="critical"}'
 
 
 @pytest.mark.parametrize("fault", [fault for fault in FAULTS if fault.alert or not fault.short], ids=lambda fault: fault.name)
-def test_the_alert_comes_the_cure_cures_and_the_alert_ends(lab, fault):
-    """Of a fault without an alert, the cure only."""
+def test_fault_raises_its_alert_and_the_suggested_fix_resolves_it(lab, fault):
+    """For a fault without an alert, only the fix is tested."""
 
     def fires() -> bool:
         return bool(fault.alert and query(lab, MONITORS[0], f'ALERTS{{alertname="{fault.alert}", alertstate="firing"}}'))
@@ -23,24 +23,24 @@ def test_the_alert_comes_the_cure_cures_and_the_alert_ends(lab, fault):
     until("no such alert", 300, lambda: not fires())
     try:
         with load(lab, fault.zone, lost=2):
-            began = time.monotonic()
+            started = time.monotonic()
             fault.inject(lab)
             until(fault.alert, 300, lambda: fires() or not fault.alert)
             alerted = time.monotonic()
-            woken = query(lab, MONITORS[0], CRITICAL)
-            assert bool(woken) == fault.wakes, woken
-            cure(lab, fault, found(lab, fault))
-            until("nothing is wrong", 120, lambda: well(lab, fault.host))
-            cured = time.monotonic()
+            paged = query(lab, MONITORS[0], CRITICAL)
+            assert bool(paged) == fault.pages, paged
+            apply_fix(lab, fault, wait_for_finding(lab, fault))
+            until("nothing is wrong", 120, lambda: is_healthy(lab, fault.host))
+            fixed = time.monotonic()
     finally:
-        if fault.after:
-            fault.after(lab)
+        if fault.cleanup:
+            fault.cleanup(lab)
     until("the alert ends", 300, lambda: not fires())
     ended = time.monotonic()
-    print(f"{fault.name}: alert after {alerted - began:.0f} s, cured {cured - alerted:.0f} s later, ended after {ended - cured:.0f} s")
+    print(f"{fault.name}: alert after {alerted - started:.0f} s, fixed {fixed - alerted:.0f} s later, ended after {ended - fixed:.0f} s")
 
 
-def test_control_without_a_fault_nothing_fires(lab):
+def test_no_alert_fires_without_a_fault(lab):
     wait_until_ready(lab)
     names = "|".join(sorted({fault.alert for fault in FAULTS if fault.alert}))
     end = time.monotonic() + 120

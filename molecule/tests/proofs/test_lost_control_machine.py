@@ -15,7 +15,7 @@ from regions import assert_passed, region_status, runbook, set_delay, until
 
 HOST = {"east": "lab-a1", "west": "lab-dr1"}
 GUARD = "docker exec db_g1 redis-cli --raw -r -1 -i 0.05 hget holdfast:guard"
-#: Each command, on a host of the new region, ends when the switchover has come that far.
+#: Each command runs on a host of the new region, and exits when the switchover reaches that stage.
 STAGES = {
     "fenced": f"grep -qx fenced < <(timeout 300 {GUARD} state 2>&1)",
     "first worker created": "grep -q . < <(timeout 300 docker events --filter container=switchover --filter event=create 2>&1)",
@@ -47,14 +47,14 @@ def assert_served_without_loss(lab, applications, since):
 
 
 @pytest.mark.parametrize("run", range(2))
-def test_an_undisturbed_switchover(lab, applications, run):
+def test_uninterrupted_switchover_loses_no_write(lab, applications, run):
     since, to = time.time(), active_and_standby(lab)[1]
     assert_passed(*runbook("dr_failback", to=to, drill=True, drill_writes_per_second=20, drill_reads_per_second=5))
     print(f"RESULT undisturbed, to {to}:", assert_served_without_loss(lab, applications, since))
 
 
 @pytest.mark.parametrize("stage", STAGES)
-def test_one_region_serves_and_health_says_how_to_finish(lab, applications, stage):
+def test_killed_switchover_leaves_one_region_serving_and_can_be_finished(lab, applications, stage):
     since, (old, new) = time.time(), active_and_standby(lab)
     host, environment = lab.host(HOST[new]), USERS_ENVIRONMENT | ANSIBLE
     command = ["ansible-playbook", "runbooks/dr_failback.yml", "-e", json.dumps({"to": new, "confirm": new, "reason": "a lost laptop"})]

@@ -1,4 +1,4 @@
-"""The monitors on the lab's hosts: they read everything, nobody else does, and an alert reaches both."""
+"""The lab's monitors: they scrape every target, other clients cannot, and alerts reach both."""
 
 import json
 import shlex
@@ -8,8 +8,8 @@ from clients import ROOT, play, wait_until_ready
 from regions import last_answer
 from watched import MONITORS, alerts, query
 
-#: On a host: a line for each (certificate, address, port, path), its status and what was told.
-ASK = """
+#: Runs on a host: requests each (client certificate, address, port, path), and prints a line with the status and body.
+SCRAPE_SCRIPT = """
 import http.client, json, ssl, sys
 for who, address, port, path in json.loads(sys.argv[1]):
     own = f"/etc/holdfast/tls/{who}/"
@@ -23,8 +23,8 @@ for who, address, port, path in json.loads(sys.argv[1]):
     except OSError as why:
         print(json.dumps([0, str(why)]))
 """
-#: By the beginning of a container's name, a metric that only it has.
-SHOWN = {"app_": "circuit_breaker_state", "edge": "haproxy_backend_active_servers", "db_": "redis_up 1"}
+#: Container name prefix -> a metric that only that kind of container exports.
+EXPECTED_METRICS = {"app_": "circuit_breaker_state", "edge": "haproxy_backend_active_servers", "db_": "redis_up 1"}
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -32,16 +32,18 @@ def monitored(lab):
     wait_until_ready(lab)
 
 
-def ask(lab, name, wanted):
-    asked = json.dumps([[who, lab.hosts[host]["address"], port, path] for who, host, port, path in wanted])
-    lines = lab.host(name).check_output(f"python3 -c {shlex.quote(ASK)} {shlex.quote(asked)}").splitlines()
+def scrape(lab, name, wanted):
+    targets = json.dumps([[who, lab.hosts[host]["address"], port, path] for who, host, port, path in wanted])
+    lines = lab.host(name).check_output(f"python3 -c {shlex.quote(SCRAPE_SCRIPT)} {shlex.quote(targets)}").splitlines()
     return {(host, path): tuple(json.loads(line)) for (_who, host, _port, path), line in zip(wanted, lines, strict=True)}
 
 
 @pytest.mark.parametrize("monitor", MONITORS)
 def test_a_monitor_reads_every_host_and_every_container(lab, monitor):
-    told = ask(lab, monitor, [("monitoring", host, 9100, "/metrics") for host in lab.hosts])
-    assert {host for (host, _), (status, text) in told.items() if status == 200 and "node_systemd_unit_state" in text} == set(lab.hosts)
+    responses = scrape(lab, monitor, [("monitoring", host, 9100, "/metrics") for host in lab.hosts])
+    assert {host for (host, _), (status, text) in responses.items() if status == 200 and "node_systemd_unit_state" in text} == set(
+        lab.hosts
+    )
 
     running = {
         host: lab.host(host).check_output("docker ps --format '{{.Names}}'").split() for host in lab.hosts if lab.hosts[host]["zone"]
@@ -50,37 +52,37 @@ def test_a_monitor_reads_every_host_and_every_container(lab, monitor):
         (host, f"/{name}/metrics", metric)
         for host, names in running.items()
         for name in names
-        for start, metric in SHOWN.items()
+        for start, metric in EXPECTED_METRICS.items()
         if name.startswith(start)
     ]
     assert len(wanted) == 22 + 4 + 6, running  # instances of the service, edges, nodes
-    told = ask(lab, monitor, [("monitoring", host, 9101, path) for host, path, _ in wanted])
-    wrong = {(host, path): told[host, path] for host, path, metric in wanted if metric not in told[host, path][1]}
+    responses = scrape(lab, monitor, [("monitoring", host, 9101, path) for host, path, _ in wanted])
+    wrong = {(host, path): responses[host, path] for host, path, metric in wanted if metric not in responses[host, path][1]}
     assert not wrong, str(wrong)[:2000]
 
 
-def test_no_other_certificate_reads_them(lab):
+def test_exporters_reject_other_client_certificates(lab):
     zone = lab.serving[0]
-    told = ask(lab, "lab-ops1", [("registry", zone, 9101, "/app_cp_1/metrics")])
-    assert [status for status, _ in told.values()] == [403]
+    responses = scrape(lab, "lab-ops1", [("registry", zone, 9101, "/app_cp_1/metrics")])
+    assert [status for status, _ in responses.values()] == [403]
 
 
 @pytest.mark.parametrize("monitor", MONITORS)
-def test_a_monitor_sees_everything(lab, monitor):
-    """Also what was scraped a minute after the start: certificates."""
+def test_every_scrape_target_is_up(lab, monitor):
+    """This includes the certificate probes, which are first scraped a minute after startup."""
     seen = last_answer(150, lambda: (len(query(lab, monitor, "count by (job) (up)")), query(lab, monitor, "up == 0")), (9, []).__eq__, 1)
     assert seen == (9, [])
 
 
-def test_an_alert_is_known_to_both(lab):
+def test_both_alertmanagers_are_clustered_and_have_the_watchdog_alert(lab):
     for monitor in MONITORS:
         assert last_answer(60, lambda monitor=monitor: "Watchdog" in alerts(lab, monitor, "alertname=Watchdog"), bool, 1)
         members = f'count(alertmanager_cluster_members{{instance="{monitor}"}} == 2)'
         assert last_answer(60, lambda monitor=monitor, members=members: len(query(lab, monitor, members)), lambda count: count == 1, 1) == 1
 
 
-def test_the_checklist_asks_the_monitors(lab):
-    """The lab tells nobody."""
+def test_checklist_reports_scraping_and_missing_receivers(lab):
+    """The lab has no alert receivers and no heartbeat URL."""
     play("playbooks/verify.yml")
     items = {item["item"]: item for item in json.loads((ROOT / ".lab/evidence/verify.json").read_text())["items"]}
     assert items["Prometheus scrapes every instance"]["verdict"] == "PASS", items["Prometheus scrapes every instance"]

@@ -1,4 +1,4 @@
-"""A region that is cut off, and not without power, is closed over SSH, serves nobody and comes back; then a name server refuses."""
+"""A partitioned region is fenced over SSH, serves no clients, and fails back after a name server first refuses the change."""
 
 import json
 import re
@@ -18,7 +18,7 @@ REFUSED = "someone has changed DNS since"
 
 @pytest.fixture(scope="module")
 def cut_off(lab):
-    """The region east reaches nobody but who administers it; west has taken over."""
+    """Partition east from everything but SSH from the admin network, and fail over to west."""
     wait_until_ready(lab)
     lab.client().post(f"{lab.edges[0]['cp']}/write/parted", data="before", timeout=5).raise_for_status()
     return measured_drill(lambda: runbook("dr_failover", to="west", drill=True, fault="partition"), lambda: switch_to(lab, "east"))
@@ -42,9 +42,9 @@ def test_the_recorded_time_of_the_fault_is_when_writes_stopped(cut_off):
     assert -1 < (stopped - datetime.fromisoformat(record["fault"]["at"])).total_seconds() < 5
 
 
-def test_the_region_that_is_cut_off_is_closed(lab, cut_off):
+def test_partitioned_region_is_fenced_and_its_edges_are_stopped(lab, cut_off):
     for name, node in EAST.items():
-        host = lab.host(name)  # over SSH, which stays
+        host = lab.host(name)  # SSH still works
         assert host.check_output(f"docker exec {node} redis-cli --raw hget holdfast:guard state") == "fenced"
         assert "edge" not in host.check_output("docker ps --format '{{.Names}}'")
         host.check_output("nft list table inet holdfast_isolation")
@@ -54,31 +54,31 @@ def test_the_region_that_is_cut_off_is_closed(lab, cut_off):
 
 @pytest.fixture(scope="module")
 def refused(lab, cut_off):
-    """The way back, refused by one name server, in whose state stands somebody else's move; and what that server held before."""
+    """Attempt a failback while one name server stores a higher epoch. Returns (process, record, that server's previous state)."""
     server = lab.host("lab-ops1")
-    held = json.loads(server.check_output(f"cat {STATE}"))
+    state = json.loads(server.check_output(f"cat {STATE}"))
     server.check_output(f"""echo '{json.dumps({"region": "west", "epoch": 1000})}' > {STATE}""")
-    return *runbook("dr_failback", to="east", confirm="east", replay="none"), held
+    return *runbook("dr_failback", to="east", confirm="east", replay="none"), state
 
 
 def test_a_name_server_that_would_refuse_stops_the_failback_in_preflight(lab, refused):
-    done, record, held = refused
-    said = " ".join(done.stdout.split())
-    assert done.returncode != 0 and REFUSED in said, done.stdout[-4000:]
+    done, record, state = refused
+    output = " ".join(done.stdout.split())
+    assert done.returncode != 0 and REFUSED in output, done.stdout[-4000:]
     assert record["verdict"] == "failed" and record["phases"][-1]["title"] == "Preflight"
     for name in NAME_SERVERS:
-        assert f"{lab.hosts[name]['address']} region west, epoch {held['epoch']}" in said, said[-3000:]
+        assert f"{lab.hosts[name]['address']} region west, epoch {state['epoch']}" in output, output[-3000:]
     assert health(lab, west(lab, "cp")) == "ready"
 
 
-def test_the_cure_that_was_named_brings_east_back(lab, refused):
-    said = " ".join(refused[0].stdout.split())
-    [number] = set(re.findall(r"-e dns_failover_epoch=(\d+)", said))
-    assert number == "1001" and "run playbooks/names.yml" in said, said[-3000:]
-    # The state was written by hand and not served; from here on the server answers it, as after a real move.
+def test_failback_succeeds_with_the_suggested_dns_epoch(lab, refused):
+    output = " ".join(refused[0].stdout.split())
+    [number] = set(re.findall(r"-e dns_failover_epoch=(\d+)", output))
+    assert number == "1001" and "run playbooks/names.yml" in output, output[-3000:]
+    # The fixture only edited the state file. Make the server serve it, as it would after a real DNS change.
     succeeded(play("playbooks/names.yml", "--limit", "lab-ops1"))
     succeeded(play("playbooks/names.yml"))
-    # As it is printed: text, no number.
+    # Pass the epoch as a string, exactly as the suggested command does.
     done, record = runbook("dr_failback", "-e", f"dns_failover_epoch={number}", to="east", confirm="east", replay="none")
     assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-4000:]
     wait_until_ready(lab)
@@ -87,13 +87,13 @@ def test_the_cure_that_was_named_brings_east_back(lab, refused):
         assert lab.host(name).run("nft list table inet holdfast_isolation").rc != 0
 
 
-def test_the_names_come_back_to_the_epoch_of_the_region(lab, refused):
-    """As the role's README says; otherwise every later move would need the argument."""
+def test_dns_epoch_can_be_reset_to_the_regions_epoch(lab, refused):
+    """Follows the role's README. Without the reset, every later failover would need dns_failover_epoch."""
     epoch = region_status(lab, "lab-a1")["epoch"]
     for name in NAME_SERVERS:
         lab.host(name).check_output("systemctl stop gdnsd")
     for name in NAME_SERVERS:
         lab.host(name).check_output(f"""echo '{json.dumps({"region": "east", "epoch": epoch})}' > {STATE}""")
     succeeded(play("playbooks/names.yml"))
-    held = [json.loads(lab.host(name).check_output(f"cat {STATE}")) for name in NAME_SERVERS]
-    assert held == [{"region": "east", "epoch": epoch}] * 2
+    state = [json.loads(lab.host(name).check_output(f"cat {STATE}")) for name in NAME_SERVERS]
+    assert state == [{"region": "east", "epoch": epoch}] * 2

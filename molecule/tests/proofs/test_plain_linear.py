@@ -1,4 +1,4 @@
-"""The playbooks over Ansible's own strategy, for those who do without mitogen: on one zone and the operations host, as it is slower."""
+"""Runs site.yml without Mitogen. That is slower, so it covers only one zone and the operations host."""
 
 import re
 

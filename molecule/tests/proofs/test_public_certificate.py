@@ -29,7 +29,7 @@ def deploy(variables: dict) -> str:
 
 @pytest.fixture(scope="module")
 def pebble(lab, tmp_path_factory) -> Iterator[tuple[str, dict]]:
-    """Its root certificate, and the variables that select it."""
+    """Start pebble. Yields its root certificate, and the variables that make the lab use it."""
     place, authority = tmp_path_factory.mktemp("pebble"), Authority("ACME server")
     name_server = lab.hosts["lab-ops1"]["address"]
     address = name_server.rpartition(".")[0] + ".1"
@@ -45,14 +45,14 @@ def pebble(lab, tmp_path_factory) -> Iterator[tuple[str, dict]]:
             own = "".join(path.read_text() for path in ROOT.glob(".lab/extra_ca.pem"))
             (place / "extra.pem").write_text(root.decode() + pem(authority.certificate) + own)
             variables = {"acme_directory_url": f"https://{address}:{PORT}/dir", "acme_accepts_terms": True}
-            lab.host("lab-ops1").check_output("rm -rf /var/lib/holdfast-acme /etc/holdfast/acme")  # of an earlier pebble
+            lab.host("lab-ops1").check_output("rm -rf /var/lib/holdfast-acme /etc/holdfast/acme")  # state from an earlier pebble
             yield root.decode(), variables | {"extra_ca_certificates": str(place / "extra.pem")}
         finally:
             process.terminate()
 
 
 def trusting(lab, root: str) -> list[str]:
-    """The zones whose edge a client accepts that has only this root."""
+    """The zones whose edge certificate verifies against this root alone."""
     zones = []
     for name in (name for name, host in lab.hosts.items() if host["zone"]):
         try:
@@ -80,13 +80,13 @@ def test_clients_need_no_private_ca(lab, pebble):
     until("it is monitored", 120, lambda: len(query(lab, "lab-dr1", 'probe_ssl_earliest_cert_expiry{certificate="acme"}')) == 4)
 
 
-def test_runbooks_trust_it_and_a_rotation_keeps_it(lab, pebble):
+def test_runbooks_trust_the_acme_certificate_and_rotation_keeps_it(lab, pebble):
     root, variables = pebble
     runbook("rotate_certificates", renew="leaves", confirm="leaves", **variables)
     assert trusting(lab, root) == list("abcd")
 
 
-def test_it_can_be_turned_off(lab, pebble):
+def test_disabling_acme_restores_the_private_certificate(lab, pebble):
     deploy({})
     wait_until_ready(lab)
     assert trusting(lab, pebble[0]) == [] and trusting(lab, Path(lab.ca_file).read_text()) == list("abcd")

@@ -1,4 +1,4 @@
-"""A zone's host leaves, an empty one takes its place by one command, and clients notice neither."""
+"""replace_host.yml drains a host and sets up its empty replacement, without failing a request."""
 
 import subprocess
 import time
@@ -14,7 +14,7 @@ HOST, NODE, OTHER = "lab-b1", "db_g2", "lab-a1"
 
 
 def replace(lab, host: str = HOST, **given: object) -> str:
-    """Run it to its end, and what it said."""
+    """Run replace_host.yml, assert that it passed, and return its output."""
     started = time.monotonic()
     done, record = runbook("replace_host", host=host, confirm=host, **given)
     print(f"replace_host.yml of {host}: {time.monotonic() - started:.0f} s")
@@ -23,20 +23,20 @@ def replace(lab, host: str = HOST, **given: object) -> str:
 
 
 def empty(host: str) -> None:
-    """The machine is gone with its disk, and another one stands at its place."""
+    """Destroy the host with its disk, and start an empty one at the same address."""
     subprocess.run(["docker", "rm", "--force", "--volumes", host], check=True, capture_output=True)
     subprocess.run([ROOT / "bin/lab", "create"], check=True, capture_output=True)
 
 
 @pytest.fixture
 def key(lab) -> str:
-    """Of a value that was there before."""
+    """A key that was written before the replacement."""
     name = f"replace-{uuid.uuid4()}"
     assert lab.client().post(f"{lab.edges[0]['cp']}/write/{name}", data="kept", timeout=10).status_code == 200
     return name
 
 
-def test_a_host_is_exchanged_and_no_request_fails(lab, tmp_path, key):
+def test_replacing_a_zone_host_fails_no_request(lab, tmp_path, key):
     with measured(lab, tmp_path):
         assert "is drained" in replace(lab)
         assert lab.host(HOST).check_output("docker ps --quiet --filter name=^app_ --filter name=^db_ --filter name=^edge$") == ""
@@ -50,8 +50,7 @@ def test_a_host_is_exchanged_and_no_request_fails(lab, tmp_path, key):
     assert lab.host(HOST).run("test -e /etc/holdfast/upkeep").rc == 1
 
 
-def test_the_last_majority_is_not_touched(lab):
-    """With another zone down, this one's host stays as it is."""
+def test_replacement_is_refused_if_it_would_lose_the_quorum(lab):
     subprocess.run(["docker", "stop", "lab-c1"], check=True, capture_output=True)
     try:
         done, record = runbook("replace_host", host=HOST, confirm=HOST)
@@ -63,21 +62,21 @@ def test_the_last_majority_is_not_touched(lab):
         wait_until_ready(lab)
 
 
-def test_the_standby_is_lost_with_its_disk_and_follows_again(lab, tmp_path, key):
+def test_replaced_standby_host_replicates_again(lab, tmp_path, key):
     empty("lab-dr1")
     with measured(lab, tmp_path):
         replace(lab, "lab-dr1")
     assert {(one["role"], one["link"]) for one in region_status(lab, OTHER)["peers"].values()} == {("replica", "up")}
-    held = [lab.host("lab-dr1").check_output(f"docker exec db_g{number} redis-cli --raw hget cp:{key} v") for number in (1, 2, 3)]
-    assert held.count("kept") >= 2
+    values = [lab.host("lab-dr1").check_output(f"docker exec db_g{number} redis-cli --raw hget cp:{key} v") for number in (1, 2, 3)]
+    assert values.count("kept") >= 2
 
 
-def test_the_host_for_operations_is_lost_and_the_same_images_go_on(lab, tmp_path):
+def test_replaced_operations_host_serves_the_same_images(lab, tmp_path):
     lock = ROOT / ".lab/images.lock.yml"
     before = yaml.safe_load(lock.read_text())
     empty("lab-ops1")
     with measured(lab, tmp_path):
         replace(lab, "lab-ops1")
-    assert yaml.safe_load(lock.read_text()) == before, "nothing was built anew, so nothing had to restart"
+    assert yaml.safe_load(lock.read_text()) == before, "images were rebuilt, which would restart the service"
     for image in ("app", "edge", "redis_node"):
         lab.host(OTHER).check_output(f"docker pull {before[image]}")

@@ -1,6 +1,6 @@
-"""The lab's active region goes back to one moment by runbooks/restore_region.yml, and forth again; keys come back by restore_key.yml.
+"""Point-in-time restores on the lab: of the active region (restore_region.yml, with undo) and of single keys (restore_key.yml).
 
-Clients are asked through every edge; what the standby region holds is read from its nodes.
+The active region is read through every edge, and the standby directly from its nodes.
 """
 
 import json
@@ -18,34 +18,34 @@ DATA = "/srv/holdfast/redis"
 EAST = ["lab-a1", "lab-b1", "lab-c1"]
 
 
-def shown(moment: float) -> str:
-    return datetime.fromtimestamp(int(moment), UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+def iso_time(timestamp: float) -> str:
+    return datetime.fromtimestamp(int(timestamp), UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
 def write(lab, key: str, value: str) -> dict[str, str]:
-    """On both faces; the versions."""
+    """Write the key in both modes, and return the versions by mode."""
     client, versions = lab.client(), {}
     for mode in ("cp", "ap"):
-        said = client.post(f"{lab.edges[0][mode]}/write/{key}", data=value, timeout=10)
-        assert said.status_code == 200, said.text
-        versions[mode] = said.json()["version"]
+        response = client.post(f"{lab.edges[0][mode]}/write/{key}", data=value, timeout=10)
+        assert response.status_code == 200, response.text
+        versions[mode] = response.json()["version"]
     return versions
 
 
 def read(lab, key: str) -> set[str]:
-    """What every edge answers for it on both faces: one answer, if all are of one mind."""
+    """The distinct values or error codes that the edges return in both modes; a single one if they all agree."""
     client = lab.client()
-    told = set()
+    values = set()
     for edge in lab.edges:
         for mode in ("cp", "ap"):
-            said = client.get(f"{edge[mode]}/read/{key}", timeout=10).json()
-            told.add(said.get("value") or said["error"]["code"])
-    return told
+            response = client.get(f"{edge[mode]}/read/{key}", timeout=10).json()
+            values.add(response.get("value") or response["error"]["code"])
+    return values
 
 
 @pytest.fixture(scope="module")
-def moments(lab):
-    """(first key's name, a moment between two writes of it). Every node was backed up before and after."""
+def restore_point(lab):
+    """Yields a key and a time between two writes of it. Every node has a backup from before and after that time."""
     write_and_back_up(lab)
     key = f"restored-{uuid.uuid4()}"
     write(lab, key, "first")
@@ -57,22 +57,22 @@ def moments(lab):
     write(lab, f"{key}-new", "second")
     until("every edge has it", 30, lambda: read(lab, key) == {"second"} and read(lab, f"{key}-new") == {"second"})
     back_up(lab, EAST)
-    yield key, shown(between)
+    yield key, iso_time(between)
     for name in EAST:
         lab.host(name).check_output(f"rm -rf {DATA}/*.before-*")
 
 
-def everything(lab) -> dict[str, str]:
-    """What must not change when a run is refused: the data directories, the containers' starts and the guards."""
+def region_state(lab) -> dict[str, str]:
+    """State that a refused run must not change: data directories, container start times and guards."""
     since = "docker ps --quiet | xargs docker inspect --format '{{.Name}} {{.State.StartedAt}}' | sort"
-    said = {name: lab.host(name).check_output(f"ls -A {DATA} /etc/holdfast/restored 2> /dev/null; {since}") for name in EAST}
+    hosts = {name: lab.host(name).check_output(f"ls -A {DATA} /etc/holdfast/restored 2> /dev/null; {since}") for name in EAST}
     status = region_status(lab, "lab-a1")["nodes"]
     guards = {n: {k: node.get(k) for k in ("state", "region_epoch", "membership_epoch", "incarnation")} for n, node in status.items()}
-    return said | {"guards": json.dumps(guards)}
+    return hosts | {"guards": json.dumps(guards)}
 
 
 @pytest.mark.parametrize(
-    ("arguments", "said"),
+    ("arguments", "message"),
     [
         ({"to": "yesterday"}, "-e to='yesterday'"),
         ({"to": "newest"}, "-e to='newest'"),
@@ -83,33 +83,33 @@ def everything(lab) -> dict[str, str]:
         ({"to": "2020-01-01T00:00:00Z", "restore_from": "repository"}, "is before the first"),
     ],
 )
-def test_what_cannot_be_done_is_refused_and_nothing_changed(lab, moments, arguments, said):
-    before = everything(lab)
+def test_invalid_restore_is_refused_before_any_change(lab, restore_point, arguments, message):
+    before = region_state(lab)
     done, record = runbook("restore_region", confirm="east", **arguments)
-    assert done.returncode != 0 and said in " ".join(done.stdout.split()), done.stdout[-3000:]
-    assert record.get("verdict", "failed") == "failed" and everything(lab) == before  # a wrong argument is refused before a record exists
+    assert done.returncode != 0 and message in " ".join(done.stdout.split()), done.stdout[-3000:]
+    assert record.get("verdict", "failed") == "failed" and region_state(lab) == before  # a wrong argument is refused before a record exists
 
 
-def test_the_preview_says_what_would_be_lost_and_another_name_stops_it(lab, moments):
-    key, to = moments
+def test_plan_shows_the_data_loss_and_a_wrong_confirmation_aborts(lab, restore_point):
+    key, to = restore_point
     before = region_status(lab, "lab-a1")["nodes"]
     done, _ = runbook("restore_region", to=to, confirm="west")
-    told = " ".join(done.stdout.split())
-    assert done.returncode != 0 and "'west' is not 'east'" in told, told[-3000:]
-    assert "db_g1 CP: " in told and "db_g3 AP: " in told and "newest write undone" in told
+    output = " ".join(done.stdout.split())
+    assert done.returncode != 0 and "'west' is not 'east'" in output, output[-3000:]
+    assert "db_g1 CP: " in output and "db_g3 AP: " in output and "newest write undone" in output
     assert region_status(lab, "lab-a1")["nodes"]["db_g1"]["incarnation"] == before["db_g1"]["incarnation"]
     assert read(lab, key) == {"second"}
 
 
-def test_check_mode_changes_nothing(lab, moments):
-    before = everything(lab)
-    done, _ = runbook("restore_region", "--check", to=moments[1])
+def test_check_mode_changes_nothing(lab, restore_point):
+    before = region_state(lab)
+    done, _ = runbook("restore_region", "--check", to=restore_point[1])
     assert done.returncode == 0, done.stdout[-4000:]
-    assert everything(lab) == before
+    assert region_state(lab) == before
 
 
-def test_keys_are_shown_and_written_back_by_ordinary_writes(lab, moments):
-    key, to = moments
+def test_keys_are_shown_and_written_back_by_ordinary_writes(lab, restore_point):
+    key, to = restore_point
     done, record = runbook("restore_key", face="cp", key=key, to=to)
     assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-4000:]
     assert '"value": "first"' in done.stdout and '"value": "second"' in done.stdout
@@ -118,8 +118,8 @@ def test_keys_are_shown_and_written_back_by_ordinary_writes(lab, moments):
     assert done.returncode == 0, done.stdout[-4000:]
     client = lab.client()
     assert client.get(f"{lab.edges[1]['cp']}/read/{key}", timeout=10).json()["value"] == "first"
-    assert client.get(f"{lab.edges[1]['ap']}/read/{key}", timeout=10).json()["value"] == "second", "the other face is left alone"
-    assert read(lab, f"{key}-new") == {"second"}, "what came later stays"
+    assert client.get(f"{lab.edges[1]['ap']}/read/{key}", timeout=10).json()["value"] == "second", "the other mode must not change"
+    assert read(lab, f"{key}-new") == {"second"}, "keys created later must be kept"
     client.post(f"{lab.edges[0]['cp']}/write/{key}", data="second", timeout=10).raise_for_status()
     done, _ = runbook("restore_key", face="cp", prefix="", to=to)
     assert done.returncode != 0
@@ -127,23 +127,23 @@ def test_keys_are_shown_and_written_back_by_ordinary_writes(lab, moments):
     assert done.returncode != 0 and "more than 10 cp keys" in " ".join(done.stdout.split()), done.stdout[-3000:]
 
 
-def test_a_region_goes_back_to_one_moment_also_when_the_run_is_killed_and_forth_again(lab, moments):
-    key, to = moments
+def test_region_restore_resumes_after_a_kill_and_can_be_undone(lab, restore_point):
+    key, to = restore_point
     newest = write(lab, key, "second")
     killed("restore_region", at="Swap the data directories", to=to, confirm="east")
     done, record = runbook("restore_region", to=to, confirm="east")
     assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-5000:]
     wait_until_ready(lab)
-    until("every edge answers what was there", 60, lambda: read(lab, key) == {"first"})
+    until("every edge has the restored value", 60, lambda: read(lab, key) == {"first"})
     assert read(lab, f"{key}-new") == {"not_found"}
     later = write(lab, key, "third")
-    assert all(later[mode] > newest[mode] for mode in later), "a version never goes back"
+    assert all(later[mode] > newest[mode] for mode in later), "versions must keep increasing"
     plan = record["facts"]["plan"]
     status = region_status(lab, "lab-a1")
     assert all(node["region_epoch"] == plan["adopt"] for node in (status["nodes"] | status["peers"]).values())
     standby = lab.host("lab-dr1")
     for node in ("db_g1", "db_g2", "db_g3"):
-        assert standby.check_output(f"docker exec {node} redis-cli --raw hget cp:{key}-new v") == "", "it has left the old history"
+        assert standby.check_output(f"docker exec {node} redis-cli --raw hget cp:{key}-new v") == "", "the standby kept an undone write"
     before = [name for name in lab.host("lab-a1").check_output(f"ls -A {DATA}").split() if ".before-" in name]
     run = plan["run"]
     assert f"db_g1.before-{run}" in before
@@ -151,11 +151,11 @@ def test_a_region_goes_back_to_one_moment_also_when_the_run_is_killed_and_forth_
     done, record = runbook("restore_region", undo=run, confirm="east")
     assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-5000:]
     wait_until_ready(lab)
-    until("what had been undone is there again", 60, lambda: read(lab, key) == {"second"} and read(lab, f"{key}-new") == {"second"})
+    until("the undone writes are back", 60, lambda: read(lab, key) == {"second"} and read(lab, f"{key}-new") == {"second"})
     assert all(write(lab, key, "fourth")[mode] > later[mode] for mode in later)
 
 
-def test_the_region_is_as_it_was(lab, moments):
+def test_region_is_healthy_after_all_restores(lab, restore_point):
     wait_until_ready(lab)
     until("settled", 120, lambda: {n["state"] for n in region_status(lab, "lab-a1")["nodes"].values()} == {"member"})
     assert {p["link"] for p in region_status(lab, "lab-a1")["peers"].values()} == {"up"}

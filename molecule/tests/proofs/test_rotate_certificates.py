@@ -1,4 +1,4 @@
-"""Certificates are renewed under load, then the CA with them; looked at from where clients are, and with clients of the old CA."""
+"""Rotates the leaf certificates and then the CA under load, checking from the network and with clients of the old CA."""
 
 import shutil
 import socket
@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from rotations import killed, load, refused, runbook
-from watched import nobody_woken
+from watched import no_new_alerts
 
 PORTS = {"lab-a1": [5001, 5002], "lab-b1": [5001, 5002], "lab-c1": [5001, 5002], "lab-dr1": [5001, 5002], "lab-ops1": [5000]}
 NODES = {"lab-a1": [6379], "lab-b1": [6379], "lab-c1": [6379], "lab-dr1": [6379, 6380, 6381]}
@@ -17,7 +17,7 @@ pytestmark = pytest.mark.usefixtures("registry")
 
 
 def trusted(lab, host: str, port: int, ca_file: str) -> str:
-    """The serial number that a client which trusts this CA is shown; empty when it goes away."""
+    """The serial number of the server's certificate; empty if it does not verify against this CA."""
     address = lab.hosts[host]["address"]
     context = ssl.create_default_context(cafile=ca_file)
     try:
@@ -31,13 +31,15 @@ def trusted(lab, host: str, port: int, ca_file: str) -> str:
 
 
 def nodes(lab) -> dict[str, str]:
-    """The serial number that each node shows to another zone's host: only those reach it."""
+    """Each node's certificate serial number, read from another zone's host because the firewall admits no one else."""
     seen = {}
     for host, ports in NODES.items():
         other = next(name for name in NODES if name != host)
         for port in ports:
-            shown = f"openssl s_client -connect {lab.hosts[host]['address']}:{port} < /dev/null 2> /dev/null | openssl x509 -noout -serial"
-            seen[f"{host}:{port}"] = lab.host(other).check_output(shown).strip().partition("=")[2]
+            command = (
+                f"openssl s_client -connect {lab.hosts[host]['address']}:{port} < /dev/null 2> /dev/null | openssl x509 -noout -serial"
+            )
+            seen[f"{host}:{port}"] = lab.host(other).check_output(command).strip().partition("=")[2]
     return seen
 
 
@@ -50,9 +52,9 @@ def all_serials(lab) -> dict[str, str]:
 
 
 def started(lab) -> dict[str, str]:
-    """Since when each container runs: none is replaced for a certificate."""
-    ask = "docker ps --quiet | xargs docker inspect --format '{{.Name}} {{.State.StartedAt}}'"
-    return {host: "\n".join(sorted(lab.host(host).check_output(ask).splitlines())) for host in NODES}
+    """The containers' start times, to check that a rotation restarts none."""
+    command = "docker ps --quiet | xargs docker inspect --format '{{.Name}} {{.State.StartedAt}}'"
+    return {host: "\n".join(sorted(lab.host(host).check_output(command).splitlines())) for host in NODES}
 
 
 def renewed(before: dict[str, str], after: dict[str, str]) -> bool:
@@ -61,7 +63,7 @@ def renewed(before: dict[str, str], after: dict[str, str]) -> bool:
 
 def test_leaves_are_renewed(lab):
     before, since = all_serials(lab), started(lab)
-    with load(lab), nobody_woken(lab):
+    with load(lab), no_new_alerts(lab):
         runbook("rotate_certificates", renew="leaves", confirm="leaves")
     assert renewed(before, all_serials(lab))
     assert started(lab) == since
@@ -69,7 +71,7 @@ def test_leaves_are_renewed(lab):
 
 @pytest.fixture(scope="module")
 def old_ca(lab, tmp_path_factory) -> Path:
-    """A client that trusts the old CA only, and a certificate for Redis that the old CA signed."""
+    """A directory with the old CA's certificate, and a Redis client certificate and key that it signed."""
     place = tmp_path_factory.mktemp("old")
     shutil.copy(lab.ca_file, place / "ca.pem")
     for name in ("tls.crt", "tls.key"):
@@ -77,8 +79,8 @@ def old_ca(lab, tmp_path_factory) -> Path:
     return place
 
 
-def knock(lab, old: Path) -> str:
-    """What a node says to a client with the old CA's certificate. Tried from another host, over TLS, with nothing but that."""
+def ping_with_old_certificate(lab, old: Path) -> str:
+    """Send PING to a node from another host with the old client certificate. NOAUTH in the result means that TLS accepted it."""
     host, address = lab.host("lab-b1"), lab.hosts["lab-a1"]["address"]
     host.check_output("install -d -m 700 /run/old")
     for name in ("tls.crt", "tls.key"):
@@ -89,36 +91,36 @@ def knock(lab, old: Path) -> str:
     return done.stdout + done.stderr
 
 
-def test_stages_of_the_ca_come_in_their_order(old_ca):
+def test_ca_rotation_refuses_stages_out_of_order(old_ca):
     for stage in ("use", "drop"):
         assert "stage=accept" in refused("rotate_certificates", renew="ca", stage=stage, confirm=stage)
 
 
-def test_both_cas_are_trusted_first(lab, old_ca):
+def test_accept_stage_trusts_both_cas(lab, old_ca):
     before = all_serials(lab)
     with load(lab):
         runbook("rotate_certificates", renew="ca", stage="accept", confirm="accept")
     assert all_serials(lab) == before
     assert Path(lab.ca_file).read_text().count("BEGIN CERTIFICATE") == 2
-    assert "NOAUTH" in knock(lab, old_ca), "the control of the last test"
+    assert "NOAUTH" in ping_with_old_certificate(lab, old_ca), "control: the old certificate must work until stage=drop"
 
 
-def test_the_new_ca_signs(lab, old_ca):
-    """The first run is killed in a zone, the second one goes on. A client without the new CA goes away: hence the first stage."""
+def test_use_stage_signs_with_the_new_ca(lab, old_ca):
+    """The run is killed partway and resumed. Clients without the new CA now fail, which is why the accept stage comes first."""
     before = all_serials(lab)
     with load(lab):
         killed("rotate_certificates", at="Switch to the new keys and certificates", renew="ca", stage="use", confirm="use")
         runbook("rotate_certificates", renew="ca", stage="use", confirm="use")
     assert renewed(before, all_serials(lab))
     assert set(serials(lab, str(old_ca / "ca.pem")).values()) == {""}
-    assert "NOAUTH" in knock(lab, old_ca), "the old CA's clients are still let in"
+    assert "NOAUTH" in ping_with_old_certificate(lab, old_ca), "the old CA's clients are still let in"
 
 
-def test_the_old_ca_is_trusted_no_more(lab, old_ca):
+def test_drop_stage_rejects_the_old_ca(lab, old_ca):
     before = all_serials(lab)
     with load(lab):
         runbook("rotate_certificates", renew="ca", stage="drop", confirm="drop")
     assert all_serials(lab) == before
     assert Path(lab.ca_file).read_text().count("BEGIN CERTIFICATE") == 1 and not (Path(lab.ca_file).parent / "rotation").exists()
-    said = knock(lab, old_ca)
-    assert "NOAUTH" not in said and "unknown ca" in said, said
+    output = ping_with_old_certificate(lab, old_ca)
+    assert "NOAUTH" not in output and "unknown ca" in output, output

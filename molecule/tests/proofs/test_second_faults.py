@@ -13,10 +13,11 @@ from clients import play, wait_until_ready
 from programs import succeeded
 from regions import region_status, runbook, switch_to, until
 
-#: The first host, because tasks that run once run there.
+#: Faults go on the first host, because run_once tasks run there.
 FIRST, OPERATIONS = "lab-a1", "lab-ops1"
 INSTANCES = "app_cp_1 app_cp_2 app_ap_1 app_ap_2"
-#: The lab's hosts share one disk. Containers keep the directories that they have mounted, so a node's own full disk is the fault "node".
+#: Fills /etc/holdfast on a tmpfs, because the lab's hosts share one disk. Running containers keep their old mounts, so the fault "node"
+#: stands in for a node's own full disk.
 FILL = """set -e; mount -t tmpfs -o size=8m full /mnt; cp -a /etc/holdfast/. /mnt; cat /dev/zero > /mnt/filler || true
 mount --bind /mnt /etc/holdfast"""
 
@@ -26,7 +27,7 @@ def containers(host, names):
 
 
 def silent(host):
-    """`docker pause` would leave the host's own containers running."""
+    """A fault that drops all of the host's inbound packets. `docker pause` would leave its nested containers running."""
     rules = "table inet silent { chain in { type filter hook prerouting priority -400; iifname eth0 drop; }; }"
     return None, f"docker exec {host} nft -- {rules}", f"docker exec {host} nft delete table inet silent"
 
@@ -78,9 +79,9 @@ def passed(done):
 
 
 def gets_through(lab, faults, name, *options, **arguments):
-    began, advice = time.monotonic(), "passes"
+    started, advice = time.monotonic(), "passes"
     done, _ = runbook(name, *options, **arguments)
-    seconds = time.monotonic() - began
+    seconds = time.monotonic() - started
     if not passed(done):
         output = " ".join(done.stdout.split())
         assert faults in LOSES_A_NODE and re.search("ended in phase [12]", output), done.stdout[-3000:]
@@ -110,7 +111,7 @@ def restore_point(lab):
 
 
 @each_fault
-def test_health_and_the_restores(lab, restore_point, faults):
+def test_health_and_restores_work_despite_a_second_fault(lab, restore_point, faults):
     with broken(lab, faults):
         report = play("playbooks/health.yml")
         assert report.returncode in (0, 2) and "east is active" in report.stdout, report.stdout
@@ -125,12 +126,12 @@ def fenced(lab):
 
 
 @each_fault
-def test_open_region_dry_run(lab, fenced, faults):
+def test_open_region_dry_run_passes_despite_a_second_fault(lab, fenced, faults):
     with broken(lab, faults):
         gets_through(lab, faults, "open_region", "--check", to="east")
 
 
-def test_open_region(lab, fenced):
+def test_open_region_succeeds_despite_other_faults(lab, fenced):
     with broken(lab, faults := "frozen_instance replicator edge operations_host"):
         gets_through(lab, faults, "open_region", to="east", confirm="east")
     succeeded(play("playbooks/names.yml"))
@@ -143,14 +144,14 @@ def west_is_active(lab):
 
 
 @each_fault
-def test_failover_dry_run(lab, west_is_active, faults):
+def test_failover_dry_run_passes_despite_a_second_fault(lab, west_is_active, faults):
     with broken(lab, faults):
         gets_through(lab, faults, "dr_failover", "--check", to="east")
 
 
-def test_failover(lab, west_is_active):
+def test_failover_succeeds_despite_other_faults(lab, west_is_active):
     with broken(lab, faults := "docker monitor registry witness"):
-        lab.host(OPERATIONS).check_output("systemctl stop gdnsd")  # its start gate refuses it until names.yml has run
+        lab.host(OPERATIONS).check_output("systemctl stop gdnsd")  # its startup check keeps it down until names.yml has run
         lab.host("lab-b1").check_output(f"docker stop --time 1 {INSTANCES}")
         gets_through(lab, faults, "dr_failover", to="east", confirm="east", without=FIRST)
     succeeded(play("playbooks/names.yml"))

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 import yaml
-from backed_up import backed_up_moment, with_nodes
+from backed_up import take_restore_point, with_nodes
 from clients import ROOT, USERS_ENVIRONMENT, kv_client, play, wait_until_ready
 from conftest import Lab
 from holdfast_client import Refused
@@ -63,7 +63,7 @@ def released(tmp_path_factory):
 
 
 class TestSwitch:
-    """In this order. What later steps need is in the lab's state directory."""
+    """These tests run in order, and pass data to later ones through the lab's state directory."""
 
     SWITCH = "runbooks/switch_format.yml"
     ARGUMENTS = WANTED | {"reason": "a test of the switch", "confirm": "switch"}
@@ -75,9 +75,11 @@ class TestSwitch:
         return released
 
     def formats(self, lab) -> set[int]:
-        """Of every instance and replicator in both regions."""
-        look = "docker ps -q --filter name=^app_ | xargs docker inspect --format '{{json .Config.Env}}'"
-        return {2 if "DATA_FORMAT=2" in line else 1 for name in with_nodes(lab) for line in lab.host(name).check_output(look).splitlines()}
+        """The data formats in use by the app instances and replicators of both regions."""
+        command = "docker ps -q --filter name=^app_ | xargs docker inspect --format '{{json .Config.Env}}'"
+        return {
+            2 if "DATA_FORMAT=2" in line else 1 for name in with_nodes(lab) for line in lab.host(name).check_output(command).splitlines()
+        }
 
     def refused(self, lab, playbook: str, hint: str, *options: str, **variables: object) -> None:
         done = play(playbook, *options, variables=WANTED | variables, inventory=lab.inventory)
@@ -97,7 +99,7 @@ class TestSwitch:
         self.refused(lab, self.SWITCH, "app_replicate runs an older image", **self.ARGUMENTS)
         lab.client().post(f"{lab.edges[0]['cp']}/write/old", data="format 1", timeout=10).raise_for_status()
         lab.old_play("playbooks/site.yml", WANTED)
-        (lab.state / "moment").write_text(backed_up_moment(lab, with_nodes(lab)))
+        (lab.state / "moment").write_text(take_restore_point(lab, with_nodes(lab)))
         (lab.state / "old_image").write_text(yaml.safe_load((lab.state / "images.lock.yml").read_text())["app"])
 
     def test_an_upgrade_stays_on_format_1_and_could_roll_back(self, lab):
@@ -112,12 +114,12 @@ class TestSwitch:
         succeeded(play("runbooks/roll_back.yml", "--check", variables=variables, inventory=lab.inventory))
 
     def test_an_unreachable_standby_stops_the_switch(self, lab):
-        (away := lab.inventory / "host_vars/lab-dr1/away.yml").parent.mkdir(parents=True, exist_ok=True)
-        away.write_text("ansible_port: 1\n")
+        (override := lab.inventory / "host_vars/lab-dr1/away.yml").parent.mkdir(parents=True, exist_ok=True)
+        override.write_text("ansible_port: 1\n")
         try:
             self.refused(lab, self.SWITCH, "lab-dr1 cannot be reached", **self.ARGUMENTS)
         finally:
-            away.unlink()
+            override.unlink()
         assert not any(lab.host(name).file("/etc/holdfast/data_format").exists for name in with_nodes(lab))
 
     def test_an_interrupted_switch_resumes_without_a_failed_request(self, lab, tmp_path):
@@ -151,6 +153,8 @@ class TestSwitch:
     def test_a_backup_of_format_1_restores(self, lab):
         client = kv_client(lab, lab.edges[0]["cp"])
         client.put("old", b"\xff", ttl=3600, if_version=client.get("old").version)
-        moment = (lab.state / "moment").read_text()
-        lab.new_play("runbooks/restore_key.yml", face="cp", key="old", to=moment, write=True, confirm="old", reason="a backup of format 1")
+        restore_point = (lab.state / "moment").read_text()
+        lab.new_play(
+            "runbooks/restore_key.yml", face="cp", key="old", to=restore_point, write=True, confirm="old", reason="a backup of format 1"
+        )
         assert (client.get("old").value, client.get("old").expires) == (b"format 1", None)

@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from applications import lab_dns
-from backed_up import back_up, backed_up_moment
+from backed_up import back_up, take_restore_point
 from clients import play, wait_until_ready
 from conftest import PORTS, Lab
 from programs import succeeded
@@ -53,7 +53,7 @@ class LabSite:
         wait_until_ready(self.lab)
 
     def backed_up_time(self) -> str:
-        time = backed_up_moment(self.lab, self.lab.serving)
+        time = take_restore_point(self.lab, self.lab.serving)
         back_up(self.lab, self.lab.serving)
         return time
 

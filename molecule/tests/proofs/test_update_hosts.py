@@ -12,7 +12,7 @@ ALL = ("lab-a1", "lab-b1", "lab-c1", "lab-dr1", "lab-ops1")
 
 
 def started(lab) -> dict[str, str]:
-    """Since when each host's system runs."""
+    """Each host's boot time."""
     command = ["docker", "inspect", "--format", "{{.Name}} {{.State.StartedAt}}", *ALL]
     lines = subprocess.run(command, check=True, capture_output=True, text=True).stdout.splitlines()
     return {name.lstrip("/"): since for name, since in (line.split() for line in lines)}
@@ -26,16 +26,16 @@ def test_every_host_is_restarted_and_no_request_fails(lab, tmp_path):
         print(f"update_hosts.yml of {len(ALL)} hosts: {time.monotonic() - began:.0f} s")
         assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-5000:]
     now = started(lab)
-    assert all(now[host] != before[host] for host in ALL), "the control: each was restarted"
+    assert all(now[host] != before[host] for host in ALL), "not every host was rebooted"
     assert {one["state"] for one in region_status(lab, "lab-a1")["nodes"].values()} == {"member"}
 
 
-def test_a_run_that_was_killed_goes_on_where_it_was(lab):
+def test_killed_update_resumes_when_rerun(lab):
     killed("update_hosts", "Reboot the host from the control machine", confirm="update", reboot="true")
     before = started(lab)
     done, record = runbook("update_hosts", confirm="update", reboot=True)
     assert done.returncode == 0 and record["verdict"] == "passed", done.stdout[-5000:]
-    assert all(since != before[host] for host, since in started(lab).items()), "it had done none"
+    assert all(since != before[host] for host, since in started(lab).items()), "the killed run finished no host, so all must reboot"
     wait_until_ready(lab)
     done, _ = runbook("update_hosts", confirm="update")
     assert "nothing to do" in done.stdout and done.returncode == 0

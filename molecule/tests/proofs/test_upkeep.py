@@ -32,13 +32,13 @@ def deploy(*arguments: str) -> subprocess.CompletedProcess[str]:
 
 
 def outdated(host) -> set[str]:
-    """What the host's own check finds, in its systemd sandbox."""
+    """The images that the host's update check reports as outdated, when run in its systemd sandbox."""
     host.check_output("systemctl start holdfast-updates || { journalctl -u holdfast-updates -n 30 --no-pager >&2; exit 1; }")
     return set(re.findall(r'image="(\w+)"', host.check_output(f"cat {METRICS}")))
 
 
 def raised(lab, alert: str) -> bool:
-    """Pending or firing."""
+    """Whether the alert is pending or firing."""
     return any(alert in line for line in query(lab, BUILDS, f'ALERTS{{alertname="{alert}"}}'))
 
 

@@ -1,4 +1,4 @@
-"""Clients judge a new version on its way to all zones. A worse one goes back by itself, and an older one comes back at once."""
+"""Rollouts under load: a good version deploys, a bad one rolls back automatically, and a manual rollback is fast."""
 
 import hashlib
 import re
@@ -15,10 +15,10 @@ from regions import runbook, start_hosts, until
 from rotations import load
 
 BUILDS, FIRST = "lab-ops1", "lab-a1"
-#: Made of the image that runs.
-BETTER = "LABEL io.holdfast.test=better"
-SILENT = 'ENTRYPOINT ["sh", "-c", "echo this version does not start; exit 1"]'
-WRONG = r"""USER root
+#: Dockerfile lines that derive test versions from the running image.
+GOOD_VERSION = "LABEL io.holdfast.test=better"
+FAILS_TO_START = 'ENTRYPOINT ["sh", "-c", "echo this version does not start; exit 1"]'
+FAILS_READS = r"""USER root
 RUN file=$(find /opt/holdfast -path '*/holdfast/cp/service.py') \
  && sed -i 's/^    def read(self, key: str.*) -> CpAnswer:$/&\n        if hash(key) % 3 == 0: raise RuntimeError/' $file \
  && grep -q RuntimeError $file
@@ -26,7 +26,7 @@ USER 10001:10001"""
 
 
 class Versions:
-    """Images as playbooks/images.yml would have recorded them, and what runs."""
+    """Builds test images, records them as playbooks/images.yml would, and reports the running version."""
 
     def __init__(self, lab) -> None:
         self.lab = lab
@@ -34,7 +34,7 @@ class Versions:
         self.before = self.lock.read_text()
 
     def build(self, change: str) -> None:
-        """An image of the service with that change is in the registry, and the next one to run."""
+        """Build and push an app image with these extra Dockerfile lines, and record it as the next to deploy."""
         recorded = yaml.safe_load(self.before)
         name = recorded["app"].partition("@")[0]
         host = self.lab.host(BUILDS)
@@ -45,28 +45,28 @@ class Versions:
         self.lock.write_text(yaml.safe_dump(recorded))
 
     def run(self) -> set[str]:
-        """What all zones say that they run."""
+        """The versions that the zones report."""
         client = self.lab.client(None)
         return {client.get(f"{edge[mode]}/health", timeout=5).json()["version"] for edge in self.lab.edges for mode in ("cp", "ap")}
 
 
 @pytest.fixture
 def versions(lab):
-    """What ran before runs again afterwards."""
+    """Redeploys the original version after the test."""
     wait_until_ready(lab)
-    had = Versions(lab)
-    [version] = had.run()
-    yield had
-    had.lock.write_text(had.before)
-    if had.run() != {version}:
+    helper = Versions(lab)
+    [version] = helper.run()
+    yield helper
+    helper.lock.write_text(helper.before)
+    if helper.run() != {version}:
         done, _ = runbook("deploy", to=version)
         assert done.returncode == 0, done.stdout[-3000:]
     wait_until_ready(lab)
 
 
-def test_a_new_version_comes_and_goes_and_no_request_fails(lab, versions, tmp_path):
+def test_deploy_and_rollback_fail_no_request(lab, versions, tmp_path):
     before = versions.run()
-    versions.build(BETTER)
+    versions.build(GOOD_VERSION)
     with measured(lab, tmp_path):
         started = time.monotonic()
         done, record = runbook("deploy")
@@ -88,27 +88,27 @@ def test_a_new_version_comes_and_goes_and_no_request_fails(lab, versions, tmp_pa
     assert "changed=0" in runbook("deploy", "--check")[0].stdout
 
 
-def test_a_version_that_does_not_start_goes_back_and_no_request_fails(lab, versions):
+def test_version_that_does_not_start_is_rolled_back_without_a_failed_request(lab, versions):
     before = versions.run()
-    versions.build(SILENT)
+    versions.build(FAILS_TO_START)
     with load(lab):
         done, record = runbook("deploy")
     assert done.returncode != 0 and record["verdict"] == "failed"
-    assert "this version does not start" in done.stdout, "the cause"
+    assert "this version does not start" in done.stdout, "the output must show the cause"
     assert versions.run() == before
-    assert versions.lock.read_text() == versions.before, "no other playbook brings it again"
+    assert versions.lock.read_text() == versions.before, "another playbook would redeploy the bad version"
 
 
-def test_a_version_that_answers_wrongly_goes_back_and_says_why(lab, versions):
+def test_version_that_fails_reads_is_rolled_back_with_the_reason(lab, versions):
     before = versions.run()
-    versions.build(WRONG)
+    versions.build(FAILS_READS)
     done, record = runbook("deploy")
     assert done.returncode != 0 and record["verdict"] == "failed"
     assert "regression in zone a" in " ".join(done.stdout.split()), done.stdout[-5000:]
     assert versions.run() == before
 
 
-def test_without_the_registry_nothing_is_touched(lab, versions):
+def test_deploy_changes_nothing_when_the_registry_is_down(lab, versions):
     before = versions.run()
     versions.build("LABEL io.holdfast.test=never-pulled")
     lab.host(BUILDS).check_output("systemctl stop docker-registry")
@@ -120,7 +120,7 @@ def test_without_the_registry_nothing_is_touched(lab, versions):
     assert versions.run() == before
 
 
-def test_a_second_operator_is_refused_and_a_host_that_dies_sends_the_others_back(lab, versions):
+def test_deploy_locks_out_a_second_operator_and_rolls_back_when_a_host_dies(lab, versions):
     before = versions.run()
     versions.build("LABEL io.holdfast.test=interrupted")
     first = "docker ps --quiet --filter label=io.holdfast.test=interrupted"
@@ -135,4 +135,4 @@ def test_a_second_operator_is_refused_and_a_host_that_dies_sends_the_others_back
     assert done.returncode != 0 and record["verdict"] == "failed", done.stdout[-3000:]
     wait_until_ready(lab)
     assert versions.run() == before, done.stdout[-3000:]
-    assert runbook("deploy")[0].returncode == 0, "the same command frees the lock of the host that was away"
+    assert runbook("deploy")[0].returncode == 0, "a rerun must release the lock on the host that was down"

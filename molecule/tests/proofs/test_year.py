@@ -1,4 +1,4 @@
-"""A year in a quarter of an hour: certificates last four minutes, and no playbook runs. Each test can be rerun alone on the same lab."""
+"""Simulates a year of unattended renewals in 15 minutes, with four-minute certificates. Each test can be rerun alone on the same lab."""
 
 import contextlib
 import ssl
@@ -16,14 +16,15 @@ from cryptography import x509
 from programs import succeeded
 from regions import start_hosts, until
 from rotations import load
-from test_messages import Pager
+from test_paging import Pager
 from watched import ACCESS, query
 
 LIFETIME, RENEW_BEFORE = 240, 150
 #: This machine reads the registry's certificate, also after a reboot.
 SETTINGS = {"backup_aof_minutes": 2, "host_networks": "{{ host_addresses + firewall_admin_networks }}"}
 SHORT = {"pki_certificate_days": LIFETIME / 86400, "pki_renew_before_days": RENEW_BEFORE / 86400}
-#: Hosts that stay up, a zone that is off past the end of its certificates, and the first monitor, which is also a distributor.
+#: STEADY hosts stay up. REBOOTED stays off until its certificates expire. LOST is the first monitor, which also distributes certificates,
+#: and SURVIVOR is the other monitor.
 STEADY, REBOOTED, LOST, SURVIVOR = ("lab-a1", "lab-b1", "lab-dr1"), "lab-c1", "lab-ops1", "lab-dr1"
 
 
@@ -38,7 +39,7 @@ def presented(lab, name: str) -> x509.Certificate:
 
 
 def expiry(lab, name: str) -> float:
-    """0 while nothing answers."""
+    """The expiry time of the host's certificate, or 0 if the host does not respond."""
     try:
         return presented(lab, name).not_valid_after_utc.timestamp()
     except OSError:
@@ -57,36 +58,36 @@ def issue(lab, short: bool, **variables: object) -> None:
 
 @pytest.fixture(scope="module")
 def pager(lab) -> Iterator[Pager]:
-    for away in Path(lab.ca_file).parent.glob("ca.key.away"):  # left by a run that was killed
-        away.rename(away.with_suffix(""))
+    for hidden in Path(lab.ca_file).parent.glob("ca.key.away"):  # left by a run that was killed
+        hidden.rename(hidden.with_suffix(""))
     start_hosts(lab)
     with Pager(lab.hosts[LOST]["address"].rpartition(".")[0] + ".1") as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         succeeded(play("playbooks/site.yml", variables=SETTINGS | server.variables))
-        until("a heartbeat", 180, lambda: server.alive)
+        until("a heartbeat", 180, lambda: server.last_heartbeat)
         yield server
         server.shutdown()
 
 
 @pytest.fixture
 def restored(lab) -> Iterator[None]:
-    """Afterwards the lab has certificates of 90 days again, even if all had expired."""
+    """Reissue 90-day certificates after the test, even if all have expired."""
     yield
     for name in lab.hosts:
-        with contextlib.suppress(AssertionError, RuntimeError):  # it is off
+        with contextlib.suppress(AssertionError, RuntimeError):  # the host is powered off
             print(lab.host(name).check_output("journalctl -u holdfast-certificates-renew -u holdfast-certificates-serve -n 15 --no-pager"))
     issue(lab, short=False)
 
 
 @contextlib.contextmanager
 def without_control_machine(lab) -> Iterator[None]:
-    """Nothing can be signed. From here on the test only watches, and switches hosts off and on."""
+    """Hide the CA key, so that nothing can be signed. Meanwhile the test only observes, and powers hosts off and on."""
     key = Path(lab.ca_file).with_name("ca.key")
-    away = key.rename(key.with_name("ca.key.away"))
+    hidden = key.rename(key.with_name("ca.key.away"))
     try:
         yield
     finally:
-        away.rename(key)
+        hidden.rename(key)
 
 
 class NewConnections(threading.Thread):
@@ -94,12 +95,12 @@ class NewConnections(threading.Thread):
 
     def __init__(self, lab) -> None:
         super().__init__(daemon=True)
-        self.lab, self.over, self.done, self.failed = lab, threading.Event(), 0, []
+        self.lab, self.stopping, self.done, self.failed = lab, threading.Event(), 0, []
         self.expiries: dict[str, set[float]] = {name: set() for name in STEADY}
 
     def run(self) -> None:
         urls = [edge[mode] for edge in self.lab.edges if edge["zone"] != self.lab.hosts[REBOOTED]["zone"] for mode in ("cp", "ap")]
-        while not self.over.wait(0.5):
+        while not self.stopping.wait(0.5):
             for url in urls:
                 try:
                     with self.lab.client() as client:
@@ -110,9 +111,9 @@ class NewConnections(threading.Thread):
             for name, seen in self.expiries.items():
                 seen |= {expiry(self.lab, name)} - {0}
 
-    def wait_for(self, what: str, seconds: float, holds) -> None:
+    def wait_for(self, what: str, seconds: float, condition) -> None:
         step(f"waiting for: {what}")
-        until(what, seconds, lambda: self.failed or holds())
+        until(what, seconds, lambda: self.failed or condition())
         assert not self.failed, self.failed[:3]
 
     def renewals(self) -> int:
@@ -127,11 +128,11 @@ def power_off(name: str) -> None:
     subprocess.run(["docker", "kill", name], check=True, capture_output=True)
 
 
-def the_year(lab, pager: Pager) -> None:
+def simulate_year(lab, pager: Pager) -> None:
     clients = NewConnections(lab)
     with without_control_machine(lab), load(lab, without=lab.hosts[REBOOTED]["zone"]), contextlib.ExitStack() as stack:
         clients.start()
-        stack.callback(clients.over.set)
+        stack.callback(clients.stopping.set)
         clients.wait_for_renewals(1)
 
         end = expiry(lab, REBOOTED)
@@ -141,20 +142,20 @@ def the_year(lab, pager: Pager) -> None:
         clients.wait_for(f"{REBOOTED} renews by itself", 240, lambda: expiry(lab, REBOOTED) > time.time())
         wait_until_ready(lab)
 
-        pager.told.clear()
+        pager.received.clear()
         power_off(LOST)
         clients.wait_for_renewals(clients.renewals() + 1)
         url, name = f"https://{lab.hosts[SURVIVOR]['address']}:9093", f"Test{uuid.uuid4().hex}"
         lab.host(SURVIVOR).check_output(
             f"amtool --alertmanager.url={url} --http.config.file={ACCESS} alert add alertname={name} severity=critical"
         )
-        clients.wait_for("the test alert", 180, lambda: name in pager.of("firing"))
-        clients.wait_for("Prometheus reports the lost monitor", 420, lambda: any(reports(one, LOST) for one in list(pager.told)))
+        clients.wait_for("the test alert", 180, lambda: name in pager.latest("firing"))
+        clients.wait_for("Prometheus reports the lost monitor", 420, lambda: any(reports(one, LOST) for one in list(pager.received)))
         start_hosts(lab)
         clients.wait_for(f"{LOST} renews by itself", 240, lambda: expiry(lab, LOST) > time.time())
 
         clients.wait_for_renewals(4)
-        everything_goes_on(lab, clients)
+        assert_everything_works(lab, clients)
     step(f"{clients.renewals()} renewals; {clients.done} requests over new connections, {len(clients.failed)} failed")
     assert not clients.failed, clients.failed[:3]
 
@@ -164,9 +165,9 @@ def reports(message: tuple[str, str, dict], host: str) -> bool:
     return (status, alert["labels"]["alertname"], alert["labels"].get("instance")) == ("firing", "HostDown", host)
 
 
-def everything_goes_on(lab, clients: NewConnections) -> None:
-    """Over new connections, all made after the first certificates have expired."""
-    standby, began = lab.host(SURVIVOR), time.time()
+def assert_everything_works(lab, clients: NewConnections) -> None:
+    """Check replication, backups, log shipping and scraping, over connections opened after the first certificates expired."""
+    standby, started = lab.host(SURVIVOR), time.time()
     for node in nodes(standby):
         standby.check_output(f"docker exec {node} redis-cli client kill type master")
     written = lab.client().post(f"{lab.edges[0]['cp']}/write/after-a-year-{uuid.uuid4()}", data="", timeout=10)
@@ -176,28 +177,28 @@ def everything_goes_on(lab, clients: NewConnections) -> None:
         clients.wait_for(f"replica {node} reconnects", 120, lambda state=state: "master_link_status:up" in standby.check_output(state))
 
     count = sum(len(nodes(lab.host(name))) for name in with_nodes(lab))
-    backups = f"holdfast_backup_last_success_timestamp_seconds > {began:.0f}"
+    backups = f"holdfast_backup_last_success_timestamp_seconds > {started:.0f}"
     clients.wait_for("a scheduled backup of every node", 600, lambda: len(query(lab, SURVIVOR, backups)) == count)
     collected = f"grep -qrF -- {written.json()['version']} /var/log/holdfast/hosts/lab-a1"
     clients.wait_for("the audit log arrives", 120, lambda: lab.host(LOST).run(collected).rc == 0)
     for monitor in lab.watchers:
         for wrong in ("up == 0", 'probe_success{job="tls"} == 0', "redis_up == 0", "holdfast_certificate_problem"):
             clients.wait_for(f"{monitor} has no {wrong}", 180, lambda asked=(lab, monitor, wrong): not "".join(query(*asked)))
-        checked = query(lab, monitor, f"holdfast_certificate_check_timestamp_seconds > {began:.0f}")
+        checked = query(lab, monitor, f"holdfast_certificate_check_timestamp_seconds > {started:.0f}")
         assert len(checked) == len(lab.hosts), checked
 
 
 @pytest.mark.usefixtures("restored")
-def test_the_lab_survives_the_year(lab, pager):
+def test_certificates_renew_without_a_control_machine(lab, pager):
     issue(lab, short=True)
-    the_year(lab, pager)
+    simulate_year(lab, pager)
 
 
 @pytest.mark.usefixtures("restored")
-def test_without_renewal_it_does_not(lab, pager):
+def test_service_fails_when_renewal_is_disabled(lab, pager):
     issue(lab, short=True, certificate_distributors=[])
     with pytest.raises(AssertionError) as failure:
-        the_year(lab, pager)
+        simulate_year(lab, pager)
     print(failure.value)
     assert all(expiry(lab, name) < time.time() + 30 for name in STEADY), "it failed for another reason"
     until("the certificate expires", 60, lambda: expiry(lab, STEADY[0]) < time.time() - 1)

@@ -1,4 +1,4 @@
-"""The quick try, asked on its own machine as a user would with curl: it is published on the loopback address only."""
+"""The Compose quick start, tested with curl on its own host because it listens only on loopback."""
 
 import json
 import time
@@ -19,22 +19,22 @@ def curl(ops, token: str, arguments: str) -> tuple[int, dict]:
     return int(status), json.loads(body)
 
 
-def test_write_and_read(ops, mode):
+def test_write_token_writes_and_read_token_only_reads(ops, mode):
     base = f"http://127.0.0.1:{PORTS[mode]}"
-    status, answer = curl(ops, "WRITE_TOKEN", f"-d hello {base}/write/greeting")
-    assert status == 200 and answer["mode"] == mode, answer
-    status, answer = curl(ops, "READ_TOKEN", f"{base}/read/greeting")
-    assert (status, answer["value"]) == (200, "hello"), answer
-    status, answer = curl(ops, "READ_TOKEN", f"-d no {base}/write/greeting")
-    assert (status, answer["error"]["code"]) == (403, "forbidden")
+    status, response = curl(ops, "WRITE_TOKEN", f"-d hello {base}/write/greeting")
+    assert status == 200 and response["mode"] == mode, response
+    status, response = curl(ops, "READ_TOKEN", f"{base}/read/greeting")
+    assert (status, response["value"]) == (200, "hello"), response
+    status, response = curl(ops, "READ_TOKEN", f"-d no {base}/write/greeting")
+    assert (status, response["error"]["code"]) == (403, "forbidden")
 
 
-def test_it_is_on_format_2(ops, mode):
-    status, answer = curl(ops, "WRITE_TOKEN", f"-X PUT -d hello 'http://127.0.0.1:{PORTS[mode]}/v1/kv/brief?ttl=60'")
-    assert status == 200 and answer["expires"], answer
+def test_expiry_works_without_a_format_switch(ops, mode):
+    status, response = curl(ops, "WRITE_TOKEN", f"-X PUT -d hello 'http://127.0.0.1:{PORTS[mode]}/v1/kv/brief?ttl=60'")
+    assert status == 200 and response["expires"], response
 
 
-def test_metrics_as_the_guide_asks(ops, mode):
+def test_metrics_are_served_without_a_token(ops, mode):
     assert "app_requests_total" in ops.check_output(f"curl -sS http://127.0.0.1:{PORTS[mode]}/metrics")
 
 
@@ -48,20 +48,20 @@ def test_published_on_loopback_only(ops):
         assert f"127.0.0.1:{port}" in listening and f"0.0.0.0:{port}" not in listening and f"*:{port}" not in listening
 
 
-def test_cp_goes_on_without_one_node_and_refuses_without_two(ops):
+def test_cp_tolerates_one_lost_node_and_refuses_writes_with_two(ops):
     base = "http://127.0.0.1:5001"
     compose = "docker compose --project-directory /srv/try/app"
     try:
         ops.check_output("docker kill db_g2")
-        status, answer = curl(ops, "WRITE_TOKEN", f"-d one {base}/write/loss")
-        assert status == 200, answer
+        status, response = curl(ops, "WRITE_TOKEN", f"-d one {base}/write/loss")
+        assert status == 200, response
         ops.check_output("docker kill db_g3")
-        status, answer = curl(ops, "WRITE_TOKEN", f"-d two {base}/write/loss")
-        assert status == 503 and answer["error"]["code"] == "no_quorum", answer
+        status, response = curl(ops, "WRITE_TOKEN", f"-d two {base}/write/loss")
+        assert status == 503 and response["error"]["code"] == "no_quorum", response
     finally:
         ops.check_output(f"{compose} up -d --no-build --wait --wait-timeout 60")
     end = time.monotonic() + 60
-    while (asked := curl(ops, "READ_TOKEN", f"{base}/read/loss"))[0] != 200:
-        assert time.monotonic() < end, asked  # the breakers of the two let no call through for two seconds more
+    while (result := curl(ops, "READ_TOKEN", f"{base}/read/loss"))[0] != 200:
+        assert time.monotonic() < end, result  # both nodes' circuit breakers stay open for two more seconds
         time.sleep(0.5)
-    assert asked[1]["value"] == "one", asked
+    assert result[1]["value"] == "one", result

@@ -1,4 +1,4 @@
-"""What the tests of a system that serves share: SSH connections, and a second run of the playbook beside those that only look."""
+"""Fixtures for a deployed lab: shared SSH connections, and a second run of site.yml in the background to check idempotence."""
 
 import tempfile
 from collections.abc import Iterator
@@ -9,30 +9,30 @@ import pytest
 from clients import play
 from measured import hosts_first
 
-#: What these files try with every change harms neither host of the second run, and measures nothing.
-BESIDE_THE_SECOND_RUN = "alert_pages audit_log edges hosts images kv monitoring_pages registry".split()
+#: The gate's tests in these files can overlap with the second run: they neither disrupt its hosts nor measure time.
+SAFE_DURING_SECOND_RUN = "alert_pages audit_log edges hosts images kv monitoring_pages registry".split()
 
 
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(items: list[pytest.Function]) -> None:
-    def turn(item: pytest.Function) -> int:
-        beside = item.path.stem.removeprefix("test_") in BESIDE_THE_SECOND_RUN and not item.get_closest_marker("long")
-        return 0 if beside else 1 if "second_run" in item.fixturenames else 2
+    def order(item: pytest.Function) -> int:
+        concurrent = item.path.stem.removeprefix("test_") in SAFE_DURING_SECOND_RUN and not item.get_closest_marker("long")
+        return 0 if concurrent else 1 if "second_run" in item.fixturenames else 2
 
-    items.sort(key=turn)
+    items.sort(key=order)
 
 
 @pytest.fixture(scope="session", autouse=True)
 def second_run_begun(request):
-    """On one zone and the operations host, which is every role."""
+    """Start site.yml in the background on one zone and the operations host, which together use every role."""
 
     def run() -> CompletedProcess[str]:
-        with hosts_first():  # the service has deadlines of its own in the tests beside it
+        with hosts_first():  # or the service could time out in the concurrent tests
             return play("playbooks/site.yml", "--limit", "lab-c1,lab-ops1")
 
     wanted = any("second_run" in item.fixturenames for item in request.session.items)
-    with ThreadPoolExecutor() as beside:
-        yield beside.submit(run) if wanted else None
+    with ThreadPoolExecutor() as pool:
+        yield pool.submit(run) if wanted else None
 
 
 @pytest.fixture
@@ -42,7 +42,7 @@ def second_run(second_run_begun):
 
 @pytest.fixture(scope="session")
 def ssh_options() -> Iterator[str]:
-    """They ask the hosts hundreds of things, and no host goes away: one connection to each is enough."""
-    with tempfile.TemporaryDirectory(dir="/tmp") as sockets:  # their path must be short
+    """Share one SSH connection per host: these tests run hundreds of commands, and no host goes down."""
+    with tempfile.TemporaryDirectory(dir="/tmp") as sockets:  # socket paths must be short
         shared = f"-o ControlMaster=auto -o ControlPersist=60s -o ControlPath={sockets}/%C"
         yield f"{shared} -o ServerAliveInterval=5 -o ServerAliveCountMax=3"

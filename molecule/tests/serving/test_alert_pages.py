@@ -1,4 +1,4 @@
-"""The first command of each alert's page can be typed on the hosts. For playbooks: tests/runbooks/test_typed_commands.py."""
+"""The first command on each alert page runs on the hosts. tests/runbooks covers the commands that run playbooks."""
 
 import re
 import shlex
@@ -7,7 +7,7 @@ from collections.abc import Iterable
 import pytest
 from clients import ROOT
 
-#: What an alert fills in.
+#: Values for the placeholders that an alert's labels would fill.
 NAMES = {
     "node": "db_g1",
     "container": "app_cp_1",
@@ -17,9 +17,9 @@ NAMES = {
     "mode": "cp",
     "domain": "kv.lab.test",
 }
-#: On which hosts the rest is typed: monitors and name servers.
+#: Commands that fail on a zone host are retried on these, the monitors and name servers.
 OTHERS = ("lab-ops1", "lab-dr1")
-#: The lab keeps no time, its first backup may still be due, and no runbook is at work.
+#: Skipped: the lab runs no NTP daemon, may have no backup yet, and holds no runbook lock.
 NOT_HERE = r"chronyc|holdfast-backup|runbook\.lock"
 MISSING = r"not found|could not be found|no such|unknown|usage|unrecognized|invalid"
 TIMED_OUT = 124
@@ -33,17 +33,17 @@ def first_commands() -> dict[str, str]:
 
 
 def problems(lab, host_name: str, commands: Iterable[str], limit_sec: int = 120) -> dict[str, str]:
-    """What each command that does not work there says. The limit is for one that never ends, not for a slow machine."""
+    """The output of each command that is invalid on the host. The generous timeout only catches commands that hang."""
     wrong = {}
     for command in sorted(set(commands)):
         done = lab.host(host_name).run(f"timeout {limit_sec} bash -c {shlex.quote(command)} 2>&1 < /dev/null")
         assert done.rc != TIMED_OUT, f"{command} does not end on {host_name}"
-        if re.search(MISSING, said := done.stdout[-300:], re.I):
-            wrong[command] = said
+        if re.search(MISSING, output := done.stdout[-300:], re.I):
+            wrong[command] = output
     return wrong
 
 
-def test_the_first_command_of_each_page_can_be_typed(lab):
+def test_first_command_of_each_alert_page_is_valid(lab):
     commands = first_commands()
     assert len(commands) > 25
     left = problems(lab, "lab-a1", commands.values())
@@ -52,7 +52,7 @@ def test_the_first_command_of_each_page_can_be_typed(lab):
     assert {page: left[command] for page, command in commands.items() if command in left} == {}
 
 
-def test_a_command_that_is_wrong_or_never_ends_is_noticed(lab):
+def test_invalid_or_hanging_command_is_detected(lab):
     assert problems(lab, "lab-a1", ["docker logs nobody"])
     with pytest.raises(AssertionError, match="does not end"):
         problems(lab, "lab-a1", ["journalctl --follow"], limit_sec=1)

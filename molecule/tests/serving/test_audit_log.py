@@ -1,4 +1,4 @@
-"""Who did what on a host is in one file within seconds, whoever did it, from the network's side."""
+"""Logins, sudo commands and rejected requests appear in the host's audit log within seconds."""
 
 import json
 import subprocess
@@ -13,9 +13,9 @@ FILE = "/var/log/holdfast/audit.jsonl"
 
 
 def entries(lab, host_name: str, word: str = "", **wanted: str) -> list[dict]:
-    """The lines that hold ``word`` and these fields, each of which must be JSON with what every line has.
+    """The entries that contain `word` and have these fields. Also asserts that every line is JSON with the required fields.
 
-    Read whole, not searched over there: a search is a sudo command with the word in it, and on record itself.
+    Filters locally: a search on the host would be logged as a sudo command, and match itself.
     """
     lines = lab.host(host_name).file(FILE).content_string.splitlines()
     found = [json.loads(line) for line in lines]
@@ -27,24 +27,24 @@ def now() -> str:
     return datetime.now(UTC).isoformat()
 
 
-def since(began: str, found: list[dict]) -> list[dict]:
-    """By their time, not by their place: the file may have been closed meanwhile, and a new one begun."""
-    return [entry for entry in found if datetime.fromisoformat(entry["ts"]) >= datetime.fromisoformat(began)]
+def since(started: str, found: list[dict]) -> list[dict]:
+    """Filter by timestamp rather than file position, because the log may have been rotated."""
+    return [entry for entry in found if datetime.fromisoformat(entry["ts"]) >= datetime.fromisoformat(started)]
 
 
 def sudo(lab, host_name: str) -> str:
-    """A sudo command; returns what its line must end with."""
+    """Run a unique sudo command, and return the text that its log entry must end with."""
     mark = f"mark-{uuid.uuid4()}"
     lab.host(host_name).check_output("sudo -u nobody /bin/true %s", mark)
     return f"USER=nobody ; COMMAND=/bin/true {mark}"
 
 
-def sudo_entries(lab, host_name: str, said: str) -> list[dict]:
-    return [entry for entry in entries(lab, host_name, event="SUDO_COMMAND", source="sudo") if entry["message"].endswith(said)]
+def sudo_entries(lab, host_name: str, suffix: str) -> list[dict]:
+    return [entry for entry in entries(lab, host_name, event="SUDO_COMMAND", source="sudo") if entry["message"].endswith(suffix)]
 
 
-def knock(lab, host_name: str, user: str, key: str) -> int:
-    """An SSH login from here; the exit code."""
+def ssh_login(lab, host_name: str, user: str, key: str) -> int:
+    """Log in over SSH from this machine, and return the exit code."""
     data = lab.data["ssh"]
     options = [
         f"UserKnownHostsFile={data['known_hosts_file']}",
@@ -59,34 +59,34 @@ def knock(lab, host_name: str, user: str, key: str) -> int:
 
 
 @pytest.mark.first_is_enough
-def test_logins_are_on_record_refused_ones_too(lab, host_name, tmp_path):
+def test_accepted_and_refused_logins_are_logged(lab, host_name, tmp_path):
     stranger = f"stranger-{uuid.uuid4().hex[:8]}"
     subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", tmp_path / "key"], check=True)
-    assert knock(lab, host_name, stranger, str(tmp_path / "key")) == 255
+    assert ssh_login(lab, host_name, stranger, str(tmp_path / "key")) == 255
     (entry, *_) = wait_for(lambda: entries(lab, host_name, stranger, event="SSH_REFUSED", host=host_name))
     assert entry["source"].startswith("sshd")
-    began = now()
-    assert knock(lab, host_name, "admin", lab.data["ssh"]["key_file"]) == 0
-    wait_for(lambda: since(began, entries(lab, host_name, "publickey for admin", event="SSH_ACCEPTED")))
+    started = now()
+    assert ssh_login(lab, host_name, "admin", lab.data["ssh"]["key_file"]) == 0
+    wait_for(lambda: since(started, entries(lab, host_name, "publickey for admin", event="SSH_ACCEPTED")))
 
 
-def test_sudo_is_on_record(lab, host_name):
-    said = sudo(lab, host_name)
-    assert len(wait_for(lambda: sudo_entries(lab, host_name, said))) == 1
+def test_sudo_commands_are_logged(lab, host_name):
+    suffix = sudo(lab, host_name)
+    assert len(wait_for(lambda: sudo_entries(lab, host_name, suffix))) == 1
 
 
-def test_a_refused_token_is_on_record_and_nothing_else_of_the_request(lab, edge, mode):
-    """The line of the request's own zone, with what happened; no token, and no line for the requests that were let in."""
+def test_rejected_requests_are_logged_without_token_or_value(lab, edge, mode):
+    """The zone that received the request logs it. The authorized read produces no entry."""
     name = next(name for name in lab.serving if lab.hosts[name]["zone"] == edge["zone"])
     key, token, value = f"audited-{uuid.uuid4()}", f"made-up-{uuid.uuid4()}", f"value-{uuid.uuid4()}"
-    began = now()
+    started = now()
     refused = lab.client(None).get(f"{edge[mode]}/read/{key}", headers={"Authorization": f"Bearer {token}"}, timeout=5)
     forbidden = lab.client("read").post(f"{edge[mode]}/write/{key}", data=value, timeout=5)
     assert (refused.status_code, forbidden.status_code) == (401, 403)
     assert lab.client().get(f"{edge[mode]}/read/{key}", timeout=5).status_code == 404
 
     def new() -> list[dict]:
-        return since(began, entries(lab, name, source="service", mode=mode))
+        return since(started, entries(lab, name, source="service", mode=mode))
 
     found = wait_for(lambda: seen if len(seen := new()) >= 2 else [])
     assert {(entry["event"], entry["http_status"]) for entry in found} == {("AUTHENTICATION_FAILURE", 401), ("AUTHORIZATION_FAILURE", 403)}
@@ -123,18 +123,18 @@ def test_the_file_is_for_root_and_adm_and_survives_rotation_and_a_stopped_rsyslo
 
 
 @pytest.mark.parametrize(("field", "refused"), [("path=/etc/passwd", False), ("pathh=/etc/passwd", True)])
-def test_audit_rules_are_rules(lab, field, refused):
-    """The lab's kernel takes none, but auditctl reads them first; the control is a rule with a mistake."""
+def test_auditctl_parses_the_rules_and_rejects_a_typo(lab, field, refused):
+    """The lab's kernel refuses all rules, but auditctl parses them first. The misspelled field is the negative control."""
     host = lab.host(lab.serving[0])
     rules = host.file("/etc/audit/rules.d/60-holdfast.rules").content_string
     assert rules.count("\n-a ") > 20
-    # The first line says: go on after an error.
+    # -c makes auditctl continue after an error.
     host.check_output("printf '%%s' %s > /run/tried.rules", "-c\n" + rules.replace("path=/etc/passwd", field))
-    said = host.run("auditctl -R /run/tried.rules || true").stderr.splitlines()
-    assert said, "this kernel takes rules, so the lab should load them"
+    errors = host.run("auditctl -R /run/tried.rules || true").stderr.splitlines()
+    assert errors, "this kernel takes rules, so the lab should load them"
     wrong = [
         line
-        for line in said
+        for line in errors
         if not line.startswith(("Error sending add rule data request (Operation not permitted)", "There was an error"))
     ]
     assert bool(wrong) == refused, wrong

@@ -1,4 +1,4 @@
-"""The edges, from where clients are."""
+"""The edges, tested as a client."""
 
 import socket
 import uuid
@@ -10,8 +10,8 @@ from regions import last_answer
 
 
 def test_every_zone_is_ready(lab, edge, mode):
-    answer = last_answer(30, lambda: lab.client(None).get(f"{edge[mode]}/health", timeout=5), lambda a: a.status_code == 200)
-    assert answer.status_code == 200, answer.text
+    response = last_answer(30, lambda: lab.client(None).get(f"{edge[mode]}/health", timeout=5), lambda a: a.status_code == 200)
+    assert response.status_code == 200, response.text
 
 
 def test_write_in_one_zone_is_read_in_all(lab, edge, mode):
@@ -22,9 +22,9 @@ def test_write_in_one_zone_is_read_in_all(lab, edge, mode):
     assert written.json()["status"] == "SUCCESS" and written.json()["mode"] == mode and written.json()["key"] == key
     assert len(written.json()["acks"]) >= (2 if mode == "cp" else 1)
     for other in lab.edges:
-        ask = lambda other=other: lab.client("read").get(f"{other[mode]}/read/{path}", timeout=5)  # noqa: E731
-        answer = ask() if mode == "cp" else last_answer(10, ask, lambda a: a.status_code == 200)
-        assert answer.status_code == 200 and answer.json()["value"] == value, answer.text
+        read = lambda other=other: lab.client("read").get(f"{other[mode]}/read/{path}", timeout=5)  # noqa: E731
+        response = read() if mode == "cp" else last_answer(10, read, lambda a: a.status_code == 200)
+        assert response.status_code == 200 and response.json()["value"] == value, response.text
 
 
 def test_deleted_key_is_gone_in_all_zones(lab, edge, mode):
@@ -32,9 +32,9 @@ def test_deleted_key_is_gone_in_all_zones(lab, edge, mode):
     assert lab.client().post(f"{edge[mode]}/write/{key}/x", timeout=5).status_code == 200
     assert lab.client().delete(f"{edge[mode]}/write/{key}", timeout=5).status_code == 200
     for other in lab.edges:
-        ask = lambda other=other: lab.client("read").get(f"{other[mode]}/read/{key}", timeout=5)  # noqa: E731
-        answer = ask() if mode == "cp" else last_answer(10, ask, lambda a: a.status_code == 404)
-        assert answer.status_code == 404 and answer.json()["error"]["code"] == "not_found"
+        read = lambda other=other: lab.client("read").get(f"{other[mode]}/read/{key}", timeout=5)  # noqa: E731
+        response = read() if mode == "cp" else last_answer(10, read, lambda a: a.status_code == 404)
+        assert response.status_code == 404 and response.json()["error"]["code"] == "not_found"
 
 
 def test_a_forwarded_path_does_not_lead_to_internal_pages(lab, edge, mode):
@@ -43,37 +43,37 @@ def test_a_forwarded_path_does_not_lead_to_internal_pages(lab, edge, mode):
     host, port = edge[mode].removeprefix("https://").split(":")
     with lab.tls_context().wrap_socket(socket.create_connection((host, int(port)), timeout=5), server_hostname=host) as link:
         link.sendall(f"GET {path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\nAuthorization: Bearer {lab.token('admin')}\r\n\r\n".encode())
-        answer = b""
+        response = b""
         while chunk := link.recv(65536):
-            answer += chunk
-    assert answer.split()[1] in (b"404", b"400", b"405"), answer[:200]
-    assert b"app_requests_total" not in answer and b'"nodes"' not in answer
+            response += chunk
+    assert response.split()[1] in (b"404", b"400", b"405"), response[:200]
+    assert b"app_requests_total" not in response and b'"nodes"' not in response
 
 
 @pytest.mark.parametrize(
     ("role", "method", "status", "code"),
     [(None, "get", 401, "unauthorized"), (None, "post", 401, "unauthorized"), ("read", "post", 403, "forbidden")],
 )
-def test_tokens_decide(lab, edge, mode, role, method, status, code):
+def test_missing_or_insufficient_token_is_rejected(lab, edge, mode, role, method, status, code):
     verb = "write" if method == "post" else "read"
-    answer = lab.client(role).request(method, f"{edge[mode]}/{verb}/key", data="x" if method == "post" else None, timeout=5)
-    assert (answer.status_code, answer.json()["error"]["code"]) == (status, code)
+    response = lab.client(role).request(method, f"{edge[mode]}/{verb}/key", data="x" if method == "post" else None, timeout=5)
+    assert (response.status_code, response.json()["error"]["code"]) == (status, code)
 
 
 @pytest.mark.first_is_enough
-def test_replica_is_found_again_after_it_was_made_anew(lab, mode):
-    """A container made anew has another address; until it is ready the other replica answers."""
+def test_edge_finds_a_recreated_app_instance(lab, mode):
+    """A recreated container has a new address. The other instance serves until it is ready."""
     edge, host = lab.edges[0], lab.host(lab.serving[0])
-    anew = f"cd /opt/holdfast && docker compose up -d --no-deps --force-recreate --pull never app_{mode}_1"
+    recreate = f"cd /opt/holdfast && docker compose up -d --no-deps --force-recreate --pull never app_{mode}_1"
 
     def answering() -> str:
-        answer = lab.client("read").get(f"{edge[mode]}/read/nothing-{uuid.uuid4()}", timeout=5)
-        assert answer.status_code == 404, answer.text
-        return answer.cookies.get("HOLDFAST_REPLICA", "")
+        response = lab.client("read").get(f"{edge[mode]}/read/nothing-{uuid.uuid4()}", timeout=5)
+        assert response.status_code == 404, response.text
+        return response.cookies.get("HOLDFAST_REPLICA", "")
 
-    with ThreadPoolExecutor() as beside:
-        made = beside.submit(host.check_output, anew)
-        last_answer(120, answering, lambda _: made.done())
-    made.result()
+    with ThreadPoolExecutor() as pool:
+        recreated = pool.submit(host.check_output, recreate)
+        last_answer(120, answering, lambda _: recreated.done())
+    recreated.result()
     for replica in (f"{edge['zone']}-{mode}-{number}" for number in (1, 2)):
         assert last_answer(45, answering, replica.__eq__) == replica

@@ -1,4 +1,4 @@
-"""The edge with a given certificate: handover between zones, and what is refused before anything changes."""
+"""An edge with a custom certificate: forwarding between zones, and invalid settings that are refused before any change."""
 
 import json
 import time
@@ -9,7 +9,7 @@ from clients import play, wait_until_ready
 from programs import succeeded
 
 NAME = "kv.example.net"
-#: Over a root's socket of HAProxy, whose container has no tool for it.
+#: Queries HAProxy's admin socket from the host as root, because the container has no tool for that.
 STATES = r"""
 import json, socket, subprocess
 pid = subprocess.run(["docker", "inspect", "-f", "{{.State.Pid}}", "edge"], capture_output=True, text=True).stdout.strip()
@@ -29,17 +29,17 @@ def states(host) -> dict[str, str]:
 
 @pytest.fixture(scope="module")
 def given(lab, tmp_path_factory):
-    """A zone whose edge has a given certificate; afterwards the private CA's again."""
+    """A zone whose edge has a custom certificate. The private CA's is restored afterwards."""
     zone = lab.serving[0]
-    held = Given(tmp_path_factory.mktemp("given"), NAME)
-    succeeded(play("playbooks/zones.yml", "--tags", "edge", "--limit", zone, variables=held.variables))
+    custom = Given(tmp_path_factory.mktemp("given"), NAME)
+    succeeded(play("playbooks/zones.yml", "--tags", "edge", "--limit", zone, variables=custom.variables))
     yield zone
     succeeded(play("playbooks/zones.yml", "--tags", "edge", "--limit", zone))
     wait_until_ready(lab)
 
 
 @pytest.mark.long
-def test_the_other_edges_still_trust_it(lab, given):
+def test_other_edges_still_trust_an_edge_with_a_custom_certificate(lab, given):
     zone = given
     for other in lab.serving[1:]:
         seen = {name: state for name, state in states(lab.host(other)).items() if name.endswith(f"/edge_{lab.hosts[zone]['zone']}")}
@@ -48,8 +48,8 @@ def test_the_other_edges_still_trust_it(lab, given):
 
 
 @pytest.mark.long
-def test_another_zone_hands_over_to_it(lab, given):
-    """With no replica of its own ready, a zone's edge goes to the others, the one with the given certificate among them."""
+def test_other_zones_forward_to_an_edge_with_a_custom_certificate(lab, given):
+    """An edge without a ready app instance forwards to the other zones."""
     zone = given
     other = next(edge for edge in lab.edges if edge["zone"] != lab.hosts[zone]["zone"])
     host = lab.host(next(name for name in lab.serving if lab.hosts[name]["zone"] == other["zone"]))
@@ -59,22 +59,22 @@ def test_another_zone_hands_over_to_it(lab, given):
         while lab.hosts[zone]["zone"] not in answered:
             assert time.monotonic() < end, f"only {answered} answered"
             try:
-                answer = lab.client(None).get(f"{other['cp']}/health", timeout=2)
+                response = lab.client(None).get(f"{other['cp']}/health", timeout=2)
             except OSError:
-                continue  # it met a replica that stands still before the edge had noticed
-            answered |= {answer.json()["zone"]} if answer.status_code == 200 else set()
+                continue  # the request hit a paused instance before the edge marked it down
+            answered |= {response.json()["zone"]} if response.status_code == 200 else set()
     finally:
         host.check_output("docker unpause app_cp_1 app_cp_2")
 
 
 @pytest.mark.long
-def test_a_wrong_one_is_refused_before_anything_changes(lab, tmp_path):
-    """tests/playbooks/test_certificates.py has every kind; this one shows that the whole playbook stops at it."""
+def test_mismatched_key_is_refused_before_any_change(lab, tmp_path):
+    """tests/playbooks/test_certificates.py covers each kind of invalid certificate. This checks that site.yml as a whole stops."""
     zone = lab.serving[0]
-    held = Given(tmp_path, NAME)
-    held.write("key", pem(Authority("x").key))
+    custom = Given(tmp_path, NAME)
+    custom.write("key", pem(Authority("x").key))
     before = lab.host(zone).check_output("sha256sum /etc/holdfast/edge/haproxy.cfg")
-    done = play("playbooks/site.yml", "--limit", zone, variables=held.variables)
+    done = play("playbooks/site.yml", "--limit", zone, variables=custom.variables)
     assert done.returncode == 2 and "does not match edge_certificate_file" in done.stdout, done.stdout[-3000:]
     assert "changed=0" in done.stdout.split("PLAY RECAP")[1]
     assert lab.host(zone).check_output("sha256sum /etc/holdfast/edge/haproxy.cfg") == before

@@ -1,19 +1,19 @@
-"""What `holdfast health` says of the lab: nothing while it is sound, and of each fault the command that cures it."""
+"""`holdfast health` reports no fault on a healthy lab, and suggests a working fix for each injected one."""
 
 import pytest
 from backed_up import back_up
 from clients import ROOT, play, wait_until_ready
-from faults import FAULTS, cure, found, well
+from faults import FAULTS, apply_fix, is_healthy, wait_for_finding
 from regions import until
 
 
 @pytest.mark.parametrize("fault", [fault for fault in FAULTS if fault.short], ids=lambda fault: fault.name)
-def test_a_fault_is_found_and_cured_by_what_is_said(lab, fault):
+def test_fault_is_reported_and_the_suggested_command_fixes_it(lab, fault):
     wait_until_ready(lab)
-    until("nothing is wrong", 60, lambda: well(lab, fault.host))
+    until("nothing is wrong", 60, lambda: is_healthy(lab, fault.host))
     fault.inject(lab)
-    cure(lab, fault, found(lab, fault))
-    until("nothing is wrong again", 60, lambda: well(lab, fault.host))
+    apply_fix(lab, fault, wait_for_finding(lab, fault))
+    until("nothing is wrong again", 60, lambda: is_healthy(lab, fault.host))
 
 
 def test_the_repaired_node_is_backed_up_again(lab):
@@ -23,20 +23,20 @@ def test_the_repaired_node_is_backed_up_again(lab):
     assert 'holdfast_backup_last_run_success{node="db_g2"} 1' in metrics
 
 
-def test_all_hosts_are_asked_at_once(lab):
-    """The monitors may still tell of what other tests did, and of drills that nobody has made: then it ends with exit code 2."""
+def test_health_playbook_combines_the_reports_of_all_hosts(lab):
+    """Exit code 2 is allowed: alerts from earlier tests, or about overdue drills, may still be firing."""
     wait_until_ready(lab)
     page = ROOT / ".lab" / "evidence" / "health.html"
     page.unlink(missing_ok=True)
     done = play("playbooks/health.yml")
-    said = " ".join(done.stdout.split())
-    assert done.returncode in (0, 2) and "east is active with 3 of 3 nodes; 3 of 3 standby" in said, done.stdout[-3000:]
-    assert "disks, clocks" not in said and "HostDown" not in said
+    output = " ".join(done.stdout.split())
+    assert done.returncode in (0, 2) and "east is active with 3 of 3 nodes; 3 of 3 standby" in output, done.stdout[-3000:]
+    assert "disks, clocks" not in output and "HostDown" not in output
     assert "east is active with 3 of 3 nodes" in page.read_text()
 
 
-def test_a_host_without_a_node_says_what_the_monitors_see(lab):
-    said = lab.host("lab-ops1").run("holdfast health")
-    assert said.rc in (0, 3, 4) and "active region is unknown" in said.stdout, said.stderr
+def test_health_works_on_a_host_without_a_node_but_repair_is_refused(lab):
+    output = lab.host("lab-ops1").run("holdfast health")
+    assert output.rc in (0, 3, 4) and "active region is unknown" in output.stdout, output.stderr
     refused = lab.host("lab-ops1").run("holdfast repair --all")
     assert refused.rc == 2 and "lab-a1" in refused.stderr

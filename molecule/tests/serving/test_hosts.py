@@ -5,13 +5,13 @@ import json
 import pytest
 
 
-def test_host_runs_debian_13_with_all_units_well(lab, host_name):
+def test_host_runs_debian_13_with_no_failed_units(lab, host_name):
     host = lab.host(host_name)
     assert (host.system_info.distribution, host.system_info.release.split(".")[0]) == ("debian", "13")
     assert host.check_output("systemctl is-system-running") == "running"
 
 
-def test_kernel_lets_redis_rewrite_under_load(lab, host_name):
+def test_memory_overcommit_is_enabled_for_redis(lab, host_name):
     assert lab.host(host_name).sysctl("vm.overcommit_memory") == 1
 
 
@@ -26,13 +26,13 @@ def test_secrets_are_not_readable_by_others(lab, serving_name):
     assert not [path for path in listing if path.endswith((".key", "users.acl", "config.json")) or "/secrets/" in path]
 
 
-def test_the_command_is_there_for_whoever_is_on_the_host(lab, serving_name):
+def test_holdfast_command_works_on_every_zone_host(lab, serving_name):
     assert json.loads(lab.host(serving_name).check_output("holdfast region status"))["region"] == lab.hosts[serving_name]["region"]
 
 
 @pytest.mark.long
-def test_the_command_is_there_while_no_instance_of_the_service_runs(lab):
-    """tests/roles/app has this with scripted containers."""
+def test_holdfast_command_works_with_all_app_instances_stopped(lab):
+    """tests/roles/app covers this with fake containers."""
     name = lab.serving[0]
     host = lab.host(name)
     names = host.check_output("docker ps --format '{{.Names}}' | grep -E '^app_[ca]p_'").split()

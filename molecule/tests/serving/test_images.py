@@ -1,4 +1,4 @@
-"""What the images hold is written down, and an image that holds something known to be unsafe is not pushed."""
+"""Each image has an accurate SBOM, and an image with a known vulnerability is not pushed."""
 
 import json
 import re
@@ -21,24 +21,26 @@ CHECK = """
 """
 
 
-def bill(name: str) -> dict:
+def sbom(name: str) -> dict:
     return json.loads((ROOT / ".lab" / "sbom" / f"{name}.cdx.json").read_text())
 
 
 @pytest.mark.parametrize("name", IMAGES)
-def test_bill_of_materials_is_what_the_container_holds(lab, name):
-    written = bill(name)
+def test_sbom_matches_the_installed_packages(lab, name):
+    written = sbom(name)
     assert (written["bomFormat"], written["specVersion"]) == ("CycloneDX", "1.6")
-    held = lab.host("lab-a1").check_output("docker exec %s dpkg-query --show --showformat=%s", IMAGES[name], r"${Package} ${Version}\n")
+    installed = lab.host("lab-a1").check_output(
+        "docker exec %s dpkg-query --show --showformat=%s", IMAGES[name], r"${Package} ${Version}\n"
+    )
     debian = {f"{c['name']} {c['version']}" for c in written["components"] if c["purl"].startswith("pkg:deb/")}
-    assert debian == set(held.split("\n"))
+    assert debian == set(installed.split("\n"))
     python = {c["name"].lower() for c in written["components"] if c["purl"].startswith("pkg:pypi/")}
     assert {"flask", "redis", "holdfast"} <= python if name == "app" else not python
 
 
 @pytest.fixture
 def derived(lab):
-    """Makes an image on the operations host from the service's, with one command run in it; removed at the end."""
+    """A function that derives an image from the app's by running one command, on the operations host. Removes the images afterwards."""
     host, made = lab.host("lab-ops1"), []
     service = yaml.safe_load(LOCKED.read_text())["app"]
 
@@ -67,25 +69,25 @@ def check(tmp_path):
 
 
 @pytest.mark.long
-def test_pending_security_update_and_version_below_the_list_stop_it(derived, check):
+def test_image_check_fails_on_a_pending_security_update_or_an_outdated_package(derived, check):
     done = check(derived("old", OLD), images_fixed_versions=[{"name": "bash", "version": "99"}, {"name": "not-there", "version": "1"}])
-    said = re.sub(r"\s+", " ", done.stdout)
+    output = re.sub(r"\s+", " ", done.stdout)
     assert done.returncode == 2, done.stdout
-    assert re.search(r"libssl3t64 3\.5\.0-1 \(needs 3\.5\.\S+\)", said), said
-    assert re.search(r"bash \S+ \(needs 99\)", said), said
-    assert "not-there" not in said.split("vulnerable packages:", 1)[1]
+    assert re.search(r"libssl3t64 3\.5\.0-1 \(needs 3\.5\.\S+\)", output), output
+    assert re.search(r"bash \S+ \(needs 99\)", output), output
+    assert "not-there" not in output.split("vulnerable packages:", 1)[1]
 
 
 @pytest.mark.long
-def test_image_that_cannot_ask_debian_stops_it(derived, check):
+def test_image_check_fails_without_a_source_of_security_updates(derived, check):
     done = check(derived("no-source", NO_SOURCE))
     assert done.returncode == 2, done.stdout
     assert "no source of Debian's security updates" in done.stdout, done.stdout
 
 
 @pytest.mark.long
-def test_scanner_of_the_host_is_used(lab, check):
-    """A stand-in for trivy: what counts here is that it is found, told to fail, and listened to."""
+def test_image_check_runs_an_installed_scanner(lab, check):
+    """A fake trivy shows that the role finds the scanner, passes --exit-code 1, and honors the result."""
     host, image = lab.host("lab-ops1"), yaml.safe_load(LOCKED.read_text())["app"]
     host.check_output("printf '#!/bin/sh\\necho \"$@\" > /tmp/scanned; exit 1\\n' > /usr/local/bin/trivy; chmod 0755 /usr/local/bin/trivy")
     try:

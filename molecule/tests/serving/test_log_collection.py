@@ -1,4 +1,4 @@
-"""A host's audit log is on its monitor, whatever happens between the two."""
+"""A host's audit log reaches its monitor, even after a collector outage."""
 
 import json
 import socket
@@ -20,12 +20,12 @@ def collector(lab, name: str) -> str:
 
 
 def collected(lab, name: str, word: str) -> list[dict]:
-    """Searched over there, so this is itself on record: but as a line of the monitor, not of the host."""
+    """The host's collected entries that contain `word`. The search cannot match itself, because it goes into the monitor's own log."""
     found = lab.host(collector(lab, name)).run("cat /var/log/holdfast/hosts/%s/*.jsonl | grep -F -- %s", name, word)
     return [json.loads(line) for line in found.stdout.splitlines()]
 
 
-def test_a_write_while_the_collector_is_away_arrives_when_it_is_back(lab, name):
+def test_entries_written_during_a_collector_outage_arrive_afterwards(lab, name):
     place, monitor = lab.hosts[name], lab.host(collector(lab, name))
     monitor.check_output("systemctl stop holdfast-logs-collect")
     try:
@@ -35,11 +35,11 @@ def test_a_write_while_the_collector_is_away_arrives_when_it_is_back(lab, name):
         assert not collected(lab, name, version), "somebody else collects, so this test shows nothing"
     finally:
         monitor.check_output("systemctl start holdfast-logs-collect")
-    entry, *_ = wait_for(lambda: collected(lab, name, version))  # a line may come twice
+    entry, *_ = wait_for(lambda: collected(lab, name, version))  # delivery is at least once
     assert (entry["event"], entry["outcome"], entry["host"]) == ("CP_COMMIT", "success", name)
 
 
 def test_the_firewall_opens_the_collector_to_its_hosts_only(lab, name):
-    """This machine is an administrator's, who reaches all that people use."""
+    """Even this machine is blocked, although it is in the admin network."""
     with pytest.raises(TimeoutError):
         socket.create_connection((lab.hosts[collector(lab, name)]["address"], 6514), timeout=2)

@@ -1,4 +1,4 @@
-"""The pages of the monitors: each picture has its numbers, and a browser draws them."""
+"""The monitors' dashboards: every graph has data, and a browser renders them."""
 
 import re
 import shutil
@@ -14,8 +14,8 @@ from clients import ROOT
 
 PAGES = yaml.safe_load((ROOT / "roles/monitoring/files/dashboards.yml").read_text())
 QUERIES = [query for page in PAGES for panel in page["panels"] for query in panel["queries"].values()]
-#: Of drills and backups, which a lab may have none of.
-SELDOM = "holdfast_"
+#: The prefix of drill and backup metrics, which a new lab may lack.
+OPTIONAL_METRICS = "holdfast_"
 
 
 @pytest.fixture(scope="module", params=[0, 1])
@@ -24,35 +24,35 @@ def start(lab, request) -> str:
 
 
 @pytest.fixture(scope="module")
-def person(lab) -> requests.Session:
+def session(lab) -> requests.Session:
     client = lab.client(role=None)
     client.auth = ("holdfast", Path(lab.data["monitors"][0]["password_file"]).read_text().strip())
     return client
 
 
-def test_every_picture_has_its_numbers(person, start):
-    """A monitor that was just made has read certificates after a minute, and a busy one later."""
+def test_every_dashboard_query_returns_data(session, start):
+    """A new monitor takes a minute to probe the certificates, and a busy one longer."""
     end = time.monotonic() + 300
     while True:
-        told = {query: person.get(urljoin(start, "/api/v1/query"), params={"query": query}).json() for query in QUERIES}
-        assert {query: answer["error"] for query, answer in told.items() if answer["status"] != "success"} == {}
-        empty = [query for query, answer in told.items() if not answer["data"]["result"] and SELDOM not in query]
+        responses = {query: session.get(urljoin(start, "/api/v1/query"), params={"query": query}).json() for query in QUERIES}
+        assert {query: response["error"] for query, response in responses.items() if response["status"] != "success"} == {}
+        empty = [query for query, response in responses.items() if not response["data"]["result"] and OPTIONAL_METRICS not in query]
         if not empty or time.monotonic() > end:
             break
         time.sleep(1)
     assert empty == []
 
 
-def test_a_browser_draws_them(person, start):
-    """With scripts that the monitor has itself. What a page leads to elsewhere is the other monitor."""
-    pages = {name: person.get(urljoin(start, f"{name}.html")) for name in ("index", "service")}
+def test_browser_renders_the_dashboards(session, start):
+    """The monitor serves all scripts itself. The only outside links go to the other monitor."""
+    pages = {name: session.get(urljoin(start, f"{name}.html")) for name in ("index", "service")}
     assert {name: page.status_code for name, page in pages.items()} == {"index": 200, "service": 200}
     needed = {found for page in pages.values() for found in re.findall(r'<(?:script src|link [^>]*href)="([^"]+)"', page.text)}
     assert len(needed) > 4
-    assert {path: person.get(urljoin(start, path)).status_code for path in needed} == dict.fromkeys(needed, 200)
+    assert {path: session.get(urljoin(start, path)).status_code for path in needed} == dict.fromkeys(needed, 200)
 
     browser = shutil.which("chromium-headless-shell") or shutil.which("chromium")
-    address = urljoin(start, "service.html").replace("//", f"//{':'.join(person.auth)}@")
+    address = urljoin(start, "service.html").replace("//", f"//{':'.join(session.auth)}@")
     options = ["--headless", "--no-sandbox", "--disable-gpu", "--ignore-certificate-errors", "--virtual-time-budget=20000", "--dump-dom"]
     drawn = subprocess.run([browser, *options, address], capture_output=True, text=True, timeout=120).stdout
     assert re.search(r'class="label">east cp<', drawn), drawn[-3000:]

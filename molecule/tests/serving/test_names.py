@@ -1,4 +1,4 @@
-"""The public names, as a resolver anywhere would ask for them: over the network, UDP and TCP."""
+"""The DNS records, queried over UDP and TCP as an outside resolver would."""
 
 import ipaddress
 import json
@@ -17,7 +17,7 @@ DOMAIN = "holdfast.test"
 SERVERS = ["lab-ops1", "lab-dr1"]
 TYPES = {"A": 1, "NS": 2, "SOA": 6, "TXT": 16, "AAAA": 28}
 REFUSED, NO_SUCH_NAME = 5, 3
-#: With every change. The other one is among the proofs.
+#: The gate tests the first name server, and the proofs the second.
 ONE_SERVER = pytest.mark.parametrize("server", [SERVERS[0], pytest.param(SERVERS[1], marks=pytest.mark.long)], indirect=True)
 
 
@@ -34,8 +34,8 @@ def exchange(address: str, packet: bytes, tcp: bool) -> bytes:
         return link.recv(length, socket.MSG_WAITALL)
 
 
-def ask(address: str, name: str, kind: str = "A", tcp: bool = False) -> tuple[int, set[str], int]:
-    """(response code, answers: addresses, texts or raw data, the longest TTL)."""
+def dns_query(address: str, name: str, kind: str = "A", tcp: bool = False) -> tuple[int, set[str], int]:
+    """Send a DNS query. Returns (response code, answers as addresses, text or hex, longest TTL)."""
     labels = b"".join(bytes([len(label)]) + label.encode() for label in name.split("."))
     question = struct.pack(">6H", 4711, 0, 1, 0, 0, 0) + labels + b"\0" + struct.pack(">2H", TYPES[kind], 1)
     packet = exchange(address, question, tcp)
@@ -54,7 +54,7 @@ def ask(address: str, name: str, kind: str = "A", tcp: bool = False) -> tuple[in
 
 
 def play(tmp_path, verb: str, host: str, **variables) -> subprocess.CompletedProcess[str]:
-    """One entry point of the role on one name server, as a runbook would use it."""
+    """Run one entry point of role dns_failover on one name server, as a runbook would."""
     playbook = tmp_path / "verb.yml"
     if not (tmp_path / "group_vars").exists():
         (tmp_path / "group_vars").symlink_to(ROOT / "playbooks/group_vars")
@@ -82,21 +82,21 @@ def east(lab) -> set[str]:
 def server(request, addresses, east) -> str:
     """The address of a name server that answers with all of the region's edges."""
     address = addresses[request.param]
-    for face in ("cp", "ap"):
-        seen = last_answer(60, lambda face=face: ask(address, f"{face}.{DOMAIN}")[1], lambda found: found == east)
+    for mode in ("cp", "ap"):
+        seen = last_answer(60, lambda mode=mode: dns_query(address, f"{mode}.{DOMAIN}")[1], lambda found: found == east)
         assert seen == east
     return address
 
 
 @pytest.mark.parametrize("tcp", [False, True], ids=["udp", "tcp"])
-def test_both_names_are_the_active_regions_edges(server, east, mode, tcp):
-    code, found, ttl = ask(server, f"{mode}.{DOMAIN}", tcp=tcp)
+def test_both_names_resolve_to_the_active_regions_edges(server, east, mode, tcp):
+    code, found, ttl = dns_query(server, f"{mode}.{DOMAIN}", tcp=tcp)
     assert (code, found) == (0, east)
     assert ttl <= 5
 
 
-def test_region_and_epoch_can_be_asked_for(server):
-    code, found, ttl = ask(server, f"epoch.{DOMAIN}", "TXT")
+def test_txt_record_has_the_region_and_epoch(server):
+    code, found, ttl = dns_query(server, f"epoch.{DOMAIN}", "TXT")
     assert code == 0
     assert len(found) == 1
     region, epoch = found.pop().split(" ")
@@ -105,16 +105,16 @@ def test_region_and_epoch_can_be_asked_for(server):
     assert ttl <= 5
 
 
-def test_the_zone_names_both_servers_and_nothing_else_is_answered(server):
-    assert len(ask(server, DOMAIN, "NS")[1]) == 2
-    assert len(ask(server, DOMAIN, "SOA")[1]) == 1
-    assert {next(iter(ask(server, f"ns{n}.{DOMAIN}")[1])) for n in (1, 2)} > {server}
-    assert ask(server, f"nothing.{DOMAIN}")[0] == NO_SUCH_NAME
-    assert ask(server, "example.org")[0] == REFUSED
+def test_dns_zone_lists_both_name_servers_and_rejects_other_names(server):
+    assert len(dns_query(server, DOMAIN, "NS")[1]) == 2
+    assert len(dns_query(server, DOMAIN, "SOA")[1]) == 1
+    assert {next(iter(dns_query(server, f"ns{n}.{DOMAIN}")[1])) for n in (1, 2)} > {server}
+    assert dns_query(server, f"nothing.{DOMAIN}")[0] == NO_SUCH_NAME
+    assert dns_query(server, "example.org")[0] == REFUSED
 
 
 @pytest.mark.parametrize("name", SERVERS)
-def test_gdnsd_has_no_rights_and_no_port_but_53(lab, addresses, name):
+def test_gdnsd_is_unprivileged_and_listens_only_on_port_53(lab, addresses, name):
     host = lab.host(name)
     assert host.check_output("ps -o user= -C gdnsd | sort -u") == "gdnsd"
     listening = host.check_output("ss -Hlntup | grep '\"gdnsd\"' | awk '{print $5}' | sort -u").split()
@@ -125,7 +125,7 @@ def test_gdnsd_has_no_rights_and_no_port_but_53(lab, addresses, name):
 
 @pytest.fixture
 def zone_a(lab):
-    """Lets tests harm zone a, and waits until it is ready again."""
+    """Zone a's host, for injecting faults. Afterwards its containers are restarted and must become ready."""
     host = lab.host("lab-a1")
     yield host
     host.run("docker start edge $(docker ps -aq --filter name=^app_)")
@@ -133,35 +133,35 @@ def zone_a(lab):
 
 
 @ONE_SERVER
-def test_a_dead_edge_leaves_both_servers_within_ten_seconds_and_returns(lab, addresses, east, zone_a, server):
+def test_dead_edge_leaves_dns_within_ten_seconds_and_returns_after_a_restart(lab, addresses, east, zone_a, server):
     dead = addresses["lab-a1"]
     zone_a.check_output("docker kill edge")
     killed = time.monotonic()
     for name in SERVERS:
-        for face in ("cp", "ap"):
-            seen = last_answer(15, lambda n=name, f=face: ask(addresses[n], f"{f}.{DOMAIN}")[1], lambda found: dead not in found)
+        for mode in ("cp", "ap"):
+            seen = last_answer(15, lambda n=name, f=mode: dns_query(addresses[n], f"{f}.{DOMAIN}")[1], lambda found: dead not in found)
             assert seen == east - {dead}
     took = time.monotonic() - killed
     print(f"out of all answers after {took:.1f} s")
     assert took < 10
     zone_a.check_output("docker start edge")
     started = time.monotonic()
-    for face in ("cp", "ap"):
-        seen = last_answer(60, lambda f=face: ask(server, f"{f}.{DOMAIN}")[1], lambda found: found == east)
+    for mode in ("cp", "ap"):
+        seen = last_answer(60, lambda f=mode: dns_query(server, f"{f}.{DOMAIN}")[1], lambda found: found == east)
         assert seen == east
     print(f"back after {time.monotonic() - started:.1f} s")
 
 
 @ONE_SERVER
-def test_a_zone_that_is_not_ready_leaves_though_its_edge_answers(lab, addresses, east, zone_a, server):
-    """Its edge hands /health to another zone and says 200; only the CP face is harmed, so only that name changes."""
+def test_unready_zone_leaves_dns_although_its_edge_responds(lab, addresses, east, zone_a, server):
+    """The edge forwards /health to another zone and returns 200. Only CP is down, so only the CP record changes."""
     harmed = addresses["lab-a1"]
     zone_a.check_output("docker stop --time 1 $(docker ps -q --filter name=^app_cp_)")
-    seen = last_answer(15, lambda: ask(server, f"cp.{DOMAIN}")[1], lambda found: harmed not in found)
+    seen = last_answer(15, lambda: dns_query(server, f"cp.{DOMAIN}")[1], lambda found: harmed not in found)
     assert seen == east - {harmed}
     edge = next(edge for edge in lab.edges if edge["zone"] == "a")
     assert lab.client(None).get(f"{edge['cp']}/health", timeout=5).status_code == 200, "the edge still answers, for another zone"
-    assert ask(server, f"ap.{DOMAIN}")[1] == east
+    assert dns_query(server, f"ap.{DOMAIN}")[1] == east
 
 
 @pytest.fixture
@@ -171,40 +171,43 @@ def stopped_watch(lab):
     host.run("systemctl start holdfast-dns-watch")
 
 
-def test_with_every_edge_dead_all_are_answered(lab, addresses, east, stopped_watch):
-    """The watch's file says so; the watch itself is stopped, so that no zone has to be killed for it."""
+def test_dns_returns_all_edges_when_all_are_down(lab, addresses, east, stopped_watch):
+    """Stops the health checker and edits its state file, so that no zone has to be killed."""
     host, server = stopped_watch, addresses["lab-dr1"]
     host.check_output("systemctl stop holdfast-dns-watch")
     write = "cd /run/holdfast-dns && cp -p cp .cp.new && sed -i '{}' .cp.new && mv .cp.new cp"
     host.check_output(write.format("s/UP/DOWN/; 1s/DOWN/UP/"))
-    one = last_answer(10, lambda: ask(server, f"cp.{DOMAIN}")[1], lambda found: len(found) == 1)
+    one = last_answer(10, lambda: dns_query(server, f"cp.{DOMAIN}")[1], lambda found: len(found) == 1)
     assert len(one) == 1
     host.check_output(write.format("s/UP/DOWN/"))
-    everything = last_answer(10, lambda: ask(server, f"cp.{DOMAIN}")[1], lambda found: found == east)
+    everything = last_answer(10, lambda: dns_query(server, f"cp.{DOMAIN}")[1], lambda found: found == east)
     assert everything == east
 
 
 @pytest.fixture
 def moved(lab, addresses, tmp_path):
-    """Lets a test move the names on the standby region's server. Afterwards both hold what they held before, the epoch too, which no entry
-    point can lower: fail-overs tried later go on from the region's own. The one that was moved is first, or the other could not start."""
-    before = {name: ask(addresses[name], f"epoch.{DOMAIN}", "TXT")[1].pop() for name in reversed(SERVERS)}
+    """Yields the address and epoch of the standby's name server, for tests that repoint DNS.
+
+    Afterwards both servers' state files are rewritten, because no entry point can lower the epoch and later failovers continue from the
+    region's. The repointed server is restored first, or the other could not start.
+    """
+    before = {name: dns_query(addresses[name], f"epoch.{DOMAIN}", "TXT")[1].pop() for name in reversed(SERVERS)}
     yield addresses["lab-dr1"], int(before["lab-dr1"].split(" ")[1])
-    for name, held in before.items():
-        region, epoch = held.split(" ")
+    for name, record in before.items():
+        region, epoch = record.split(" ")
         state = json.dumps({"region": region, "epoch": int(epoch)})
         lab.host(name).check_output("echo %s > /etc/holdfast/dns_failover/state.json", state)
         succeeded(play(tmp_path, "main", name))
-        assert ask(addresses[name], f"epoch.{DOMAIN}", "TXT")[1] == {held}
+        assert dns_query(addresses[name], f"epoch.{DOMAIN}", "TXT")[1] == {record}
 
 
 @pytest.mark.long
-def test_only_point_moves_the_names_and_an_old_epoch_is_refused(lab, addresses, moved, tmp_path):
+def test_point_changes_the_records_and_refuses_a_stale_epoch(lab, addresses, moved, tmp_path):
     server, epoch = moved
     assert play(tmp_path, "verify", "lab-ops1").returncode == 0
     succeeded(play(tmp_path, "point", "lab-dr1", dns_failover_region="west", dns_failover_epoch=epoch + 1))
-    assert ask(server, f"cp.{DOMAIN}")[1] == {addresses["lab-dr1"]}
-    assert ask(server, f"epoch.{DOMAIN}", "TXT")[1] == {f"west {epoch + 1}"}
+    assert dns_query(server, f"cp.{DOMAIN}")[1] == {addresses["lab-dr1"]}
+    assert dns_query(server, f"epoch.{DOMAIN}", "TXT")[1] == {f"west {epoch + 1}"}
     again = play(tmp_path, "point", "lab-dr1", dns_failover_region="west", dns_failover_epoch=epoch + 1)
     assert again.returncode == 0
     assert "changed=0" in again.stdout
@@ -215,35 +218,35 @@ def test_only_point_moves_the_names_and_an_old_epoch_is_refused(lab, addresses, 
     disagreeing = play(tmp_path, "verify", "lab-ops1")
     assert disagreeing.returncode == 2
     assert "disagree" in disagreeing.stdout
-    assert ask(server, f"epoch.{DOMAIN}", "TXT")[1] == {f"west {epoch + 1}"}
+    assert dns_query(server, f"epoch.{DOMAIN}", "TXT")[1] == {f"west {epoch + 1}"}
 
 
 def names(*options: str) -> str:
-    """What playbooks/names.yml says."""
+    """Run playbooks/names.yml, and return its output."""
     command = [ROOT / ".venv/bin/ansible-playbook", "playbooks/names.yml", "-i", "inventories/lab", *options]
     done = succeeded(subprocess.run(command, cwd=ROOT, env=USERS_ENVIRONMENT, capture_output=True, text=True))
     return done.stdout
 
 
 @pytest.mark.long
-def test_a_server_that_was_away_does_not_start_before_it_has_caught_up(lab, addresses, moved, tmp_path):
-    """lab-ops1 is the one that was away while the names were moved on lab-dr1."""
+def test_stale_name_server_does_not_start_until_it_has_caught_up(lab, addresses, moved, tmp_path):
+    """lab-ops1 misses a DNS change that is made on lab-dr1."""
     server, epoch = moved
     host, behind = lab.host("lab-ops1"), addresses["lab-ops1"]
-    before = ask(behind, f"epoch.{DOMAIN}", "TXT")[1]
+    before = dns_query(behind, f"epoch.{DOMAIN}", "TXT")[1]
     succeeded(play(tmp_path, "point", "lab-dr1", dns_failover_region="west", dns_failover_epoch=epoch + 1))
-    said = names("--check")
-    assert re.search(r"lab-ops1 .*changed=[1-9]", said), said
-    assert re.search(r"lab-dr1 .*changed=0", said), said
-    assert ask(behind, f"epoch.{DOMAIN}", "TXT")[1] == before
+    output = names("--check")
+    assert re.search(r"lab-ops1 .*changed=[1-9]", output), output
+    assert re.search(r"lab-dr1 .*changed=0", output), output
+    assert dns_query(behind, f"epoch.{DOMAIN}", "TXT")[1] == before
     assert host.run("systemctl restart gdnsd").rc != 0
     with pytest.raises(OSError, match=r".*"):
-        ask(behind, f"epoch.{DOMAIN}", "TXT")
+        dns_query(behind, f"epoch.{DOMAIN}", "TXT")
     assert "Run playbooks/names.yml" in host.check_output("journalctl -u gdnsd -n 20 --no-pager")
     names()
     for address in (behind, server):
-        assert ask(address, f"epoch.{DOMAIN}", "TXT")[1] == {f"west {epoch + 1}"}
-        assert ask(address, f"cp.{DOMAIN}")[1] == {server}
+        assert dns_query(address, f"epoch.{DOMAIN}", "TXT")[1] == {f"west {epoch + 1}"}
+        assert dns_query(address, f"cp.{DOMAIN}")[1] == {server}
     host.check_output("systemctl restart gdnsd")
 
 
@@ -252,14 +255,14 @@ def test_two_regions_under_one_epoch_are_refused(addresses, tmp_path):
     refused = play(tmp_path, "main", "lab-dr1", dns_failover_known=known)
     assert refused.returncode == 2
     assert "at epoch 1000" in refused.stdout
-    assert "1000" not in "".join(ask(addresses["lab-dr1"], f"epoch.{DOMAIN}", "TXT")[1])
+    assert "1000" not in "".join(dns_query(addresses["lab-dr1"], f"epoch.{DOMAIN}", "TXT")[1])
 
 
 @pytest.mark.long
-def test_a_server_that_is_down_is_not_moved_and_is_seen_to_be_down(lab, addresses, tmp_path):
-    """tests/roles/dns_failover has this with a scripted gdnsd."""
+def test_stopped_name_server_cannot_be_repointed_and_is_reported_down(lab, addresses, tmp_path):
+    """tests/roles/dns_failover covers this with a fake gdnsd."""
     host = lab.host("lab-dr1")
-    before = ask(addresses["lab-dr1"], f"epoch.{DOMAIN}", "TXT")[1]
+    before = dns_query(addresses["lab-dr1"], f"epoch.{DOMAIN}", "TXT")[1]
     host.check_output("systemctl stop gdnsd")
     try:
         failed = play(tmp_path, "point", "lab-dr1", dns_failover_region="west", dns_failover_epoch=1000)
@@ -272,13 +275,13 @@ def test_a_server_that_is_down_is_not_moved_and_is_seen_to_be_down(lab, addresse
     fact = seen.stdout.replace("\\", "")
     assert '"answers": false' in fact
     assert '"epoch": -1' in fact
-    assert ask(addresses["lab-dr1"], f"epoch.{DOMAIN}", "TXT")[1] == before
+    assert dns_query(addresses["lab-dr1"], f"epoch.{DOMAIN}", "TXT")[1] == before
 
 
-def test_what_gdnsd_refuses_leaves_the_old_answer(lab, addresses, tmp_path):
-    before = ask(addresses["lab-dr1"], f"epoch.{DOMAIN}", "TXT")[1]
+def test_configuration_that_gdnsd_rejects_keeps_the_old_records(lab, addresses, tmp_path):
+    before = dns_query(addresses["lab-dr1"], f"epoch.{DOMAIN}", "TXT")[1]
     failed = play(tmp_path, "point", "lab-dr1", dns_failover_region="west", dns_failover_epoch=1000, dns_failover_contact="a..b")
     assert failed.returncode == 2
     assert "gdnsd rejects" in failed.stdout
-    assert ask(addresses["lab-dr1"], f"epoch.{DOMAIN}", "TXT")[1] == before
+    assert dns_query(addresses["lab-dr1"], f"epoch.{DOMAIN}", "TXT")[1] == before
     assert "1000" not in lab.host("lab-dr1").check_output("cat /etc/holdfast/dns_failover/state.json /etc/gdnsd/zones/*")

@@ -1,4 +1,4 @@
-"""The registry, from a machine that may reach it: TLS of today, and a password."""
+"""The registry requires modern TLS and a password, even from a machine that its firewall admits."""
 
 import socket
 import ssl
@@ -14,25 +14,25 @@ OLD = {
 }
 
 
-def shake(registry, context: ssl.SSLContext) -> str:
+def handshake(registry, context: ssl.SSLContext) -> str:
     with socket.create_connection(registry, timeout=5) as plain, context.wrap_socket(plain, server_hostname=registry[0]) as secured:
         return str(secured.version())
 
 
 def test_a_client_that_trusts_the_ca_gets_tls_1_2_and_1_3(lab, registry):
     context = lab.tls_context()
-    assert shake(registry, context) == "TLSv1.3"
+    assert handshake(registry, context) == "TLSv1.3"
     context.maximum_version = ssl.TLSVersion.TLSv1_2
-    assert shake(registry, context) == "TLSv1.2"
+    assert handshake(registry, context) == "TLSv1.2"
 
 
-def test_a_client_that_does_not_know_the_ca_goes_away(registry):
+def test_client_without_the_ca_fails_verification(registry):
     with pytest.raises(ssl.SSLCertVerificationError):
-        shake(registry, ssl.create_default_context())
+        handshake(registry, ssl.create_default_context())
 
 
 @pytest.mark.parametrize("kind", OLD)
-def test_what_is_old_is_refused_by_the_registry(registry, kind):
+def test_registry_refuses_old_tls_versions_and_ciphers(registry, kind):
     lowest, highest, ciphers = OLD[kind]
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
@@ -41,10 +41,10 @@ def test_what_is_old_is_refused_by_the_registry(registry, kind):
         warnings.simplefilter("ignore")
         context.minimum_version, context.maximum_version = lowest, highest
     with pytest.raises(ssl.SSLError, match=r"(?i)alert"):
-        shake(registry, context)
+        handshake(registry, context)
 
 
-def test_nobody_gets_anything_without_tls_or_a_password(lab, registry):
+def test_registry_requires_tls_and_a_password(lab, registry):
     address, port = registry
     assert requests.get(f"http://{address}:{port}/v2/", timeout=5).status_code == 400
     client = lab.client(None)

@@ -1,4 +1,4 @@
-"""The playbook on a system that is up: a second run, and check mode."""
+"""site.yml on a deployed lab: idempotence and check mode."""
 
 import re
 import subprocess
@@ -10,7 +10,7 @@ from clients import ROOT, USERS_ENVIRONMENT, play
 
 
 def yardstick() -> float:
-    """Seconds that a fixed piece of work takes on two cores now; 2.3 where the README's figures come from, when nothing else runs."""
+    """Time a fixed CPU workload on two cores. It takes 2.3 s on the idle reference machine behind the README's figures."""
     work = [sys.executable, "-c", "s = 0\nfor i in range(30_000_000): s += i"]
     started = time.monotonic()
     for process in [subprocess.Popen(work) for _ in range(2)]:
@@ -20,8 +20,10 @@ def yardstick() -> float:
 
 @pytest.mark.long
 def test_lab_command_on_a_lab_that_is_up_changes_nothing(lab):
-    """In under 90 seconds, which are 39 yardsticks where the README's figures come from. Times vary there by a third from run to run, and a
-    machine may be slower: 50 yardsticks of that moment are enough. The better of two runs counts."""
+    """The better of two runs must also take under 90 s, or under 50 times the current `yardstick()`.
+
+    On the reference machine, 90 s is 39 yardsticks and times vary by a third. The relative limit allows for slower machines.
+    """
     runs, before = [], yardstick()
     for _ in range(2):
         started = time.monotonic()
@@ -39,7 +41,7 @@ def test_lab_command_on_a_lab_that_is_up_changes_nothing(lab):
 
 @pytest.mark.long
 def test_check_mode_works_and_finds_nothing_to_change(lab):
-    """On one zone and the operations host, which is every role."""
+    """One zone and the operations host together use every role."""
     done = play("playbooks/site.yml", "--check", "--diff", "--limit", "lab-c1,lab-ops1")
     assert done.returncode == 0, done.stdout[-4000:]
     assert re.findall(r"^lab-\S+ .*changed=(\d+)", done.stdout, re.MULTILINE) == ["0", "0"], done.stdout[-4000:]

@@ -1,4 +1,4 @@
-"""The checklist: what it says of a sound lab, and that it notices what somebody broke."""
+"""The checklist (verify.yml) passes on a healthy lab, and detects injected faults."""
 
 import json
 import subprocess
@@ -8,7 +8,7 @@ from clients import ROOT, play, wait_until_ready
 
 REPORT = ROOT / ".lab" / "evidence" / "verify.json"
 ACCEPTED = {"The kernel records changes of rights and settings"}
-#: Nobody is on call for a lab, and it has no scanner.
+#: The lab has no alert receivers, heartbeat URL or vulnerability scanner.
 NOT_SET_UP = {"Alerts are defined and delivered", "Health is watched from outside", "Python packages have no known vulnerability"}
 #: These depend on the lab's age.
 NOT_DUE = {"Backups are made and recent", "A restore was proven within a week", "A failover was proven within 90 days"}
@@ -19,15 +19,15 @@ def verify() -> tuple[subprocess.CompletedProcess, dict[str, dict]]:
     return done, {item["item"]: item for item in json.loads(REPORT.read_text())["items"]}
 
 
-def those(verdict: str, items: dict[str, dict]) -> set[str]:
+def with_verdict(verdict: str, items: dict[str, dict]) -> set[str]:
     return {name for name, item in items.items() if item["verdict"] == verdict}
 
 
-def test_a_sound_lab_passes(lab):
+def test_checklist_passes_on_a_healthy_lab(lab):
     wait_until_ready(lab)
     done, items = verify()
-    assert done.returncode == 0 and those("FAIL", items) == set(), done.stdout[-3000:]
-    assert those("ACCEPTED", items) == ACCEPTED and those("WARN", items) - NOT_DUE == NOT_SET_UP
+    assert done.returncode == 0 and with_verdict("FAIL", items) == set(), done.stdout[-3000:]
+    assert with_verdict("ACCEPTED", items) == ACCEPTED and with_verdict("WARN", items) - NOT_DUE == NOT_SET_UP
     assert set(items["Open ports are the declared ones"]["evidence"]) == set(lab.hosts)
     assert set(items["Prometheus scrapes every instance"]["evidence"]) == {"lab-ops1", "lab-dr1"}
     assert "changed=0" in done.stdout.split("PLAY RECAP")[1]
@@ -35,7 +35,7 @@ def test_a_sound_lab_passes(lab):
 
 @pytest.fixture
 def broken(lab):
-    """A port open that is not declared, one declared that is closed, a secret that others may read, and an audit log that nobody writes."""
+    """Open an undeclared port, close the edge's ports, make a secret world-readable, and stop the audit log."""
     zone, standby = lab.serving[0], "lab-dr1"
     key = "/etc/holdfast/app/secrets/secret_key"
     lab.host(standby).check_output("systemd-run --unit=stranger python3 -m http.server 8899")
@@ -53,10 +53,10 @@ def broken(lab):
 
 
 @pytest.mark.long
-def test_it_notices_what_was_broken(broken):
+def test_checklist_reports_each_injected_fault(broken):
     zone, standby = broken
     done, items = verify()
-    assert those("FAIL", items) >= {"Open ports are the declared ones", "Secrets are files of one user, shown nowhere"}
+    assert with_verdict("FAIL", items) >= {"Open ports are the declared ones", "Secrets are files of one user, shown nowhere"}
     assert done.returncode == 2
     seen = items["Open ports are the declared ones"]["evidence"]
     assert set(seen) == {zone, standby}
@@ -64,6 +64,6 @@ def test_it_notices_what_was_broken(broken):
     assert "declared but closed: 5001, 5002" in seen[zone]
     assert list(items["Secrets are files of one user, shown nowhere"]["evidence"]) == [zone]
     assert list(items["The zone's edge is ready on both faces"]["evidence"]) == [zone]
-    # Not so the refused tokens: those of the look before are recent enough to count.
+    # The check for rejected tokens is not asserted: the entries from the previous run are recent enough to pass it.
     logins = items["Logins and sudo reach the host's audit log"]
     assert list(logins["evidence"]) == [zone] and logins["verdict"] == "FAIL"

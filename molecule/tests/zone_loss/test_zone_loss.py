@@ -1,4 +1,4 @@
-"""Losing any one zone's host: what the clients of the other zones see, and what the operator's commands say."""
+"""The loss of one zone's host: its effect on the other zones' clients and on the operator's commands."""
 
 import re
 import subprocess
@@ -8,9 +8,9 @@ import uuid
 import pytest
 from clients import ROOT, USERS_ENVIRONMENT, Client, play, wait_until_ready
 
-SECONDS_WITHOUT = 6
-#: Requests of each client without the zone.
-ENOUGH = 24
+OUTAGE_SECONDS = 6
+#: Each client must complete more requests than this while the zone is down.
+MIN_REQUESTS = 24
 
 
 def docker(*arguments: str) -> None:
@@ -19,14 +19,14 @@ def docker(*arguments: str) -> None:
 
 @pytest.fixture
 def repaired(lab):
-    """Whatever the test does to a host, `bin/lab create` brings it back, and the zones are ready before the next test."""
+    """After the test, restart any stopped host and wait until all zones are ready."""
     yield
     subprocess.run([ROOT / "bin" / "lab", "create"], check=True, capture_output=True)
     wait_until_ready(lab)
 
 
 @pytest.mark.parametrize("number", [0, *(pytest.param(number, marks=pytest.mark.long) for number in (1, 2))])
-def test_other_zones_go_on_without_any_one(lab, number, repaired):
+def test_losing_any_one_zone_fails_no_request_in_the_others(lab, number, repaired):
     wait_until_ready(lab)
     lost = lab.serving[number]
     zone = lab.hosts[lost]["zone"]
@@ -38,15 +38,15 @@ def test_other_zones_go_on_without_any_one(lab, number, repaired):
         time.sleep(0.5)
     before = [client.done for client in clients]
     docker("kill", lost)
-    time.sleep(SECONDS_WITHOUT)
+    time.sleep(OUTAGE_SECONDS)
     end = time.monotonic() + 60  # a busy machine gets through fewer requests
-    while time.monotonic() < end and any(client.done - count <= ENOUGH for client, count in zip(clients, before, strict=True)):
+    while time.monotonic() < end and any(client.done - count <= MIN_REQUESTS for client, count in zip(clients, before, strict=True)):
         time.sleep(0.5)
     for client in clients:
-        client.over.set()
+        client.stopping.set()
         client.join(timeout=30)
     for client, count in zip(clients, before, strict=True):
-        assert count > 5 and client.done - count > ENOUGH, "the client did not get through enough requests"
+        assert count > 5 and client.done - count > MIN_REQUESTS, "the client did not get through enough requests"
         assert not client.failed, client.failed[:3]
         assert client.slowest < 3.0
 
@@ -65,8 +65,8 @@ def test_playbook_names_the_host_that_is_down_and_finishes_the_others(lab, repai
 
 
 @pytest.mark.long
-def test_lab_command_makes_a_lost_host_anew_and_heals_its_node(lab):
-    """The host is gone with its disk: another takes its place, its empty node does not vote until it is filled from the others."""
+def test_lab_command_recreates_a_lost_host_and_repairs_its_node(lab):
+    """The host is destroyed with its disk. The replacement's empty node votes only after it is refilled from the others."""
     lost, key, value = lab.serving[-1], f"lost-{uuid.uuid4()}", str(uuid.uuid4())
     assert lab.client().post(f"{lab.edges[0]['cp']}/write/{key}", data=value, timeout=5).status_code == 200
     docker("rm", "--force", "--volumes", lost)
@@ -81,5 +81,5 @@ def test_lab_command_makes_a_lost_host_anew_and_heals_its_node(lab):
     edge = next(edge for edge in lab.edges if edge["zone"] == lab.hosts[lost]["zone"])
     assert lab.client("read").get(f"{edge['cp']}/read/{key}", timeout=5).json()["value"] == value
     seconds = time.monotonic() - started
-    print(f"bin/lab with one host to make anew: {seconds:.0f} s")
+    print(f"bin/lab with one host to recreate: {seconds:.0f} s")
     assert seconds < 240

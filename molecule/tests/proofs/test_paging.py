@@ -1,4 +1,4 @@
-"""Whom the monitors tell, and of what: messages as a pager outside the lab gets them."""
+"""Alert notifications, as received by a pager outside the lab."""
 
 import http.server
 import json
@@ -15,21 +15,21 @@ from watched import MONITORS, alerts
 
 
 class Pager(http.server.ThreadingHTTPServer):
-    """Takes messages at /critical and /warning, and heartbeats at /alive."""
+    """Receives notifications at /critical and /warning, and heartbeats at /alive."""
 
     daemon_threads = True
 
     def __init__(self, address: str) -> None:
         super().__init__((address, 0), Call)
-        self.told: list[tuple[str, str, dict]] = []
-        self.alive = 0.0
+        self.received: list[tuple[str, str, dict]] = []
+        self.last_heartbeat = 0.0
         self.url = f"http://{address}:{self.server_port}"
         receivers = [{"name": name, "webhook_configs": [{"url": f"{self.url}/{name}"}]} for name in ("critical", "warning")]
         self.variables = {"monitoring_receivers": receivers, "monitoring_heartbeat_url": f"{self.url}/alive"}
 
-    def of(self, status: str) -> dict[str, dict]:
-        """By the alert's name, what was told last of those in that state."""
-        return {alert["labels"]["alertname"]: alert for _, state, alert in list(self.told) if state == status}
+    def latest(self, status: str) -> dict[str, dict]:
+        """The latest notification with this status for each alert name."""
+        return {alert["labels"]["alertname"]: alert for _, state, alert in list(self.received) if state == status}
 
 
 class Call(http.server.BaseHTTPRequestHandler):
@@ -38,9 +38,9 @@ class Call(http.server.BaseHTTPRequestHandler):
     def do_POST(self) -> None:
         message = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         if self.path == "/alive":
-            self.server.alive = time.monotonic()
+            self.server.last_heartbeat = time.monotonic()
         else:
-            self.server.told += [(self.path[1:], alert["status"], alert) for alert in message["alerts"]]
+            self.server.received += [(self.path[1:], alert["status"], alert) for alert in message["alerts"]]
         self.send_response(200)
         self.end_headers()
 
@@ -60,40 +60,40 @@ def pager(lab) -> Iterator[Pager]:
     assert play("playbooks/monitoring.yml").returncode == 0
 
 
-def test_a_dead_node_is_one_message_with_its_page_and_is_taken_back(lab, pager):
-    until("a heartbeat", 120, lambda: pager.alive)
+def test_dead_node_sends_one_notification_with_a_runbook_link_and_then_resolves(lab, pager):
+    until("a heartbeat", 120, lambda: pager.last_heartbeat)
     host = lab.host("lab-b1")
     host.check_output("docker stop db_g2")
     try:
-        until("the message", 360, lambda: "NodeDown" in pager.of("firing"))
-        told = pager.of("firing")["NodeDown"]
-        assert told["labels"]["node"] == "db_g2" and told["annotations"]["first"]
-        assert re.fullmatch(r"https://[\d.]+:9090/consoles/alerts\.html#NodeDown", told["annotations"]["runbook_url"])
-        until("what follows from it is held back", 180, lambda: "CircuitBreakerOpen" in alerts(lab, MONITORS[0], "--inhibited"))
+        until("the message", 360, lambda: "NodeDown" in pager.latest("firing"))
+        alert = pager.latest("firing")["NodeDown"]
+        assert alert["labels"]["node"] == "db_g2" and alert["annotations"]["first"]
+        assert re.fullmatch(r"https://[\d.]+:9090/consoles/alerts\.html#NodeDown", alert["annotations"]["runbook_url"])
+        until("dependent alerts are inhibited", 180, lambda: "CircuitBreakerOpen" in alerts(lab, MONITORS[0], "--inhibited"))
     finally:
         host.check_output("docker start db_g2")
-    until("that it is over", 600, lambda: "NodeDown" in pager.of("resolved"))
-    # The second is news as well: the next node's end would be an outage.
-    assert pager.of("firing").keys() <= {"NodeDown", "QuorumAtRisk"}
+    until("the alert resolves", 600, lambda: "NodeDown" in pager.latest("resolved"))
+    # QuorumAtRisk is not redundant: losing one more node would be an outage.
+    assert pager.latest("firing").keys() <= {"NodeDown", "QuorumAtRisk"}
 
 
-def test_one_monitor_tells_when_the_other_is_gone_and_both_are_missed_outside(lab, pager):
+def test_one_lost_monitor_is_reported_and_losing_both_stops_the_heartbeat(lab, pager):
     units = "prometheus prometheus-alertmanager"
     [first, second] = [lab.host(name) for name in MONITORS]
     first.check_output(f"systemctl stop {units}")
     try:
-        until("the message", 900, lambda: pager.of("firing").keys() & {"MonitoringBroken", "TargetDown"})
-        assert time.monotonic() - pager.alive < 120, "one is enough to be alive"
+        until("the message", 900, lambda: pager.latest("firing").keys() & {"MonitoringBroken", "TargetDown"})
+        assert time.monotonic() - pager.last_heartbeat < 120, "one monitor must keep the heartbeat going"
         second.check_output(f"systemctl stop {units}")
         stopped = time.monotonic()
-        until("silence", 300, lambda: time.monotonic() - max(pager.alive, stopped) > 90)
+        until("silence", 300, lambda: time.monotonic() - max(pager.last_heartbeat, stopped) > 90)
     finally:
         for host in (first, second):
             host.check_output(f"systemctl start {units}")
-    until("heartbeats again", 300, lambda: time.monotonic() - pager.alive < 30)
+    until("heartbeats again", 300, lambda: time.monotonic() - pager.last_heartbeat < 30)
 
 
 def test_each_monitor_sends_a_test_alert_through_each_receiver(pager):
     succeeded(play("playbooks/test_alert.yml", variables=pager.variables))
-    sent = {(name, alert["labels"]["region"]) for name, _, alert in pager.told if alert["labels"]["alertname"] == "TestAlert"}
+    sent = {(name, alert["labels"]["region"]) for name, _, alert in pager.received if alert["labels"]["alertname"] == "TestAlert"}
     assert sorted(name for name, _ in sent) == ["critical", "critical", "warning", "warning"]

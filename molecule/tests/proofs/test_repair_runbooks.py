@@ -1,4 +1,4 @@
-"""What puts a symptom right, on the lab: data that does not agree, a slow node, no region that serves, what was lost for good."""
+"""Repair runbooks on the lab: inconsistent data, slow components, no active region, and permanently lost hosts and nodes."""
 
 import json
 import subprocess
@@ -28,12 +28,12 @@ def passed(name: str, **variables: object) -> str:
 
 
 def roles(lab) -> list[str]:
-    """Of the standby's nodes, as the serving region sees them."""
+    """The replication roles of the standby's nodes, as the active region sees them."""
     return sorted({node.get("role", "away") for node in region_status(lab, "lab-a1")["peers"].values()})
 
 
-def test_data_that_does_not_agree_is_healed(lab):
-    """One node has another content under the same version, another one misses a key that was acknowledged."""
+def test_heal_data_repairs_inconsistent_keys(lab):
+    """One node has a different value under the same version, and another lacks an acknowledged key."""
     wait_until_ready(lab)
     key, client = f"differs-{uuid.uuid4()}", lab.client()
     for mode in ("cp", "ap"):
@@ -42,17 +42,21 @@ def test_data_that_does_not_agree_is_healed(lab):
     redis(lab, "lab-b1", f"hset ap:{key} v wrong")
     redis(lab, "lab-c1", f"del cp:{key}")
     compare = lab.host("lab-a1")
-    until("it is not taken for something on its way", 60, lambda: json.loads(compare.run("holdfast compare --json").stdout)["differ"] == 2)
+    until(
+        "the differences no longer count as replication lag",
+        60,
+        lambda: json.loads(compare.run("holdfast compare --json").stdout)["differ"] == 2,
+    )
     with load(lab):
-        said = passed("heal_data", confirm="east")
-    assert "2 keys of" in said and "differ on" in said, said[-4000:]
+        output = passed("heal_data", confirm="east")
+    assert "2 keys of" in output and "differ on" in output, output[-4000:]
     assert redis(lab, "lab-c1", f"hget cp:{key} v") == "right"
     assert len({redis(lab, name, f"hget ap:{key} v") for name in EAST}) == 1
-    said = passed("heal_data")
-    assert "are identical on the 3 nodes of east" in said, said[-4000:]
+    output = passed("heal_data")
+    assert "are identical on the 3 nodes of east" in output, output[-4000:]
 
 
-#: Five writes a second for what the node's container does; and every other packet of another host is lost.
+#: SLOW_DISK limits the write IOPS of a node's container (0: no limit). SLOW_LINK drops half the packets from one host.
 SLOW_DISK = """set -e
 disk=$(stat -c %%Hd:%%Ld /var/lib/docker)
 if [ -e /sys/dev/block/$disk/partition ]; then disk=$(cat /sys/dev/block/$disk/../dev); fi
@@ -69,30 +73,30 @@ END"""
 
 
 @pytest.mark.parametrize("part", ["disk", "link"])
-def test_a_slow_disk_and_a_slow_link_are_told_apart(lab, part):
+def test_find_slow_distinguishes_a_slow_disk_from_a_slow_link(lab, part):
     wait_until_ready(lab)
     host = lab.host("lab-b1")
-    slow, well, found = {
+    slow, undo, found = {
         "disk": (SLOW_DISK % 5, SLOW_DISK % 0, "The disk of lab-b1/db_g2 is slow"),
         "link": (SLOW_LINK % lab.hosts["lab-c1"]["address"], "nft delete table inet slow", "The network lab-b1 - lab-c1 is slow"),
     }[part]
     host.check_output(slow)
     try:
-        said = passed("find_slow")
+        output = passed("find_slow")
     finally:
-        host.check_output(well)
-    assert found in said, said[-6000:]
-    until("it is not named any more", 120, lambda: found not in passed("find_slow"))
+        host.check_output(undo)
+    assert found in output, output[-6000:]
+    until("it is no longer reported", 120, lambda: found not in passed("find_slow"))
 
 
-def test_a_slow_node_is_found_taken_out_and_in_again(lab):
+def test_slow_node_is_identified_stopped_and_restarted(lab):
     wait_until_ready(lab)
     assert "Nothing is slow now" in passed("find_slow")
     host, part = lab.host("lab-b1"), "lab-b1/db_g2"
     host.check_output("docker update --cpus 0.02 db_g2")
     try:
-        said = passed("find_slow")
-        assert f"The node {part} is slow" in said and f"-e out={part}" in said, said[-6000:]
+        output = passed("find_slow")
+        assert f"The node {part} is slow" in output and f"-e out={part}" in output, output[-6000:]
     finally:
         host.check_output("docker update --cpus 1 db_g2")
     with load(lab):
@@ -104,14 +108,14 @@ def test_a_slow_node_is_found_taken_out_and_in_again(lab):
     assert region_status(lab, "lab-a1")["nodes"]["db_g2"]["state"] == "member"
 
 
-def test_a_zone_goes_out_and_in_again_without_a_failed_request(lab):
+def test_zone_is_stopped_and_restarted_without_a_failed_request(lab):
     with load(lab):
         passed("find_slow", out="lab-c1", confirm="lab-c1")
         passed("find_slow", back="lab-c1", confirm="lab-c1")
     wait_until_ready(lab)
 
 
-def test_after_a_power_cut_of_everything_a_region_serves_again(lab):
+def test_open_region_restores_service_after_a_total_power_loss(lab):
     wait_until_ready(lab)
     key = f"power-{uuid.uuid4()}"
     lab.client().post(f"{lab.edges[0]['cp']}/write/{key}", data="there", timeout=5).raise_for_status()
@@ -128,8 +132,7 @@ def test_after_a_power_cut_of_everything_a_region_serves_again(lab):
     until("west follows again", 180, lambda: roles(lab) == ["replica"])
 
 
-def test_a_host_that_is_replaced_by_an_empty_one_needs_no_more_than_a_deploy(lab):
-    """While clients of the other zones go on."""
+def test_site_alone_restores_a_host_that_was_replaced_by_an_empty_one(lab):
     wait_until_ready(lab)
     key = f"replaced-{uuid.uuid4()}"
     lab.client().post(f"{lab.edges[0]['cp']}/write/{key}", data="there", timeout=5).raise_for_status()
@@ -143,15 +146,15 @@ def test_a_host_that_is_replaced_by_an_empty_one_needs_no_more_than_a_deploy(lab
 
 
 @pytest.fixture
-def given_up(lab):
-    """West has taken over without its node db_g2, which is back with its disk."""
+def node_left_out(lab):
+    """Fail over to west without its node db_g2, then restart that node with its old data."""
     wait_until_ready(lab)
     lab.host("lab-dr1").check_output("docker stop db_g2")
     passed("dr_failover", to="west", confirm="west", without=["db_g2"])
     lab.host("lab-dr1").check_output("docker start db_g2")
 
 
-def test_a_node_that_was_given_up_is_filled_by_the_others(lab, given_up):
+def test_node_left_out_of_a_failover_is_refilled_from_the_others(lab, node_left_out):
     passed("restore_node", host="lab-dr1", node="db_g2", to="nothing", confirm="db_g2")
     assert region_status(lab, "lab-dr1")["nodes"]["db_g2"]["state"] == "member"
     passed("dr_failback", to="east", confirm="east")
