@@ -11,7 +11,7 @@ from holdfast_cli.deploy import decisions, given_secrets, init
 from holdfast_cli.progress import Problem
 from init_arguments import OPTIONS, STANDBY, ZONES, arguments
 from loaded_ansible import ROOT
-from monitoring_files import program
+from monitoring_files import run_tool
 from programs import succeeded
 
 A, B, C = ZONES
@@ -183,4 +183,4 @@ def test_alertmanager_accepts_each_receiver_and_scripts_need_none(tmp_path, kind
     receivers = yaml.safe_load(text)["all"]["vars"].get("monitoring_receivers", [])
     assert len(receivers) == len(given_secrets.missing_for_alerts(tmp_path / "mine", [])) == bool(kind)
     (tmp_path / "config.yml").write_text(yaml.safe_dump({"route": {"receiver": "other"}, "receivers": [{"name": "other"}, *receivers]}))
-    succeeded(program("prometheus-alertmanager", "amtool", "check-config", tmp_path / "config.yml"))
+    succeeded(run_tool("prometheus-alertmanager", "amtool", "check-config", tmp_path / "config.yml"))

@@ -13,7 +13,7 @@ from ansible.parsing.splitter import parse_kv
 from holdfast.escaping import printable
 from loaded_ansible import playbook
 from role_modules import load
-from runbook_stage import GIVEN, Stage
+from runbook_stage import RUNBOOK_ARGUMENTS, Stage
 from runs import ROOT, Runs
 
 sys.path.insert(0, str(ROOT / "plugins"))
@@ -173,7 +173,7 @@ def test_an_argument_that_would_be_ignored_is_refused(runbook, given, named):
     assert named in refusal(runbook, **given)
 
 
-@pytest.mark.parametrize("runbook", sorted(GIVEN))
+@pytest.mark.parametrize("runbook", sorted(RUNBOOK_ARGUMENTS))
 def test_own_arguments_and_the_projects_variables_pass(runbook):
     files = [
         *ROOT.glob("roles/*/defaults/main.yml"),
@@ -181,16 +181,16 @@ def test_own_arguments_and_the_projects_variables_pass(runbook):
         *ROOT.glob("inventories/*/group_vars/*/*.yml"),
     ]
     variables = dict.fromkeys((name for file in files for name in re.findall(r"^(\w+):", file.read_text(), re.M)), "x")
-    assert refusal(runbook, **variables | GIVEN[runbook] | {"drill": "no", "zone": ""}) == ""
+    assert refusal(runbook, **variables | RUNBOOK_ARGUMENTS[runbook] | {"drill": "no", "zone": ""}) == ""
 
 
 @pytest.mark.long
 def test_a_shipped_runbook_takes_another_spelling_and_refuses_a_typo(tmp_path):
     stage = Stage(tmp_path)
     done = stage.run("replace_host", host="B1", confirm="B1", reason="INC-4711")
-    assert done.code == 0 and done.records[0]["facts"]["replaced"] == "b1", done.said
+    assert done.code == 0 and done.records[0]["facts"]["replaced"] == "b1", done.output
     refused = stage.run("dr_failover", dril="true")
-    assert refused.code == 2 and not refused.called and not refused.records, refused.said
+    assert refused.code == 2 and not refused.called and not refused.records, refused.output
 
 
 def test_a_host_is_found_by_an_address_that_is_a_template(tmp_path):

@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 from loaded_ansible import playbook
-from runbook_stage import FOUND, GIVEN, ROOT, Stage, phase_of, plays
+from runbook_stage import ROLE_FACTS, RUNBOOK_ARGUMENTS, ROOT, Stage, phase_of, plays
 
 RUNBOOKS = sorted(path.stem for path in (ROOT / "runbooks").glob("*.yml"))
 #: One stands for all in `bin/test`, and `bin/test proofs` has every one.
@@ -37,18 +37,18 @@ def required(run):
 
 def test_every_runbook_is_on_the_stage():
     """A new one is tried here as soon as it is there; it only has to be known what it is given."""
-    assert sorted(GIVEN) == RUNBOOKS, "say in GIVEN of runbook_stage.py what the new runbook is given"
+    assert sorted(RUNBOOK_ARGUMENTS) == RUNBOOKS, "say in GIVEN of runbook_stage.py what the new runbook is given"
 
 
 @pytest.mark.parametrize("runbook", EACH)
 def test_no_phase_begins_after_one_that_failed(stage, runbook):
-    whole = stage.whole(runbook)
-    assert whole.code == 0 and whole.records[0]["verdict"] == "passed" and len(whole.reached) > 1, whole.said
-    steps = [(play, *whole.first_of(play)) for play in required(whole)]
+    whole = stage.clean_run(runbook)
+    assert whole.code == 0 and whole.records[0]["verdict"] == "passed" and len(whole.reached) > 1, whole.output
+    steps = [(play, *whole.first_call(play)) for play in required(whole)]
     for (play, _, host), ended in zip(steps, stage.runs(runbook, [{"broken": call} for _, call, _ in steps]), strict=True):
-        assert ended.code == 2 and ended.reached == [other for other in whole.reached if other <= play], ended.said
+        assert ended.code == 2 and ended.reached == [other for other in whole.reached if other <= play], ended.output
         phase = f"phase {phase_of(plays(runbook)[play])}"
-        assert f"The run ended in {phase}, as {host} failed at" in ended.said and "INCOMPLETE" not in ended.said, ended.said
+        assert f"The run ended in {phase}, as {host} failed at" in ended.output and "INCOMPLETE" not in ended.output, ended.output
         assert ended.records or phase == "phase 1 Open", "there is a record as soon as one host is locked"
         for record in ended.records:
             assert (record["verdict"], record["failed_phase"], record["failed_hosts"]) == ("failed", phase, [host]), record
@@ -58,49 +58,49 @@ def test_no_phase_begins_after_one_that_failed(stage, runbook):
 @pytest.mark.parametrize("runbook", EACH)
 def test_no_phase_begins_after_one_that_did_not_reach_its_hosts(stage, runbook):
     """Open leaves out hosts that are down, unless its play needs them all. Nobody else does."""
-    whole = stage.whole(runbook)
+    whole = stage.clean_run(runbook)
     groups = [("b1",), ("d1",), ("o1",)]
     for [dead], ended in zip(groups, stage.runs(runbook, [{"dead": group} for group in groups]), strict=True):
         needed = [play for play in required(whole) if dead in whole.hosts(play)]
         if not needed:
-            assert (ended.code, required(ended)) == (0, required(whole)), ended.said
+            assert (ended.code, required(ended)) == (0, required(whole)), ended.output
             continue
         first = plays(runbook)[needed[0]]
         if phase_of(first) == "1 Open" and "any_errors_fatal" not in first and whole.hosts(needed[0]) != [dead]:
-            assert ended.code == 4 and dead not in [host for _, _, host in ended.called], ended.said
+            assert ended.code == 4 and dead not in [host for _, _, host in ended.called], ended.output
             continue
-        assert ended.code != 0 and max(ended.reached, default=0) <= needed[0], ended.said
-        assert f"The run ended in phase {phase_of(first)}, as {dead} did not answer" in ended.said, ended.said
+        assert ended.code != 0 and max(ended.reached, default=0) <= needed[0], ended.output
+        assert f"The run ended in phase {phase_of(first)}, as {dead} did not answer" in ended.output, ended.output
 
 
 @pytest.mark.parametrize("runbook", sorted(NEEDED))
 def test_a_wrong_command_is_refused_in_words_before_anything_is_touched(stage, runbook):
     needed = NEEDED[runbook]
     for refused in stage.runs(runbook, [{"without": tuple(needed)}, dict.fromkeys(needed, ""), needed]):
-        assert refused.code == 2 and not refused.called and not refused.records, refused.said
+        assert refused.code == 2 and not refused.called and not refused.records, refused.output
         for argument in needed:
-            assert f"-e {argument}=" in refused.said, refused.said
-        assert "Nothing was changed." in refused.said and "is undefined" not in refused.said, refused.said
+            assert f"-e {argument}=" in refused.output, refused.output
+        assert "Nothing was changed." in refused.output and "is undefined" not in refused.output, refused.output
 
 
 @pytest.mark.parametrize("runbook", EACH)
 def test_a_runbook_without_a_reason_is_refused(stage, runbook):
     refused = stage.run(runbook, without=("reason",))
-    assert refused.code == 2 and not refused.called and "8 characters" in refused.said, refused.said
+    assert refused.code == 2 and not refused.called and "8 characters" in refused.output, refused.output
 
 
 @pytest.mark.long
 def test_a_rollout_stores_the_inventory_and_is_not_rolled_back_if_it_cannot(stage):
-    whole = stage.whole("deploy")
+    whole = stage.clean_run("deploy")
     [play] = [play for play, entry, host in whole.called if (entry, host) == ("backup/inventory", "o1")]
-    ended = stage.run("deploy", broken=whole.first_of(play)[0])
-    assert (ended.code, ended.records[0]["verdict"]) == (0, "passed") and "holdfast-deploy backup" in ended.said, ended.said
+    ended = stage.run("deploy", broken=whole.first_call(play)[0])
+    assert (ended.code, ended.records[0]["verdict"]) == (0, "passed") and "holdfast-deploy backup" in ended.output, ended.output
 
 
 def test_going_back_begins_with_one_zone_of_each_region(stage):
-    whole = stage.whole("roll_back")
+    whole = stage.clean_run("roll_back")
     steps = [f"{entry} {host}" for _, entry, host in whole.called if entry in ("app/main", "app/ready")]
-    assert steps == ["app/main a1", "app/main d1", "app/ready a1", "app/ready d1", "app/main b1", "app/ready b1"], whole.said
+    assert steps == ["app/main a1", "app/main d1", "app/ready a1", "app/ready d1", "app/main b1", "app/ready b1"], whole.output
 
 
 def test_healing_asks_only_if_something_can_be_healed(stage):
@@ -110,19 +110,19 @@ def test_healing_asks_only_if_something_can_be_healed(stage):
         [{"without": ("confirm",), **alike}, {"without": ("confirm",)}, {"key": "k"}, {"face": "cp"}, {"face": "pc", "key": "k"}],
     )
     called = {entry for _, entry, _ in done.called}
-    assert done.code == 0 and called > {"region/differences", "drill/client"} and not called & {"region/heal", "region/healed"}, done.said
-    assert refused.code == 2 and "is not 'east'" in refused.said, refused.said
-    assert "region/heal" not in [entry for _, entry, _ in refused.called], refused.said
+    assert done.code == 0 and called > {"region/differences", "drill/client"} and not called & {"region/heal", "region/healed"}, done.output
+    assert refused.code == 2 and "is not 'east'" in refused.output, refused.output
+    assert "region/heal" not in [entry for _, entry, _ in refused.called], refused.output
     for run in wrong:
-        assert run.code == 2 and not run.called and "-e mode=cp -e key=<key>" in run.said, run.said
+        assert run.code == 2 and not run.called and "-e mode=cp -e key=<key>" in run.output, run.output
 
 
 def test_a_host_that_lives_is_taken_out_and_the_run_ends_well_before_anything_is_made_anew(stage):
-    done = stage.run("replace_host", __upkeep_plan=FOUND["__upkeep_plan"] | {"lives": True})
+    done = stage.run("replace_host", __upkeep_plan=ROLE_FACTS["__upkeep_plan"] | {"lives": True})
     called = {entry for _, entry, _ in done.called}
-    assert done.code == 0 and done.records[0]["verdict"] == "passed", done.said
+    assert done.code == 0 and done.records[0]["verdict"] == "passed", done.output
     assert "upkeep/drain" in called and not called & {"playbooks/hosts", "playbooks/zones", "upkeep/back"}, called
-    assert "known_hosts" in done.said, done.said
+    assert "known_hosts" in done.output, done.output
 
 
 SMALL = """
@@ -172,7 +172,7 @@ def test_no_runbook_runs_unwatched(tmp_path):
     (tmp_path / "another.cfg").touch()
     unwatched = Stage(tmp_path / "stage", ANSIBLE_CONFIG=f"{tmp_path}/another.cfg", ANSIBLE_STRATEGY="linear")
     refused = unwatched.run("dr_failover", without=("to",))
-    assert refused.code == 2 and not refused.called and "holdfast_evidence is not enabled" in refused.said, refused.said
+    assert refused.code == 2 and not refused.called and "holdfast_evidence is not enabled" in refused.output, refused.output
 
 
 @pytest.mark.long
@@ -188,4 +188,4 @@ def test_control_with_the_gate_open_a_later_phase_is_reached(tmp_path):
     (tmp_path / "open/playbooks").symlink_to(ROOT / "playbooks")
     ungated._file = lambda runbook: tmp_path / f"open/runbooks/{runbook}.yml"
     ended = ungated.run("dr_failback", dead=("a1", "b1"))
-    assert "dns_failover/point" in [entry for _, entry, _ in ended.called], ended.said
+    assert "dns_failover/point" in [entry for _, entry, _ in ended.called], ended.output

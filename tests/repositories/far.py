@@ -1,4 +1,4 @@
-"""Role backup's own tasks and programs at work on this machine, with their files below a directory instead of /."""
+"""Runs role backup's real tasks and programs locally, with their files under a temporary directory instead of /."""
 
 import json
 import os
@@ -14,7 +14,7 @@ from role_modules import load_file
 
 PASSWORD = "the password of the repositories, 32 and more"
 
-#: What is asked of docker: a backup that was collected, a restore and its verification. What a drill hands over is kept for a look.
+#: A fake `docker` that reports a successful collect, restore and verify. It saves a drill's input for the test to inspect.
 DOCKER = """#!/bin/sh
 case " $* " in
 *" collect "*) echo '{"event": "BACKUP_COLLECTED", "moment": "2026-05-01T10:14:59Z"}' ;;
@@ -33,7 +33,7 @@ def load(name: str, role: str = "backup") -> ModuleType:
 
 
 class Host:
-    """A host, or the operations host, with role backup's files under `place` instead of / and docker played by a script."""
+    """A zone host or the operations host, with role backup's files under `place` and a fake `docker`."""
 
     def __init__(self, place: Path, repository: str, access: dict[str, Any], ca: str = "") -> None:
         self.place, self.access, self.programs = place, place / "access", place / "programs"
@@ -54,10 +54,10 @@ class Host:
         self.env = {name: value for name, value in os.environ.items() if not name.startswith(("ANSIBLE_", "RESTIC_", "AWS_"))}
         self.env |= {"PATH": f"{place}/bin:{ROOT}/.venv/bin:{os.environ['PATH']}", "CACHE_DIRECTORY": f"{place}/cache"}
 
-    def play(self, *verbs: str, check: bool = False, **variables: Any) -> tuple[int, str]:
+    def play(self, *task_files: str, check: bool = False, **variables: Any) -> tuple[int, str]:
         """Run these task files of the role, one after the other, on a host `a1`."""
         (self.place / "play.yml").write_text(
-            TASKS + "".join(f"    - ansible.builtin.import_role: {{name: backup, tasks_from: {verb}}}\n" for verb in verbs)
+            TASKS + "".join(f"    - ansible.builtin.import_role: {{name: backup, tasks_from: {verb}}}\n" for verb in task_files)
         )
         (self.place / "hosts.yml").write_text("all: {hosts: {a1: {ansible_connection: local}}}\n")
         given = ["-e", json.dumps(self.variables | variables), *(["--check"] if check else [])]
@@ -65,7 +65,7 @@ class Host:
         return done.returncode, re.sub(r"\s+", " ", done.stdout + done.stderr)
 
     def restic(self, *arguments: str) -> subprocess.CompletedProcess[str]:
-        """As somebody on the host would call it."""
+        """Run restic through the host's holdfast-restic wrapper."""
         command = [str(self.programs / "holdfast-restic"), str(self.access), *arguments]
         return subprocess.run(command, env=self.env, capture_output=True, text=True)
 
@@ -74,7 +74,7 @@ class Host:
         return [snapshot["short_id"] for snapshot in json.loads(done.stdout)]
 
     def program(self, name: str, monkeypatch: Any, **settings: Any) -> ModuleType:
-        """holdfast-backup or holdfast-backup-keep, with the files that the role has written here."""
+        """Import holdfast-backup or holdfast-backup-keep, with its paths redirected to this host's files."""
         module = load(name)
         for variable in ("PATH", "CACHE_DIRECTORY"):
             monkeypatch.setenv(variable, self.env[variable])
@@ -90,6 +90,6 @@ class Host:
         return module
 
     def backup(self, monkeypatch: Any) -> int:
-        """One backup of db_g1, as the timer makes it."""
+        """Run the timer's backup job for db_g1, and return its exit code."""
         settings = {"host": "a1", "data": "/nowhere", "store": f"{self.place}/store", "census_hours": 20, "local_hours": 72}
         return int(self.program("holdfast-backup", monkeypatch, **settings).main("db_g1"))

@@ -52,17 +52,23 @@ class History:
 
     def add(self, store: Path, count: int = THREE_DAYS) -> list[float]:
         """Write backups of the node `store.name` to `store` and the repository. Returns their times, which end two hours ago."""
-        began, size = int(time.time()) - 7200 - count * INTERVAL_SECONDS, WRITTEN_BYTES * INTERVAL_SECONDS
-        line, times = f"{moments.stamp(began)}-000000", []
-        (store / "files" / line).mkdir(parents=True)
+        started, size = int(time.time()) - 7200 - count * INTERVAL_SECONDS, WRITTEN_BYTES * INTERVAL_SECONDS
+        chain, times = f"{moments.stamp(started)}-000000", []
+        (store / "files" / chain).mkdir(parents=True)
         for number in range(count):
-            first, data = began + number * INTERVAL_SECONDS, os.urandom(size)
+            first, data = started + number * INTERVAL_SECONDS, os.urandom(size)
             marks = tuple((first + second, number * size + second * WRITTEN_BYTES) for second in range(INTERVAL_SECONDS))
-            piece = sets.Piece(line, INCR, number * size, (number + 1) * size, digest(data), marks)
-            made = sets.Set(first + INTERVAL_SECONDS, store.name, (line, None, (INCR,)), piece.end, (), (), (piece,), (), None, FACTS)
+            piece = sets.Piece(chain, INCR, number * size, (number + 1) * size, digest(data), marks)
+            backup_set = sets.Set(
+                first + INTERVAL_SECONDS, store.name, (chain, None, (INCR,)), piece.end, (), (), (piece,), (), None, FACTS
+            )
             (store / "files" / piece.path).write_bytes(data)
-            self._upload(store, [sets.write(store, moments.stamp(made.moment), made), store / "files" / piece.path], made.moment + 1)
-            times.append(made.moment)
+            self._upload(
+                store,
+                [sets.write(store, moments.stamp(backup_set.moment), backup_set), store / "files" / piece.path],
+                backup_set.moment + 1,
+            )
+            times.append(backup_set.moment)
         return times
 
     def prepend(self, place: Path, count: int = THREE_DAYS) -> None:

@@ -1,4 +1,4 @@
-"""Servers for repositories, on this machine: a real SSH server and a real S3 server, each with keys for the hosts it knows."""
+"""Real local SFTP and S3 servers for backup repositories, with credentials for each host."""
 
 import abc
 import contextlib
@@ -14,31 +14,31 @@ from pathlib import Path
 from typing import Any
 
 from loaded_ansible import ROOT
-from local_servers import NEW, free_port, listens, openssl, until
+from local_servers import NEW_CERTIFICATE, free_port, listens, openssl, until
 
 UNPACKED = ROOT / ".venv/debian/openssh-server"
-#: One of Debian's own users. It has no shell, as on a server that gives files and nothing else.
+#: A standard Debian user without a shell, as on an SFTP-only server.
 USER = "backup"
 
 
 def new_key(path: Path) -> str:
-    """Makes a key; returns its public half as in a .pub file."""
+    """Generate an SSH key, and return the public key in .pub format."""
     path.unlink(missing_ok=True)
     subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "a try", "-f", path], check=True)
     return path.with_name(f"{path.name}.pub").read_text().strip()
 
 
 class Server(abc.ABC):
-    """What both have: a directory with the repositories, hosts it lets in, and an identity that it can lose."""
+    """A server with a directory of repositories, a list of authorized clients and a replaceable identity."""
 
-    #: What restic says of a server with another identity, and of one that does not know the host.
-    stranger = refused = ""
+    #: restic's error messages for an unknown server identity, and for rejected credentials.
+    identity_error = refused = ""
     ca = ""
-    #: Of the file that says whom it lets in: where it is, and what it is when that is nobody.
+    #: The file of authorized clients, and its content when there are none.
     known: Path
     nobody = ""
-    #: Whether restic gives up at once, and does not ask for a quarter of an hour.
-    at_once = False
+    #: Whether restic fails immediately instead of retrying for 15 minutes.
+    fails_fast = False
 
     def __init__(self, address: str) -> None:
         self.address = address
@@ -61,7 +61,7 @@ class Server(abc.ABC):
 
     @contextlib.contextmanager
     def changed(self, *files: Path) -> Iterator[None]:
-        """It runs again afterwards as it was, with these files as they were."""
+        """Stop the server. When the block ends, restore these files and restart it."""
         for path in files:
             shutil.copy(path, f"{path}.kept")
         self.stop()
@@ -74,7 +74,7 @@ class Server(abc.ABC):
             self.start()
 
     @contextlib.contextmanager
-    def forgetful(self) -> Iterator[None]:
+    def access_revoked(self) -> Iterator[None]:
         with self.changed(self.known):
             self.known.write_text(self.nobody)
             self.start()
@@ -85,9 +85,9 @@ class Server(abc.ABC):
 
 
 class Sshd(Server):
-    """Debian's SSH server, for files only, as user `backup`: so it can neither chroot nor see what belongs to root."""
+    """Debian's sshd, for SFTP only. It runs as user `backup`, so it can neither chroot nor read root's files."""
 
-    stranger, refused, at_once = "Host key verification failed", "Permission denied", True
+    identity_error, refused, fails_fast = "Host key verification failed", "Permission denied", True
 
     def __init__(self, address: str) -> None:
         super().__init__(address)
@@ -97,7 +97,7 @@ class Sshd(Server):
         lines = [f"Port {self.port}", f"ListenAddress {address}", f"HostKey {self.key}", f"AuthorizedKeysFile {self.known}"]
         lines += ["StrictModes no", "PidFile none", "PasswordAuthentication no", "KbdInteractiveAuthentication no"]
         lines += ["Subsystem sftp internal-sftp", "ForceCommand internal-sftp"]
-        # Its user need not be let into the checkout, which may lie in a closed home directory.
+        # Copied because that user may have no access to the checkout, for example in a private home directory.
         self.programs = shutil.copytree(UNPACKED / "usr", self.place / "usr", ignore=shutil.ignore_patterns("share"))
         libexec = self.programs / "lib/openssh"  # newer releases consist of several programs
         parts = {"SshdSessionPath": libexec / "sshd-session", "SshdAuthPath": libexec / "sshd-auth"}
@@ -106,7 +106,7 @@ class Sshd(Server):
         self.url = f"sftp://{USER}@{address}:{self.port}/{self.repositories}"
 
     def let_in(self, place: Path) -> dict[str, Any]:
-        """backup_access of a new host, whose own files are in `place`."""
+        """Authorize a new host, with its key in `place`, and return its backup_access."""
         with self.known.open("a") as known:
             known.write(new_key(place / "key") + "\n")
         return {"ssh_key": (place / "key").read_text(), "host_keys": [self.public]}
@@ -120,7 +120,7 @@ class Sshd(Server):
         self._run(command, user=owner.pw_uid, group=owner.pw_gid, extra_groups=[])
 
     @contextlib.contextmanager
-    def another(self) -> Iterator[None]:
+    def identity_replaced(self) -> Iterator[None]:
         with self.changed(self.key):
             new_key(self.key)
             self.start()
@@ -128,9 +128,9 @@ class Sshd(Server):
 
 
 class S3(Server):
-    """rclone's S3 server over TLS: a bucket is a directory, and without the right signature there is nothing. It knows no policies."""
+    """rclone's S3 server over TLS. A bucket is a directory. It checks request signatures, but has no bucket policies."""
 
-    stranger, refused = "certificate signed by unknown authority", "Access Key Id you provided does not exist"
+    identity_error, refused = "certificate signed by unknown authority", "Access Key Id you provided does not exist"
     nobody = "nobody,nothing\n"
 
     def __init__(self, address: str) -> None:
@@ -144,7 +144,7 @@ class S3(Server):
 
     def _certify(self) -> None:
         names = ["-subj", f"/CN={self.address}", "-addext", f"subjectAltName=IP:{self.address}"]
-        openssl(self.place, "req", *NEW, *names, "-keyout", str(self.key), "-out", str(self.certificate))
+        openssl(self.place, "req", *NEW_CERTIFICATE, *names, "-keyout", str(self.key), "-out", str(self.certificate))
 
     def let_in(self, _place: Path) -> dict[str, Any]:
         made = {"s3_key_id": secrets.token_hex(8), "s3_secret_key": secrets.token_hex(20)}
@@ -162,7 +162,7 @@ class S3(Server):
         self._run([*command, str(self.place / "files")])
 
     @contextlib.contextmanager
-    def another(self) -> Iterator[None]:
+    def identity_replaced(self) -> Iterator[None]:
         with self.changed(self.key, self.certificate):
             self._certify()
             self.start()

@@ -1,4 +1,4 @@
-"""What the role writes for each kind of repository, how restic is started with it, and what preflight refuses."""
+"""Repository access for each backend: the credential files, restic's command line and the preflight checks."""
 
 import json
 import os
@@ -15,7 +15,7 @@ from servers import new_key
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="the files are root's, which needs root")
 
-#: Writes down how restic was started.
+#: A fake restic that records its arguments and environment.
 SPY = """#!/usr/bin/python3
 import json, os, pathlib, sys
 pathlib.Path(__file__).with_name("started").write_text(json.dumps({"words": sys.argv[1:], "env": dict(os.environ)}))
@@ -24,62 +24,62 @@ S3 = {"s3_key_id": "AKEYOFAHOST", "s3_secret_key": "its+secret/part"}
 PUBLIC = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIGX0Zb8bVJ5gTqJ8f5m1w8sX0rE6l2JxQ0Z5cN7u3k1a"
 
 
-def started(host: Host) -> dict:
+def restic_invocation(host: Host) -> dict:
     write_program(host.place / "bin/restic", SPY)
     host.env |= {"AWS_ACCESS_KEY_ID": "somebody else's", "AWS_SECRET_ACCESS_KEY": "of somebody else", "AWS_PROFILE": "other"}
     assert host.restic("snapshots").returncode == 0
     return json.loads((host.place / "bin/started").read_text())
 
 
-def test_a_bucket_is_reached_with_files_only_and_with_nobody_elses_keys(tmp_path):
+def test_s3_credentials_come_from_files_and_inherited_aws_variables_are_dropped(tmp_path):
     (tmp_path / "ca.pem").write_text(pem(Authority("Backups").certificate))
     host = Host(tmp_path, "s3:https://s3.example.net:9000/bucket/holdfast/", S3)
-    code, said = host.play("access", backup_ca_file=str(tmp_path / "ca.pem"))
-    assert code == 0, said
-    held = {path.name: path for path in host.access.iterdir()}
-    assert held.keys() == {"repository", "password", "ca.pem", "s3_credentials"}
-    assert all(stat.S_IMODE(path.stat().st_mode) == 0o400 for path in held.values()) and stat.S_IMODE(host.access.stat().st_mode) == 0o700
-    assert held["repository"].read_text() == "s3:https://s3.example.net:9000/bucket/holdfast/a1"
+    code, output = host.play("access", backup_ca_file=str(tmp_path / "ca.pem"))
+    assert code == 0, output
+    files = {path.name: path for path in host.access.iterdir()}
+    assert files.keys() == {"repository", "password", "ca.pem", "s3_credentials"}
+    assert all(stat.S_IMODE(path.stat().st_mode) == 0o400 for path in files.values()) and stat.S_IMODE(host.access.stat().st_mode) == 0o700
+    assert files["repository"].read_text() == "s3:https://s3.example.net:9000/bucket/holdfast/a1"
     wanted = "[default]\naws_access_key_id = AKEYOFAHOST\naws_secret_access_key = its+secret/part\n"
-    assert held["s3_credentials"].read_text() == wanted
-    seen = started(host)
-    assert seen["env"]["AWS_SHARED_CREDENTIALS_FILE"] == str(held["s3_credentials"])
+    assert files["s3_credentials"].read_text() == wanted
+    seen = restic_invocation(host)
+    assert seen["env"]["AWS_SHARED_CREDENTIALS_FILE"] == str(files["s3_credentials"])
     assert not {"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_PROFILE"} & seen["env"].keys()
     words = seen["words"]
     for option, name in (("--repository-file", "repository"), ("--password-file", "password"), ("--cacert", "ca.pem")):
-        assert words[words.index(option) + 1] == str(held[name])
-    assert not any(secret in text for secret in S3.values() for text in [*words, *seen["env"].values(), said])
+        assert words[words.index(option) + 1] == str(files[name])
+    assert not any(secret in text for secret in S3.values() for text in [*words, *seen["env"].values(), output])
 
 
-def test_a_change_of_the_kind_of_repository_leaves_no_keys_behind(tmp_path):
-    """And the operations host has neither the address nor the password of one repository, as it has many."""
+def test_changing_the_backend_removes_the_old_credentials(tmp_path):
+    """Also runs as the operations host, which manages many repositories and so gets no address or password file."""
     (tmp_path / "ca.pem").write_text(pem(Authority("Backups").certificate))
     host = Host(tmp_path, "s3:https://s3.example.net/bucket", S3)
     assert host.play("access", backup_ca_file=str(tmp_path / "ca.pem"))[0] == 0
     key = {"ssh_key": "-----BEGIN OPENSSH PRIVATE KEY-----\nsecret\n-----END OPENSSH PRIVATE KEY-----", "host_keys": [PUBLIC]}
-    far = {"backup_repository": "sftp://holdfast@store.example.net:2222//backups", "backup_access": key, "backup_ca_file": "/not/there"}
-    code, said = host.play("access", **far)
-    assert code == 0, said
+    sftp = {"backup_repository": "sftp://holdfast@store.example.net:2222//backups", "backup_access": key, "backup_ca_file": "/not/there"}
+    code, output = host.play("access", **sftp)
+    assert code == 0, output
     assert {path.name for path in host.access.iterdir()} == {"repository", "password", "ssh_config", "ssh_key", "known_hosts"}
     assert (host.access / "known_hosts").read_text() == f"repository {PUBLIC}\n"
     assert (host.access / "ssh_key").read_text() == key["ssh_key"] + "\n"
-    asked = subprocess.run(["ssh", "-G", "-F", host.access / "ssh_config", "repository"], capture_output=True, text=True, check=True)
-    settings = dict(line.split(" ", 1) for line in asked.stdout.splitlines())
+    ssh_config = subprocess.run(["ssh", "-G", "-F", host.access / "ssh_config", "repository"], capture_output=True, text=True, check=True)
+    settings = dict(line.split(" ", 1) for line in ssh_config.stdout.splitlines())
     wanted = {"hostname": "store.example.net", "port": "2222", "user": "holdfast", "batchmode": "yes", "hostkeyalias": "repository"}
     wanted |= {"stricthostkeychecking": "true", "identitiesonly": "yes", "updatehostkeys": "false", "globalknownhostsfile": "none"}
     wanted |= {"userknownhostsfile": f"{host.access}/known_hosts", "identityfile": f"{host.access}/ssh_key"}
     assert {name: settings[name] for name in wanted} == wanted
-    seen = started(host)
+    seen = restic_invocation(host)
     assert f"sftp.command=sh -c 'exec ssh -F {host.access}/ssh_config repository -s sftp 2>&3'" in seen["words"]
-    assert "--cacert" not in seen["words"] and "secret\n" not in said
-    assert host.play("access", __backup_access_more=[], **far)[0] == 0
-    code, said = host.play("access", backup_repository="rest:https://ops1.example.net:8100/", backup_ca_file=str(tmp_path / "ca.pem"))
-    assert code == 0 and {path.name for path in host.access.iterdir()} == {"repository", "password", "ca.pem"}, said
+    assert "--cacert" not in seen["words"] and "secret\n" not in output
+    assert host.play("access", __backup_access_more=[], **sftp)[0] == 0
+    code, output = host.play("access", backup_repository="rest:https://ops1.example.net:8100/", backup_ca_file=str(tmp_path / "ca.pem"))
+    assert code == 0 and {path.name for path in host.access.iterdir()} == {"repository", "password", "ca.pem"}, output
     assert re.fullmatch(r"rest:https://a1:[0-9a-f]{64}@ops1\.example\.net:8100/a1/", (host.access / "repository").read_text())
 
 
 S3_URL, SFTP_URL = "s3:https://s3.example.net/bucket/holdfast", "sftp:holdfast@store.example.net:/backups"
-CASES = {  # what is refused, with what; None: nothing is
+CASES = {  # name: (URL, overrides for backup_access, expected error or None if valid)
     "sftp": (SFTP_URL, {}, None),
     "sftp_port": ("sftp://holdfast@store.example.net:2222//backups", {}, None),
     "rest": ("rest:https://ops1.example.net:8100/", {}, None),
@@ -109,9 +109,9 @@ CASES = {  # what is refused, with what; None: nothing is
 }
 
 
-@pytest.mark.parametrize("verb", ["preflight", "server_preflight"])
-def test_what_preflight_refuses(verb, tmp_path):
-    """One host for each case, all in one run. What must be accepted is the control of what must be refused."""
+@pytest.mark.parametrize("entry_point", ["preflight", "server_preflight"])
+def test_preflight_rejects_invalid_repository_settings(entry_point, tmp_path):
+    """Each case is a host in a single run. The valid cases are the control."""
     new_key(tmp_path / "key")
     access = {**S3, "ssh_key": (tmp_path / "key").read_text(), "host_keys": [PUBLIC]}
     hosts = {
@@ -135,14 +135,14 @@ def test_what_preflight_refuses(verb, tmp_path):
         "backup_data_directory": f"{tmp_path}/data",
         "backup_store_directory": f"{tmp_path}/store",
     }
-    task = {"ansible.builtin.import_role": {"name": "backup", "tasks_from": verb}}
+    task = {"ansible.builtin.import_role": {"name": "backup", "tasks_from": entry_point}}
     done = run_play(tmp_path, {"tasks": [task]}, hosts=hosts, variables=given)
     refused = dict(re.findall(r"^fatal: \[(\w+)\]: FAILED! => (.*)$", done.stdout, re.M))
     wrong = [
         (name, refused.get(name, "nothing was said"))
-        for name, (_, _, said) in CASES.items()
-        if (said is None) == (name in refused) or (said and said not in json.loads(refused[name])["msg"])
+        for name, (_, _, expected) in CASES.items()
+        if (expected is None) == (name in refused) or (expected and expected not in json.loads(refused[name])["msg"])
     ]
     assert not wrong, (wrong, done.stdout[-3000:], done.stderr[-2000:])
-    assert "append-only mode" in done.stdout, "what this cannot see is said"
+    assert "append-only mode" in done.stdout, "preflight mentions the requirement that it cannot check"
     assert not any(secret in done.stdout for secret in ("two words", "b3Bl", "its+secret", ":word@"))

@@ -1,6 +1,6 @@
-"""Audit logs in the archive: each line is found long after, though most copies go.
+"""The audit log archive keeps every line retrievable, although retention prunes most snapshots.
 
-The restic of hosts and its append-only server; days by the test's clock.
+Uses the real restic and its append-only server, with a fake clock.
 """
 
 import base64
@@ -22,7 +22,7 @@ from servers import free_port
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="the files are root's, which needs root")
 DAY, HOUR = 86400, 3600
-#: restic takes the test's time for the copy's.
+#: A restic wrapper that dates snapshots by the fake clock.
 RESTIC = """#!/bin/sh
 case " $* " in *" backup "*) set -- "$@" --time "$(cat {place}/now)" ;; esac
 exec {programs}/holdfast-restic {place}/access "$@"
@@ -30,7 +30,7 @@ exec {programs}/holdfast-restic {place}/access "$@"
 
 
 class Archived:
-    """The host a1 with its log and, as operations host, restic's server with the role's own options."""
+    """Host a1 with its audit log, and a restic server with the options that the role uses on the operations host."""
 
     def __init__(self, place: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         self.place, self.port, self.written = place, free_port(), 0
@@ -67,8 +67,8 @@ class Archived:
     def restic(self, *arguments: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run([self.place / "restic", *arguments], env=self.host.env, capture_output=True, text=True)
 
-    def copies(self) -> set[str]:
-        return {copy["id"] for copy in json.loads(self.restic("snapshots", "--json", "--no-lock").stdout)}
+    def snapshots(self) -> set[str]:
+        return {snapshot["id"] for snapshot in json.loads(self.restic("snapshots", "--json", "--no-lock").stdout)}
 
     def write(self, text: str = "") -> None:
         self.written += 1
@@ -83,8 +83,8 @@ class Archived:
     def today(self) -> str:
         return f"{datetime.fromtimestamp(self.now, UTC):%Y-%m-%d}"
 
-    def found(self, day: str) -> tuple[int, list[dict]]:
-        """The exit code, and the lines of that day."""
+    def fetch(self, day: str) -> tuple[int, list[dict]]:
+        """Fetch one day from the archive. Returns (exit code, log lines)."""
         into = self.place / f"found {self.now}" / day
         code = self.keep.main(["logs", day, str(into)])
         lines = [json.loads(line) for file in into.glob("a1/*.jsonl") for line in file.read_text().splitlines()]
@@ -104,8 +104,8 @@ def archived(tmp_path, monkeypatch) -> Iterator[Archived]:
 
 
 @pytest.mark.long
-def test_each_line_is_found_until_it_is_too_old(archived):
-    """Late lines too, of which the day's own last copy knows nothing."""
+def test_every_line_can_be_fetched_until_its_retention_ends(archived):
+    """This includes lines written after the day's last snapshot."""
     days = []
     for day in range(5):
         days.append(archived.today())
@@ -116,23 +116,23 @@ def test_each_line_is_found_until_it_is_too_old(archived):
         archived.write()
         archived.now += 0.5 * HOUR
         assert day < 3 or archived.keep.main(["retain"]) == 0
-    assert len(archived.copies()) < 5 * 3, "the control: old copies go"
+    assert len(archived.snapshots()) < 5 * 3, "control: old snapshots are pruned"
     for day in days[:-1]:
-        code, lines = archived.found(day)
+        code, lines = archived.fetch(day)
         assert code == 0 and len(lines) == 4, (day, lines)
-        told = json.dumps(lines)
-        assert told.count("from p:") == 3 and "203.0.113.7" not in told
+        text = json.dumps(lines)
+        assert text.count("from p:") == 3 and "203.0.113.7" not in text
     for _ in range(5):  # each gap counts as two days, and the first snapshot after one still has the days before it
         archived.now += 25 * DAY
         archived.write()
         assert archived.archive() == 0 and archived.keep.main(["retain"]) == 0
-    assert archived.found(days[0])[0] == 1
+    assert archived.fetch(days[0])[0] == 1
 
 
-def test_what_came_while_the_archive_refused_is_in_the_next_copy(archived, capfd):
+def test_lines_logged_during_an_archive_outage_are_in_the_next_snapshot(archived, capfd):
     archived.write()
     assert archived.archive() == 0
-    first = archived.copies()
+    first = archived.snapshots()
     archived.restic("forget", *first)
     password = archived.place / "access/password"
     password.write_text("another one")
@@ -148,9 +148,9 @@ def test_what_came_while_the_archive_refused_is_in_the_next_copy(archived, capfd
     password.write_text(PASSWORD)
     archived.now += 60
     assert archived.archive() == 0
-    code, lines = archived.found(archived.today())
+    code, lines = archived.fetch(archived.today())
     assert code == 0 and [line["number"] for line in lines] == [1, 2, 3, 4]
-    assert len(archived.copies()) == 2 and archived.copies() > first, "a host cannot remove a copy"
+    assert len(archived.snapshots()) == 2 and archived.snapshots() > first, "a host cannot delete a snapshot"
 
 
 @pytest.mark.long

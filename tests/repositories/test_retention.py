@@ -1,4 +1,4 @@
-"""What a host that was taken over can do to its old copies: the real restic and its append-only server, and days by the keeper's clock."""
+"""Retention, including against a compromised host. Uses the real restic and its append-only server, with a fake clock."""
 
 import contextlib
 import json
@@ -17,7 +17,7 @@ from servers import free_port
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="the files are root's, which needs root")
 DAY = 86400
-LOCK = "?" * 64  # while restic writes one, its file has a longer name
+LOCK = "?" * 64  # matches only complete locks: restic's temporary files have longer names
 
 
 class Operations:
@@ -32,7 +32,7 @@ class Operations:
         settings = {"repository": "", "directory": str(self.repositories), "hosts": ["a1"], "keep_days": 35, "check_parts": 1}
         self.keep = self.host.program("holdfast-backup-keep", monkeypatch, **settings)
         monkeypatch.setattr(self.keep, "OWNER", None)
-        self.now = time.time() - 60 * DAY  # nothing here is in restic's future
+        self.now = time.time() - 60 * DAY  # keeps the fake clock behind restic's real one
         monkeypatch.setattr(self.keep, "time", SimpleNamespace(time=lambda: self.now, monotonic=time.monotonic))
 
     @contextlib.contextmanager
@@ -55,19 +55,19 @@ class Operations:
                 process.terminate()
 
     def restic(self, *arguments: str) -> subprocess.CompletedProcess[str]:
-        """As somebody on the host would call it, who has all that the host has."""
+        """Run restic with the credentials of host a1."""
         env = self.host.env | {"RESTIC_PASSWORD": PASSWORD, "RESTIC_REPOSITORY": f"rest:http://127.0.0.1:{self.port}/a1"}
         return subprocess.run(["restic", "--no-cache", *arguments], env=env, capture_output=True, text=True)
 
-    def copy(self, content: str, moment: float) -> None:
-        """A copy that says it was made then."""
+    def snapshot(self, content: str, timestamp: float) -> None:
+        """Create a snapshot that claims the given time."""
         (self.files / "content").write_text(content)
-        claimed = datetime.fromtimestamp(moment).strftime("%Y-%m-%d %H:%M:%S")
+        claimed = datetime.fromtimestamp(timestamp).strftime("%Y-%m-%d %H:%M:%S")
         done = self.restic("backup", "--host", "a1", "--tag", "db_g1", "--time", claimed, str(self.files))
         assert done.returncode == 0, done.stderr
 
-    def copies(self) -> dict[str, str]:
-        """The ids, and the moments that they claim."""
+    def snapshots(self) -> dict[str, str]:
+        """Return {snapshot ID: claimed time}."""
         return {each["id"]: each["time"] for each in json.loads(self.restic("snapshots", "--json", "--no-lock").stdout)}
 
 
@@ -79,40 +79,40 @@ def operations(tmp_path, monkeypatch):
         yield made
 
 
-def test_copies_that_lie_about_their_date_push_no_good_one_out(operations):
-    """The good copies are those that retention left before this was noted of each: one a day. The first look keeps them too."""
+def test_backdated_snapshots_do_not_displace_genuine_ones(operations):
+    """The genuine snapshots, one per day, predate the tracking of arrival times. The first retention run must keep them too."""
     midnight = operations.now // DAY * DAY
     for day in range(4, 8):
-        operations.copy(f"good {day}", midnight - day * DAY + 6 * 3600)
-    good = operations.copies()
+        operations.snapshot(f"good {day}", midnight - day * DAY + 6 * 3600)
+    good = operations.snapshots()
     assert operations.keep.main(["retain"]) == 0
-    assert operations.copies() == good
+    assert operations.snapshots() == good
 
     operations.restic("forget", *good)
-    assert operations.copies() == good, "the control: a host can only append"
+    assert operations.snapshots() == good, "the control: a host can only append"
     for day in range(4, 8):
-        operations.copy("a lie", midnight - day * DAY + 24 * 3600 - 60)
+        operations.snapshot("a lie", midnight - day * DAY + 24 * 3600 - 60)
     for days in (1, 5):
         operations.now += days * DAY
-        operations.copy("a lie", operations.now)
+        operations.snapshot("a lie", operations.now)
         assert operations.keep.main(["retain"]) == 0
-        assert good.keys() <= operations.copies().keys()
+        assert good.keys() <= operations.snapshots().keys()
     oldest = min(good, key=good.__getitem__)
     assert operations.restic("dump", "--no-lock", oldest, str(operations.files / "content")).stdout == "good 7"
 
     operations.now += 40 * DAY
-    operations.copy("a lie", operations.now)
+    operations.snapshot("a lie", operations.now)
     assert operations.keep.main(["retain"]) == 0
-    assert good.keys() <= operations.copies().keys(), "an outage does not age them"
+    assert good.keys() <= operations.snapshots().keys(), "an outage does not age them"
     settings = operations.keep.SETTINGS
     settings.write_text(json.dumps(json.loads(settings.read_text()) | {"keep_days": 3}))
     assert operations.keep.main(["retain"]) == 0
-    assert not good.keys() & operations.copies().keys(), "the control: what is too old goes"
+    assert not good.keys() & operations.snapshots().keys(), "control: expired snapshots are pruned"
 
 
 def test_a_check_and_a_backup_do_not_wait_for_each_other(operations, monkeypatch):
-    """Here the backup is under way from before the check until after it; neither asks a second time."""
-    operations.copy("good", operations.now)
+    """The backup holds its lock throughout the check, and lock retries are disabled."""
+    operations.snapshot("good", operations.now)
     run, locks = operations.keep.run, operations.repositories / "a1/locks"
     env = operations.host.env | {"RESTIC_PASSWORD": PASSWORD}
     command = ["restic", "--no-cache", "-r", str(operations.repositories / "a1"), "backup", "--stdin"]
@@ -127,15 +127,15 @@ def test_a_check_and_a_backup_do_not_wait_for_each_other(operations, monkeypatch
         def run_once(words: list[str], *more: object, **given: object) -> str:
             return str(run([word for word in words if word not in ("--retry-lock", "30m")], *more, **given))
 
-        monkeypatch.setattr(operations.keep, "part", begin_a_backup)  # which is asked for just before the check
+        monkeypatch.setattr(operations.keep, "part", begin_a_backup)  # called just before the check
         monkeypatch.setattr(operations.keep, "run", run_once)
         assert operations.keep.main(["retain"]) == 0
-    assert len(operations.copies()) == 2
+    assert len(operations.snapshots()) == 2
 
 
-def test_the_role_finds_its_repository_while_it_is_pruned(operations):
-    """Also check mode, which leaves nothing in it."""
-    operations.copy("good", operations.now)
+def test_the_role_can_open_a_repository_during_a_prune(operations):
+    """Also in check mode. Neither run leaves a lock behind."""
+    operations.snapshot("good", operations.now)
     locks = operations.repositories / "a1/locks"
     host = operations.host
     host.programs.joinpath("holdfast-restic").write_text(
@@ -150,8 +150,8 @@ def test_the_role_finds_its_repository_while_it_is_pruned(operations):
         try:
             held = sorted(locks.glob(LOCK))
             for check in (False, True):
-                code, said = host.play("repository", check=check)
-                assert code == 0 and "changed=0" in said, said
+                code, output = host.play("repository", check=check)
+                assert code == 0 and "changed=0" in output, output
             assert sorted(locks.glob(LOCK)) == held
         finally:
             prune.send_signal(signal.SIGCONT)

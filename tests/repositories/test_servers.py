@@ -1,4 +1,4 @@
-"""Backups on real servers of files: made, pruned, checked and restored by the role's own files and programs; strangers are refused."""
+"""Role backup against real SFTP and S3 servers: backup, prune, check, restore and authentication."""
 
 import json
 import os
@@ -22,18 +22,18 @@ def server(request):
 
 @pytest.fixture(scope="module")
 def host(server, tmp_path_factory):
-    """With a repository, and a backup of db_g1 in it."""
-    made = ready(server, tmp_path_factory.mktemp("hosts") / "a1")
-    code, said = made.play("access", "repository")
-    assert code == 0 and (server.repositories / "a1/config").exists() and made.snapshots() == [], said
+    """A host whose repository has one backup of db_g1."""
+    made = authorized_host(server, tmp_path_factory.mktemp("hosts") / "a1")
+    code, output = made.play("access", "repository")
+    assert code == 0 and (server.repositories / "a1/config").exists() and made.snapshots() == [], output
     with pytest.MonkeyPatch.context() as patch:
         assert made.backup(patch) == 0
     assert len(made.snapshots()) == 1
     return made
 
 
-def ready(server, place: Path) -> Host:
-    """A host with a key of its own, which the server lets in."""
+def authorized_host(server, place: Path) -> Host:
+    """Create a host with its own credentials for the server."""
     place.mkdir()
     made = Host(place, server.url, server.let_in(place), server.ca)
     (place / "store/db_g1/sets/1.json").write_text('{"a": "set"}\n')
@@ -45,17 +45,17 @@ def tree(place: Path) -> dict[str, bytes]:
     return {str(path.relative_to(place)): path.read_bytes() for path in place.rglob("*") if path.is_file()}
 
 
-def test_a_backup_goes_to_the_server_and_comes_back(host, server, tmp_path):
+def test_an_uploaded_backup_is_encrypted_and_restores(host, server, tmp_path):
     assert host.restic("restore", "latest", "--tag", "db_g1", "--target", str(tmp_path / "back")).returncode == 0
     store = host.place / "store/db_g1"
     assert tree(Path(f"{tmp_path}/back{store}")) == tree(store) != {}
     assert not any(b'"a": "set"' in held for held in tree(server.repositories).values()), "it is encrypted"
     for arguments in ({}, {"check": True}):
-        code, said = host.play("access", "repository", **arguments)
-        assert code == 0 and "changed=0" in said, said
+        code, output = host.play("access", "repository", **arguments)
+        assert code == 0 and "changed=0" in output, output
 
 
-def test_the_hosts_own_cas_count_only_where_that_is_wanted(server, host, tmp_path):
+def test_system_cas_are_trusted_only_when_enabled(server, host, tmp_path):
     """As with a public S3 service: the host trusts the server's certificate, and backup_ca_file has another CA."""
     if not server.ca:
         pytest.skip("SFTP has no certificates")
@@ -68,40 +68,40 @@ def test_the_hosts_own_cas_count_only_where_that_is_wanted(server, host, tmp_pat
     with subprocess.Popen([public.programs / "holdfast-restic", public.access, "cat", "config"], env=public.env, stderr=PIPE) as restic:
         refusal = restic.stderr.readline().decode()  # it would try again for minutes
         restic.kill()
-    assert server.stranger in refusal
+    assert server.identity_error in refusal
 
 
-def gets_nowhere(host, server, why: str, monkeypatch, capsys) -> None:
-    code, said = host.play("repository", __backup_open_seconds=60 if server.at_once else 10)
-    assert code != 0 and why in said, said
-    if server.at_once:
+def assert_access_fails(host, server, reason: str, monkeypatch, capsys) -> None:
+    code, output = host.play("repository", __backup_open_seconds=60 if server.fails_fast else 10)
+    assert code != 0 and reason in output, output
+    if server.fails_fast:
         assert host.backup(monkeypatch) == 1
-        assert why in capsys.readouterr().out.splitlines()[-1]
+        assert reason in capsys.readouterr().out.splitlines()[-1]
 
 
 @pytest.mark.long
-def test_a_server_with_another_identity_is_not_talked_to(host, server, monkeypatch, capsys):
-    """Another host key, or another certificate. The controls: the same before and after."""
+def test_a_server_with_a_changed_identity_is_rejected(host, server, monkeypatch, capsys):
+    """The host key or certificate changes. Control: backups work before and after."""
     before = tree(server.repositories)
-    with server.another():
-        gets_nowhere(host, server, server.stranger, monkeypatch, capsys)
+    with server.identity_replaced():
+        assert_access_fails(host, server, server.identity_error, monkeypatch, capsys)
         assert tree(server.repositories) == before
     assert host.backup(monkeypatch) == 0
 
 
 @pytest.mark.long
-def test_who_is_not_known_to_the_server_gets_nowhere(host, server, monkeypatch, capsys):
-    with server.forgetful():
-        gets_nowhere(host, server, server.refused, monkeypatch, capsys)
+def test_a_host_with_revoked_credentials_is_denied_access(host, server, monkeypatch, capsys):
+    with server.access_revoked():
+        assert_access_fails(host, server, server.refused, monkeypatch, capsys)
     assert host.backup(monkeypatch) == 0
 
 
 @pytest.fixture(scope="module")
 def keeper(host, server, tmp_path_factory):
     """The operations host, with a key of its own."""
-    made = ready(server, tmp_path_factory.mktemp("operations") / "ops1")
-    code, said = made.play("access", __backup_access_more=[])
-    assert code == 0 and not (made.access / "password").exists(), said
+    made = authorized_host(server, tmp_path_factory.mktemp("operations") / "ops1")
+    code, output = made.play("access", __backup_access_more=[])
+    assert code == 0 and not (made.access / "password").exists(), output
     return made
 
 
@@ -116,8 +116,8 @@ def lines(capsys) -> list[dict]:
 
 
 @pytest.mark.long
-def test_the_operations_host_prunes_and_checks_what_the_hosts_have_copied(host, program, server, capsys):
-    """A host that never had a repository is no trouble in a list, and is one for retention."""
+def test_the_operations_host_prunes_and_checks_the_repositories(host, program, server, capsys):
+    """A host without a repository is ignored by `list`, but is an error for `retain`."""
     paths = [str(host.place / "store/db_g1" / part) for part in ("sets", "files")]
     for day in ("2026-01-01", "2026-02-01"):  # a gap counts as two days, so these are four and two days old
         old = host.restic("backup", "--time", f"{day} 00:00:00", "--host", "a1", "--tag", "db_g1", *paths)
@@ -126,19 +126,19 @@ def test_the_operations_host_prunes_and_checks_what_the_hosts_have_copied(host, 
     capsys.readouterr()
     assert program.main(["list"]) == 0
     assert [(line["event"], line["host"], line["node"]) for line in lines(capsys)] == [("BACKUP_NEWEST", "a1", "db_g1")]
-    os.utime(program.SETTINGS, (0, 0))  # b1 is not a host that was just added
+    os.utime(program.SETTINGS, (0, 0))  # so that b1 does not count as newly added
     assert program.main(["retain"]) == 1
     kept, trouble = lines(capsys)
     assert kept["event"] == "REPOSITORY_KEPT" and kept["host"] == "a1"
     assert trouble["host"] == "b1" and "b1 has no repository at s" in trouble["why"]
     assert host.snapshots() == before[1:], "only the oldest is gone"
     [pack, *_] = [path for path in (server.repositories / "a1/data").rglob("*") if path.is_file() and path.stat().st_size > 100_000]
-    whole = pack.read_bytes()
+    original = pack.read_bytes()
     pack.chmod(0o600)
-    pack.write_bytes(whole[:50_000] + bytes([whole[50_000] ^ 1]) + whole[50_001:])
+    pack.write_bytes(original[:50_000] + bytes([original[50_000] ^ 1]) + original[50_001:])
     assert program.main(["retain"]) == 1
     assert any(line["host"] == "a1" and line["event"] == "REPOSITORY_TROUBLE" for line in lines(capsys)), "the control: a flipped bit"
-    pack.write_bytes(whole)
+    pack.write_bytes(original)
 
 
 @pytest.mark.long
@@ -148,7 +148,7 @@ def test_a_drill_takes_its_backup_from_the_server(host, keeper, program, server,
     assert tree(keeper.place / "bin/docker.drilled") == tree(host.place / "store/db_g1")
     assert not (keeper.place / "scratch").exists()
     server.stop()
-    monkeypatch.setattr(program, "ANSWER_SEC", 5)  # an S3 server is asked again until then, an SSH server once
+    monkeypatch.setattr(program, "ANSWER_SEC", 5)  # restic retries S3 until this timeout; SFTP fails immediately
     assert program.main(["drill", "a1", "db_g1", "newest"]) == 1
     assert "connection refused" in lines(capsys)[-1]["why"].lower()
     assert program.main(["list"]) == 0
@@ -164,7 +164,7 @@ def test_a_scheduled_drill_records_each_host(program):
     assert (record["verdict"], record["failed_hosts"]) == ("failed", ["b1"])
 
 
-def test_the_programs_start_restic_by_the_one_program_beside_them():
+def test_both_jobs_run_restic_through_the_wrapper():
     for name, constant in (("holdfast-backup", "RESTIC"), ("holdfast-backup-keep", "ELSEWHERE")):
         held = getattr(load(name), constant)
         assert (held if isinstance(held, str) else held[0]) == str(ROOT / "roles/backup/files/holdfast-restic")

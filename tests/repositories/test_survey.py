@@ -23,7 +23,7 @@ every_kind = pytest.mark.parametrize("site", KINDS, indirect=True)
 
 
 class Site:
-    """The repository of host a1, behind a link."""
+    """The repository of host a1, behind a link with adjustable latency and faults."""
 
     def __init__(self, place: Path, server, link) -> None:
         self.server, self.link, self.store, keys = server, link, place / "store/db_g1", server.let_in(place)
@@ -59,10 +59,10 @@ def test_the_newest_backup_is_found_and_a_wrong_key_is_named(site, tmp_path):
 @pytest.mark.long
 @every_kind
 def test_three_days_of_backups_are_read_in_time_across_90_ms(site):
-    """The deployment leaves 210 s of the RTO."""
+    """Deploying the hosts leaves 210 s of the RTO for these downloads."""
     newest = site.upload(THREE_DAYS)[-1]
     assert site.host.play("access")[0] == 0
-    site.link.round_trip, began = 0.09, time.monotonic()
+    site.link.round_trip, started = 0.09, time.monotonic()
     found = site.survey()
     assert found["chosen"]["moment"] == newest and site.survey(earlier=found) == found
     surveyed = time.monotonic()
@@ -70,21 +70,21 @@ def test_three_days_of_backups_are_read_in_time_across_90_ms(site):
     for part in ("sets", "*"):  # as role restore does
         target = site.host.place / f"restored-{len(part)}"
         succeeded(site.host.restic("--no-lock", "restore", snapshots[-1]["id"], f"--include={site.store}/{part}", f"--target={target}"))
-    print(f"control machine: {surveyed - began:.0f} s; host: {time.monotonic() - surveyed:.0f} s")
-    assert time.monotonic() - began < 180
+    print(f"control machine: {surveyed - started:.0f} s; host: {time.monotonic() - surveyed:.0f} s")
+    assert time.monotonic() - started < 180
     assert len(list(target.rglob("*.incr.aof.*"))) == len(snapshots) - 1 == THREE_DAYS
 
 
 @pytest.mark.long
 @every_kind
-def test_each_fault_is_reported_as_what_it_is(site, monkeypatch):
+def test_each_fault_is_classified_correctly(site, monkeypatch):
     site.upload(40)
     assert site.survey(repository_password="another")["kind"] == "WrongPassword"
     assert site.survey(repository=f"{site.link.url}/other")["kind"] == "Empty"
     monkeypatch.setattr(REPOSITORY, "OPEN_SECONDS", 10)
     for fault, kind in (
-        (site.server.another, "UnknownServer"),
-        (site.server.forgetful, "AccessDenied"),
+        (site.server.identity_replaced, "UnknownServer"),
+        (site.server.access_revoked, "AccessDenied"),
         (site.server.changed, "Unreachable"),
     ):
         with fault():
@@ -94,7 +94,7 @@ def test_each_fault_is_reported_as_what_it_is(site, monkeypatch):
 
 
 @pytest.mark.long
-def test_a_slow_download_finishes_and_a_broken_one_is_not_called_damage(site, monkeypatch):
+def test_a_slow_download_finishes_and_an_interrupted_one_reports_unreachable(site, monkeypatch):
     site.upload(80)
     monkeypatch.setattr(REPOSITORY, "STALL_SECONDS", 15)
     for fault in ("cut_after_bytes", "silent_after_bytes"):

@@ -1,7 +1,6 @@
-"""The runbooks restore_region and restore_key at work on three real nodes, each of which is a host of its own to Ansible.
+"""A harness for restore_region and restore_key: three real Redis nodes, each a separate Ansible host.
 
-The containers are played by a script, as in restores.py: it runs holdfast from this checkout and Redis as the nodes' images do. There is no
-standby region, and clients reach the service without an edge.
+As in restores.py, a fake `docker` runs holdfast from this checkout and starts Redis locally. There is no standby region and no edge.
 """
 
 import json
@@ -28,7 +27,7 @@ told = json.loads((place / "told.json").read_text())
 with (place / "calls").open("a") as out:
     out.write(" ".join(sys.argv[1:]) + "\n")
 verb, words = sys.argv[1], sys.argv[2:]
-# With the file there, somebody takes the lock over while this is done.
+# If the file "thief" exists, another run takes over the lock during the command that it names.
 thief = json.loads((place / "thief").read_text()) if (place / "thief").exists() else {}
 if thief and thief["at"] in " ".join(sys.argv[1:]):
     lock = pathlib.Path(thief["lock"])
@@ -36,7 +35,7 @@ if thief and thief["at"] in " ".join(sys.argv[1:]):
     (place / str(os.getpid())).rename(lock)
 def holdfast(arguments):
     env = told["env"] | {"PYTHONPATH": told["src"]}
-    # Nodes that a fence does not reach, until somebody asks after it; with "mute" there, nobody is answered then.
+    # The fence misses the nodes listed in "missed", until the next `region status`. If "mute" exists, that status fails.
     missed = (place / "missed").read_text().split() if arguments[:2] == ["region", "fence"] and (place / "missed").exists() else []
     for nobody, name in enumerate(missed, 1):
         env["NODES"] = env["NODES"].replace(f":{told['ports'][name]}", f":{nobody}")
@@ -46,14 +45,14 @@ def holdfast(arguments):
             sys.exit("nobody answers")
         (place / "missed").unlink(missing_ok=True)
         (place / "has_missed").unlink(missing_ok=True)
-    # An adoption that is cut off: a program that ends as the command does.
+    # If the script "cut" exists, it runs instead of `region adopt` to simulate a partial adoption.
     cut = arguments[:2] == ["region", "adopt"] and (place / "cut").exists()
     launch = [str(place / "cut")] if cut else ["-m", "holdfast"]
     sys.exit(subprocess.run([told["python"], *launch, *arguments], env=env, cwd="/").returncode)
 def pid_of(name):
     return place / f"{name}.pid"
 def running(name):
-    # A node that was killed leaves its file behind, and its number may be another program's by now.
+    # A killed node leaves its pid file behind, and the pid may have been reused.
     try:
         return b"redis-server" in pathlib.Path("/proc", pid_of(name).read_text().strip(), "cmdline").read_bytes()
     except OSError:
@@ -122,9 +121,9 @@ class RestoredRegion:
             lines = [ln for ln in (node.directory / "redis.conf").read_text().splitlines() if not ln.startswith(("dir ", "daemonize"))]
             lines += [f"dir {self.data / name}", "daemonize yes", f"pidfile {self.place}/{name}.pid", f"logfile {self.place}/{name}.log"]
             (self.place / f"{name}.conf").write_text("\n".join(lines) + "\n")
-        told = {"image": IMAGE, "ports": {n: node.port for n, node in self.region.nodes.items()}, "password": PASSWORD}
-        told |= {"env": self.region.env("cp"), "src": str(ROOT / "app/src"), "python": sys.executable}
-        (self.place / "told.json").write_text(json.dumps(told))
+        config = {"image": IMAGE, "ports": {n: node.port for n, node in self.region.nodes.items()}, "password": PASSWORD}
+        config |= {"env": self.region.env("cp"), "src": str(ROOT / "app/src"), "python": sys.executable}
+        (self.place / "told.json").write_text(json.dumps(config))
         write_program(self.place / "docker", DOCKER)
         for name, node in self.region.nodes.items():
             self.docker("start", name)
@@ -179,9 +178,9 @@ class RestoredRegion:
         return {"all": {"vars": variables, "children": {"zones": {"hosts": hosts}}}}
 
     def play(self, runbook: str, *more: str, **variables: Any) -> tuple[int, str]:
-        """(exit code, what it wrote, with single blanks)."""
+        """Run a runbook. Returns (exit code, output with whitespace collapsed)."""
         given = {"reason": "a test of the runbook", "__restore_region_records": f"{self.root}/restored", **variables}
-        given["__drill_client_arguments"] = [f"--token-file={self.root}/token"]  # no TLS here, and no names
+        given["__drill_client_arguments"] = [f"--token-file={self.root}/token"]  # no TLS or DNS here
         arguments = [f"runbooks/{runbook}.yml", "-i", self.root / "hosts.yml", "-e", json.dumps(given), *more]
         done = playbook(*arguments, PATH=f"{self.place}:{os.environ['PATH']}")
         return done.returncode, re.sub(r"\s+", " ", done.stdout + done.stderr)
@@ -191,12 +190,12 @@ class RestoredRegion:
         return sorted(path.parent.name for path in (self.root / "evidence").glob("*/record.json"))
 
     def record(self) -> dict[str, Any]:
-        """Of the newest run."""
-        held: dict[str, Any] = json.loads((self.root / "evidence" / self.runs()[-1] / "record.json").read_text())
-        return held
+        """The record of the latest run."""
+        record: dict[str, Any] = json.loads((self.root / "evidence" / self.runs()[-1] / "record.json").read_text())
+        return record
 
-    def made(self) -> list[str]:
-        """Data directories beside the nodes'."""
+    def staged(self) -> list[str]:
+        """The restored data directories that are staged but not yet swapped in."""
         return sorted(path.name for path in (self.data / ".restore").glob("db_*"))
 
     def kept(self) -> list[str]:

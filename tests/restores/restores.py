@@ -1,6 +1,6 @@
-"""Role restore at work on real nodes: three of the service's test cluster, of which one is a container of a `docker` that a script plays.
+"""A harness for role restore: three real nodes from the service's test cluster, one of them managed by a fake `docker`.
 
-The script runs holdfast from this checkout, and the node through the start guard of its image.
+The fake runs holdfast from this checkout, and starts the node through its image's entrypoint checks.
 """
 
 import contextlib
@@ -36,19 +36,19 @@ pid_file = place / "pid"
 def holdfast(arguments):
     env = told["env"] | {"PYTHONPATH": told["src"]}
     done = subprocess.run([told["python"], "-m", "holdfast", *arguments], env=env, cwd="/", stdout=subprocess.PIPE, text=True)
-    # With the file there, every plan is of more than any disk has room for.
+    # If the file "huge" exists, the plan needs more space than any disk has.
     huge = arguments[:2] == ["backup", "plan"] and (place / "huge").exists()
     print(done.stdout.replace('"bytes": ', '"bytes": 1' + "0" * 18) if huge else done.stdout, end="")
     sys.exit(done.returncode)
 def running():
-    # A node that was killed leaves its file behind, and its number may be another program's by now.
+    # A killed node leaves its pid file behind, and the pid may have been reused.
     try:
         return b"redis-server" in pathlib.Path("/proc", pid_file.read_text().strip(), "cmdline").read_bytes()
     except OSError:
         return False
 match sys.argv[1]:
     case "run":
-        # With the file there, this process ends while the data is made.
+        # If the file "ends" exists, kill the pid in it while the data directory is being built.
         if (place / "ends").exists() and words[words.index(told["image"]) + 1 :][:2] == ["backup", "restore"]:
             os.kill(int((place / "ends").read_text()), signal.SIGKILL)
         holdfast(words[words.index(told["image"]) + 1 :])
@@ -67,7 +67,7 @@ match sys.argv[1]:
     case "inspect" if words[-1] == "backup_db_g1":
         print("running")
     case "inspect":
-        # With the file there, it says another time whenever it is asked.
+        # If the file "started_again" exists, report a new start time on every call.
         print("/app_cp_1", time.time() if (place / "started_again").exists() else "then")
         print("/" + name, time.time())
     case "ps" if "--filter=status=running" in words:
@@ -99,7 +99,7 @@ PLAY = """
 
 
 class Restores:
-    """The node db_g1 belongs to the played docker; the others run as they are."""
+    """A cluster whose node db_g1 is managed by the fake `docker`. The other nodes are plain processes."""
 
     def __init__(self, cluster: Cluster) -> None:
         self.cluster, self.node = cluster, cluster.nodes["db_g1"]
@@ -113,10 +113,10 @@ class Restores:
         self.backups = Backups(cluster, self.store / "db_g1")
         self.backups.data = self.own
         write_program(self.place / "docker", DOCKER)
-        told = {"node": "db_g1", "image": "holdfast@sha256:0", "data": str(self.data), "port": self.node.port, "password": PASSWORD}
-        told |= {"env": cluster.env("cp", NETWORK_TIMEOUT_SEC=COMMAND_TIMEOUT_SEC), "src": str(ROOT / "app/src"), "python": loaded()}
-        told |= {"guard": str(ROOT / "roles/redis_node/files/image/redis-node")}
-        (self.place / "told.json").write_text(json.dumps(told))
+        config = {"node": "db_g1", "image": "holdfast@sha256:0", "data": str(self.data), "port": self.node.port, "password": PASSWORD}
+        config |= {"env": cluster.env("cp", NETWORK_TIMEOUT_SEC=COMMAND_TIMEOUT_SEC), "src": str(ROOT / "app/src"), "python": loaded()}
+        config |= {"guard": str(ROOT / "roles/redis_node/files/image/redis-node")}
+        (self.place / "told.json").write_text(json.dumps(config))
         lines = (self.node.directory / "redis.conf").read_text().splitlines()
         lines = [line for line in lines if not line.startswith(("dir ", "daemonize"))]
         lines += [f"dir {self.own}", "daemonize yes", f"pidfile {self.place}/pid", f"logfile {self.place}/log"]
@@ -131,8 +131,8 @@ class Restores:
     def stop(self) -> None:
         self.docker("stop", "db_g1")
 
-    def lose(self) -> None:
-        """The data directory is gone, and the node with it."""
+    def lose_data(self) -> None:
+        """Stop the node and delete its data directory."""
         self.stop()
         shutil.rmtree(self.own)
 
@@ -143,19 +143,19 @@ class Restores:
         return sorted(path.name for path in self.data.iterdir() if ".before-" in path.name)
 
     def tree(self) -> dict[str, Any]:
-        """What is on the disk of the host: the same before and after a refusal. What Redis appends to its file does not count."""
+        """Return {path: inode} for the host's files, to detect changes while ignoring appends to the AOF."""
         return {str(path): path.stat().st_ino for place in (self.data, self.store) for path in sorted(place.rglob("*"))}
 
-    def play(self, *verbs: str, check: bool = False, **variables: Any) -> tuple[int, str]:
+    def play(self, *task_files: str, check: bool = False, **variables: Any) -> tuple[int, str]:
         """Run these task files of the role, one after the other."""
-        tasks = "".join(f"    - ansible.builtin.import_role: {{name: restore, tasks_from: {verb}}}\n" for verb in verbs)
+        tasks = "".join(f"    - ansible.builtin.import_role: {{name: restore, tasks_from: {verb}}}\n" for verb in task_files)
         path = self.cluster.root / "play.yml"
         path.write_text(PLAY + tasks)
         given = {"restore_nodes": ["db_g1"], **variables}
         return self._ansible(path, *(["--check"] if check else []), **given)
 
-    def runbook(self, faces: dict[str, App], *arguments: str, **variables: Any) -> tuple[int, str]:
-        """Run restore_node.yml itself, for the one host that there is here; `faces`: where its client writes and reads."""
+    def runbook(self, apps: dict[str, App], *arguments: str, **variables: Any) -> tuple[int, str]:
+        """Run restore_node.yml on the single host. `apps` maps each mode to the app instance that the runbook's client uses."""
         (self.cluster.root / "token").write_text(TOKENS["boss"])
         settings = {
             "ansible_become": False,
@@ -165,14 +165,14 @@ class Restores:
             "drill_zones": [],
             "drill_replay_urls": {},
             "evidence_metrics_hosts": [],
-            "drill_urls": {mode: f"http://127.0.0.1:{app.port}" for mode, app in faces.items()},
-            # Without TLS there is no authority to name.
+            "drill_urls": {mode: f"http://127.0.0.1:{app.port}" for mode, app in apps.items()},
+            # No TLS here, so no CA option.
             "__drill_client_arguments": ["--token-file", str(self.cluster.root / "token")],
             "drill_ca_file": str(self.cluster.root / "token"),
             "drill_authorization_file": str(self.cluster.root / "token"),
         }
         given = {"host": "here", "node": "db_g1", "confirm": "db_g1", "reason": "a try of the runbook", **settings, **variables}
-        # The real one writes below /etc; the node here is a primary anyway.
+        # Stub out a task file that writes to /etc. The node is already a primary.
         stand_in = self.cluster.root / "roles/redis_node/tasks/primaries.yml"
         stand_in.parent.mkdir(parents=True, exist_ok=True)
         stand_in.write_text("[]\n")
@@ -205,7 +205,7 @@ class Restores:
 
 
 class Repository:
-    """restic's own, on this machine: what differs from the deployment's is the way to it."""
+    """A real restic repository in a local directory. Only the transport differs from a deployment."""
 
     def __init__(self, place: Path) -> None:
         self.place = place
@@ -219,20 +219,20 @@ class Repository:
         given = {"repository-file": self.place / "repository", "password-file": self.place / password, "cache-dir": self.place / "cache"}
         return ["restic", *[f"--{name}={value}" for name, value in given.items()], "--quiet", "--no-lock"]
 
-    def keep(self, store: Path) -> None:
+    def upload(self, store: Path) -> None:
         subprocess.run(
             [*self.restic()[:-1], "backup", "--tag", store.name, f"{store}/sets", f"{store}/files"], check=True, capture_output=True
         )
 
 
-class FarRepository(Repository):
-    """The same on another machine, reached by the files and the program of role backup."""
+class RemoteRepository(Repository):
+    """A repository on an SFTP or S3 server, accessed with role backup's credential files and wrapper."""
 
     def __init__(self, place: Path, server: Sshd | S3) -> None:
         place.mkdir()
         self.host = Host(place, server.url, server.let_in(place), server.ca)
-        code, said = self.host.play("access", "repository")
-        assert code == 0, said
+        code, output = self.host.play("access", "repository")
+        assert code == 0, output
 
     def restic(self, password: str = "right") -> list[str]:
         (self.host.access / "password").write_text(RIGHT if password == "right" else password)
@@ -245,12 +245,12 @@ def repository(kind: str, place: Path) -> Iterator[Repository]:
         yield Repository(place)
     else:
         with served(kind) as server:
-            yield FarRepository(place, server)
+            yield RemoteRepository(place, server)
 
 
 @contextlib.contextmanager
 def running(place: Path) -> Iterator[Restores]:
-    """Three nodes whose files tell the time of each command, until the end of the block."""
+    """Run three nodes with AOF timestamps enabled."""
     cluster = Cluster(place)
     for node in cluster.nodes.values():
         node.extra = ["aof-timestamp-enabled yes"]
@@ -265,11 +265,11 @@ def running(place: Path) -> Iterator[Restores]:
 
 @contextlib.contextmanager
 def west_fenced(place: Path, docker: Path, epoch: int) -> Iterator[None]:
-    """Until the end of the block, the played containers know of another region, whose nodes are fenced at this epoch."""
+    """Add a peer region whose nodes are fenced at `epoch`, for the duration of the block."""
     nodes = [Node(name, place / name) for name in ("db_g1", "db_g2", "db_g3")]
-    told = json.loads((docker / "told.json").read_text())
+    config = json.loads((docker / "told.json").read_text())
     peers = ",".join(f"{node.name}=127.0.0.1:{node.port}" for node in nodes)
-    (docker / "told.json").write_text(json.dumps(told | {"env": told["env"] | {"PEER_NODES": peers}}))
+    (docker / "told.json").write_text(json.dumps(config | {"env": config["env"] | {"PEER_NODES": peers}}))
     try:
         for node in nodes:
             node.start()
@@ -279,7 +279,7 @@ def west_fenced(place: Path, docker: Path, epoch: int) -> Iterator[None]:
     finally:
         for node in nodes:
             node.kill()
-        (docker / "told.json").write_text(json.dumps(told))
+        (docker / "told.json").write_text(json.dumps(config))
 
 
 __all__ = [

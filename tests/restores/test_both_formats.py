@@ -1,4 +1,4 @@
-"""After the switch, the restore runbooks take backups of both data formats."""
+"""After the switch to data format 2, the restore runbooks accept backups in both formats."""
 
 import sys
 
@@ -27,7 +27,7 @@ def test_restores_to_after_and_before_the_switch(east):
     def client(app):
         return Client(f"http://127.0.0.1:{app.port}", TOKENS["boss"], timeout=60)
 
-    def held(app):
+    def contents(app):
         return {entry.key: (entry.value, entry.expires) for entry in client(app).list("k/", values=True)}
 
     def mark(key):
@@ -50,23 +50,23 @@ def test_restores_to_after_and_before_the_switch(east):
     urls = {"cp": f"http://127.0.0.1:{east.cp.port}", "ap": f"http://127.0.0.1:{east.ap.port}"}
     for app in apps:
         client(app).put("k/new", b"\xff\0", ttl=3600, if_absent=app is east.cp)
-    wanted, after = [held(app) for app in apps], mark("k/new")
+    wanted, after = [contents(app) for app in apps], mark("k/new")
     assert [len(keys) for keys in wanted] == [2, 2]
 
     def restore(runbook, **arguments):
-        code, said = east.play(runbook, drill_urls=urls, **arguments)
-        assert code == 0, said
+        code, output = east.play(runbook, drill_urls=urls, **arguments)
+        assert code == 0, output
 
     client(east.cp).put("k/new", "by mistake")
     restore("restore_key", face="cp", key="k/new", to=after, write=True, confirm="k/new")
-    value, expires = held(east.cp)["k/new"]
+    value, expires = contents(east.cp)["k/new"]
     assert value == b"\xff\0" and expires == pytest.approx(wanted[0]["k/new"][1], abs=5000)
 
     for app in apps:
         client(app).delete("k/new")
     restore("restore_region", to=after, confirm="east")
-    assert [held(app) for app in apps] == wanted
+    assert [contents(app) for app in apps] == wanted
 
     restore("restore_region", to=before, confirm="east")
-    assert [held(app) for app in apps] == [{"k/old": (b"format 1", None)}] * 2, "its keys are indexed again"
+    assert [contents(app) for app in apps] == [{"k/old": (b"format 1", None)}] * 2, "its keys are indexed again"
     client(east.cp).put("k/new", "again", if_absent=True)

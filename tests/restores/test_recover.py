@@ -21,11 +21,11 @@ from restored_regions import RestoredRegion, wait_for
 
 pytestmark = pytest.mark.long
 PASSWORD, EPOCH = "the password of the repositories", 12
-#: Tasks that need a deployed host. Those of `redis_node/observe` are the real ones.
-LEFT_OUT = {"redis_node": ["main"], "app": ["install", "configure"], "backup": ["connect", "prefetch"], "drill": ["client", "credentials"]}
+#: Task files that are stubbed because they need a deployed host. `redis_node/observe` runs for real.
+STUBBED = {"redis_node": ["main"], "app": ["install", "configure"], "backup": ["connect", "prefetch"], "drill": ["client", "credentials"]}
 
 
-class Lost:
+class LostRegion:
     """A region at a high epoch, whose nodes upload to repositories on the operations host."""
 
     def __init__(self, root: Path) -> None:
@@ -38,7 +38,7 @@ class Lost:
             self.restic(name, "init")
         self.region.collect()
         write_program(self.east.place / "holdfast", '#!/bin/sh\nexec docker exec app_cp_1 holdfast "$@"\n')
-        for role, entries in LEFT_OUT.items():
+        for role, entries in STUBBED.items():
             shutil.copytree(ROOT / "roles" / role, root / "roles" / role, ignore=shutil.ignore_patterns("meta"))
             for entry in entries:
                 (root / f"roles/{role}/tasks/{entry}.yml").write_text("[]\n")
@@ -52,18 +52,18 @@ class Lost:
         given = ["--no-cache", "--password-file", self.root / "password", "--repo", self.repositories / f"host-{node}"]
         subprocess.run(["restic", *given, *words], check=True, capture_output=True)
 
-    def writes(self, key: str) -> None:
+    def write_key(self, key: str) -> None:
         for mode, app in (("cp", self.east.cp), ("ap", self.east.ap)):
             wait_for("it takes a write", lambda app=app: app.write(key, key).status == 200)
             nodes = self.region.nodes.values()
             wait_for("all nodes have it", lambda mode=mode, nodes=nodes: all(node.client().exists(f"{mode}:{key}") for node in nodes))
 
-    def uploads(self, *names: str) -> None:
+    def upload(self, *names: str) -> None:
         self.region.collect(names)
         for name in names:
             self.restic(name, "backup", "--tag", name, f"{self.east.store}/{name}/sets", f"{self.east.store}/{name}/files")
 
-    def is_replaced_by_empty_hosts(self) -> None:
+    def replace_with_empty_hosts(self) -> None:
         self.east.stop()
         shutil.rmtree(self.east.store)
         for name, node in self.region.nodes.items():
@@ -95,12 +95,12 @@ class Lost:
         done = playbook(self.root / "runbooks/recover.yml", *arguments, **env)
         return done.returncode, re.sub(r"\s+", " ", done.stdout + done.stderr)
 
-    def serves(self) -> None:
+    def start_apps(self) -> None:
         for name in self.region.nodes:
             self.region.run("replicate", "ap", name)
         self.east.cp, self.east.ap = self.region.run("serve", "cp"), self.region.run("serve", "ap")
 
-    def has(self, *keys: str) -> None:
+    def assert_readable(self, *keys: str) -> None:
         for app in (self.east.cp, self.east.ap):
             for key in keys:
                 wait_for(f"{key} is read", lambda app=app, key=key: app.read(key).json.get("value") == key)
@@ -114,53 +114,53 @@ class Lost:
 
 @pytest.fixture
 def lost(tmp_path):
-    made = Lost(tmp_path)
+    made = LostRegion(tmp_path)
     try:
         yield made
     finally:
         made.east.stop()
 
 
-def test_every_key_of_the_last_backup_comes_back_across_interruptions(lost):
-    lost.writes("first")
-    lost.writes("deleted")
-    lost.uploads("db_g2", "db_g3")
-    lost.writes("last")
+def test_an_interrupted_recovery_resumes_and_restores_every_backed_up_key(lost):
+    lost.write_key("first")
+    lost.write_key("deleted")
+    lost.upload("db_g2", "db_g3")
+    lost.write_key("last")
     assert lost.east.cp.delete("deleted").status == 200
     wait_for("db_g1 has the delete", lambda: lost.region.nodes["db_g1"].client().hget("cp:deleted", "v") != b"deleted")
-    lost.uploads("db_g1")
+    lost.upload("db_g1")
     History(lost.repositories / "host-db_g1", PASSWORD).prepend(lost.root / "history", 20)
     stored = lost.stored()
-    code, said = lost.recover()
-    assert code == 2 and "dr_failover.yml" in said and lost.region.states() == ["member"] * 3, said
+    code, output = lost.recover()
+    assert code == 2 and "dr_failover.yml" in output and lost.region.states() == ["member"] * 3, output
 
-    lost.is_replaced_by_empty_hosts()
-    code, said = lost.recover("--check")
-    assert code == 0 and lost.is_untouched(), said
+    lost.replace_with_empty_hosts()
+    code, output = lost.recover("--check")
+    assert code == 0 and lost.is_untouched(), output
     (lost.east.place / "stuck").write_text("db_g3")  # in the middle of the swap
-    code, said = lost.recover()
-    assert code == 2 and "phase 5" in said, said
+    code, output = lost.recover()
+    assert code == 2 and "phase 5" in output, output
     (lost.east.place / "stuck").unlink()
-    code, said = lost.recover(breaks="names")
-    assert code == 2 and "phase 5" in said, said
+    code, output = lost.recover(breaks="names")
+    assert code == 2 and "phase 5" in output, output
     assert lost.region.bootstrap()[1]["changed"] is False, "as playbooks/zones.yml runs it"
-    lost.serves()
-    lost.has("first", "last")
-    lost.writes("since")
-    code, said = lost.recover()
-    assert code == 0 and not list(lost.root.glob("*.recovery")), said
-    lost.has("first", "last", "since")
+    lost.start_apps()
+    lost.assert_readable("first", "last")
+    lost.write_key("since")
+    code, output = lost.recover()
+    assert code == 0 and not list(lost.root.glob("*.recovery")), output
+    lost.assert_readable("first", "last", "since")
     assert lost.east.cp.read("deleted").code == "not_found"
     assert all(int(lost.region.guard(name)["region_epoch"]) > EPOCH for name in lost.region.nodes)
     assert lost.stored() == stored
 
 
 def test_bad_repositories_are_refused_and_a_majority_is_enough(lost):
-    lost.writes("first")
+    lost.write_key("first")
     between = lost.region.moment_between()
-    lost.writes("undone")
-    lost.uploads(*lost.region.nodes)
-    lost.is_replaced_by_empty_hosts()
+    lost.write_key("undone")
+    lost.upload(*lost.region.nodes)
+    lost.replace_with_empty_hosts()
     pack = max((lost.repositories / "host-db_g3/data").rglob("*"), key=lambda path: path.is_file() and path.stat().st_size)
     pack.write_bytes(pack.read_bytes()[::-1])
     stored = lost.stored()
@@ -169,26 +169,26 @@ def test_bad_repositories_are_refused_and_a_majority_is_enough(lost):
         ({"backup_server_directory": f"{lost.root}/empty"}, "backup_repository"),
         ({}, "-e without=host-db_g3"),
     ):
-        code, said = lost.recover(**variables)
-        assert code == 2 and names in said and "Nothing was changed" in said and lost.is_untouched(), said
+        code, output = lost.recover(**variables)
+        assert code == 2 and names in output and "Nothing was changed" in output and lost.is_untouched(), output
 
-    code, said = lost.recover(without="host-db_g3", to=moment(between))
-    assert code == 0 and lost.stored() == stored, said
-    lost.region.bootstrap()  # as playbooks/zones.yml goes on
+    code, output = lost.recover(without="host-db_g3", to=moment(between))
+    assert code == 0 and lost.stored() == stored, output
+    lost.region.bootstrap()  # the next steps of playbooks/zones.yml
     lost.region.command("repair", "db_g3")
     assert lost.region.states() == ["member"] * 3
-    lost.serves()
-    lost.has("first")
+    lost.start_apps()
+    lost.assert_readable("first")
     assert lost.east.cp.read("undone").code == "not_found"
 
 
 def test_a_deployment_that_still_uploads_is_not_replaced(lost):
-    lost.writes("first")
-    lost.uploads(*lost.region.nodes)
+    lost.write_key("first")
+    lost.upload(*lost.region.nodes)
     old = shutil.copytree(f"{lost.east.store}/db_g1", lost.root / "old/db_g1")
-    lost.is_replaced_by_empty_hosts()
+    lost.replace_with_empty_hosts()
     upload = f"restic --no-cache -p {lost.root}/password -r {lost.repositories}/host-db_g1 backup --tag db_g1 {old}/sets {old}/files"
     task = {"ansible.builtin.command": upload, "run_once": True}
     (lost.root / "playbooks/images.yml").write_text(json.dumps([{"hosts": "zones", "gather_facts": False, "tasks": [task]}]))
-    code, said = lost.recover()
-    assert code == 2 and "phase 4" in said and "old host-db_g1" in said and lost.region.states() == [""] * 3, said
+    code, output = lost.recover()
+    assert code == 2 and "phase 4" in output and "old host-db_g1" in output and lost.region.states() == [""] * 3, output

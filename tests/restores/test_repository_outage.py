@@ -27,7 +27,7 @@ def test_old_backups_are_pruned_and_the_first_upload_afterwards_restores(tmp_pat
     (access / "repository").write_text(str(tmp_path / "repository"))
     (access / "password").write_text("password")
     write_program(tmp_path / "bin/docker", f'#!/bin/sh\nwhile [ "$1" != holdfast ]; do shift; done\nexec {sys.executable} -m "$@"\n')
-    # The window is one second instead of three days, with a census at each run instead of each day.
+    # Keep local backups for one second instead of three days, and take a key census on every run instead of daily.
     settings = {"host": "a1", "data": f"{tmp_path}/data", "store": f"{tmp_path}/store", "census_hours": 0, "local_hours": 1 / 3600}
     (tmp_path / "settings.json").write_text(json.dumps(settings | {"metrics_directory": str(tmp_path)}))
     job = load_file("roles/backup/files/holdfast-backup")

@@ -1,4 +1,4 @@
-"""runbooks/restore_node.yml from its first to its last phase, on real nodes: a restore, its inverse, and runs that are refused."""
+"""runbooks/restore_node.yml end to end on real nodes: restore, undo and refusals."""
 
 import os
 
@@ -16,62 +16,62 @@ def restores(tmp_path_factory):
 
 
 @pytest.fixture(scope="module")
-def faces(restores):
+def apps(restores):
     return {mode: restores.cluster.run("serve", mode) for mode in ("cp", "ap")}
 
 
 @pytest.mark.long
-def test_a_lost_node_is_restored_and_what_a_run_kept_is_put_back(restores, faces):
-    assert faces["cp"].write("kept", "1").status == 200
+def test_a_lost_node_is_restored_and_a_restore_can_be_undone(restores, apps):
+    assert apps["cp"].write("kept", "1").status == 200
     restores.backups.collect()
-    restores.lose()
-    assert faces["cp"].write("meanwhile", "2").status == 200
-    code, said = restores.runbook(faces, to="newest")
-    assert code == 0, said
+    restores.lose_data()
+    assert apps["cp"].write("meanwhile", "2").status == 200
+    code, output = restores.runbook(apps, to="newest")
+    assert code == 0, output
     [record] = restores.records()
     assert record["verdict"] == "passed" and [phase["title"] for phase in record["phases"]] == PHASES
     assert record["facts"]["restored"]["source"] == "host" and record["facts"]["restored"]["moment"]
     assert restores.state() == "member" and restores.kept() == []
     assert restores.node.client().hget("cp:meanwhile", "v") == b"2"
 
-    code, said = restores.runbook(faces, to="nothing")
-    assert code == 0, said
+    code, output = restores.runbook(apps, to="nothing")
+    assert code == 0, output
     assert restores.state() == "member" and restores.node.client().exists("cp:kept")
     [kept] = restores.kept()
     run = kept.removeprefix("db_g1.before-")
     assert (restores.cluster.root / "evidence" / run / "record.json").is_file()
 
-    code, said = restores.runbook(faces, undo=run)
-    assert code == 0, said
-    assert f"saved by run {run}" in said
+    code, output = restores.runbook(apps, undo=run)
+    assert code == 0, output
+    assert f"saved by run {run}" in output
     assert restores.state() == "member" and restores.kept() != [kept] and len(restores.kept()) == 1
 
 
 @pytest.mark.long
-def test_a_node_is_left_alone_when_another_one_fails_while_its_files_are_made(restores, faces):
-    """Without the two there would be no majority. The control is the run that is not disturbed, above."""
+def test_the_restore_aborts_if_another_node_fails_during_preparation(restores, apps):
+    """Stopping a second node would lose the quorum. The previous test is the control."""
     restores.backups.collect()
     before = restores.node.client().info("server")["run_id"], restores.kept()
     other = restores.cluster.nodes["db_g2"]
     (restores.place / "ends").write_text(str(other.process.pid))
     try:
-        code, said = restores.runbook(faces, to="newest")
-        assert code != 0 and "Without db_g1 the region has no quorum" in said, said
-        assert said.index("Build the data directories") < said.index("Without db_g1"), said
+        code, output = restores.runbook(apps, to="newest")
+        assert code != 0 and "Without db_g1 the region has no quorum" in output, output
+        assert output.index("Build the data directories") < output.index("Without db_g1"), output
         assert (restores.node.client().info("server")["run_id"], restores.kept()) == before
     finally:
         (restores.place / "ends").unlink()
         other.kill()
         other.start()
-    wait_for("all vote", lambda: restores.state() == "member" and faces["cp"].ready())
+    wait_for("all vote", lambda: restores.state() == "member" and apps["cp"].ready())
 
 
 @pytest.mark.long
-def test_what_is_refused_changes_nothing(restores, faces):
-    """The control is the run that is not refused, at the end, in check mode."""
+def test_refused_runs_change_nothing(restores, apps):
+    """Control: the last run, in check mode, is accepted."""
     restores.backups.collect()
     before = restores.tree()
-    for said, variables in {
+    for expected, variables in {
         "host is 'there'": {"host": "there", "to": "newest"},
         "to is 'newest', undo is 'x'. Nothing was changed": {"to": "newest", "undo": "x"},
         "to is '', undo is ''. Nothing was changed": {},
@@ -81,9 +81,9 @@ def test_what_is_refused_changes_nothing(restores, faces):
         "'db_g7' is not 'db_g1'": {"to": "newest", "confirm": "db_g7"},
         "reason is ''": {"to": "newest", "reason": ""},
     }.items():
-        code, told = restores.runbook(faces, **variables)
-        assert code != 0 and said in told, told
+        code, output = restores.runbook(apps, **variables)
+        assert code != 0 and expected in output, output
     assert restores.tree() == before and restores.state() == "member"
-    code, told = restores.runbook(faces, "--check", to="newest")
-    assert code == 0 and "Stop db_g1 on here" in told, told
+    code, output = restores.runbook(apps, "--check", to="newest")
+    assert code == 0 and "Stop db_g1 on here" in output, output
     assert restores.tree() == before

@@ -1,4 +1,4 @@
-"""runbooks/restore_region.yml and restore_key.yml on real nodes: restored, interrupted, refused, taken back."""
+"""runbooks/restore_region.yml and restore_key.yml on real nodes: restore, resume, refusals and undo."""
 
 import json
 import shutil
@@ -14,7 +14,7 @@ from backups import moment
 from restored_regions import RestoredRegion, wait_for
 from restores import west_fenced
 
-CUT = """
+PARTIAL_ADOPTION = """
 from holdfast.cli import main
 from holdfast.nodes.look import RegionNodes
 whole = RegionNodes.move
@@ -36,7 +36,10 @@ def east(tmp_path_factory: pytest.TempPathFactory) -> Iterator[RestoredRegion]:
 
 
 def two_writes(east: RestoredRegion, first: str, second: str) -> str:
-    """Both faces; returns a moment between. No watch runs here: that a node was put back before is known from a backup on."""
+    """Write two values in both modes, and return a time between them.
+
+    Starts with a backup: no AOF watcher runs here, so an earlier restore of a node is only noticed at the next backup.
+    """
     east.region.collect()
     for app in (east.cp, east.ap):
         assert app.write("k", first).status == 200
@@ -50,200 +53,200 @@ def two_writes(east: RestoredRegion, first: str, second: str) -> str:
     return moment(between)
 
 
-def holds(east: RestoredRegion, value: str) -> None:
+def assert_value(east: RestoredRegion, value: str) -> None:
     for app in (east.cp, east.ap):
         wait_for("serves", lambda app=app: app.ready() and app.read("k").status == 200)
         assert app.read("k").json["value"] == value
 
 
-def votes_whole(east: RestoredRegion) -> None:
-    """A fence that was taken back has cost no node."""
+def assert_all_vote(east: RestoredRegion) -> None:
+    """Assert that every node votes, at the same epoch, after a fence was lifted."""
     assert east.region.states() == ["member"] * 3
     assert len({east.region.guard(name)["region_epoch"] for name in east.region.nodes}) == 1
 
 
 @pytest.mark.long
-def test_a_region_goes_back_and_forth(east: RestoredRegion) -> None:
+def test_an_interrupted_region_restore_can_be_resumed_and_undone(east: RestoredRegion) -> None:
     to = two_writes(east, "first", "second")
-    code, said = east.play("restore_region", to="2020-01-01T00:00:00Z", confirm="east")
-    assert "is before the first" in said, said
+    code, output = east.play("restore_region", to="2020-01-01T00:00:00Z", confirm="east")
+    assert "is before the first" in output, output
     assert (code != 0, east.region.states(), east.kept()) == (True, ["member"] * 3, [])
 
     (east.place / "no_compare").touch()
-    code, said = east.play("restore_region", to=to, confirm="east")
-    assert "the comparison crashed" in said, said
-    assert (code != 0, east.made()) == (True, []), "no copy of the data is left behind"
+    code, output = east.play("restore_region", to=to, confirm="east")
+    assert "the comparison crashed" in output, output
+    assert (code != 0, east.staged()) == (True, []), "no copy of the data is left behind"
     (east.place / "no_compare").unlink()
-    code, said = east.play("restore_region", to=to, confirm="west")
-    assert "'west' is not 'east'" in said, said
-    assert (code != 0, east.region.states(), east.made()) == (True, ["member"] * 3, [])
+    code, output = east.play("restore_region", to=to, confirm="west")
+    assert "'west' is not 'east'" in output, output
+    assert (code != 0, east.region.states(), east.staged()) == (True, ["member"] * 3, [])
 
-    # Interrupted when the data had been exchanged: the same command goes on, another one is refused.
+    # Interrupt the run after the data swap. The same command resumes it; other commands are refused.
     (east.place / "stuck").write_text("db_g3")
-    code, said = east.play("restore_region", to=to, confirm="east")
+    code, output = east.play("restore_region", to=to, confirm="east")
     assert code != 0
-    assert "db_g1 CP: 1 keys get an older value, 1 disappear" in said, said
-    assert "the daemon does not answer" in said, said
-    assert "for example: ap:k (changed)" in said, said
+    assert "db_g1 CP: 1 keys get an older value, 1 disappear" in output, output
+    assert "the daemon does not answer" in output, output
+    assert "for example: ap:k (changed)" in output, output
     assert [line for line in east.record()["facts"]["preview"] if "example" in line] == [], "users' keys are in no record"
     (east.place / "stuck").unlink()
     first_run = east.runs()[-1]
-    code, said = east.play("restore_key", face="cp", key="k", to=to)
-    assert f"-e abandon={first_run}" in said, said
-    code, said = east.play("restore_region", abandon=first_run, confirm="east")
-    assert f"Run {first_run} has already swapped the data on host-db_g1" in said, said
-    code, said = east.play("restore_region", to=to, confirm="east")
-    assert code == 0, said
-    holds(east, "first")
+    code, output = east.play("restore_key", face="cp", key="k", to=to)
+    assert f"-e abandon={first_run}" in output, output
+    code, output = east.play("restore_region", abandon=first_run, confirm="east")
+    assert f"Run {first_run} has already swapped the data on host-db_g1" in output, output
+    code, output = east.play("restore_region", to=to, confirm="east")
+    assert code == 0, output
+    assert_value(east, "first")
     assert east.cp.read("new").code == "not_found"
     assert east.kept() == [f"db_g{n}.before-{first_run}" for n in (1, 2, 3)]
     assert east.cp.write("k", "third").json["version"].startswith("00000003.")
 
-    code, said = east.play("restore_region", undo=first_run, confirm="east")
-    assert code == 0, said
-    holds(east, "second")
+    code, output = east.play("restore_region", undo=first_run, confirm="east")
+    assert code == 0, output
+    assert_value(east, "second")
     assert east.ap.read("new").json["value"] == "second"
     assert east.cp.write("k", "fourth").json["version"].startswith("00000005.")
     assert len(east.kept()) == 3, "what was written since the restore is kept as well"
 
     kept = east.kept()
-    code, said = east.play("restore_region", undo=first_run, confirm="east")
-    assert f"already rolled back {first_run}" in said, said
+    code, output = east.play("restore_region", undo=first_run, confirm="east")
+    assert f"already rolled back {first_run}" in output, output
     assert (code != 0, east.region.states(), east.kept()) == (True, ["member"] * 3, kept)
     assert east.cp.read("k").json["value"] == "fourth"
 
 
 @pytest.mark.long
-def test_a_run_that_put_nothing_back_is_given_up(east: RestoredRegion) -> None:
-    """The fence reached one node, and the run was interrupted; then none; then all, and the run was interrupted while it stopped them."""
+def test_a_run_that_swapped_no_data_can_be_abandoned(east: RestoredRegion) -> None:
+    """Three cases: interrupted after fencing one node, no node fenced, and interrupted while stopping the fenced nodes."""
     to = two_writes(east, "old", "new")
     kept = east.kept()
-    for trouble, nodes, words in (
+    for fault, nodes, expected in (
         ("mute", "db_g2 db_g3", "nobody answers"),
         ("missed", "db_g1 db_g2 db_g3", "The fence did not reach db_g1, db_g2, db_g3, so no data was swapped."),
         ("busy", "db_g3", "the daemon is busy"),
     ):
-        for name in ("missed", "mute") if trouble == "mute" else (trouble,):
+        for name in ("missed", "mute") if fault == "mute" else (fault,):
             (east.place / name).write_text(nodes)
-        code, said = east.play("restore_region", to=to, confirm="east")
-        assert words in said, said
+        code, output = east.play("restore_region", to=to, confirm="east")
+        assert expected in output, output
         assert (code != 0, east.kept()) == (True, kept)
-        (east.place / trouble).unlink(missing_ok=True)
+        (east.place / fault).unlink(missing_ok=True)
         run = east.runs()[-1]
-        code, said = east.play("restore_region", to="2026-01-01T00:00:00Z", confirm="east")
-        assert f"-e abandon={run} cancels" in said, said
-        code, said = east.play("restore_region", abandon=run, confirm="east")
-        assert code == 0, said
-        holds(east, "new")
-        votes_whole(east)
+        code, output = east.play("restore_region", to="2026-01-01T00:00:00Z", confirm="east")
+        assert f"-e abandon={run} cancels" in output, output
+        code, output = east.play("restore_region", abandon=run, confirm="east")
+        assert code == 0, output
+        assert_value(east, "new")
+        assert_all_vote(east)
         assert east.kept() == kept
 
 
 @pytest.mark.long
-def test_where_the_fence_missed_a_node_no_data_is_exchanged(east: RestoredRegion) -> None:
-    """The same command goes on, under epochs of its own: the fence that was lifted is used up."""
+def test_no_data_is_swapped_if_the_fence_misses_a_node(east: RestoredRegion) -> None:
+    """A rerun succeeds with new epochs, because the epoch of a lifted fence cannot be reused."""
     to = two_writes(east, "older", "newer")
     kept = east.kept()
     (east.place / "missed").write_text("db_g2")
-    code, said = east.play("restore_region", to=to, confirm="east")
-    assert "The fence did not reach db_g2, so no data was swapped. The region is serving as before" in said, said
+    code, output = east.play("restore_region", to=to, confirm="east")
+    assert "The fence did not reach db_g2, so no data was swapped. The region is serving as before" in output, output
     assert (code != 0, east.kept()) == (True, kept)
-    votes_whole(east)
-    holds(east, "newer")
-    code, said = east.play("restore_region", to=to, confirm="east")
-    assert code == 0, said
-    holds(east, "older")
+    assert_all_vote(east)
+    assert_value(east, "newer")
+    code, output = east.play("restore_region", to=to, confirm="east")
+    assert code == 0, output
+    assert_value(east, "older")
     assert len(east.kept()) == len(kept) + 3
 
 
 @pytest.mark.long
-def test_an_adoption_that_left_a_node_out_is_gone_on_with(east: RestoredRegion) -> None:
-    """Two of three are promoted, which is a majority: it takes writes, and reads no restored key until the third is."""
+def test_a_partial_adoption_is_resumed(east: RestoredRegion) -> None:
+    """Two of three nodes are promoted. That quorum accepts writes, but cannot read restored keys until the third is promoted."""
     to = two_writes(east, "before", "after")
-    (east.place / "cut").write_text(CUT)
-    code, said = east.play("restore_region", to=to, confirm="east")
-    assert "not all nodes are promoted" in said, said
+    (east.place / "cut").write_text(PARTIAL_ADOPTION)
+    code, output = east.play("restore_region", to=to, confirm="east")
+    assert "not all nodes are promoted" in output, output
     assert (code != 0, east.region.states()) == (True, ["promoted", "promoted", "recovering"])
     (east.place / "cut").unlink()
     run = east.runs()[-1]
-    code, said = east.play("restore_region", to="2026-01-01T00:00:00Z", confirm="east")
-    assert f"Run {run} started to restore" in said, said
-    code, said = east.play("restore_region", to=to, confirm="east")
-    assert code == 0, said
-    assert "swap no more data" in said, said
-    holds(east, "before")
+    code, output = east.play("restore_region", to="2026-01-01T00:00:00Z", confirm="east")
+    assert f"Run {run} started to restore" in output, output
+    code, output = east.play("restore_region", to=to, confirm="east")
+    assert code == 0, output
+    assert "swap no more data" in output, output
+    assert_value(east, "before")
     wait_for("settled", lambda: east.region.states() == ["member"] * 3)
 
 
 @pytest.mark.long
-def test_a_key_is_written_back_under_the_epoch_that_serves(east: RestoredRegion) -> None:
-    """The other region was fenced at a higher one: nobody has written there, and no answer bears it."""
+def test_restore_key_uses_the_active_regions_epoch(east: RestoredRegion) -> None:
+    """The other region is fenced at a higher epoch, which no write or response carries."""
     to = two_writes(east, "wanted", "wrong")
     with west_fenced(east.root / "west", east.place, epoch=99):
-        code, said = east.play("restore_key", face="cp", key="k", to=to, write="yes", confirm="k")
-    assert code == 0, said
+        code, output = east.play("restore_key", face="cp", key="k", to=to, write="yes", confirm="k")
+    assert code == 0, output
     assert east.cp.read("k").json["value"] == "wanted"
 
 
 @pytest.mark.long
-def test_a_key_from_seconds_ago_is_written_back_whatever_it_looks_like(east: RestoredRegion) -> None:
-    """No backup reaches that time yet, and it is given as the audit log prints it."""
+def test_a_key_with_special_characters_is_restored_to_seconds_ago(east: RestoredRegion) -> None:
+    """No backup covers that time yet. The time is given in the audit log's format."""
     key = "-x {{ 7*7 }} $HOME"
     east.region.collect()
     assert east.cp.write(key, "wanted").status == 200
     to = moment(east.region.moment_between()).replace("Z", ".250+00:00")
     assert east.cp.write(key, "wrong").status == 200
     (east.root / "text.yml").write_text("".join(f"{name}: !unsafe '{key}'\n" for name in ("key", "confirm")))
-    code, said = east.play("restore_key", "-e", f"@{east.root}/text.yml", face="cp", to=to, write="1")
-    assert code == 0 and east.cp.read(key).json["value"] == "wanted", said
+    code, output = east.play("restore_key", "-e", f"@{east.root}/text.yml", face="cp", to=to, write="1")
+    assert code == 0 and east.cp.read(key).json["value"] == "wanted", output
     assert "7*7" not in json.dumps(east.record()), "users' keys are in no record"
 
 
 @pytest.mark.long
-def test_a_region_goes_back_to_seconds_ago(east: RestoredRegion) -> None:
+def test_a_region_is_restored_to_seconds_ago(east: RestoredRegion) -> None:
     east.region.collect()
     assert east.cp.write("k", "good").status == 200
     to = east.region.moment_between() * 1000
     assert east.cp.write("k", "bad").status == 200
     for options in (["--check"], []):
-        code, said = east.play("restore_region", *options, to=to, confirm="east")
-        assert code == 0 and "fresh backup" in said, said
+        code, output = east.play("restore_region", *options, to=to, confirm="east")
+        assert code == 0 and "fresh backup" in output, output
     assert wait_for("serves", lambda: east.cp.read("k").json.get("value")) == "good"
 
 
 @pytest.mark.long
-def test_whoever_lost_the_lock_does_not_go_on(east: RestoredRegion) -> None:
-    """While the region was fenced nothing is exchanged then, and while data was loaded nothing is adopted. The same command ends it."""
+def test_a_run_that_loses_its_lock_stops(east: RestoredRegion) -> None:
+    """Losing the lock during the fence prevents the swap; losing it during the swap prevents the adoption. A rerun finishes."""
     to = two_writes(east, "kept", "undone")
     kept, lock = east.kept(), east.root / "db_g1.lock"
-    for at, states, exchanged in (("region fence", ["fenced"] * 3, 0), ("stop db_g1", ["recovering"] * 3, 3)):
+    for at, states, swapped in (("region fence", ["fenced"] * 3, 0), ("stop db_g1", ["recovering"] * 3, 3)):
         (east.place / "thief").write_text(json.dumps({"at": at, "lock": str(lock)}))
-        code, said = east.play("restore_region", to=to, confirm="east")
-        assert "it belongs to somebody" in said, said
-        assert (code != 0, east.region.states(), len(east.kept())) == (True, states, len(kept) + exchanged)
+        code, output = east.play("restore_region", to=to, confirm="east")
+        assert "it belongs to somebody" in output, output
+        assert (code != 0, east.region.states(), len(east.kept())) == (True, states, len(kept) + swapped)
         (east.place / "thief").unlink()
         lock.unlink()
-    code, said = east.play("restore_region", to=to, confirm="east")
-    assert code == 0, said
-    holds(east, "kept")
+    code, output = east.play("restore_region", to=to, confirm="east")
+    assert code == 0, output
+    assert_value(east, "kept")
 
 
 @pytest.mark.long
-def test_a_run_that_was_carried_out_exchanges_nothing_any_more(east: RestoredRegion) -> None:
-    """Only that it ended is not recorded. Its nodes vote: they are neither fenced nor exchanged again, whatever lies beside them."""
+def test_rerunning_a_completed_restore_swaps_no_data(east: RestoredRegion) -> None:
+    """Only the completion was not recorded. The nodes vote, so they are not fenced or swapped again, even without the saved data."""
     to = two_writes(east, "then", "now")
-    code, said = east.play("restore_region", to=to, confirm="east")
-    assert code == 0, said
+    code, output = east.play("restore_region", to=to, confirm="east")
+    assert code == 0, output
     [path] = (east.root / "restored").glob(f"{east.runs()[-1]}.json")
     record = json.loads(path.read_text())
     assert (record["ended"], record["to"], record["without"]) == (True, to, [])
     path.write_text(json.dumps(record | {"ended": False}) + "\n")
     for name in east.kept():
-        shutil.rmtree(east.data / name)  # by playbooks/leftovers.yml
+        shutil.rmtree(east.data / name)  # as playbooks/leftovers.yml would
     assert east.cp.write("k", "since").status == 200
-    code, said = east.play("restore_region", to=to, confirm="east")
-    assert code == 0, said
-    assert "swap no more data" in said, said
+    code, output = east.play("restore_region", to=to, confirm="east")
+    assert code == 0, output
+    assert "swap no more data" in output, output
     assert (east.region.states(), east.kept()) == (["member"] * 3, [])
     assert east.cp.read("k").json["value"] == "since"
     assert json.loads(path.read_text())["ended"]

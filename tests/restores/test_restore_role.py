@@ -1,4 +1,4 @@
-"""Role restore on real nodes: what comes back does not vote before it was healed, what was there is kept, a refusal changes nothing."""
+"""Role restore on real nodes: a restored node votes only after repair, the old data is kept, and a refusal changes nothing."""
 
 import fcntl
 import json
@@ -28,75 +28,75 @@ def restores(tmp_path):
         yield made
 
 
-def test_a_lost_node_comes_back_without_voting_and_is_healed(restores):
+def test_a_restored_node_votes_only_after_repair(restores):
     app = restores.cluster.run("serve")
     assert app.write("kept", "1").status == 200
     assert restores.backups.collect().code == 0
     assert app.write("later", "2").status == 200
-    restores.lose()
+    restores.lose_data()
     assert app.write("meanwhile", "3").status == 200
-    code, said = restores.play("find", "others", "make", "swap", restore_run="first")
-    assert code == 0, said
+    code, output = restores.play("find", "others", "make", "swap", restore_run="first")
+    assert code == 0, output
     assert restores.state() == "recovering" and restores.kept() == []
     client = restores.node.client()
     assert client.exists("cp:kept") and not client.exists("cp:later")
     assert (restores.own.stat().st_uid, restores.own.stat().st_mode & 0o777) == (10002, 0o700)
-    code, said = restores.play("find", "repair", "verify")
-    assert code == 0, said
-    assert "REPAIR_FINISHED" in said and restores.state() == "member"
+    code, output = restores.play("find", "repair", "verify")
+    assert code == 0, output
+    assert "REPAIR_FINISHED" in output and restores.state() == "member"
     assert client.exists("cp:later") and client.exists("cp:meanwhile")
     app.stop()
 
 
 @pytest.mark.long
-def test_a_node_is_emptied_and_filled_by_the_others_and_put_back_again(restores):
-    """`nothing`, and its inverse: what was kept comes back, does not vote before it was healed, and then has what the others have."""
+def test_an_emptied_node_is_refilled_from_its_peers_and_undo_restores_its_data(restores):
+    """Restores to `nothing`, then undoes that. The saved data must also be repaired before the node votes."""
     app = restores.cluster.run("serve")
     assert app.write("before", "1").status == 200
-    code, said = restores.play("find", "others", "make", "swap", restore_to="nothing", restore_run="first")
-    assert code == 0, said
+    code, output = restores.play("find", "others", "make", "swap", restore_to="nothing", restore_run="first")
+    assert code == 0, output
     client = restores.node.client()
     assert restores.kept() == ["db_g1.before-first"] and restores.state() != "member" and not client.exists("cp:before")
     assert app.write("meanwhile", "2").status == 200
-    code, said = restores.play("find", "repair", "verify", restore_to="nothing")
-    assert code == 0, said
+    code, output = restores.play("find", "repair", "verify", restore_to="nothing")
+    assert code == 0, output
     assert restores.state() == "member" and client.exists("cp:before") and client.exists("cp:meanwhile")
-    code, said = restores.play("undo_find", "others", "undo", restore_undo="first", restore_run="second")
-    assert code == 0, said
+    code, output = restores.play("undo_find", "others", "undo", restore_undo="first", restore_run="second")
+    assert code == 0, output
     assert restores.kept() == ["db_g1.before-second"] and restores.state() == "recovering"
     assert client.exists("cp:before") and not client.exists("cp:meanwhile")
-    code, said = restores.play("undo_find", "undo", "repair", "verify", restore_undo="first", restore_run="third")
-    assert code == 0, said  # started again as after an interruption: it is in its place already
+    code, output = restores.play("undo_find", "undo", "repair", "verify", restore_undo="first", restore_run="third")
+    assert code == 0, output  # a rerun, as after an interruption: the data is already in place
     assert restores.kept() == ["db_g1.before-second"] and restores.state() == "member" and client.exists("cp:meanwhile")
     started = client.info("server")["run_id"]
-    code, said = restores.play("undo_find", "undo", restore_undo="first", restore_run="fourth")
-    assert code == 0, said  # it votes by now, rightly: it is not stopped, and not judged
+    code, output = restores.play("undo_find", "undo", restore_undo="first", restore_run="fourth")
+    assert code == 0, output  # the node is a voting member by now, so it is neither stopped nor checked
     assert restores.state() == "member" and client.info("server")["run_id"] == started
-    code, said = restores.play("undo_find", restore_undo="first", restore_undo_again=False)
-    assert code != 0 and "db_g1.before-first is missing" in said and "without" in said, said
+    code, output = restores.play("undo_find", restore_undo="first", restore_undo_again=False)
+    assert code != 0 and "db_g1.before-first is missing" in output and "without" in output, output
     app.stop()
 
 
-def test_an_exchange_that_was_interrupted_is_gone_on_with(restores):
+def test_an_interrupted_swap_is_resumed(restores):
     restores.backups.collect()
     restores.stop()
     restores.own.rename(restores.data / "db_g1.before-first")  # between the two renames
-    restores.own.mkdir()  # by Docker, at a start
-    code, said = restores.play("find", "make", "swap", restore_run="first")
-    assert code == 0, said
+    restores.own.mkdir()  # Docker recreates it when the container starts
+    code, output = restores.play("find", "make", "swap", restore_run="first")
+    assert code == 0, output
     assert restores.kept() == ["db_g1.before-first"] and restores.state() == "recovering"
     (restores.data / "db_g1.before-third").mkdir()
-    code, said = restores.play("find", "make", "swap", restore_run="third")
-    assert code != 0 and "already exists" in said
+    code, output = restores.play("find", "make", "swap", restore_run="third")
+    assert code != 0 and "already exists" in output
 
 
-def test_what_cannot_be_made_leaves_nothing_behind_and_the_node_at_work(restores):
+def test_a_corrupt_backup_leaves_no_staged_files_and_the_node_keeps_voting(restores):
     restores.node.client().set("cp:x", "1")
     restores.backups.collect()
     [piece] = [path for path in (restores.store / "db_g1/files").rglob("*.incr.aof.*") if path.stat().st_size > 0]
     piece.write_bytes(b"x" * piece.stat().st_size)
-    code, said = restores.play("find", "make", "swap")
-    assert code != 0 and "checksum mismatch" in said and "swapped no data" in said, said
+    code, output = restores.play("find", "make", "swap")
+    assert code != 0 and "checksum mismatch" in output and "swapped no data" in output, output
     assert [path.name for path in (restores.data / ".restore").iterdir()] == []
     assert restores.state() == "member" and restores.kept() == []
 
@@ -104,8 +104,8 @@ def test_what_cannot_be_made_leaves_nothing_behind_and_the_node_at_work(restores
 def test_check_mode_changes_nothing(restores):
     restores.backups.collect()
     before = restores.tree()
-    code, said = restores.play("find", "others", "make", "swap", "repair", check=True)
-    assert code == 0, said
+    code, output = restores.play("find", "others", "make", "swap", "repair", check=True)
+    assert code == 0, output
     assert restores.tree() == before and restores.state() == "member"
 
 
@@ -117,53 +117,53 @@ def test_a_time_after_the_newest_backup_takes_a_fresh_one_first(restores):
     next_second()
     client.set("cp:k", "overwritten")
     sets = set(store.iterdir())
-    code, said = restores.play("find", check=True, restore_to=to)
-    assert code == 0 and "fresh backup" in said and set(store.iterdir()) == sets, said
-    code, said = restores.play("find", "make", "swap", restore_to=to)
-    assert code == 0 and restores.node.client().get("cp:k") == b"wanted", said
+    code, output = restores.play("find", check=True, restore_to=to)
+    assert code == 0 and "fresh backup" in output and set(store.iterdir()) == sets, output
+    code, output = restores.play("find", "make", "swap", restore_to=to)
+    assert code == 0 and restores.node.client().get("cp:k") == b"wanted", output
     assert len(set(store.iterdir()) - sets) == 1
 
 
 @pytest.fixture
 def systemctl(restores):
-    """Plays holdfast-backup@db_g1: a backup, and its upload into the repository that is returned."""
-    with repository("here", restores.cluster.root / "restic") as kept:
+    """A fake systemctl for holdfast-backup@db_g1: takes a backup and uploads it to the yielded repository."""
+    with repository("here", restores.cluster.root / "restic") as repo:
         store = restores.backups.store
         collect = [restores.place / "docker", "exec", "backup_db_g1", "holdfast", "backup", *restores.backups.collecting]
-        upload = [*kept.restic()[:-1], "backup", "--tag", "db_g1", store / "sets", store / "files"]
+        upload = [*repo.restic()[:-1], "backup", "--tag", "db_g1", store / "sets", store / "files"]
         steps = ['[ "$*" = "start holdfast-backup@db_g1" ]', *(shlex.join(map(str, step)) for step in (collect, upload))]
         write_program(restores.place / "systemctl", "#!/bin/sh -e\n" + "\n".join(steps) + "\n")
         restores.backups.collect()
-        kept.keep(store)
-        yield kept
+        repo.upload(store)
+        yield repo
 
 
 @pytest.mark.long
-def test_where_no_fresh_backup_can_be_taken_the_printed_command_takes_it(restores, systemctl):
+def test_the_suggested_command_takes_the_fresh_backup_of_a_stopped_node(restores, systemctl):
     next_second()
     to = moment(next_second())
     restores.stop()
     for check in (True, False):
-        code, said = restores.play("find", check=check, restore_to=to)
-        assert code != 0, said
-    for command in re.search("`(docker start .*?)`", said)[1].split(" && "):
+        code, output = restores.play("find", check=check, restore_to=to)
+        assert code != 0, output
+    for command in re.search("`(docker start .*?)`", output)[1].split(" && "):
         subprocess.run(shlex.split(command), check=True, env=os.environ | {"PATH": f"{restores.place}:{os.environ['PATH']}"})
         restores.node.wait()
-    code, said = restores.play("find", restore_to=to)
-    assert code == 0 and "fresh backup was taken" not in said, said
+    code, output = restores.play("find", restore_to=to)
+    assert code == 0 and "fresh backup was taken" not in output, output
 
 
 @pytest.mark.long
-def test_a_restore_from_the_repository_has_a_fresh_backup_uploaded(restores, systemctl):
+def test_a_restore_from_the_repository_uploads_a_fresh_backup_first(restores, systemctl):
     restores.node.client().set("cp:k", "wanted")
     next_second()
     given = {"restore_to": moment(next_second()), "restore_from": "repository", "__restore_restic": systemctl.restic()}
-    code, said = restores.play("find", "make", "swap", **given)
-    assert code == 0 and restores.node.client().get("cp:k") == b"wanted", said
+    code, output = restores.play("find", "make", "swap", **given)
+    assert code == 0 and restores.node.client().get("cp:k") == b"wanted", output
 
 
-def test_a_drill_has_only_outdated_backups_taken_again(tmp_path):
-    """On their own hosts; one that is recent enough needs no host, which may be gone."""
+def test_a_drill_refreshes_only_outdated_backups(tmp_path):
+    """A refresh runs on the backup's host. A recent backup must not need its host, which may be gone."""
     write_program(tmp_path / "systemctl", f'#!/bin/sh\necho "$*" >> {tmp_path}/started\n')
     backups = [
         {"host": "localhost", "node": "db_g1", "at": "2026-05-01T12:12:00.123456789+02:00"},
@@ -178,8 +178,8 @@ def test_a_drill_has_only_outdated_backups_taken_again(tmp_path):
     assert (tmp_path / "started").read_text() == "start holdfast-backup@db_g1\n"
 
 
-def test_what_cannot_be_restored_is_refused_before_anything_changes(restores):
-    """The control is the last line: the same without a fault is found."""
+def test_impossible_restores_are_refused_before_any_change(restores):
+    """Control: the last line succeeds without a fault."""
     before = restores.tree()
     refused = restores.play("find")[1]
     assert (
@@ -188,7 +188,7 @@ def test_what_cannot_be_restored_is_refused_before_anything_changes(restores):
     assert restores.tree() == before
     restores.backups.collect()
     before = restores.tree()
-    for said, variables in {
+    for expected, variables in {
         "is before the first": {"restore_to": "2020-01-01T00:00:00Z"},
         "2090-01-01T00:00:00Z is in the future": {"restore_to": "2090-01-01T00:00:00Z"},
         "to is 'yesterday'. Nothing was changed.": {"restore_to": "yesterday"},
@@ -201,79 +201,79 @@ def test_what_cannot_be_restored_is_refused_before_anything_changes(restores):
         "undo is ''. Nothing was changed": {"verbs": ["undo_find"]},
         "db_g1.before-never is missing": {"verbs": ["undo_find"], "restore_undo": "never"},
     }.items():
-        code, told = restores.play(*variables.pop("verbs", ["find"]), **variables)
-        assert code != 0 and said in told, told
+        code, output = restores.play(*variables.pop("verbs", ["find"]), **variables)
+        assert code != 0 and expected in output, output
     (restores.data / ".restore").mkdir()
     (restores.place / "huge").touch()
-    code, told = restores.play("find")
-    assert code != 0 and "holdfast-deploy leftovers" in told, told
+    code, output = restores.play("find")
+    assert code != 0 and "holdfast-deploy leftovers" in output, output
     (restores.place / "huge").unlink()
     with (restores.data / ".restore/.db_g1.restore.lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        code, told = restores.play("find")
-        assert code != 0 and "another restore of db_g1 is running. Nothing was changed. Fix: wait" in told, told
+        code, output = restores.play("find")
+        assert code != 0 and "another restore of db_g1 is running. Nothing was changed. Fix: wait" in output, output
     assert restores.state() == "member"
     assert restores.play("find")[0] == 0
 
 
-def test_the_epoch_that_serves_is_not_that_of_a_fence_of_the_other_region(restores):
-    """It was fenced higher than the region that serves; nobody has written there."""
+def test_the_other_regions_fence_epoch_does_not_block_a_restore(restores):
+    """The other region is fenced at a higher epoch than the active one, but nothing was written at that epoch."""
     restores.backups.collect()
     with west_fenced(restores.cluster.root / "west", restores.place, epoch=9):
         assert json.loads(restores.docker("exec", "app_cp_2", "holdfast", "region", "status"))["epoch"] == 9
-        code, said = restores.play("find", "others")
-        assert code == 0, said
+        code, output = restores.play("find", "others")
+        assert code == 0, output
 
 
 def test_a_backup_of_an_older_region_epoch_is_refused(restores):
-    """Its data would not be merged. The control is test_a_lost_node_comes_back_without_voting_and_is_healed."""
+    """Its data would not be merged. The control is test_a_restored_node_votes_only_after_repair."""
     restores.backups.collect()
     for node in restores.cluster.nodes.values():
         node.client().hset("holdfast:guard", "region_epoch", 3)
-    code, said = restores.play("find", "others")
-    assert code != 0 and "region epoch 1, but epoch 3" in said and "-e to=nothing" in said, said
+    code, output = restores.play("find", "others")
+    assert code != 0 and "region epoch 1, but epoch 3" in output and "-e to=nothing" in output, output
     assert restores.play("find", "others", restore_to="nothing")[0] == 0
 
 
 @pytest.fixture(params=["here", *KINDS])
-def kept(request, tmp_path, monkeypatch):
+def repo(request, tmp_path, monkeypatch):
     monkeypatch.setenv("CACHE_DIRECTORY", str(tmp_path / "cache"))
     with repository(request.param, tmp_path / "restic") as made:
         yield made
 
 
 @pytest.mark.long
-def test_the_host_has_lost_its_backups_too(restores, kept):
-    """They come from the repository, of whatever kind, for the newest moment and for an older one; a wrong password is refused."""
+def test_a_host_without_local_backups_restores_from_the_repository(restores, repo):
+    """Covers every backend, the newest and an earlier point in time, and a wrong password."""
     client = restores.node.client()
     restores.backups.collect()
     first = next_second()
     client.set("cp:younger", "1")
     next_second()
     restores.backups.collect()
-    kept.keep(restores.store / "db_g1")
-    kept.keep(restores.store / "db_g1")
+    repo.upload(restores.store / "db_g1")
+    repo.upload(restores.store / "db_g1")
     shutil.rmtree(restores.store)
-    restores.lose()
+    restores.lose_data()
     left = restores.tree()
-    for said, variables in {
+    for expected, variables in {
         "the repository's password on this host is wrong. Nothing was changed. Fix: set backup_repository_password": {"password": "wrong"},
         "is after the newest backup": {"restore_to": "2090-01-01T00:00:00Z"},
         "is before the first": {"restore_to": "2020-01-01T00:00:00Z"},
         "there is no backup of db_g2 in this host's repository": {"tag": "db_g2"},
     }.items():
         tag = variables.pop("tag", "db_g1")
-        code, told = restores.play(
+        code, output = restores.play(
             "find",
             restore_nodes=[tag],
             restore_host_nodes=[restores.address(tag)],
-            **{"__restore_restic": kept.restic(variables.pop("password", "right")), **variables},
+            **{"__restore_restic": repo.restic(variables.pop("password", "right")), **variables},
         )
-        assert code != 0 and said in told, told
+        assert code != 0 and expected in output, output
     assert restores.tree() == left
     for to, there in ((moment(first), 0), ("newest", 1)):
-        code, told = restores.play("find", "make", "swap", restore_to=to, restore_run=f"run-{there}", __restore_restic=kept.restic())
-        assert code == 0, told
+        code, output = restores.play("find", "make", "swap", restore_to=to, restore_run=f"run-{there}", __restore_restic=repo.restic())
+        assert code == 0, output
         assert restores.node.client().exists("cp:younger") == there and restores.state() == "recovering"
         assert [path.name for path in (restores.data / ".restore").iterdir()] == []
 
@@ -291,20 +291,20 @@ def test_an_older_base_is_downloaded_only_if_the_newer_one_is_damaged(restores, 
         until(lambda: not list(restores.own.rglob(older.name)), "the rewrite does not end")
         restores.backups.collect()
     [newer] = set(store.glob("files/*/*.base.*")) - {older}
-    with repository("here", tmp_path / "restic") as kept:
+    with repository("here", tmp_path / "restic") as repo:
         if damaged == "the newer base":
             newer.write_bytes(newer.read_bytes()[::-1])
-        subprocess.run([*kept.restic()[:-1], "backup", older], check=True)
+        subprocess.run([*repo.restic()[:-1], "backup", older], check=True)
         packs = list(tmp_path.glob("restic/**/data/*/*"))
-        kept.keep(store)
+        repo.upload(store)
         assert packs
         for pack in packs if damaged == "the older base's pack" else []:
             pack.unlink()
-        code, told = restores.play("find", "make", "swap", restore_from="repository", __restore_restic=kept.restic())
-    assert code == 0 and restores.node.client().exists("cp:younger"), told
+        code, output = restores.play("find", "make", "swap", restore_from="repository", __restore_restic=repo.restic())
+    assert code == 0 and restores.node.client().exists("cp:younger"), output
 
 
-def test_a_follower_is_refused(restores, tmp_path):
+def test_restoring_a_replica_is_refused(restores, tmp_path):
     (tmp_path / "records/db_g1").mkdir(parents=True)
     wanted = {"node": "db_g1", "place": str(tmp_path), "records": str(tmp_path / "records")}
     module = load_module()
@@ -319,8 +319,8 @@ def test_without_a_majority_of_the_others_nothing_is_changed(restores):
     restores.backups.collect()
     restores.cluster.nodes["db_g2"].kill()
     before = restores.tree()
-    code, said = restores.play("find", "others")
-    assert code != 0 and "Without db_g1 the region has no quorum" in said and "docker start db_g2" in said, said
+    code, output = restores.play("find", "others")
+    assert code != 0 and "Without db_g1 the region has no quorum" in output and "docker start db_g2" in output, output
     assert restores.tree() == before and restores.state() == "member"
     restores.cluster.nodes["db_g2"].start()
     assert restores.play("find", "others")[0] == 0
@@ -330,11 +330,11 @@ def test_a_repair_that_stops_is_said_and_can_be_started_again(restores):
     restores.backups.collect()
     assert restores.play("find", "make", "swap")[0] == 0
     restores.cluster.nodes["db_g2"].kill()
-    code, said = restores.play("find", "repair")
-    assert code != 0 and "db_g1 is running but does not vote: no quorum" in said, said
+    code, output = restores.play("find", "repair")
+    assert code != 0 and "db_g1 is running but does not vote: no quorum" in output, output
     restores.cluster.nodes["db_g2"].start()
-    code, said = restores.play("find", "repair", "verify")
-    assert code == 0 and restores.state() == "member", said
+    code, output = restores.play("find", "repair", "verify")
+    assert code == 0 and restores.state() == "member", output
 
 
 @pytest.mark.long
@@ -345,15 +345,15 @@ def test_a_node_that_votes_and_lacks_a_key_is_noticed(restores):
     app.stop()
     restores.backups.collect()
     restores.node.client().delete("cp:a")
-    code, said = restores.play("find", "verify", __restore_count_tries=1)
-    assert code != 0 and "db_g1: 0 keys; db_g2: 1 db_g3: 1" in said, said
+    code, output = restores.play("find", "verify", __restore_count_tries=1)
+    assert code != 0 and "db_g1: 0 keys; db_g2: 1 db_g3: 1" in output, output
     assert restores.play("find", "make", "swap")[0] == 0
-    code, said = restores.play("find", "verify", __restore_count_tries=1)
-    assert code != 0 and "Wait for the nodes to become members" in said, said
+    code, output = restores.play("find", "verify", __restore_count_tries=1)
+    assert code != 0 and "Wait for the nodes to become members" in output, output
 
 
 def test_a_service_that_was_stopped_meanwhile_is_noticed(restores):
     restores.backups.collect()
     (restores.place / "started_again").touch()
-    code, said = restores.play("find", "verify")
-    assert code != 0 and "during the restore: /app_cp_1" in said, said
+    code, output = restores.play("find", "verify")
+    assert code != 0 and "during the restore: /app_cp_1" in output, output

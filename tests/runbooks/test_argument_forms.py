@@ -7,7 +7,7 @@ import shlex
 from datetime import UTC, datetime
 
 import pytest
-from runbook_stage import GIVEN, ROOT, Stage
+from runbook_stage import RUNBOOK_ARGUMENTS, ROOT, Stage
 
 FILTERS = runpy.run_path(str(ROOT / "roles/evidence/filter_plugins/argument_forms.py"))["FilterModule"]().filters()
 NODES = [{"name": "db_g1", "host": "d1.example.net"}, {"name": "db_g2", "host": "e1"}, {"name": "db_g3", "host": "e1"}]
@@ -60,12 +60,12 @@ def test_hosts_get_the_one_form_that_every_release_reads(tmp_path, runbook, role
     stage = Stage(tmp_path)
     stage._role(role, entry, {"ansible.builtin.assert": {"that": f"{variable} == '2026-05-01T10:14:59Z'"}})
     done = stage.run(runbook, "--check", "-e", json.dumps({"to": "2026-05-01 11:14:59.250+0100"}))
-    assert done.code == 0 and f"{role}/{entry}" in [called for _, called, _ in done.called], done.said
+    assert done.code == 0 and f"{role}/{entry}" in [called for _, called, _ in done.called], done.output
 
 
-@pytest.mark.parametrize("runbook", [pytest.param(name, marks=[] if name == "restore_key" else pytest.mark.long) for name in sorted(GIVEN)])
+@pytest.mark.parametrize("runbook", [pytest.param(name, marks=[] if name == "restore_key" else pytest.mark.long) for name in sorted(RUNBOOK_ARGUMENTS)])
 def test_the_command_in_the_header_runs(tmp_path, runbook):
     [arguments] = re.findall(rf"# Command: holdfast-deploy run {runbook} -i INVENTORY (.*)", (ROOT / f"runbooks/{runbook}.yml").read_text())
-    own = tuple(name for name in ("reason", *GIVEN[runbook]) if name != "accept_unfenced")  # the stage's hosts do not accept SSH
+    own = tuple(name for name in ("reason", *RUNBOOK_ARGUMENTS[runbook]) if name != "accept_unfenced")  # the stage's hosts do not accept SSH
     done = Stage(tmp_path).run(runbook, "--check", *shlex.split(arguments), without=own)
-    assert done.code == 0 and done.called, done.said
+    assert done.code == 0 and done.called, done.output

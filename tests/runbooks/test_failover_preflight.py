@@ -11,7 +11,7 @@ import pytest
 from holdfast.evidence import drill
 from programs import write_program
 from real_regions import NAMES, PASSWORD, program, regions, ssh, wait_for
-from runbook_stage import GIVEN, ROOT, Stage, entries, phase_of, plays
+from runbook_stage import RUNBOOK_ARGUMENTS, ROOT, Stage, entries, phase_of, plays
 
 __all__ = ["regions", "ssh"]  # fixtures
 
@@ -70,11 +70,11 @@ def test_after_a_primary_was_dead_for_days_the_printed_advice_completes_the_fail
     west.stop()
 
     refused = failover(accept_data_loss="3d")
-    assert refused.code == 2 and not called(refused) & SWITCHING, refused.said
+    assert refused.code == 2 and not called(refused) & SWITCHING, refused.output
     assert refused.records[0]["failed_phase"] == "phase 2 Preflight"
-    [option] = set(re.findall(r"-e (\w+=\S+)", refused.said))
+    [option] = set(re.findall(r"-e (\w+=\S+)", refused.output))
     done = failover("-e", option, reason=reason)
-    assert done.code == 0 and called(done) > {"dns_failover/check_point", "dns_failover/point", "drill/client"}, done.said
+    assert done.code == 0 and called(done) > {"dns_failover/check_point", "dns_failover/point", "drill/client"}, done.output
     assert [east.nodes[name].client().role()[0] for name in NAMES] == [b"master", b"slave", b"master"]
     assert east.guard("db_g1")["reason"] == reason
     app = east.run("serve", "cp")
@@ -84,7 +84,7 @@ def test_after_a_primary_was_dead_for_days_the_printed_advice_completes_the_fail
 @pytest.mark.long
 def test_a_mistyped_node_is_refused_before_the_names_move(failover):
     refused = failover("-e", "without=db-g2")
-    assert refused.code == 2 and "db-g2" in refused.said and not called(refused) & SWITCHING, refused.said
+    assert refused.code == 2 and "db-g2" in refused.output and not called(refused) & SWITCHING, refused.output
 
 
 @pytest.fixture(scope="module")
@@ -112,14 +112,14 @@ def test_the_names_are_checked_in_preflight(runbook):
 def test_an_outage_runbook_without_the_token_ends_as_switched_not_verified(stage, credentials, runbook, switch):
     os.remove(credentials["drill_authorization_file"])
     done = stage.run(runbook, **credentials)
-    assert done.code == 0 and f"region/{switch}" in called(done) and "drill/client" not in called(done), done.said
-    assert done.said.index(credentials["drill_authorization_file"]) < done.said.index("3 Confirm"), "the warning comes first"
+    assert done.code == 0 and f"region/{switch}" in called(done) and "drill/client" not in called(done), done.output
+    assert done.output.index(credentials["drill_authorization_file"]) < done.output.index("3 Confirm"), "the warning comes first"
     [record] = done.records
-    assert record["facts"]["outcome"] == "switched, not verified" in done.said.partition("Verdict:")[2], done.said
+    assert record["facts"]["outcome"] == "switched, not verified" in done.output.partition("Verdict:")[2], done.output
     assert drill.parse(record, record["run"]).runbook == runbook, "readers of format 1 open it"
 
 
-@pytest.mark.parametrize("runbook", sorted(GIVEN))
+@pytest.mark.parametrize("runbook", sorted(RUNBOOK_ARGUMENTS))
 def test_every_runbook_that_acts_as_a_client_checks_its_credentials_in_preflight(runbook):
     used = [(phase_of(play), entry) for play in plays(runbook) for entry in entries(play)]
     assert (("2 Preflight", "drill/credentials") in used) == any(entry in CLIENT for _, entry in used)
@@ -132,15 +132,15 @@ def test_every_runbook_that_acts_as_a_client_checks_its_credentials_in_preflight
 def test_other_runbooks_refuse_an_empty_file_before_any_change(stage, credentials, runbook, lost):
     os.truncate(credentials[lost], 0)
     refused = stage.run(runbook, **credentials)
-    assert refused.code == 2 and credentials[lost] in refused.said, refused.said
-    assert all(entry.startswith("lock/") for entry in called(refused) - HOST_CHECKS), refused.said
+    assert refused.code == 2 and credentials[lost] in refused.output, refused.output
+    assert all(entry.startswith("lock/") for entry in called(refused) - HOST_CHECKS), refused.output
 
 
 @pytest.mark.long
 def test_a_lost_token_does_not_block_the_rotation_that_replaces_it(stage, credentials):
     os.remove(credentials["drill_authorization_file"])
     done, refused = stage.runs("rotate_secrets", [credentials, credentials | {"__rotation_kinds": ["redis"]}])
-    assert (done.code, refused.code) == (0, 2), done.said + refused.said
+    assert (done.code, refused.code) == (0, 2), done.output + refused.output
 
 
 @pytest.fixture
@@ -152,13 +152,13 @@ def no_route():
 
 def test_without_a_route_a_rollout_is_refused(stage, credentials, no_route):
     refused = stage.run("deploy", **credentials, **no_route)
-    assert refused.code == 2 and "127.0.0.2" in refused.said and "versions/look" not in called(refused), refused.said
+    assert refused.code == 2 and "127.0.0.2" in refused.output and "versions/look" not in called(refused), refused.output
 
 
 @pytest.mark.long
 def test_one_edge_that_refuses_the_connection_proves_the_route(stage, credentials, no_route):
     done = stage.run("deploy", **credentials, **no_route | {"drill_edge_addresses": ["127.0.0.2", "127.0.0.3"]})
-    assert done.code == 0, done.said
+    assert done.code == 0, done.output
 
 
 @pytest.mark.long
@@ -166,7 +166,7 @@ def test_without_a_route_a_failback_warns_first_and_skips_the_client_test(tmp_pa
     stage = Stage(tmp_path / "stage")
     real(stage, "drill", "credentials", "route", "client")
     done = stage.run("dr_failback", **credentials, **no_route)
-    assert done.code == 0 and done.said.index("127.0.0.2") < done.said.index("3 Confirm"), done.said
+    assert done.code == 0 and done.output.index("127.0.0.2") < done.output.index("3 Confirm"), done.output
     assert done.records[0]["facts"]["outcome"] == "not verified as a client"
 
 
@@ -179,6 +179,6 @@ def test_a_partition_drill_isolates_the_old_region_after_the_probe_has_started(t
     isolated_at = "2026-03-01T10:00:00.123Z"
     stage._role("firewall", "isolate", {"ansible.builtin.set_fact": {"__firewall_isolated_at": isolated_at}})
     done = stage.run("dr_failover", drill=True, fault="partition", evidence_drills_allowed=True)
-    assert done.records[0]["fault"] == {"kind": "partition", "at": isolated_at}, done.said
-    assert list(dict.fromkeys(entry for _, entry, _ in done.called if entry in steps)) == steps, done.said
+    assert done.records[0]["fault"] == {"kind": "partition", "at": isolated_at}, done.output
+    assert list(dict.fromkeys(entry for _, entry, _ in done.called if entry in steps)) == steps, done.output
     assert {host for _, entry, host in done.called if entry == "firewall/isolate"} == {"a1", "b1"}

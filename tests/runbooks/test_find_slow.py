@@ -87,10 +87,10 @@ def zones(tmp_path_factory: pytest.TempPathFactory) -> Zones:
 
 def test_without_a_part_it_only_looks(zones):
     looked = zones.run()
-    assert looked.code == 0 and zones.done() == [], looked.said
-    assert "The node a1/db_g1 is slow: a small read takes 300 ms, versus 0.8 ms" in looked.said, looked.said
-    assert "-e out=a1/db_g1 -e '{reason: high latency}'" in looked.said and "Skipped: west (not the active region)." in looked.said, (
-        looked.said
+    assert looked.code == 0 and zones.done() == [], looked.output
+    assert "The node a1/db_g1 is slow: a small read takes 300 ms, versus 0.8 ms" in looked.output, looked.output
+    assert "-e out=a1/db_g1 -e '{reason: high latency}'" in looked.output and "Skipped: west (not the active region)." in looked.output, (
+        looked.output
     )
 
 
@@ -99,8 +99,8 @@ REPLICAS = ["app_ap_1", "app_cp_1", "app_replicate"]
 
 def test_of_a_zone_the_replicas_go_before_the_node(zones):
     out = zones.run(out="a1")
-    assert out.code == 0 and zones.done() == [f"stop a1 {name}" for name in [*REPLICAS, "db_g1"]], out.said
-    assert "not running" in out.said, "the table after the change"
+    assert out.code == 0 and zones.done() == [f"stop a1 {name}" for name in [*REPLICAS, "db_g1"]], out.output
+    assert "not running" in out.output, "the table after the change"
     for part in zones.states.iterdir():
         part.unlink()
 
@@ -117,9 +117,9 @@ def test_a_part_goes_out_once_and_comes_back_once_and_one_that_is_needed_stays(z
         ({"out": "a1/db_g7"}, "db_g1, app_ap_1, app_cp_1, or the whole host a1. Nothing was changed."),
     ):
         refused = zones.run(**given)
-        assert refused.code == 2 and said in refused.said and zones.done() == [], refused.said
+        assert refused.code == 2 and said in refused.output and zones.done() == [], refused.output
     back = zones.run(back="a1")
-    assert back.code == 0 and zones.done() == [f"start a1 {name}" for name in ["db_g1", *REPLICAS]], back.said
+    assert back.code == 0 and zones.done() == [f"start a1 {name}" for name in ["db_g1", *REPLICAS]], back.output
     assert not list(zones.states.iterdir())
 
 
@@ -134,4 +134,4 @@ def test_a_part_goes_out_once_and_comes_back_once_and_one_that_is_needed_stays(z
 )
 def test_a_part_that_is_none_is_refused_before_anything_is_touched(zones, given, said):
     refused = zones.run(**given)
-    assert refused.code == 2 and said in refused.said and not refused.called and "is undefined" not in refused.said, refused.said
+    assert refused.code == 2 and said in refused.output and not refused.called and "is undefined" not in refused.output, refused.output

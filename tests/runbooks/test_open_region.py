@@ -39,17 +39,17 @@ def test_after_a_power_cut_of_everything(regions, stage, ssh):
         node.start()
     given = {"to": "west", "confirm": "west", "ansible_port": f"{{{{ 1 if inventory_hostname == 'b1' else {ssh} }}}}"}
     refused = stage.run("open_region", without=("accept_unfenced",), **given)
-    assert refused.code == 2 and "db_g1, db_g2, db_g3 in east cannot be reached from west" in refused.said, refused.said
-    assert "-e accept_unfenced=east" in refused.said and "Nothing was changed." in refused.said, refused.said
+    assert refused.code == 2 and "db_g1, db_g2, db_g3 in east cannot be reached from west" in refused.output, refused.output
+    assert "-e accept_unfenced=east" in refused.output and "Nothing was changed." in refused.output, refused.output
     assert {west.guard(node)["region_epoch"] for node in NAMES} == {"1"}
 
     app = west.run("serve", "cp")
     look = stage.run("open_region", "--check", without=("confirm",), to="west", accept_unfenced="east", ansible_port=ssh)
-    assert look.code == 0 and "db_g1 in west: member at region epoch 1, unconfirmed" in look.said, look.said
+    assert look.code == 0 and "db_g1 in west: member at region epoch 1, unconfirmed" in look.output, look.output
     assert app.write("k", "v").code == "fenced"
     done = stage.run("open_region", accept_unfenced="east", **given)
-    assert done.code == 0 and "confirm that west" in done.said, done.said
-    assert "Activate west at region epoch 11" in done.said and "run dr_follow -i INVENTORY -e to=east" in done.said, done.said
+    assert done.code == 0 and "confirm that west" in done.output, done.output
+    assert "Activate west at region epoch 11" in done.output and "run dr_follow -i INVENTORY -e to=east" in done.output, done.output
     wait_for("it serves", lambda: app.write("k", "v").status == 200)
     assert done.records[0]["facts"]["opening"]["why"] == "unconfirmed", json.dumps(done.records[0])
 
@@ -61,12 +61,12 @@ def test_a_region_that_serves_out_of_sight_is_not_closed(regions, stage, ssh):
     regions.fail_over(2)
     regions.cut_regions()
     refused = stage.run("open_region", to="west", confirm="west", accept_unfenced="east", ansible_port=ssh)
-    assert refused.code == 2 and "east is serving. Nothing was changed." in refused.said, refused.said
+    assert refused.code == 2 and "east is serving. Nothing was changed." in refused.output, refused.output
     assert regions.east.states() != ["fenced"] * 3 and regions.west.states() == ["fenced"] * 3
 
     assert regions.east.region("fence", "--epoch", "40", "--reason", "west shall serve after all")[0] == 0
     done = stage.run("open_region", to="west", confirm="west", accept_unfenced="east", ansible_port=ssh)
-    assert done.code == 0, done.said
+    assert done.code == 0, done.output
     assert {west["region_epoch"] for west in map(regions.west.guard, NAMES)} == {"50"}, "above what east has, which west cannot see"
     assert regions.west.states() == ["member"] * 3 and regions.east.guard("db_g1")["region_epoch"] == "50"
     regions.cut_regions(False)

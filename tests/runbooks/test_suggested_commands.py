@@ -18,7 +18,7 @@ from holdfast.nodes.guard import FENCED, MEMBER, PROMOTED, RECOVERING
 from holdfast.nodes.status import Status
 from host_variables import add_vault
 from loaded_ansible import ROOT, playbook
-from monitoring_files import program
+from monitoring_files import run_tool
 from plays import play
 from typed_commands import code, problem
 
@@ -83,7 +83,7 @@ def annotations(inventory) -> dict[tuple[str, str, str], dict[str, str]]:
         tests.append({"input_series": inputs, "external_url": "https://m1:9090", "alert_rule_test": cases})
     (inventory.parent / "test.yml").write_text(yaml.safe_dump({"rule_files": ["firing.yml"], "tests": tests}))
     # promtool prints the alerts that a test did not expect, and these expect none.
-    shown = program("promtool", "promtool", "test", "rules", inventory.parent / "test.yml").stderr
+    shown = run_tool("promtool", "promtool", "test", "rules", inventory.parent / "test.yml").stderr
     rendered = {}
     for pair in re.findall(r"Labels:(.*)\n\s*Annotations:(.*)", shown):
         labels, texts = ({name: json.loads(value) for name, value in re.findall(rf"(\w+)=({QUOTED})", part)} for part in pair)

@@ -1,4 +1,4 @@
-"""A certificate authority for tests: certificates that are right, and ones that are wrong in one way each."""
+"""A certificate authority for tests. Issues valid certificates, and certificates with one defect each."""
 
 import datetime
 import ipaddress
@@ -13,15 +13,15 @@ Key = ec.EllipticCurvePrivateKey | rsa.RSAPrivateKey
 
 
 def pem(thing: x509.Certificate | Key, passphrase: str = "") -> str:
-    """A certificate, or a key, locked with a passphrase if there is one."""
+    """Encode a certificate or key as PEM. A passphrase encrypts the key."""
     if isinstance(thing, x509.Certificate):
         return thing.public_bytes(serialization.Encoding.PEM).decode()
-    lock = serialization.BestAvailableEncryption(passphrase.encode()) if passphrase else serialization.NoEncryption()
-    return thing.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, lock).decode()
+    encryption = serialization.BestAvailableEncryption(passphrase.encode()) if passphrase else serialization.NoEncryption()
+    return thing.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, encryption).decode()
 
 
 class Authority:
-    """A CA; `root` signs itself, `under` is signed by another."""
+    """A root CA, or an intermediate CA signed by `under`."""
 
     def __init__(self, name: str, under: "Authority | None" = None, days: float = 3650) -> None:
         self.key = ec.generate_private_key(ec.SECP256R1())
@@ -38,7 +38,7 @@ class Authority:
         use: x509.ObjectIdentifier = ExtendedKeyUsageOID.SERVER_AUTH,
         in_common_name_only: bool = False,
     ) -> tuple[x509.Certificate, Key]:
-        """A certificate for a server with these names, and its key; `begins` and `days` count from now."""
+        """Return a server certificate for `names` and its key. It is valid from `begins` until `days`, both in days from now."""
         key = key or ec.generate_private_key(ec.SECP256R1())
         subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, names[0])])
         return _sign(subject, key, self, days, names=[] if in_common_name_only else names, begins=begins, use=use), key
@@ -96,7 +96,7 @@ def _sign(
 
 
 class Given:
-    """Files of a given certificate for the edge, right unless told otherwise; `variables` names them for Ansible."""
+    """The files of a valid operator-supplied edge certificate. `variables` has their paths for Ansible."""
 
     def __init__(self, place: Path, name: str, days: float = 90, root: Authority | None = None, key: Key | None = None) -> None:
         self.root = root or Authority("Test root")

@@ -26,7 +26,7 @@ PASSPHRASE = "a passphrase for one test"
 HOST_PATH = r"/(?:etc/(?:holdfast|systemd|docker|restic-rest-server)|var/lib|usr/local/lib)\b"
 SHIFTED_CLOCK = "import time\ntime.time = lambda real=time.time: real() + float(open(__file__.split('/usr/')[0] + '/clock').read())\n"
 OWN_ADDRESS = '((__import__("os").environ["ADDRESS"], '
-#: A container is a process whose pid is in a file.
+#: A fake `docker`: each container is a local process with a pid file.
 DOCKER = """#!/bin/sh
 case $1 in
   ps) name=$(echo "$4" | tr -d '^$' | cut -d = -f 2); test ! -e {root}/$name.pid || echo $name ;;
@@ -43,8 +43,8 @@ EDGE = yaml.safe_load((ROOT / "roles/edge/defaults/main.yml").read_text()) | {
 }
 
 
-def only_shown(task: dict) -> dict:
-    """Tasks for systemd and apt print their arguments instead."""
+def stub_system_task(task: dict) -> dict:
+    """Make a systemd or apt task print its arguments instead of running."""
     for module in task.keys() & {"ansible.builtin.systemd_service", "ansible.builtin.apt"}:
         task["ansible.builtin.debug"] = {"msg": task.pop(module)}
     return task
@@ -60,7 +60,9 @@ def relocated(source: Path) -> str:
     if source.name == "config.j2":
         return re.sub(f"(?={HOST_PATH})", "{{ root }}", text)
     if source.parent.name == "tasks":
-        return re.sub(f"(?={HOST_PATH})", "{{ root }}", json.dumps(json.loads(json.dumps(yaml.safe_load(text)), object_hook=only_shown)))
+        return re.sub(
+            f"(?={HOST_PATH})", "{{ root }}", json.dumps(json.loads(json.dumps(yaml.safe_load(text)), object_hook=stub_system_task))
+        )
     return text
 
 
@@ -82,7 +84,7 @@ class Host:
         return subprocess.run([self.root / "usr/local/lib/holdfast" / program, *arguments], env=self.env, capture_output=True, text=True)
 
     def renew(self) -> set[str]:
-        """One run of the timer. Returns the problems that the monitors see."""
+        """Run the renewal job once. Returns the problems that its metrics report."""
         done = self.run("holdfast-certificates-renew")
         problems = set(re.findall(r'reason="(\w+)"', self.metrics())) if done.returncode in (0, 3) else None
         assert problems is not None and bool(problems) == bool(done.returncode) == bool(done.stderr), done.stderr
@@ -140,7 +142,7 @@ class Host:
         return port
 
     def redis(self, *command: str) -> str:
-        """Over a new connection, with mutual TLS."""
+        """Run a Redis command over a new mutual TLS connection."""
         done = subprocess.run([self.root / "bin/redis-cli", *command], capture_output=True, text=True)
         return (done.stdout + done.stderr).strip()
 
@@ -155,7 +157,7 @@ class Fleet:
         self.hosts = [Host(self, name, f"127.0.3.{number}") for number, name in enumerate(("a1", "b1", "c1"), 1)]
 
     def play(self, *entries: str, limit: str = "all", check: bool = False, **variables: object) -> str:
-        """Entry points such as `pki/main`."""
+        """Run role entry points such as `pki/main`, and return the output."""
         for source in (path for role in ("pki", "acme") for path in (ROOT / "roles" / role).glob("*/*") if path.is_file()):
             copy = self.place / source.relative_to(ROOT)
             copy.parent.mkdir(parents=True, exist_ok=True)

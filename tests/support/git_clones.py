@@ -1,4 +1,4 @@
-"""Git repositories for tests of what operators share."""
+"""Git helpers for tests in which several operators share an inventory."""
 
 import os
 import subprocess
@@ -13,7 +13,7 @@ def git(directory: Path, *arguments: str | Path, **variables: str) -> str:
 
 
 def commit(directory: Path, **variables: str) -> None:
-    """Commit everything, in a new repository if the directory is none."""
+    """Commit all files, creating the repository if necessary."""
     git(directory, "init", "--quiet")
     git(directory, "add", "--all")
     git(directory, "commit", "--quiet", "--allow-empty", "--message=Edit", **variables)

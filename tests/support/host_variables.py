@@ -1,4 +1,4 @@
-"""What variables are for each host, as its own tasks see them, with what playbooks/group_vars makes of an inventory."""
+"""Resolve variables as each host's tasks see them, including those derived in playbooks/group_vars."""
 
 import json
 from pathlib import Path
@@ -26,15 +26,15 @@ SHOW = """
 
 
 def add_vault(inventory: Path) -> None:
-    """A vault in the clear with every secret that playbooks/secrets.yml makes."""
+    """Add an unencrypted vault with every secret that playbooks/secrets.yml generates."""
     [play] = yaml.safe_load((ROOT / "playbooks/secrets.yml").read_text())
     (inventory / "group_vars/all").mkdir(parents=True, exist_ok=True)
-    held = {name: f"a long secret for {name}" for name in play["vars"]["names"]} | dict.fromkeys(play["vars"]["names_previous"], "")
-    (inventory / "group_vars/all/vault.yml").write_text(yaml.safe_dump(held | {"vault_app_api_tokens": []}))
+    secrets = {name: f"a long secret for {name}" for name in play["vars"]["names"]} | dict.fromkeys(play["vars"]["names_previous"], "")
+    (inventory / "group_vars/all/vault.yml").write_text(yaml.safe_dump(secrets | {"vault_app_api_tokens": []}))
 
 
 def resolve(inventory: Path, names: str, place: Path, **given: Any) -> dict[str, dict[str, Any]]:
-    """HOST -> its variables. `place` is an empty directory; `given` wins over everything."""
+    """Return {host: {name: value}}. `place` is an empty directory; `given` is passed as extra variables."""
     out = place / "out"
     out.mkdir(parents=True)
     (place / "group_vars").symlink_to(ROOT / "playbooks/group_vars")

@@ -1,8 +1,8 @@
-"""ansible-playbook for tests that start it often: loaded once for each set of settings, and forked for each run.
+"""A preloaded ansible-playbook that forks for each run, to save its startup time.
 
-A run has its own arguments, directory and environment. Ansible reads ansible.cfg and the variables ANSIBLE_* when it is loaded, so
-runs share a process only if theirs are the same. All share the modules that Ansible has packed, and the templates that it has compiled.
-What needs signals or a terminal starts the program itself.
+Each run has its own arguments, directory and environment. Ansible reads ansible.cfg and ANSIBLE_* at import, so there is a separate server
+process for each combination. All of them share the caches of packed modules and compiled templates. Tests that need signals or a terminal
+must start the real program.
 """
 
 import atexit
@@ -17,8 +17,8 @@ from pathlib import Path
 from loaded_python import python
 
 ROOT = Path(__file__).resolve().parents[2]
-#: Reads runs, a line each, and says the exit code of each.
-PROGRAM = """
+#: The fork server: reads one JSON request per line, and prints each run's exit code.
+SERVER = """
 import atexit, gc, hashlib, json, os, shutil, signal, sys, tempfile, warnings
 from ansible import constants
 from ansible.cli.playbook import PlaybookCLI
@@ -30,14 +30,14 @@ from ansible.utils.vars import load_options_vars
 warnings.filterwarnings("ignore", "AnsibleCollectionFinder has already been configured")
 first, plugins, kept = sys.argv[1:]
 def packed_once(pack=module_common._find_module_utils, **given):
-    "By what is in the module: Ansible goes by its name, which two roles may share."
+    "Cache by content. Ansible caches by module name, which two roles may share."
     own, constants.DEFAULT_LOCAL_TMP = constants.DEFAULT_LOCAL_TMP, f"{kept}/{hashlib.sha256(given['b_module_data']).hexdigest()}"
     try:
         return pack(**given)
     finally:
         constants.DEFAULT_LOCAL_TMP = own
 module_common._find_module_utils = packed_once
-with open(os.devnull, "w") as sys.stdout:  # a first run, for all that is loaded on the way
+with open(os.devnull, "w") as sys.stdout:  # a warm-up run triggers the lazy imports
     PlaybookCLI(["ansible-playbook", "-i", "localhost,", "-c", "local", first + "/first.yml"]).run()
 shutil.rmtree(first)
 sys.stdout = sys.__stdout__
@@ -72,10 +72,10 @@ for line in sys.stdin:
             atexit._run_exitfuncs()
             sys.stdout.flush()
             sys.stderr.flush()
-            os._exit(ended.code or 0)  # to take everything apart first would take a while
+            os._exit(ended.code or 0)  # skip the slow interpreter shutdown
     print(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]), flush=True)
 """
-FIRST = """
+WARM_UP_PLAY = """
 - hosts: all
   gather_facts: false
   strategy: linear  # Mitogen's would leave processes that later runs share
@@ -87,45 +87,49 @@ FIRST = """
     - ansible.builtin.copy: {content: "", dest: "{{ playbook_dir }}/file"}
     - ansible.builtin.debug: {msg: "{{ [a] | map('string') | join }}"}
 """
-#: Variables with which a shell may steer the programs under test.
-STEERING = ("ANSIBLE_", "AWS_", "RESTIC_")
-KEPT = tempfile.TemporaryDirectory(prefix="ansible-kept-")
-#: Processes that wait for a run, by their settings.
-waiting: defaultdict[str, list["subprocess.Popen[str]"]] = defaultdict(list)
+#: Environment variables that must not leak from the developer's shell into the programs under test.
+FILTERED_PREFIXES = ("ANSIBLE_", "AWS_", "RESTIC_")
+CACHE = tempfile.TemporaryDirectory(prefix="ansible-kept-")
+#: Idle fork servers, keyed by their Ansible settings.
+idle_servers: defaultdict[str, list["subprocess.Popen[str]"]] = defaultdict(list)
 
 
 def playbook(
     *arguments: str | Path, program: Path = ROOT / ".venv/bin/ansible-playbook", cwd: Path = ROOT, seconds: int = 300, **more: str
 ) -> "subprocess.CompletedProcess[str]":
-    """Run it as `subprocess.run` would. `more` are variables beside those of the tests; `program` is what the run takes for its own."""
-    env = {name: value for name, value in os.environ.items() if not name.startswith(STEERING)}
+    """Run ansible-playbook, like `subprocess.run`. `more` adds environment variables; `program` becomes argv[0]."""
+    env = {name: value for name, value in os.environ.items() if not name.startswith(FILTERED_PREFIXES)}
     env |= {"ANSIBLE_NOCOLOR": "1", "ANSIBLE_PIPELINING": "1", "ANSIBLE_PYTHON_INTERPRETER": python(), "ANSIBLE_STRATEGY": "linear"} | more
     command = [str(program), *map(str, arguments)]
     settings = {name: value for name, value in env.items() if name.startswith("ANSIBLE_") and name != "ANSIBLE_VAULT_PASSWORD_FILE"}
-    at = cwd if (cwd / "ansible.cfg").exists() else ROOT / "tests"  # where there is none
-    free = waiting[json.dumps([str(at), settings], sort_keys=True)]
-    loaded = free.pop() if free else _load(at, {name: value for name, value in env.items() if not name.startswith("ANSIBLE_")} | settings)
+    config_directory = cwd if (cwd / "ansible.cfg").exists() else ROOT / "tests"  # tests/ has no ansible.cfg either
+    free = idle_servers[json.dumps([str(config_directory), settings], sort_keys=True)]
+    server = (
+        free.pop()
+        if free
+        else _load(config_directory, {name: value for name, value in env.items() if not name.startswith("ANSIBLE_")} | settings)
+    )
     with tempfile.TemporaryDirectory() as place:
         output = [Path(place, name) for name in ("stdout", "stderr")]
         for each in output:
             each.touch()
         run = {"command": command, "cwd": str(cwd), "env": env, "output": [str(each) for each in output], "seconds": seconds}
-        assert loaded.stdin and loaded.stdout
-        loaded.stdin.write(json.dumps(run) + "\n")
-        loaded.stdin.flush()
-        code = int(loaded.stdout.readline())
-        free.append(loaded)
+        assert server.stdin and server.stdout
+        server.stdin.write(json.dumps(run) + "\n")
+        server.stdin.flush()
+        code = int(server.stdout.readline())
+        free.append(server)
         return subprocess.CompletedProcess(command, code, *(each.read_text() for each in output))
 
 
 def _load(cwd: Path, env: dict[str, str]) -> "subprocess.Popen[str]":
     place = tempfile.mkdtemp(prefix="ansible-")
-    Path(place, "first.yml").write_text(FIRST)
-    command = [sys.executable, "-c", PROGRAM, place, str(ROOT / "plugins"), KEPT.name]
+    Path(place, "first.yml").write_text(WARM_UP_PLAY)
+    command = [sys.executable, "-c", SERVER, place, str(ROOT / "plugins"), CACHE.name]
     return subprocess.Popen(command, cwd=cwd, env=env, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
 
 @atexit.register
-def end() -> None:
-    for loaded in [each for free in waiting.values() for each in free]:
-        loaded.communicate()
+def stop_servers() -> None:
+    for server in [each for free in idle_servers.values() for each in free]:
+        server.communicate()

@@ -1,6 +1,6 @@
-"""A Python that has loaded what its scripts import, for Ansible's modules or its own programs: loading takes most of their time.
+"""A Python interpreter with preloaded imports, which otherwise take most of the run time of Ansible's modules and commands.
 
-It is a program like any other. It hands what it is called with (script, directory, environment, files) to a process that forks for it.
+The executable is a small client. It sends its arguments, directory, environment and standard streams to a server, which forks to run them.
 """
 
 import atexit
@@ -17,7 +17,7 @@ from pathlib import Path
 
 from programs import write_program
 
-#: Waits for callers at a socket; the first argument is the directory of socket and packages.
+#: The fork server. Arguments: the directory with its socket and packages, then the modules to preload.
 SERVER = """
 import atexit, gc, importlib, os, runpy, signal, socket, sys, types
 place, *wanted = sys.argv[1:]
@@ -25,7 +25,7 @@ sys.path.insert(0, place + "/packages")
 for each in wanted:
     importlib.import_module(each)
 class Path(list):
-    "Where the parts of a package are: here, and in what a module brings, which comes first."
+    "A package's search path: the module's zip payload first, then the preloaded packages."
     def __init__(self, package):
         self.directory = package.replace(".", "/")
     def __iter__(self):
@@ -71,7 +71,7 @@ def run(caller):
     atexit._run_exitfuncs()
     sys.stdout.flush()
     sys.stderr.flush()
-    os._exit(code)  # to take everything apart first would take longer than most modules
+    os._exit(code)  # interpreter shutdown takes longer than most modules
 server = socket.socket(socket.AF_UNIX)
 server.bind(place + "/socket")
 server.listen(64)
@@ -86,8 +86,8 @@ while True:
         run(caller)
     caller.close()
 """
-#: The program itself.
-CALLER = """#!{python} -SE
+#: The executable that replaces `python`.
+CLIENT = """#!{python} -SE
 import os, sys, _socket
 if sys.argv[1:2] and sys.argv[1].startswith("-") and sys.argv[1] != "{own}":
     os.execv("{python}", ["{python}", *sys.argv[1:]])
@@ -98,13 +98,13 @@ server.sendmsg([b" "], [(_socket.SOL_SOCKET, _socket.SCM_RIGHTS, files)])
 variables = [name + b"=" + value for name, value in os.environb.items()]
 server.sendall(b"\\0".join([os.getcwdb(), b"%d" % len(sys.argv[1:]), *map(os.fsencode, sys.argv[1:]), *variables]))
 server.shutdown(_socket.SHUT_WR)
-server.recv(8)  # its number
+server.recv(8)  # the pid
 code = int(server.recv(16))
 sys.exit(code if code >= 0 else 128 - code)
 """
 
 
-#: What is loaded does not read the variable again.
+#: Passes the password file as an option, because a preloaded Ansible does not read the environment again.
 VAULT = """#!{python} -SE
 import os, sys
 password = os.environ.get("ANSIBLE_VAULT_PASSWORD_FILE")
@@ -116,14 +116,17 @@ MODULES = ("ansible.modules", "ansible.module_utils._internal._ansiballz._loader
 
 @functools.cache
 def python(*loaded: str, path: str = os.environ.get("PYTHONPATH", "")) -> str:
-    """Its path, for as long as these tests run. `loaded`: modules on `path`, in place of what Ansible's import."""
+    """Return the path of an interpreter that lives until the tests exit.
+
+    It preloads the modules `loaded` from `path`, or by default the imports of Ansible's modules.
+    """
     kept = tempfile.TemporaryDirectory(prefix="python-")
     place = Path(kept.name)
     if not loaded:
         _lay_out_as_packed(place / "packages")
     program = place / "python"
-    own = "-m" if loaded else ""  # of Ansible it has only what modules need: `-m ansible` is for the real one
-    write_program(program, CALLER.format(python=sys.executable, place=place, own=own))
+    own = "-m" if loaded else ""  # the default server has only part of Ansible, so `-m` goes to the real Python
+    write_program(program, CLIENT.format(python=sys.executable, place=place, own=own))
     command = [sys.executable, "-c", SERVER, str(place), *(loaded or MODULES)]
     server = subprocess.Popen(command, env={**os.environ, "PYTHONPATH": path}, stdout=subprocess.PIPE, text=True)
     assert server.stdout
@@ -139,7 +142,7 @@ def python(*loaded: str, path: str = os.environ.get("PYTHONPATH", "")) -> str:
 
 
 def _lay_out_as_packed(packages: Path) -> None:
-    """Ansible's package as its modules have it: without the controller's part."""
+    """Create the `ansible` package as modules see it on a host: without the controller code."""
     import ansible
 
     for package in (packages / "ansible", packages / "ansible/modules"):
@@ -149,7 +152,7 @@ def _lay_out_as_packed(packages: Path) -> None:
 
 
 class Started:
-    """A process of a loaded Python; says and does what `subprocess.Popen` would of a child."""
+    """A process forked from a preloaded interpreter, with the interface of `subprocess.Popen`."""
 
     def __init__(self, python: str, arguments: list[str], env: Mapping[str, str], output: int) -> None:
         self.args, self.returncode = [python, *arguments], None
@@ -191,7 +194,7 @@ class Started:
 
 
 def ansible_vault(place: Path) -> str:
-    """The path of an ansible-vault that is loaded; a script in `place`."""
+    """Write a preloaded ansible-vault to `place`, and return its path."""
     program = place / "ansible-vault"
     program.write_text(
         VAULT.format(python=sys.executable, loaded=python("ansible.cli.vault"), program=Path(sys.executable).with_name("ansible-vault"))

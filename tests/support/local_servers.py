@@ -10,7 +10,7 @@ from collections.abc import Callable
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
-NEW = ["-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2"]
+NEW_CERTIFICATE = ["-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2"]
 
 
 class Page(BaseHTTPRequestHandler):
@@ -42,13 +42,13 @@ def openssl(place: Path, *arguments: str) -> None:
 
 
 def certificate(place: Path, name: str) -> ssl.SSLContext:
-    """One as role pki makes it, in a directory of its own; and a client with it."""
+    """Issue a certificate like role pki's into `place`/`name`, and return a client context that presents it."""
     own = place / name
     own.mkdir()
     shutil.copy(place / "ca.pem", own / "ca.pem")
     names = f"subjectAltName=DNS:{name.partition('.')[2]},DNS:localhost,IP:127.0.0.1"
     signed = ["-CA", "ca.pem", "-CAkey", "ca.key", "-addext", names, "-addext", "basicConstraints=critical,CA:FALSE"]
-    openssl(place, "req", *NEW, *signed, "-subj", f"/CN={name}", "-keyout", f"{name}/tls.key", "-out", f"{name}/tls.crt")
+    openssl(place, "req", *NEW_CERTIFICATE, *signed, "-subj", f"/CN={name}", "-keyout", f"{name}/tls.key", "-out", f"{name}/tls.crt")
     client = ssl.create_default_context(cafile=str(place / "ca.pem"))
     client.load_cert_chain(own / "tls.crt", own / "tls.key")
     return client
@@ -60,10 +60,10 @@ def listens(port: int, address: str = "127.0.0.1") -> bool:
         return client.connect_ex((address, port)) == 0
 
 
-def until(look, *why: str | Path, seconds: float = 60):
-    """Return the first true result of `look`. On timeout, fail with `why`: a message, or log files to show."""
+def until(condition, *details: str | Path, seconds: float = 60):
+    """Poll `condition` and return its first true result. On timeout, fail with `details`: a message, or log files to show."""
     end = time.monotonic() + seconds
-    while not (found := look()):
-        assert time.monotonic() < end, "\n".join(each.read_text() if isinstance(each, Path) else each for each in why)
+    while not (found := condition()):
+        assert time.monotonic() < end, "\n".join(each.read_text() if isinstance(each, Path) else each for each in details)
         time.sleep(0.05)
     return found

@@ -17,7 +17,7 @@ ROOT = Path(__file__).resolve().parents[2]
 REQUIRED = os.environ.get("HOLDFAST_REQUIRE_PROGRAMS") == "1"
 #: Debian's packages that bin/test unpacks.
 UNPACKED = ROOT / ".venv/debian"
-#: By name, so that a typo or a lost script of our own still fails.
+#: An explicit list, so that a typo or a missing script of our own still fails the test.
 PROGRAMS = set(
     "apt-config curl dehydrated docker-registry gdnsd git haproxy ip logrotate named openssl pebble ps redis-check-aof redis-cli "
     "redis-server restic restic-rest-server ssh ssh-add ssh-agent ssh-keygen unshare".split()
@@ -34,7 +34,7 @@ INDIRECT: dict[str, tuple[str | Path, ...]] = {
 
 
 def require(*programs: str | Path) -> None:
-    """Each is a name on PATH, or a path."""
+    """Skip or fail the test unless all programs exist. Each is a name on PATH, or a path."""
     for program in programs:
         if not (program.exists() if isinstance(program, Path) else shutil.which(program)):
             unavailable(f"{Path(program).name} is not installed")

@@ -17,9 +17,9 @@ Monitor = load("monitoring", "monitoring_ask", "module_utils").Monitor
 PACKAGE = ROOT / ".venv/debian/prometheus-alertmanager"
 ROLE = ROOT / "roles/monitoring"
 LOCAL = {"ansible_connection": "local", "ansible_become": False, "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
-#: What every entry point of the role requires.
+#: Variables that every entry point of the role requires.
 REQUIRED = {"monitoring_monitors": [], "monitoring_hosts": [], "monitoring_domain": "localhost", "monitoring_password": "p" * 16}
-#: As Debian's unit: a reload is SIGHUP, and a daemon that dies of it stays down.
+#: Behaves like Debian's unit: reload sends SIGHUP, and a daemon that dies from it is not restarted.
 SYSTEMCTL = """#!/bin/sh
 cd {place}
 running() {{ [ -e pid ] && grep -qs '^State:.[^Z]' /proc/$(cat pid)/status; }}
@@ -63,14 +63,14 @@ def render(place: Path, path: str, **variables) -> None:
     (place / "ours").mkdir()
     (place / "ours/templates").symlink_to(ROLE / "templates")
     (place / "ours/play.yml").write_text(yaml.safe_dump([{"hosts": "all", "gather_facts": False, "tasks": tasks}]))
-    # JSON is YAML, and so a text that starts with `!unsafe ` can be given that tag.
+    # JSON is valid YAML, so a `!unsafe ` prefix in a string can be turned into the YAML tag.
     hosts = json.dumps({"all": {"hosts": {"monitor": LOCAL | REQUIRED | variables}}}, ensure_ascii=False)
     (place / "hosts.yml").write_text(hosts.replace('"!unsafe ', '!unsafe "'))
     succeeded(playbook(place / "ours/play.yml", "-i", place / "hosts.yml", PATH=path))
 
 
 class Alertmanager:
-    """Runs with `place`/alertmanager.yml once it is restarted."""
+    """An Alertmanager configured by `place`/alertmanager.yml. Start it with `systemctl("restart")`."""
 
     def __init__(self, place: Path, *options: str) -> None:
         self.place, address = place, f"127.0.0.1:{free_port()}"

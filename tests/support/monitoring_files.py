@@ -26,15 +26,15 @@ TEMPLATES = (
 )
 
 
-def program(package: str, name: str, *arguments: str | Path) -> subprocess.CompletedProcess[str]:
+def run_tool(package: str, name: str, *arguments: str | Path) -> subprocess.CompletedProcess[str]:
     return subprocess.run([DEBIAN / package / "usr/bin" / name, *arguments], capture_output=True, text=True)
 
 
-def written(place: Path, **more: Any) -> Path:
-    """The role's files of the lab's first monitor, with what playbooks/group_vars makes of its inventory."""
+def render_config(place: Path, **more: Any) -> Path:
+    """Render the role's templates for the lab's first monitor, using the lab inventory and playbooks/group_vars."""
     given = {
         "monitoring_wanted": True,
-        "witness_wanted": False,  # a lab that is up may have one
+        "witness_wanted": False,  # a running lab may have enabled it
         "monitoring_password": "people's",
         "monitoring_receivers": RECEIVERS,
         "monitoring_heartbeat_url": "http://127.0.0.1:1/beat",

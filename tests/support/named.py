@@ -1,4 +1,4 @@
-"""A primary name server that others run, a real BIND on loopback, and what anybody sees of it."""
+"""A real BIND on loopback, as the external primary name server for RFC 2136 updates."""
 
 import base64
 import subprocess
@@ -40,7 +40,7 @@ www A 192.0.2.80
 
 
 class Named:
-    """A primary name server that others run; nothing of ours is in it."""
+    """A primary name server whose zone starts without Holdfast's records."""
 
     def __init__(self, place: Path) -> None:
         self.place = place
@@ -54,7 +54,7 @@ class Named:
         with (self.place / "log").open("w") as log:
             self.process = subprocess.Popen([program, "-g", "-n", "1", "-c", str(self.place / "named.conf")], stderr=log)
         for _ in range(100):
-            if self.asks("www.example", "A", tries=1):
+            if self.lookup("www.example", "A", tries=1):
                 return
             time.sleep(0.1)
         raise AssertionError((self.place / "log").read_text())
@@ -72,8 +72,8 @@ class Named:
             self.process.wait()
             self.process = None
 
-    def asks(self, name: str, kind: str, tries: int = 30) -> list[str]:
-        """As anybody asks: unsigned, over UDP, and again where no answer comes."""
+    def lookup(self, name: str, kind: str, tries: int = 30) -> list[str]:
+        """Query like an ordinary client: unsigned, over UDP, with retries."""
         for _ in range(tries):
             try:
                 answer = dns.query.udp(dns.message.make_query(name, kind), "127.0.0.1", port=self.port, timeout=1)
@@ -82,11 +82,11 @@ class Named:
             return sorted(record.to_text().strip('"') for found in answer.answer for record in found)
         return []
 
-    def shows(self) -> dict[str, list[str]]:
+    def records(self) -> dict[str, list[str]]:
         names = {"cp": [], "ap": []}
-        for face in names:
-            names[face] = self.asks(f"{face}.kv.example", "A") + self.asks(f"{face}.kv.example", "AAAA")
-        return names | {"epoch": self.asks("epoch.kv.example", "TXT")}
+        for mode in names:
+            names[mode] = self.lookup(f"{mode}.kv.example", "A") + self.lookup(f"{mode}.kv.example", "AAAA")
+        return names | {"epoch": self.lookup("epoch.kv.example", "TXT")}
 
     def given(self, region="east", epoch=1, moves=True, **other):
         given = {"server": "127.0.0.1", "port": self.port, "zone": "example", "domain": "kv.example", "key_name": "mover"}

@@ -1,6 +1,6 @@
-"""A host of its own for tasks of roles: this machine's programs with another network, another /etc and /run.
+"""A sandbox host for role tasks: this machine's programs, with a private network, /etc and /run.
 
-Nothing of this machine is changed. What Debian would start when it is installed lies below `.venv/debian` (bin/test unpacks it).
+The real machine is not changed. Daemons that apt would start on installation come from `.venv/debian`, where bin/test unpacks them.
 """
 
 import json
@@ -14,7 +14,7 @@ import yaml
 from missing_programs import UNPACKED, require, unavailable
 from runs import ROOT
 
-#: What Ansible connects to: the same programs, inside.
+#: Ansible runs inside the sandbox, so it connects locally.
 HOST = {"ansible_connection": "local", "ansible_python_interpreter": "{{ ansible_playbook_python }}", "ansible_become": False}
 
 
@@ -22,7 +22,7 @@ PATH = ":".join([*map(str, UNPACKED.glob("*/usr/*bin")), "/usr/local/sbin", os.e
 
 
 class OwnHost:
-    """``etc`` is its /etc, which begins as a copy of this machine's."""
+    """The sandbox. ``etc`` is mounted as its /etc, and starts as a copy of the real one."""
 
     def __init__(self, place: Path) -> None:
         require("unshare", "ip", "ssh-keygen", UNPACKED / "openssh-server")
@@ -30,19 +30,19 @@ class OwnHost:
         place.mkdir(exist_ok=True)
         subprocess.run(["cp", "--recursive", "--no-dereference", "--preserve=mode", "/etc", self.etc], stderr=subprocess.DEVNULL)
         self.inside = ["unshare", "--net", "--mount", *([] if os.geteuid() == 0 else ["--map-root-user"])]
-        made = "mount --make-rprivate / && mount --bind $0 /etc && mount -t tmpfs tmpfs /run && mount -t sysfs sysfs /sys"
-        made += " && ip link set lo up && echo made && exec sleep infinity"
-        self.holder = subprocess.Popen([*self.inside, "sh", "-c", made, self.etc], stdout=subprocess.PIPE, text=True)
+        setup = "mount --make-rprivate / && mount --bind $0 /etc && mount -t tmpfs tmpfs /run && mount -t sysfs sysfs /sys"
+        setup += " && ip link set lo up && echo made && exec sleep infinity"
+        self.holder = subprocess.Popen([*self.inside, "sh", "-c", setup, self.etc], stdout=subprocess.PIPE, text=True)
         if not self.holder.stdout or self.holder.stdout.readline() != "made\n":
             unavailable("unshare cannot create namespaces for this user")
-        self._have_what_the_ssh_server_wants()
+        self._prepare_sshd()
 
     def close(self) -> None:
         self.holder.kill()
         self.holder.wait()
 
-    def _have_what_the_ssh_server_wants(self) -> None:
-        """As its package makes it; and somebody who may log in."""
+    def _prepare_sshd(self) -> None:
+        """Create the user, host key and directories that sshd's package would, and a login user."""
         users = [line for line in (self.etc / "passwd").read_text().splitlines() if not line.startswith(("sshd:", "backup:"))]
         users += ["sshd:x:65533:65534::/run/sshd:/usr/sbin/nologin", "backup:x:34:34:backup:/run:/bin/sh", ""]
         (self.etc / "passwd").write_text("\n".join(users))
@@ -56,22 +56,22 @@ class OwnHost:
             assert self.run("mount", "--bind", helpers, "/usr/lib/openssh").returncode == 0
 
     def start(self, *command: str | Path, **options: Any) -> subprocess.Popen[str]:
-        """A command on the host."""
+        """Start a command in the sandbox."""
         user = [] if os.geteuid() == 0 else ["--user", "--preserve-credentials"]
         enter = ["nsenter", f"--target={self.holder.pid}", "--net", "--mount", *user, f"--wd={self.place}"]
         pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True, "env": os.environ | {"PATH": PATH}}
         return subprocess.Popen([*enter, *command], **pipes | options)
 
     def run(self, *command: str | Path, **options: Any) -> subprocess.CompletedProcess[str]:
-        """The same, until it has ended; ``input`` is what it reads."""
+        """Run a command in the sandbox and wait for it. ``input`` goes to its stdin."""
         given = options.pop("input", None)
         process = self.start(*command, **({"stdin": subprocess.PIPE} if given else {}) | options)
-        said, problems = process.communicate(given)
-        return subprocess.CompletedProcess(process.args, process.returncode, said, problems)
+        stdout, stderr = process.communicate(given)
+        return subprocess.CompletedProcess(process.args, process.returncode, stdout, stderr)
 
     def serve_ssh(self, *arguments: str | Path, known: Path) -> subprocess.Popen[str]:
-        """Debian's SSH server on port 2222, once it answers; it lets the user `backup` in with the key ``known``."""
-        assert self.run("cp", known, "/run/known").returncode == 0  # where that user may read it
+        """Start sshd on port 2222 and wait until it listens. The user `backup` can log in with the public key in ``known``."""
+        assert self.run("cp", known, "/run/known").returncode == 0  # readable by that user
         options = ["-oPort=2222", "-oPidFile=none", "-oStrictModes=no", "-oAuthorizedKeysFile=/run/known"]
         server = self.start(str(shutil.which("sshd", path=PATH)), "-D", "-e", *arguments, *options)
         while self.run("sh", "-c", "ss -Hltn sport = :2222 | grep -q .").returncode != 0:
@@ -79,7 +79,7 @@ class OwnHost:
         return server
 
     def play(self, role: str, entry: str, *arguments: str, roles: Path = ROOT / "roles", **given: Any) -> subprocess.CompletedProcess[str]:
-        """One task file of a role. Its handlers are not run: there is no systemd here."""
+        """Run one task file of a role. Handlers are skipped, because the sandbox has no systemd."""
         tasks = [
             {"ansible.builtin.import_role": {"name": role, "tasks_from": entry, "rolespec_validate": False}},
             {"ansible.builtin.meta": "end_play"},

@@ -23,7 +23,7 @@ def run_play(place: Path, play: dict[str, Any] | str, *arguments: str | Path, ho
 
 
 def run(place, play, hosts, *arguments):
-    """(exit code, what was said) of ``play`` with the project's roles, or those of ``place``."""
+    """Run ``play`` with the project's roles or those in ``place``. Returns (exit code, output)."""
     (place / "hosts.json").write_text(json.dumps({"all": {"vars": LOCAL, "children": {play["hosts"]: {"hosts": hosts}}}}))
     (place / "play.yml").write_text(json.dumps([play | {"become": False, "gather_facts": False}]))
     done = playbook("-i", place / "hosts.json", place / "play.yml", *arguments)
@@ -35,4 +35,4 @@ def play(place: Path, what: dict[str, Any], inventory: Path, **given: Any) -> No
     (place / "play.yml").write_text(yaml.safe_dump([what]))
     done = playbook(place / "play.yml", "-i", inventory, "-e", json.dumps(HERE | given))
     assert done.returncode == 0, done.stdout + done.stderr
-    assert "group definition" not in done.stdout + done.stderr, "it takes what lies beside an inventory for a part of it"
+    assert "group definition" not in done.stdout + done.stderr, "Ansible parsed an unrelated file as part of the inventory"

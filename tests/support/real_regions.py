@@ -27,7 +27,7 @@ def regions(tmp_path):
 
 @pytest.fixture
 def ssh():
-    """A port at which every host answers as SSH does."""
+    """A port that sends an SSH banner, so that hosts appear reachable."""
     with socket.create_server(("127.0.0.1", 0)) as server:
 
         def greet():

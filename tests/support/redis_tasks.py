@@ -1,4 +1,4 @@
-"""Tasks of role redis_node on real Redis nodes of this machine: what is meant for a node's container is run beside the node."""
+"""Run tasks of role redis_node against real local Redis processes, with a fake `docker exec`."""
 
 import contextlib
 import os
@@ -16,7 +16,7 @@ from local_servers import free_port
 from plays import run_play
 from programs import write_program
 
-#: Notes whose turn it is. redis-cli without an address is the node's own.
+#: Logs the container's name, then runs the command locally with a redis-cli that connects to that node.
 DOCKER = """#!/bin/sh
 echo "$2" >> {place}/asked
 PATH={place}/$2:$PATH
@@ -26,7 +26,7 @@ exec "$@"
 
 
 def node(place: Path, *options: str) -> tuple[subprocess.Popen[bytes], redis.Redis]:
-    """A Redis that runs alone or follows; what it holds lies in `place`."""
+    """Start Redis with its data in `place`. Returns the process and a client."""
     port = free_port()
     place.mkdir(exist_ok=True)
     server = shutil.which("redis-server") or str(ROOT / ".venv/bin/redis-server")
@@ -50,7 +50,7 @@ def node(place: Path, *options: str) -> tuple[subprocess.Popen[bytes], redis.Red
         try:
             client.ping()
             return process, client
-        except redis.ConnectionError:  # BusyLoadingError is one too
+        except redis.ConnectionError:  # includes BusyLoadingError
             time.sleep(0.05)
     process.kill()
     raise AssertionError(f"no Redis at {port}")
@@ -72,7 +72,7 @@ def port_of(client: redis.Redis) -> int:
 
 
 def task(file: str, name: str) -> dict[str, Any]:
-    """That of the role whose name begins so."""
+    """Return the role's task whose name starts with `name`."""
     found = yaml.safe_load((ROOT / f"roles/redis_node/tasks/{file}.yml").read_text())
     [one] = [each for each in found if each["name"].startswith(name)]
     return dict(one)
@@ -81,18 +81,18 @@ def task(file: str, name: str) -> dict[str, Any]:
 def run(
     place: Path, tasks: list[dict[str, Any]], hosts: dict[str, dict[str, int]], engine: str = "", **given: Any
 ) -> subprocess.CompletedProcess[str]:
-    """Run them on hosts with nodes of the given ports; `given` are variables, `engine` what `docker` does before all else."""
+    """Run `tasks` on {host: {node: port}} with the variables `given`. The fake `docker` first runs the shell code `engine`."""
     variables = yaml.safe_load((ROOT / "roles/redis_node/vars/main.yml").read_text()) | given
     if not (place / "files").exists():
         (place / "files").symlink_to(ROOT / "roles/redis_node/files")
-    listed: dict[str, Any] = {}
+    inventory: dict[str, Any] = {}
     for host, ports in hosts.items():
-        held = [{"name": each, "address": "127.0.0.1", "port": port} for each, port in ports.items()]
-        listed[host] = {"redis_node_nodes": held, "redis_node_without": []}
+        nodes = [{"name": each, "address": "127.0.0.1", "port": port} for each, port in ports.items()]
+        inventory[host] = {"redis_node_nodes": nodes, "redis_node_without": []}
         for each, port in ports.items():
             (place / each).mkdir(exist_ok=True)
             write_program(place / each / "redis-cli", f'#!/bin/sh\nexec {shutil.which("redis-cli")} -p {port} "$@"\n')
     write_program(place / "docker", DOCKER.format(place=place).replace("\n", f"\n{engine}", 1))
     return run_play(
-        place, {"any_errors_fatal": True, "vars": variables, "tasks": tasks}, hosts=listed, PATH=f"{place}:{os.environ['PATH']}"
+        place, {"any_errors_fatal": True, "vars": variables, "tasks": tasks}, hosts=inventory, PATH=f"{place}:{os.environ['PATH']}"
     )

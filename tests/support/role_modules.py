@@ -1,4 +1,4 @@
-"""A role's module or filter as a program of the tests; it finds what it shares in module_utils, as when Ansible has loaded the role."""
+"""Import a role's module or filter plugin, with the role's module_utils on the import path as under Ansible."""
 
 import importlib.machinery
 import importlib.util

@@ -6,13 +6,13 @@ from typing import Any
 
 import yaml
 
-#: Keys of a task whose text is an expression without braces, and those whose text is for people.
+#: Task keys that hold a bare Jinja expression, and keys that hold a message.
 CONDITIONS = {"when", "that", "until", "failed_when", "changed_when"}
 MESSAGES = {"fail_msg", "success_msg", "msg"}
 
 
 class Loader(yaml.CSafeLoader):
-    """PyYAML's safe loader; `!vault` and other tags become what they hold."""
+    """PyYAML's safe loader, extended to read `!vault` and other tagged scalars as plain strings."""
 
 
 Loader.add_multi_constructor(
@@ -29,7 +29,7 @@ def roles(root: Path) -> list[Path]:
 
 
 def tasks(listed: Any) -> Iterator[dict[str, Any]]:
-    """All tasks of a task file or of a play's list, those inside blocks as well; the blocks themselves too."""
+    """Yield every task and block in a task list, recursively."""
     for task in listed or []:
         yield task
         for part in ("block", "rescue", "always"):
@@ -48,25 +48,25 @@ def specs(role: Path) -> dict[str, dict[str, Any]]:
     return {name: option for point in points.values() for name, option in point.get("options", {}).items()}
 
 
-def written(held: Any, key: str = "") -> Iterator[tuple[str, str]]:
-    """Every text of a YAML file with the key that it belongs to."""
-    if isinstance(held, dict):
-        for name, value in held.items():
-            yield from written(value, str(name))
-    elif isinstance(held, list):
-        for value in held:
-            yield from written(value, key)
-    elif isinstance(held, str):
-        yield key, held
+def strings(document: Any, key: str = "") -> Iterator[tuple[str, str]]:
+    """Yield (key, string) for every string in a parsed YAML document."""
+    if isinstance(document, dict):
+        for name, value in document.items():
+            yield from strings(value, str(name))
+    elif isinstance(document, list):
+        for value in document:
+            yield from strings(value, key)
+    elif isinstance(document, str):
+        yield key, document
 
 
 def templates(root: Path) -> Iterator[tuple[str, str]]:
-    """All Jinja of roles, playbooks and runbooks, but messages: (file, text)."""
+    """Yield (file, text) for all Jinja in roles, playbooks and runbooks, except messages."""
     for path in sorted(path for place in ("roles", "playbooks", "runbooks") for path in (root / place).rglob("*")):
         name = str(path.relative_to(root))
         if path.suffix == ".j2":
             yield name, path.read_text()
         elif path.suffix == ".yml" and not {"files", "meta"} & set(path.parts):
-            for key, text in written(load(path)):
+            for key, text in strings(load(path)):
                 if key not in MESSAGES:
                     yield name, f"{{{{ {text} }}}}" if key in CONDITIONS and "{{" not in text else text

@@ -1,7 +1,7 @@
-"""The shipped runbooks on a stage: ansible-playbook itself, with roles that only write down on which host they were called.
+"""The stage: a harness that runs the real runbooks under ansible-playbook, with stub roles that only log their calls.
 
-Hosts are names: a role that is called on one fails there, or finds that it does not answer, as the test wants it. Role `evidence` is the
-real one, but for what it does on hosts. So it takes seconds to see which phases are reached.
+A test can make any call fail or any host unreachable, and see within seconds which phases run. Role `evidence` is real, except for its
+changes to hosts.
 """
 
 import concurrent.futures
@@ -16,11 +16,11 @@ import yaml
 from loaded_ansible import ROOT, playbook
 from role_sources import tasks
 
-AT_ONCE = 2
+CONCURRENT_RUNS = 2
 IMPORT = "ansible.builtin.import_playbook"
 HOSTS = {"a1": "east", "b1": "east", "d1": "west", "o1": ""}
-#: What each runbook is given; `confirm` is what is typed.
-GIVEN: dict[str, dict[str, Any]] = {
+#: Valid arguments for each runbook. `confirm` answers the confirmation prompt.
+RUNBOOK_ARGUMENTS: dict[str, dict[str, Any]] = {
     "change_zones": {"confirm": "east"},
     "deploy": {},
     "dr_failover": {"to": "west", "confirm": "west", "accept_unfenced": "east"},
@@ -40,11 +40,11 @@ GIVEN: dict[str, dict[str, Any]] = {
     "update_hosts": {"confirm": "update"},
     "rotate_certificates": {"renew": "leaves", "confirm": "leaves"},
     "rotate_secrets": {"stage": "use", "confirm": "use"},
-    "zone_drill": {"drill_zone": "b", "confirm": "b", "drills_allowed": True, "evidence_drill": False},  # nothing measures here
+    "zone_drill": {"drill_zone": "b", "confirm": "b", "drills_allowed": True, "evidence_drill": False},  # no probe runs here
 }
 VERSION: dict[str, Any] = {"version": "3f2a91c2-5b1e0c", "images": {"app": "image"}, "settings": {"all": {"app_log_level": "INFO"}}}
-#: What the real roles would find out.
-FOUND: dict[str, Any] = {
+#: Facts that the real roles would set.
+ROLE_FACTS: dict[str, Any] = {
     "__region_plan": {"epoch": 4, "loss": [], "behind": []},
     "__data_format_host": {"format": 1},
     "__drill_beside": {"stdout_lines": ["{}"]},
@@ -96,7 +96,7 @@ FOUND: dict[str, Any] = {
     },
     "__upkeep_steps": ["make b1 of the empty host"],
 }
-#: What a role does on the stage.
+#: The action behind every stub role: logs the call, and injects failures.
 CALL = """
 from pathlib import Path
 from ansible.errors import AnsibleConnectionFailure
@@ -111,7 +111,7 @@ class ActionModule(ActionBase):
             called.write(call + "\\n")
         return {"failed": task_vars["broken"] == call, "msg": "as the test wants it"}
 """
-#: The module of that name, which keeps locks on hosts.
+#: A stub for the module runbook_lock.
 LOCK = """
 from ansible.plugins.action import ActionBase
 class ActionModule(ActionBase):
@@ -123,15 +123,15 @@ class ActionModule(ActionBase):
         call = self._shared_loader_obj.action_loader.get("call", task, *given)
         return call.run(tmp, task_vars) | {"taken": True, "taken_over": {}, "lock": {}}
 """
-#: The module deployed_checkout, on hosts that nobody has deployed to.
+#: A stub for the module deployed_checkout, which reports no earlier deployment.
 NO_CHECKOUT = """
 from ansible.plugins.action import ActionBase
 class ActionModule(ActionBase):
     def run(self, tmp=None, task_vars=None):
         return {"record": {}}
 """
-#: Ansible's own strategy, but that tasks run in its process: a process for each would take most of the time.
-HERE = f"""
+#: The linear strategy, but running tasks in-process: forking for each task would dominate the run time.
+IN_PROCESS_STRATEGY = f"""
 import sys
 from ansible.executor.process.worker import WorkerProcess
 from ansible.plugins import strategy
@@ -164,20 +164,20 @@ def phase_of(play: dict[str, Any]) -> str:
     return str(play["name"]).partition(":")[0]
 
 
-def beginnings(runbook: str) -> list[int]:
+def play_lines(runbook: str) -> list[int]:
     """The line on which each play begins."""
     lines = enumerate((ROOT / f"runbooks/{runbook}.yml").read_text().splitlines(), 1)
     return [number for number, line in lines if line.startswith("- ")]
 
 
 class Run:
-    """How one ended: its exit code, what it said, what was called on which host, and what its record holds."""
+    """The result of a run: exit code, output, role calls and run records."""
 
-    def __init__(self, runbook: str, code: int, said: str, place: Path) -> None:
-        self.code, self.runbook, self.said = code, runbook, " ".join(said.split())
+    def __init__(self, runbook: str, code: int, output: str, place: Path) -> None:
+        self.code, self.runbook, self.output = code, runbook, " ".join(output.split())
         called = (place / "called").read_text().splitlines() if (place / "called").exists() else []
         #: The line of the file on which each play begins.
-        self.begin = begin = beginnings(runbook)
+        self.begin = begin = play_lines(runbook)
         #: (play's number in the file, entry point, host), in the order of the calls.
         self.called = [
             (begin.index(int(line)), entry, host) for line, entry, host in (each.split("|") for each in called) if int(line) in begin
@@ -186,11 +186,11 @@ class Run:
         self.records = [json.loads(path.read_text()) | {"run": path.parent.name} for path in place.glob("evidence/*/record.json")]
 
     def hosts(self, play: int) -> list[str]:
-        """On which hosts a play did something, in the order of its first step."""
+        """The hosts on which a play called a role, ordered by their first call."""
         return list(dict.fromkeys(host for number, _, host in self.called if number == play))
 
-    def first_of(self, play: int) -> tuple[str, str]:
-        """The call with which a play began, on the last host on which it did, to be given as `broken`; and that host."""
+    def first_call(self, play: int) -> tuple[str, str]:
+        """Return a `broken` value that fails the play's first call on its last host, and that host."""
         first = next(entry for number, entry, _ in self.called if number == play)
         host = [host for number, entry, host in self.called if (number, entry) == (play, first)][-1]
         return f"{self.begin[play]}|{first}|{host}", host
@@ -200,7 +200,7 @@ class Stage:
     def __init__(self, place: Path, **environment: str) -> None:
         self.place, self.numbers = place, itertools.count()
         (place / "bin").mkdir(parents=True)
-        for program in ("ansible", "ansible-playbook"):  # what the plugin starts by itself, beside the one that runs
+        for program in ("ansible", "ansible-playbook"):  # the callback plugin finds these next to argv[0]
             (place / "bin" / program).write_text(f'#!/bin/sh\nexec "{ROOT}/.venv/bin/{program}" "$@"\n')
         (place / "bin/ansible").write_text(
             '#!/bin/sh\necho "$@" >> "$STAGE/freed"; for host in $(echo "$1" | tr , " "); do echo "$host | CHANGED"; done\n'
@@ -208,7 +208,7 @@ class Stage:
         for program in (place / "bin").iterdir():
             program.chmod(0o755)
         actions = {"actions/call.py": CALL, "actions/runbook_lock.py": LOCK, "actions/deployed_checkout.py": NO_CHECKOUT}
-        for name, text in (actions | {"strategies/here.py": HERE}).items():
+        for name, text in (actions | {"strategies/here.py": IN_PROCESS_STRATEGY}).items():
             (place / name).parent.mkdir(exist_ok=True)
             (place / name).write_text(text)
         self._roles()
@@ -225,7 +225,7 @@ class Stage:
         shutil.copytree(ROOT / "roles/evidence", roles / "evidence")
         opened = roles / "evidence/tasks/open.yml"
         opened.write_text(yaml.safe_dump([task for task in yaml.safe_load(opened.read_text()) if "ansible.builtin.file" not in task]))
-        (roles / "evidence/meta/argument_specs.yml").unlink()  # a task more for each call, on each host
+        (roles / "evidence/meta/argument_specs.yml").unlink()  # validation would add a task per call and host
         shutil.copytree(ROOT / "roles/region/library", roles / "region/library")
         for name in ("tasks/reach.yml", "tasks/answers.yml", "vars/main.yml"):
             (roles / "region" / name).parent.mkdir(exist_ok=True)
@@ -235,7 +235,7 @@ class Stage:
         used |= {"region/reopen", "firewall/rejoin", "restore/remove", "dns_failover/observe", "dns_failover/observe_there"}
         for role, entry in (one.split("/") for one in sorted(used)):
             if role != "evidence" and (role, entry) not in (("region", "reach"), ("dns_failover", "reach")):
-                self._role(role, entry, *([REMEMBER] if entry == "remember" else []))
+                self._role(role, entry, *([REGISTER_UNDO] if entry == "remember" else []))
         shutil.copy(ROOT / "roles/dns_failover/tasks/reach.yml", roles / "dns_failover/tasks")
         for folder in ("vars", "library", "defaults"):
             shutil.copytree(ROOT / "roles/dns_failover" / folder, roles / "dns_failover" / folder)
@@ -247,12 +247,12 @@ class Stage:
         path.write_text(json.dumps([stand_in, *({"name": "Go on", **task} for task in more)]))
 
     def _file(self, runbook: str) -> Path:
-        """The runbook; or a copy of it, beside stand-ins for the playbooks that it imports.
+        """Return the runbook's path. If it imports playbooks, return a copy that imports stubs.
 
-        Each of them is one play that begins on the line of its import, so that calls are counted there.
+        Calls are attributed to plays by line number, so each stub's play starts on the same line as its import.
         """
         file, place = ROOT / f"runbooks/{runbook}.yml", self.place / "copies" / runbook
-        imports = [(play[IMPORT], begin) for play, begin in zip(plays(runbook), beginnings(runbook), strict=True) if IMPORT in play]
+        imports = [(play[IMPORT], begin) for play, begin in zip(plays(runbook), play_lines(runbook), strict=True) if IMPORT in play]
         if not imports:
             return file
         if not place.exists():
@@ -279,7 +279,7 @@ class Stage:
             return known | {"ansible_host": "127.0.0.1", "ansible_port": 1}
 
         regions = {f"region_{region}": {"hosts": {n: host(n) for n, r in HOSTS.items() if r == region}} for region in ("east", "west")}
-        variables = FOUND | {
+        variables = ROLE_FACTS | {
             "stage_directory": str(place),
             "dead": dead,
             "broken": "",
@@ -306,10 +306,10 @@ class Stage:
         return place / "hosts.yml"
 
     def run(self, runbook: str, *options: str, dead: tuple[str, ...] = (), without: tuple[str, ...] = (), **more: Any) -> Run:
-        """`without`: arguments that are left out. `broken`: the call that fails."""
+        """Run a runbook. `dead` lists unreachable hosts, `without` lists arguments to omit, and `broken` names a call that fails."""
         place = self.place / str(next(self.numbers))
         (place / "evidence").mkdir(parents=True)
-        given = {"reason": "a run on a stage", **GIVEN[runbook], **more}
+        given = {"reason": "a run on a stage", **RUNBOOK_ARGUMENTS[runbook], **more}
         for argument in without:
             given.pop(argument, None)
         arguments = [self._file(runbook), "-i", self._inventory(place, dead), "-e", json.dumps(given), *options]
@@ -317,16 +317,16 @@ class Stage:
         return Run(runbook, done.returncode, done.stdout + done.stderr, place)
 
     def runs(self, runbook: str, each: list[dict[str, Any]]) -> list[Run]:
-        """One for each of these arguments, two at a time."""
+        """Run the runbook once per set of arguments, two runs at a time."""
         self._file(runbook)  # once, before the threads would race to copy it
-        with concurrent.futures.ThreadPoolExecutor(AT_ONCE) as pool:
+        with concurrent.futures.ThreadPoolExecutor(CONCURRENT_RUNS) as pool:
             return list(pool.map(lambda more: self.run(runbook, **more), each))
 
     @functools.cache  # noqa: B019 - a stage lives as long as the tests that use it
-    def whole(self, runbook: str) -> Run:
-        """The run in which nothing fails."""
+    def clean_run(self, runbook: str) -> Run:
+        """A complete run without injected failures."""
         return self.run(runbook)
 
 
-#: What role `region` has the run keep before it closes a zone that is open.
-REMEMBER = {"ansible.builtin.set_stats": {"data": {"holdfast_evidence": {"undo": [{"role": "region", "tasks_from": "reopen"}]}}}}
+#: The rollback step that role `region` registers before it closes an open zone.
+REGISTER_UNDO = {"ansible.builtin.set_stats": {"data": {"holdfast_evidence": {"undo": [{"role": "region", "tasks_from": "reopen"}]}}}}

@@ -1,4 +1,4 @@
-"""A small runbook and what runs it: for the tests of role evidence and its callback plugin."""
+"""A minimal runbook and its harness, for testing role evidence and its callback plugin."""
 
 import contextlib
 import json
@@ -87,7 +87,7 @@ RUNBOOK = """
 
 
 class Runs:
-    """A place with an inventory, a runbook and the evidence of its runs."""
+    """A directory with an inventory, the runbook and its run records."""
 
     def __init__(self, place: Path) -> None:
         self.place = place
@@ -110,26 +110,26 @@ class Runs:
         return subprocess.Popen(self.command(*arguments, **options), cwd=ROOT, env=self.environment(user), text=True, **pipes)
 
     def at_a_terminal(self, typed: str) -> tuple[int, str]:
-        """Runs it as somebody who types when asked."""
+        """Run the runbook on a pseudo-terminal, and answer the confirmation prompt with `typed`."""
         process, terminal = pty.fork()
         if process == 0:
             os.chdir(ROOT)
             command = self.command(confirm="")
             os.execve(command[0], command, self.environment())
-        said, pauses = b"", [0.5, *[10.0] * 12]
-        with contextlib.suppress(OSError):  # the terminal is gone when the process is
+        output, pauses = b"", [0.5, *[10.0] * 12]
+        with contextlib.suppress(OSError):  # reading fails once the process has exited
             while True:
-                asked = b"Type east" in said
-                if select.select([terminal], [], [], pauses[0] if asked else 120)[0]:
+                prompted = b"Type east" in output
+                if select.select([terminal], [], [], pauses[0] if prompted else 120)[0]:
                     if not (more := os.read(terminal, 4096)):
                         break
-                    said += more
-                elif asked and len(pauses) > 1:  # again when nothing happens: what is typed before Ansible listens is lost
+                    output += more
+                elif prompted and len(pauses) > 1:  # retry: Ansible discards input that arrives before it starts reading
                     os.write(terminal, typed.encode() + b"\r")
                     del pauses[0]
                 else:
                     os.kill(process, signal.SIGKILL)
-        return os.waitstatus_to_exitcode(os.waitpid(process, 0)[1]), said.decode()
+        return os.waitstatus_to_exitcode(os.waitpid(process, 0)[1]), output.decode()
 
     def run(self, *arguments: str, **options: str) -> tuple[int, str]:
         user = options.pop("user", "anna")
@@ -144,7 +144,7 @@ class Runs:
         return json.loads(path.read_text()) if path.exists() else {}
 
     def hold(self, age: float, **lock: object) -> None:
-        """A lock that somebody left behind."""
+        """Create a leftover lock whose last heartbeat was `age` seconds ago."""
         path = self.place / "locks/one/runbook.lock"
         path.parent.mkdir(exist_ok=True)
         held = {"holder": OPERATOR, "runbook": "move", "run": "earlier", "pid": 2**22 + 1, "since": "then", "heartbeat": time.time() - age}

@@ -1,4 +1,4 @@
-"""Hosts for `holdfast-deploy site`: one SSH server of this machine under three addresses, in a network of its own."""
+"""Hosts for `holdfast-deploy site`: one local sshd with three addresses, in a private network namespace."""
 
 import os
 import pty
@@ -13,7 +13,7 @@ from programs import write_program
 from runs import ROOT
 
 ZONES = ["a1,192.0.2.11,east,a", "b1,192.0.2.12,east,b", "c1,192.0.2.13,east,c"]
-#: It wants a password and runs commands, though as the same user: what Ansible asks of it, and what -n and -S mean.
+#: A fake sudo that requires a password but does not switch users. Supports -n, -S and the options that Ansible passes.
 SUDO = """#!/bin/sh
 case $1 in
     -n) exit 1 ;;
@@ -27,7 +27,7 @@ printf %s "$prompt" > /dev/tty; read -r given < /dev/tty
 
 
 class Servers:
-    """Three servers, and the user of an inventory who has never spoken to them."""
+    """Three servers and an inventory, for an operator who has never connected to them."""
 
     def __init__(self, place: Path, user: str = "root", **answers: str) -> None:
         self.host, self.home, key = OwnHost(place / "own"), place / "home", place / "key"
@@ -52,7 +52,7 @@ class Servers:
         self.host.close()
 
     def system(self, name: str, version: int) -> None:
-        """What the servers say that they run."""
+        """Set the operating system that the servers report."""
         (self.host.etc / "os-release").unlink(missing_ok=True)
         (self.host.etc / "os-release").write_text(f"ID={name}\nNAME={name.title()}\nVERSION_ID={version}\nVERSION={version}\n")
         (self.host.etc / "debian_version").write_text(f"{version}.1\n")
@@ -63,7 +63,7 @@ class Servers:
         (self.inventory / "hosts.yml").write_text(text.replace(old, new))
 
     def site(self, *arguments: str, typed: dict[str, str] | None = None) -> tuple[int, str]:
-        """Exit code and output of the command; ``typed`` is what somebody answers at a terminal when they read such words."""
+        """Run `site` and return (exit code, output). With ``typed``, {prompt: answer}, it runs on a pseudo-terminal."""
         env = {name: value for name, value in os.environ.items() if not name.startswith("ANSIBLE_")} | {"HOME": str(self.home)}
         command = [ROOT / "bin/holdfast-deploy", "site", "-i", "mine", *arguments]
         if typed is None:
@@ -72,14 +72,14 @@ class Servers:
         terminal, theirs = pty.openpty()
         process = self.host.start("setsid", "--ctty", "--wait", *command, env=env, stdin=theirs, stdout=theirs, stderr=theirs)
         os.close(theirs)
-        said, waiting = "", dict(typed)
+        output, waiting = "", dict(typed)
         while True:
-            assert select.select([terminal], [], [], 120)[0], f"it waits for something else: {said}"
+            assert select.select([terminal], [], [], 120)[0], f"it waits for something else: {output}"
             try:
-                said += os.read(terminal, 4096).decode()
-            except OSError:  # the terminal is gone when the process is
+                output += os.read(terminal, 4096).decode()
+            except OSError:  # the process has exited
                 break
-            for words in [words for words in waiting if words in said]:
-                os.write(terminal, f"{waiting.pop(words)}\n".encode())
+            for prompt in [prompt for prompt in waiting if prompt in output]:
+                os.write(terminal, f"{waiting.pop(prompt)}\n".encode())
         os.close(terminal)
-        return process.wait(), said.replace("\r\n", "\n")
+        return process.wait(), output.replace("\r\n", "\n")

@@ -28,31 +28,31 @@ def named(blank):
 
 def refused(server, *arguments, **options) -> str:
     """Why; and nothing that anybody can see has changed."""
-    before = server.shows()
+    before = server.records()
     with pytest.raises(MODULE.Refused) as problem:
         server.apply(*arguments, **options)
-    assert server.shows() == before
+    assert server.records() == before
     return str(problem.value)
 
 
 def test_the_first_run_puts_the_names_there_and_the_second_changes_nothing(blank):
     assert "holds no region yet" in refused(blank, "west", 2)
-    before = blank.shows()
+    before = blank.records()
     assert blank.apply(moves=False, check_mode=True)["changed"]
-    assert blank.shows() == before
+    assert blank.records() == before
     done = blank.apply(moves=False)
     assert done["changed"] and "cp 3 A 192.0.2.11" in done["diff"]["after"]
-    assert blank.shows() == EAST
+    assert blank.records() == EAST
     again = blank.apply("west", 7, moves=False)  # another initial region moves nothing
     assert not again["changed"] and again["diff"]["before"] == again["diff"]["after"]
-    assert blank.shows() == EAST
+    assert blank.records() == EAST
 
 
 def test_a_move_takes_all_names_at_once_and_a_second_one_nothing(named):
     assert named.apply("west", 2, check_mode=True)["changed"]
-    assert named.shows() == EAST
+    assert named.records() == EAST
     assert named.apply("west", 2) | {"diff": 0} == {"changed": True, "region": "west", "epoch": 2, "diff": 0}
-    assert named.shows() == WEST
+    assert named.records() == WEST
     assert not named.apply("west", 2)["changed"]
     assert not named.apply("east", 1, moves=False)["changed"]
 
@@ -60,8 +60,8 @@ def test_a_move_takes_all_names_at_once_and_a_second_one_nothing(named):
 def test_edges_that_are_left_out_or_come_back_are_the_only_change(named):
     fewer = {**ADDRESSES, "east": ["192.0.2.12"]}
     assert named.apply(moves=False, addresses=fewer)["changed"]
-    assert named.shows() == {"cp": ["192.0.2.12"], "ap": ["192.0.2.12"], "epoch": ["east 1"]}
-    assert named.apply(moves=False)["changed"] and named.shows() == EAST
+    assert named.records() == {"cp": ["192.0.2.12"], "ap": ["192.0.2.12"], "epoch": ["east 1"]}
+    assert named.apply(moves=False)["changed"] and named.records() == EAST
     assert named.apply(moves=False, ttl_seconds=4)["changed"]
     assert "no edge for region east" in refused(named, moves=False, addresses={"west": ["198.51.100.11"]})
 
@@ -72,7 +72,7 @@ def test_an_epoch_that_is_not_above_the_held_one_is_refused(named, region, epoch
     with pytest.raises(MODULE.Taken) as problem:
         named.apply(region, epoch)
     assert said in str(problem.value) and "dns_failover_epoch 3 or higher" in str(problem.value) and problem.value.held == 2
-    assert named.shows() == WEST
+    assert named.records() == WEST
 
 
 def two_movers(server, monkeypatch, *moves, **options):
@@ -107,18 +107,18 @@ def test_of_two_movers_at_once_one_wins_and_the_other_is_told(named, monkeypatch
     told = two_movers(named, monkeypatch, ("west", 2), ("north", 2))
     assert sorted(map(str, told))[1] == "True" and "Epoch 2 is taken" in sorted(map(str, told))[0], told
     won = ("west", "north")[told.index(True)]
-    assert named.shows() == {"cp": ADDRESSES[won], "ap": ADDRESSES[won], "epoch": [f"{won} 2"]}
+    assert named.records() == {"cp": ADDRESSES[won], "ap": ADDRESSES[won], "epoch": [f"{won} 2"]}
 
 
 def test_two_hosts_that_make_the_same_move_are_both_content(named, monkeypatch):
     assert sorted(two_movers(named, monkeypatch, ("west", 2), ("west", 2))) == [False, True]
-    assert named.shows() == WEST
+    assert named.records() == WEST
 
 
 def test_of_two_first_runs_one_begins_and_the_other_keeps_that(blank, monkeypatch):
     assert sorted(two_movers(blank, monkeypatch, ("west", 2), ("north", 2), moves=False)) == [False, True]
-    [held] = blank.shows()["epoch"]
-    assert blank.shows()["cp"] == ADDRESSES[held.split()[0]]
+    [held] = blank.records()["epoch"]
+    assert blank.records()["cp"] == ADDRESSES[held.split()[0]]
 
 
 def test_control_without_the_prerequisite_both_would_be_content(named, monkeypatch):
@@ -160,8 +160,8 @@ def test_a_server_that_is_down_leaves_the_old_answer_and_the_same_run_goes_on(na
     with pytest.raises(MODULE.Refused, match=r"TCP port \d+.*Nothing was changed"):
         named.apply("west", 2)
     named.start()
-    assert named.shows() == EAST
-    assert named.apply("west", 2)["changed"] and named.shows() == WEST
+    assert named.records() == EAST
+    assert named.apply("west", 2)["changed"] and named.records() == WEST
 
 
 def test_an_answer_that_got_lost_is_found_out_about(named, monkeypatch):
@@ -175,7 +175,7 @@ def test_an_answer_that_got_lost_is_found_out_about(named, monkeypatch):
         return answer
 
     monkeypatch.setattr(dns.query, "tcp", tcp)
-    assert named.apply("west", 2)["changed"] and lost and named.shows() == WEST
+    assert named.apply("west", 2)["changed"] and lost and named.records() == WEST
 
 
 def test_when_every_answer_gets_lost_nobody_claims_to_know(named, monkeypatch):

@@ -54,22 +54,22 @@ def blank(tmp_path):
 def test_the_role_serves_moves_refuses_and_keeps_the_secret_to_itself(blank):
     play = Play(blank)
     code, said = play.run("main", "-vvv", "--diff")
-    assert code == 0 and MOVER not in said and blank.shows() == EAST, said
+    assert code == 0 and MOVER not in said and blank.records() == EAST, said
     code, said = play.run("main", dns_failover_left_out=["a"])
-    assert code == 0 and blank.shows()["cp"] == ["192.0.2.12"], said
+    assert code == 0 and blank.records()["cp"] == ["192.0.2.12"], said
     assert play.run("main")[0] == 0
     west = {"dns_failover_region": "west", "dns_failover_epoch": 2}
     code, said = play.run("check_point", **west)
-    assert code == 0 and blank.shows() == EAST, said
+    assert code == 0 and blank.records() == EAST, said
     code, said = play.run("point", **west)
-    assert code == 0 and blank.shows() == WEST, said
+    assert code == 0 and blank.records() == WEST, said
     for verb in ("verify", "observe"):
         assert play.run(verb)[0] == 0
     for verb in ("check_point", "point"):
         code, said = play.run(verb, **west | {"dns_failover_region": "east"})
-        assert code != 0 and "-e dns_failover_epoch=3." in said and blank.shows() == WEST, said
+        assert code != 0 and "-e dns_failover_epoch=3." in said and blank.records() == WEST, said
     code, said = play.run("point", "-vvv", **west | {"dns_failover_epoch": 3}, dns_failover_update_key_secret=OTHER)
-    assert code != 0 and "is not the secret that" in said and OTHER not in said and blank.shows() == WEST, said
+    assert code != 0 and "is not the secret that" in said and OTHER not in said and blank.records() == WEST, said
 
 
 @pytest.mark.parametrize(

@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 import yaml
-from local_servers import NEW, certificate, free_port, http_server, listens, openssl, until
+from local_servers import NEW_CERTIFICATE, certificate, free_port, http_server, listens, openssl, until
 from plays import run_play
 from redis_tasks import ROOT, node
 
@@ -27,7 +27,7 @@ class Host:
 
     def __init__(self, place: Path) -> None:
         self.place, self.processes = place, []
-        openssl(place, "req", *NEW, "-subj", "/CN=ca", "-addext", "keyUsage=critical,keyCertSign", "-keyout", "ca.key", "-out", "ca.pem")
+        openssl(place, "req", *NEW_CERTIFICATE, "-subj", "/CN=ca", "-addext", "keyUsage=critical,keyCertSign", "-keyout", "ca.key", "-out", "ca.pem")
         self.clients = {name: certificate(place, name) for name in (MONITOR, SERVICE)}
         self.clients[""] = ssl.create_default_context(cafile=str(place / "ca.pem"))
         self.service = http_server(lambda path: path)

@@ -11,7 +11,7 @@ import urllib.request
 import jinja2
 import pytest
 import yaml
-from local_servers import NEW, certificate, free_port, listens, openssl, until
+from local_servers import NEW_CERTIFICATE, certificate, free_port, listens, openssl, until
 from plays import run_play
 from programs import succeeded, write_program
 from role_modules import ROOT, load
@@ -68,7 +68,7 @@ class Registry:
 
     def __init__(self, place):
         self.address, self.config, self.ca = f"127.0.0.1:{(port := free_port())}", place / "config.yml", place / "ca.pem"
-        openssl(place, "req", *NEW, "-subj", "/CN=ca", "-addext", "keyUsage=critical,keyCertSign", "-keyout", "ca.key", "-out", "ca.pem")
+        openssl(place, "req", *NEW_CERTIFICATE, "-subj", "/CN=ca", "-addext", "keyUsage=critical,keyCertSign", "-keyout", "ca.key", "-out", "ca.pem")
         certificate(place, "registry.ops1")
         text = jinja2.Template((ROOT / "roles/registry/templates/config.yml.j2").read_text()).render(registry_port=port)
         text = text.partition("auth:")[0].replace('":', '"127.0.0.1:').replace("/var/lib/docker-registry", f"{place}/blobs")

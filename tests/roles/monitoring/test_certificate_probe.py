@@ -11,7 +11,7 @@ import yaml
 from authority import Authority, pem
 from loaded_ansible import ROOT
 from local_servers import free_port, listens, until
-from monitoring_files import DEBIAN, written
+from monitoring_files import DEBIAN, render_config
 
 
 def write_certificate(path: Path, name: str, days: int) -> float:
@@ -24,7 +24,7 @@ def write_certificate(path: Path, name: str, days: int) -> float:
 
 def test_the_given_certificate_is_probed_even_after_it_has_expired(tmp_path):
     names, edge, exporter = ["*.kv.example.net"], free_port(), free_port()
-    written(tmp_path, edge_certificate_file="given.pem", edge_server_names=names)
+    render_config(tmp_path, edge_certificate_file="given.pem", edge_server_names=names)
     targets = [
         one["labels"] for job in yaml.safe_load((tmp_path / "scrape.yml").read_text())["scrape_configs"] for one in job["static_configs"]
     ]

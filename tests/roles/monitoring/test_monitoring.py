@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 import yaml
-from monitoring_files import program, written
+from monitoring_files import run_tool, render_config
 from programs import succeeded
 from redis_tasks import ROOT
 
@@ -13,7 +13,7 @@ from redis_tasks import ROOT
 @pytest.fixture(scope="module")
 def files(tmp_path_factory) -> Path:
     more = {"backup_wanted": True, "baseline_keeps_time": True, "redis_node_data_directory": "/mnt/volume-1/redis"}
-    return written(tmp_path_factory.mktemp("monitor"), **more)
+    return render_config(tmp_path_factory.mktemp("monitor"), **more)
 
 
 def test_every_program_takes_its_file(files):
@@ -24,7 +24,7 @@ def test_every_program_takes_its_file(files):
         ("prometheus-alertmanager", "amtool", "check-config", files / "alertmanager.yml"),
         ("prometheus-blackbox-exporter", "prometheus-blackbox-exporter", "--config.check", f"--config.file={files}/blackbox.yml"),
     ]:
-        succeeded(program(package, name, *arguments))
+        succeeded(run_tool(package, name, *arguments))
 
 
 def test_every_host_container_and_node_is_watched(files):
@@ -39,23 +39,23 @@ def test_every_host_container_and_node_is_watched(files):
 
 def test_names_and_drills_are_missed_only_where_there_are_name_servers_and_two_regions(files, tmp_path):
     host = {"name": "a1", "address": "127.0.0.1", "region": "east", "zone": "a", "containers": [], "nodes": []}
-    small = written(tmp_path, monitoring_name_servers=[], monitoring_hosts=[host])
+    small = render_config(tmp_path, monitoring_name_servers=[], monitoring_hosts=[host])
     for place, samples in ((files, [{"labels": "{}", "value": 2}]), (small, [])):
         missed = 'count(ALERTS{alertname="JobMissing", job="dns", alertstate="firing"} or ALERTS{alertname="DrillOverdue"})'
         asked = {"expr": missed, "eval_time": "7m", "exp_samples": samples}
         rules = [f"{place}/settings.yml", f"{place}/rules.yml"]
         (tmp_path / "test.yml").write_text(yaml.safe_dump({"rule_files": rules, "tests": [{"promql_expr_test": [asked]}]}))
-        succeeded(program("promtool", "promtool", "test", "rules", tmp_path / "test.yml"))
+        succeeded(run_tool("promtool", "promtool", "test", "rules", tmp_path / "test.yml"))
 
 
 @pytest.mark.long
 def test_the_heartbeat_tells_holdfast_health_that_there_is_no_receiver(tmp_path):
-    written(tmp_path, monitoring_receivers=[], monitoring_upkeep_days=0)
+    render_config(tmp_path, monitoring_receivers=[], monitoring_upkeep_days=0)
     overdue = {"series": 'holdfast_upkeep_last_success_timestamp_seconds{part_of="holdfast"}', "values": "-9000000x2"}
     case = {"input_series": [overdue], "alert_rule_test": [{"alertname": "Watchdog", "eval_time": "1m"}]}
     case["promql_expr_test"] = [{"expr": 'ALERTS{alertname="UpkeepOverdue"}', "eval_time": "1m"}]
     (tmp_path / "test.yml").write_text(yaml.safe_dump({"rule_files": ["settings.yml", "rules.yml"], "tests": [case]}))
-    unexpected = program("promtool", "promtool", "test", "rules", tmp_path / "test.yml").stderr
+    unexpected = run_tool("promtool", "promtool", "test", "rules", tmp_path / "test.yml").stderr
     assert 'receivers="0"' in unexpected and "UpkeepOverdue" not in unexpected
 
 
@@ -73,7 +73,7 @@ def test_the_rules_fire_when_they_should_and_stay_quiet_else(files, tmp_path, un
         "tests": [case for case in whole["tests"] if unit == ("day" if case["interval"] == "4m" else case["interval"][-1])],
     }
     (tmp_path / "test.yml").write_text(yaml.safe_dump(part))
-    succeeded(program("promtool", "promtool", "test", "rules", tmp_path / "test.yml"))
+    succeeded(run_tool("promtool", "promtool", "test", "rules", tmp_path / "test.yml"))
 
 
 @pytest.mark.parametrize(
@@ -85,13 +85,13 @@ def test_the_rules_fire_when_they_should_and_stay_quiet_else(files, tmp_path, un
     ],
 )
 def test_who_is_told(files, labels, receiver):
-    done = program("prometheus-alertmanager", "amtool", "config", "routes", "test", f"--config.file={files}/alertmanager.yml", *labels)
+    done = run_tool("prometheus-alertmanager", "amtool", "config", "routes", "test", f"--config.file={files}/alertmanager.yml", *labels)
     assert done.stdout.strip() == receiver, done.stdout + done.stderr
 
 
 def test_three_sites_owe_a_zone_drill_and_have_a_higher_latency_threshold(tmp_path):
     host = {"name": "a1", "address": "127.0.0.1", "region": "east", "zone": "a", "containers": [], "nodes": []}
-    written(tmp_path, monitoring_hosts=[host], zone_round_trip_ms=80)
+    render_config(tmp_path, monitoring_hosts=[host], zone_round_trip_ms=80)
     old = f"{-93 * 86400}x5"
 
     def series(name, values, labels=""):
@@ -115,4 +115,4 @@ def test_three_sites_owe_a_zone_drill_and_have_a_higher_latency_threshold(tmp_pa
     cases += [case("SlowRequests", False, *latency(0.75)), case("SlowRequests", True, *latency(1.5))]
     tests = {"rule_files": ["settings.yml", "rules.yml"], "evaluation_interval": "15s", "tests": cases}
     (tmp_path / "test.yml").write_text(yaml.safe_dump(tests))
-    succeeded(program("promtool", "promtool", "test", "rules", tmp_path / "test.yml"))
+    succeeded(run_tool("promtool", "promtool", "test", "rules", tmp_path / "test.yml"))
