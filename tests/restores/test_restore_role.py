@@ -315,7 +315,7 @@ def test_restoring_a_replica_is_refused(restores, tmp_path):
         module.check_node(wanted)
 
 
-def test_without_a_majority_of_the_others_nothing_is_changed(restores):
+def test_a_restore_that_would_lose_the_quorum_is_refused(restores):
     restores.backups.collect()
     restores.cluster.nodes["db_g2"].kill()
     before = restores.tree()
@@ -326,7 +326,7 @@ def test_without_a_majority_of_the_others_nothing_is_changed(restores):
     assert restores.play("find", "others")[0] == 0
 
 
-def test_a_repair_that_stops_is_said_and_can_be_started_again(restores):
+def test_a_failed_repair_is_reported_and_can_be_rerun(restores):
     restores.backups.collect()
     assert restores.play("find", "make", "swap")[0] == 0
     restores.cluster.nodes["db_g2"].kill()
@@ -338,8 +338,8 @@ def test_a_repair_that_stops_is_said_and_can_be_started_again(restores):
 
 
 @pytest.mark.long
-def test_a_node_that_votes_and_lacks_a_key_is_noticed(restores):
-    """And one that does not vote. The control is test_a_lost_node_comes_back_without_voting_and_is_healed."""
+def test_verify_fails_for_a_missing_key_or_a_non_voting_node(restores):
+    """The control is test_a_restored_node_votes_only_after_repair."""
     app = restores.cluster.run("serve")
     assert app.write("a", "1").status == 200
     app.stop()
@@ -352,7 +352,7 @@ def test_a_node_that_votes_and_lacks_a_key_is_noticed(restores):
     assert code != 0 and "Wait for the nodes to become members" in output, output
 
 
-def test_a_service_that_was_stopped_meanwhile_is_noticed(restores):
+def test_verify_fails_if_an_app_instance_restarted_during_the_restore(restores):
     restores.backups.collect()
     (restores.place / "started_again").touch()
     code, output = restores.play("find", "verify")

@@ -60,7 +60,7 @@ class Zone:
 
 
 class LoopbackSite:
-    """With `Regions` as its world it can switch over; with `RestoredRegion` it can run the restore runbook."""
+    """A site for `Steps`. `world` is `Regions` for switchover tests, or `RestoredRegion` for restore tests."""
 
     token = cluster.TOKENS["boss"]
 
@@ -77,7 +77,7 @@ class LoopbackSite:
 
     @contextlib.contextmanager
     def zone_killed(self, edge):
-        """Like a host without power, a stopped process closes no connection."""
+        """SIGSTOP simulates a power loss: connections stay open, but nothing responds."""
         [zone] = [zone for zone in self.zones if zone.port == edge[1]]
         zone.powered = False
         zone.edge.send_signal(signal.SIGSTOP)

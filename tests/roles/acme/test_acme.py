@@ -1,4 +1,4 @@
-"""From the order to the edge, with dehydrated, pebble, two gdnsd servers, BIND as the CA's resolver, and HAProxy."""
+"""ACME end to end, from the order to the edge: dehydrated, pebble, two gdnsd servers, BIND as the CA's resolver, and HAProxy."""
 
 import contextlib
 import http.server
@@ -24,7 +24,7 @@ from runs import ROOT
 pytestmark = pytest.mark.long
 DOMAIN = "kv.example.net"
 NAMES = [f"cp.{DOMAIN}", f"ap.{DOMAIN}"]
-#: It knows only the second name server, so every challenge must follow the delegation to the first. Its root zone is its own.
+#: The resolver knows only the second name server, so every challenge must follow the delegation to the first. It has a local root zone.
 RESOLVER = """
 options {{ directory "{place}"; pid-file none; session-keyfile none; listen-on port {port} {{ 127.0.0.1; }}; listen-on-v6 {{ none; }};
   port {port}; dnssec-validation no; max-cache-ttl 0; max-ncache-ttl 0; }};
@@ -97,7 +97,7 @@ class Setup(Fleet):
         self.deploy("acme/main", limit="a1", acme_directory_url=url)
 
     def served(self, name: str, trust: str = "roots.pem") -> x509.Certificate | None:
-        """None if a client with only that trust file rejects the edge."""
+        """Return the edge's certificate, or None if a client that trusts only `trust` rejects it."""
         context = ssl.create_default_context(cafile=self.place / trust)
         with contextlib.suppress(ssl.SSLCertVerificationError), socket.create_connection(("127.0.0.1", self.edge), 10) as plain:
             with context.wrap_socket(plain, server_hostname=name) as link:
@@ -138,7 +138,7 @@ def test_the_first_order_reaches_the_edge(acme):
     assert acme.deploy("acme/key", "acme/edge", "acme/main").count("changed=0 ") == 3
 
 
-def test_it_is_renewed_at_half_its_lifetime(acme):
+def test_the_certificate_is_renewed_at_half_its_lifetime(acme):
     first, clock = acme.delivered(), acme.hosts[0].root / "bin/date"
     half = int(first.not_valid_before_utc.timestamp() + first.not_valid_after_utc.timestamp()) // 2
     for now, renewed in ((half - 60, False), (half + 60, True)):
@@ -168,7 +168,7 @@ class RateLimited(http.server.BaseHTTPRequestHandler):
         pass
 
 
-def test_a_server_that_refuses_or_limits_leaves_the_certificate_in_place(acme):
+def test_a_rejected_or_rate_limited_order_keeps_the_current_certificate(acme):
     before = acme.delivered()
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(acme.place / "server.pem")

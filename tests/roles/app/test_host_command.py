@@ -1,4 +1,4 @@
-"""`holdfast` on a host picks the container that can do it; Docker only says what it was asked."""
+"""The `holdfast` wrapper on a host picks a suitable container and passes it host facts. A fake `docker` echoes its arguments."""
 
 import os
 import subprocess
@@ -14,59 +14,59 @@ FACTS = " ".join(f"--env HOLDFAST_{name}" for name in ("RUNBOOK_LOCK", "CONTAINE
 ALL = ["db_g1", "backup_db_g1", "backup_db_g2", "app_replicate", "app_cp_2", "app_cp_1", "app_ap_1", "edge"]
 
 
-def ask(place, running, *words, docker=DOCKER):
+def run_wrapper(place, running, *arguments, docker=DOCKER):
     write_program(place / "docker", docker)
     (place / "running").write_text("".join(f"{name}\n" for name in running))
     script = (ROOT / "roles/app/files/holdfast").read_text()
     (place / "holdfast").write_text(script.replace("/opt/holdfast", str(place)).replace("/etc/holdfast", str(place)))
     env = os.environ | {"PATH": f"{place}:{os.environ['PATH']}", "RUNNING": str(place / "running")}
-    done = subprocess.run(["sh", place / "holdfast", *words], env=env, capture_output=True, text=True)
+    done = subprocess.run(["sh", place / "holdfast", *arguments], env=env, capture_output=True, text=True)
     return done.returncode, (done.stdout + done.stderr).strip()
 
 
 @pytest.mark.parametrize("command", ["health", "slow"])
-def test_it_is_told_what_a_container_does_not_see(tmp_path, command):
+def test_health_and_slow_receive_the_container_list(tmp_path, command):
     container = DOCKER.replace('echo "$@"', 'echo "$HOLDFAST_CONTAINERS"')
-    code, said = ask(tmp_path, ALL, command, docker=container)
-    assert code == 0 and said.splitlines() == ALL
-    assert ask(tmp_path, ALL, "region", "status", docker=container) == (0, "")
+    code, output = run_wrapper(tmp_path, ALL, command, docker=container)
+    assert code == 0 and output.splitlines() == ALL
+    assert run_wrapper(tmp_path, ALL, "region", "status", docker=container) == (0, "")
 
 
-def test_health_is_told_how_the_deployment_is_run(tmp_path):
+def test_health_receives_the_deployment_description(tmp_path):
     (tmp_path / "deployment.json").write_text('{"host": "a1"}')
-    assert ask(tmp_path, ALL, "health", docker=DOCKER.replace('echo "$@"', 'echo "$HOLDFAST_DEPLOYMENT"')) == (0, '{"host": "a1"}')
+    assert run_wrapper(tmp_path, ALL, "health", docker=DOCKER.replace('echo "$@"', 'echo "$HOLDFAST_DEPLOYMENT"')) == (0, '{"host": "a1"}')
 
 
-def test_health_is_told_what_containers_said_that_do_not_run_or_were_just_started(tmp_path):
-    """One that ends again and again runs now and then."""
+def test_health_receives_the_last_log_lines_of_stopped_and_just_started_containers(tmp_path):
+    """A crash-looping container is briefly up between restarts."""
     running = [
         "app_cp_1 Up About a minute (healthy)",
         "db_g1 Restarting (1) 9 seconds ago",
         "db_g2 Up 2 seconds",
         "edge Exited (0) 2 days ago",
     ]
-    code, said = ask(tmp_path, running, "health", docker=DOCKER.replace('echo "$@"', 'echo "$HOLDFAST_LAST_WORDS"'))
-    assert code == 0 and [line.strip() for line in said.splitlines()] == [
+    code, output = run_wrapper(tmp_path, running, "health", docker=DOCKER.replace('echo "$@"', 'echo "$HOLDFAST_LAST_WORDS"'))
+    assert code == 0 and [line.strip() for line in output.splitlines()] == [
         f"{name} one two of {name}" for name in ("db_g1", "db_g2", "edge")
     ]
 
 
-def test_a_token_of_the_host_reaches_the_container(tmp_path):
+def test_a_token_file_on_the_host_is_passed_through_stdin(tmp_path):
     (tmp_path / "token").write_text("secret of an admin")
     docker = DOCKER.replace('echo "$@"', 'echo "$@"; cat')
-    code, said = ask(tmp_path, ["app_cp_1"], "breaker", "db_g1", "--auto", "--token-file", str(tmp_path / "token"), docker=docker)
-    assert code == 0 and said.endswith("app_cp_1 holdfast breaker db_g1 --auto --token-file /dev/stdin\nsecret of an admin"), said
+    code, output = run_wrapper(tmp_path, ["app_cp_1"], "breaker", "db_g1", "--auto", "--token-file", str(tmp_path / "token"), docker=docker)
+    assert code == 0 and output.endswith("app_cp_1 holdfast breaker db_g1 --auto --token-file /dev/stdin\nsecret of an admin"), output
 
 
-def test_a_look_is_taken_again_when_its_instance_was_stopped_meanwhile(tmp_path):
+def test_a_read_only_command_is_retried_if_its_instance_is_killed(tmp_path):
     stopped = DOCKER.replace('echo "$@"', 'echo "$@" >> "$RUNNING.asked"; exit 137')
-    assert ask(tmp_path, ["app_cp_1"], "health", docker=stopped)[0] == 137
+    assert run_wrapper(tmp_path, ["app_cp_1"], "health", docker=stopped)[0] == 137
     assert len((tmp_path / "running.asked").read_text().splitlines()) == 2
-    assert ask(tmp_path, ["app_cp_1"], "repair", "--all", docker=stopped)[0] == 137
-    assert len((tmp_path / "running.asked").read_text().splitlines()) == 3, "only what changes nothing"
+    assert run_wrapper(tmp_path, ["app_cp_1"], "repair", "--all", docker=stopped)[0] == 137
+    assert len((tmp_path / "running.asked").read_text().splitlines()) == 3, "only read-only commands are retried"
 
 
-#: As the node's own host has it. What is meant for its container is run here.
+#: A fake redis-cli, and a fake `docker` that runs the command for db_g1 locally.
 REDIS = """#!/bin/sh
 case "$*" in
   *latest) printf 'aof-fsync-always\\n1797974461\\n150\\n300\\n' ;;
@@ -74,7 +74,7 @@ case "$*" in
   *persistence) printf 'loading:0\\r\\naof_rewrite_in_progress:1\\r\\n' ;;
 esac
 """
-INSIDE = """#!/bin/sh
+DOCKER_EXEC = """#!/bin/sh
 if [ "$1" = ps ]; then cat "$RUNNING"; exit; fi
 if [ "$2" = db_g1 ]; then exec sh -c "$(printf '%s' "$5" | sed "s|/data|$(dirname "$RUNNING")|g")"; fi
 if [ "$2" = db_g2 ]; then exit 1; fi
@@ -82,29 +82,29 @@ echo "$HOLDFAST_NODES"
 """
 
 
-def test_slow_is_told_what_nodes_and_their_disks_do(tmp_path):
-    """A node whose container says nothing is there as well, without figures."""
+def test_slow_receives_node_and_disk_measurements(tmp_path):
+    """A node whose container does not respond is listed without measurements."""
     write_program(tmp_path / "redis-cli", REDIS)
-    code, said = ask(tmp_path, ["db_g1", "db_g2", "app_cp_1"], "slow", docker=INSIDE)
-    lines = said.splitlines()
+    code, output = run_wrapper(tmp_path, ["db_g1", "db_g2", "app_cp_1"], "slow", docker=DOCKER_EXEC)
+    lines = output.splitlines()
     assert code == 0 and lines[:4] == [
         "db_g1",
         "db_g1 events aof-fsync-always 1797974461 150 300 ",
         "db_g1 slow 7 ",
         "db_g1 rewriting 1",
-    ], said
-    assert lines[4].startswith("db_g1 sync 2560 bytes") and " copied, " in lines[4], said
-    assert lines[5:] == ["db_g2"] and not (tmp_path / ".slow").exists(), said
-    assert ask(tmp_path, ["db_g1", "app_cp_1"], "health", docker=INSIDE) == (0, "")
+    ], output
+    assert lines[4].startswith("db_g1 sync 2560 bytes") and " copied, " in lines[4], output
+    assert lines[5:] == ["db_g2"] and not (tmp_path / ".slow").exists(), output
+    assert run_wrapper(tmp_path, ["db_g1", "app_cp_1"], "health", docker=DOCKER_EXEC) == (0, "")
 
 
-def test_without_docker_the_cure_is_named(tmp_path):
-    code, said = ask(tmp_path, ["app_cp_1"], "health", docker="#!/bin/sh\nexit 1\n")
-    assert code == 2 and "sudo holdfast" in said
+def test_without_access_to_docker_the_error_suggests_sudo(tmp_path):
+    code, output = run_wrapper(tmp_path, ["app_cp_1"], "health", docker="#!/bin/sh\nexit 1\n")
+    assert code == 2 and "sudo holdfast" in output
 
 
 @pytest.mark.parametrize(
-    ("running", "words", "asked"),
+    ("running", "arguments", "expected"),
     [
         (ALL, ["region", "status"], f"exec --interactive {FACTS} app_cp_1 holdfast region status"),
         (["app_cp_2", "app_ap_1"], ["repair", "--all"], f"exec --interactive {FACTS} app_cp_2 holdfast repair --all"),
@@ -114,18 +114,18 @@ def test_without_docker_the_cure_is_named(tmp_path):
         (ALL, ["backup", "compare", "db_g1", "--socket", "/x"], "exec backup_db_g1 holdfast backup compare db_g1 --socket /x"),
     ],
 )
-def test_the_container_that_can_do_it(tmp_path, running, words, asked):
-    assert ask(tmp_path, running, *words) == (0, asked)
+def test_each_command_runs_in_a_suitable_container(tmp_path, running, arguments, expected):
+    assert run_wrapper(tmp_path, running, *arguments) == (0, expected)
 
 
-def test_backups_of_no_node_are_refused_with_those_there_are(tmp_path):
-    code, said = ask(tmp_path, ALL, "backup", "list")
-    assert code == 2 and said.endswith(": db_g1 db_g2")
-    assert ask(tmp_path, ["app_cp_1"], "backup", "list")[1].endswith(": none")
+def test_a_backup_command_without_a_node_fails_and_lists_the_nodes(tmp_path):
+    code, output = run_wrapper(tmp_path, ALL, "backup", "list")
+    assert code == 2 and output.endswith(": db_g1 db_g2")
+    assert run_wrapper(tmp_path, ["app_cp_1"], "backup", "list")[1].endswith(": none")
 
 
-def test_the_container_is_told_of_a_terminal_unless_the_output_is_piped(tmp_path):
-    assert "HOLDFAST_TERMINAL" not in ask(tmp_path, ALL, "region", "auto")[1]
+def test_the_terminal_flag_is_set_unless_output_is_piped(tmp_path):
+    assert "HOLDFAST_TERMINAL" not in run_wrapper(tmp_path, ALL, "region", "auto")[1]
     env = os.environ | {"PATH": f"{tmp_path}:{os.environ['PATH']}", "RUNNING": str(tmp_path / "running")}
     command = ["sh", tmp_path / "holdfast", "region", "auto"]
     screen, tty = os.openpty()

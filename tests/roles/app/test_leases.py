@@ -1,4 +1,4 @@
-"""An image that takes no leases is refused while automatic failover may be armed. Docker is a script with canned answers."""
+"""An image without lease support is refused while automatic failover may be armed. `docker` is a stub."""
 
 import os
 import subprocess
@@ -7,7 +7,7 @@ import pytest
 from programs import write_program
 from runs import ROOT
 
-#: The image's label; or the node's switch and incarnation, a line each.
+#: Prints the image's label, or two lines with a node's failover switch and incarnation.
 DOCKER = """#!/bin/sh
 cd "$(dirname "$0")"
 if [ "$1" = image ]; then cat label; else cat "$2"; fi

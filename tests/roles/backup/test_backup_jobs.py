@@ -1,6 +1,6 @@
-"""The programs that role backup puts on hosts: when a backup counts, which one a drill takes, and what is told to the metrics.
+"""Role backup's jobs: success criteria, retention, the drill's choice of snapshot, and metrics.
 
-restic and docker are played by a script that writes down how it was called and does what the test says.
+restic and docker are stubs that log their calls and return canned responses.
 """
 
 import contextlib
@@ -20,7 +20,7 @@ from role_modules import load_file
 
 FILES = Path(__file__).parents[3] / "roles/backup/files"
 COLLECTED = '{"event": "BACKUP_COLLECTED", "moment": "2026-05-01T10:14:59Z", "line": "1"}'
-PLAYER = """#!/usr/bin/python3
+STUB = """#!/usr/bin/python3
 import json, pathlib, sys
 place = pathlib.Path(__file__).parent
 name, words = pathlib.Path(sys.argv[0]).name, sys.argv[1:]
@@ -38,13 +38,13 @@ def load(name: str) -> ModuleType:
 
 
 class Machine:
-    """A host with a settings file, and restic and docker that do as they are told: `answers` are (word of the call, exit code, output)."""
+    """A host with stub restic and docker. Each canned answer is (argument to match, exit code, output)."""
 
     def __init__(self, place: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         self.place, self.programs = place, place / "bin"
         self.programs.mkdir()
         for name in ("restic", "docker"):
-            write_program(self.programs / name, PLAYER)
+            write_program(self.programs / name, STUB)
         monkeypatch.setenv("PATH", f"{self.programs}:{os.environ['PATH']}")
         (place / "store/db_g1/sets").mkdir(parents=True)
         self.answer(("collect", 0, COLLECTED))
@@ -57,8 +57,8 @@ class Machine:
     def calls(self) -> list[list[str]]:
         return [json.loads(line) for line in (self.programs / "calls").read_text().splitlines()]
 
-    def did(self) -> list[str]:
-        """The verbs, in order."""
+    def subcommands(self) -> list[str]:
+        """The subcommands called so far, in order."""
         verbs = {"collect", "prune", "backup", "unlock", "forget", "snapshots", "check", "restore", "stats"}
         return [next(w for w in call if w in verbs - ({"backup"} if call[0] == "docker" else set())) for call in self.calls]
 
@@ -70,7 +70,7 @@ def machine(tmp_path, monkeypatch):
 
 @pytest.fixture
 def host(machine, tmp_path, monkeypatch):
-    """The program of a host with nodes."""
+    """The holdfast-backup job of a zone host."""
     module = load("holdfast-backup")
     settings = {"host": "a1", "data": f"{tmp_path}/data", "store": f"{tmp_path}/store", "census_hours": 20, "local_hours": 72}
     (tmp_path / "settings.json").write_text(json.dumps(settings | {"metrics_directory": str(tmp_path)}))
@@ -84,57 +84,57 @@ def values(place: Path) -> dict[str, float]:
     return {line.rsplit(" ", 1)[0]: float(line.rsplit(" ", 1)[1]) for line in lines}
 
 
-def number(machine: Machine, name: str) -> float | None:
+def metric(machine: Machine, name: str) -> float | None:
     return values(machine.place / "holdfast_backup_db_g1.prom").get(f'holdfast_backup_{name}{{node="db_g1"}}')
 
 
 def test_the_first_backup_takes_a_census_prunes_and_uploads(host, machine):
     assert host.main("db_g1") == 0
-    assert machine.did() == ["collect", "prune", "stats", "backup"]
+    assert machine.subcommands() == ["collect", "prune", "stats", "backup"]
     collect, prune, _, copy = machine.calls
     assert collect[-1] == "--census" and copy[-2:] == [f"{machine.place}/store/db_g1/{part}" for part in ("sets", "files")]
     assert "--ignore-ctime" in copy and prune[-2:] == ["--keep-hours", "72"]
-    assert abs((number(machine, "last_success_timestamp_seconds") or 0) - time.time()) < 60
-    assert number(machine, "last_moment_timestamp_seconds") == datetime(2026, 5, 1, 10, 14, 59, tzinfo=UTC).timestamp()
-    assert number(machine, "last_run_success") == 1
+    assert abs((metric(machine, "last_success_timestamp_seconds") or 0) - time.time()) < 60
+    assert metric(machine, "last_moment_timestamp_seconds") == datetime(2026, 5, 1, 10, 14, 59, tzinfo=UTC).timestamp()
+    assert metric(machine, "last_run_success") == 1
 
 
-def test_the_next_one_takes_none_until_it_is_due(host, machine):
+def test_later_backups_skip_the_census_until_it_is_due(host, machine):
     assert host.main("db_g1") == 0
     machine.answer(("collect", 0, COLLECTED))
     assert host.main("db_g1") == 0
-    assert machine.did() == ["collect", "backup"] and "--census" not in machine.calls[0]
+    assert machine.subcommands() == ["collect", "backup"] and "--census" not in machine.calls[0]
 
 
-def test_a_node_that_was_restored_or_copied_anew_gets_its_census_at_once(host, machine):
-    """Or no drill could prove its newest backup before the next day's. Also when the first try does not get through."""
+def test_a_restored_or_resynced_node_gets_a_census_immediately(host, machine):
+    """Otherwise no drill could verify its newest backup until the next day. A failed census is retried."""
     assert host.main("db_g1") == 0
-    anew = COLLECTED.replace('"1"', '"2"')
-    machine.answer(("--census", 3, '{"why": "db_g1 does not answer"}'), ("collect", 0, anew))
+    new_chain = COLLECTED.replace('"1"', '"2"')
+    machine.answer(("--census", 3, '{"why": "db_g1 does not answer"}'), ("collect", 0, new_chain))
     assert host.main("db_g1") == 1
-    assert machine.did() == ["collect", "collect", "backup"]
-    machine.answer(("collect", 0, anew))
+    assert machine.subcommands() == ["collect", "collect", "backup"]
+    machine.answer(("collect", 0, new_chain))
     assert host.main("db_g1") == 0
-    assert machine.did() == ["collect", "collect", "prune", "backup"]
+    assert machine.subcommands() == ["collect", "collect", "prune", "backup"]
     assert [call[-1] == "--census" for call in machine.calls[:2]] == [False, True]
-    machine.answer(("collect", 0, anew))
+    machine.answer(("collect", 0, new_chain))
     assert host.main("db_g1") == 0
-    assert machine.did() == ["collect", "backup"]
+    assert machine.subcommands() == ["collect", "backup"]
 
 
 @pytest.mark.parametrize(("hours_ago", "due"), [(0, False), (19.9, False), (20, True), (-1, True), (400_000, True)])
-def test_when_a_census_is_due(host, hours_ago, due):
+def test_a_census_is_due_after_its_interval_or_if_dated_in_the_future(host, hours_ago, due):
     now = 1_780_000_000.0
     assert host.census_is_due({"census": now - hours_ago * 3600}, now, 20) is due
 
 
-def test_a_node_that_does_not_answer_is_no_success_and_what_was_collected_is_copied(host, machine, capsys):
+def test_an_unreachable_node_fails_the_run_but_earlier_backups_are_uploaded(host, machine, capsys):
     assert host.main("db_g1") == 0
-    before = number(machine, "last_success_timestamp_seconds")
+    before = metric(machine, "last_success_timestamp_seconds")
     machine.answer(("collect", 3, '{"event": "BACKUP_REFUSED", "why": "db_g1 does not answer"}'))
     assert host.main("db_g1") == 1
-    assert machine.did() == ["collect", "backup"]
-    assert number(machine, "last_run_success") == 0 and number(machine, "last_success_timestamp_seconds") == before
+    assert machine.subcommands() == ["collect", "backup"]
+    assert metric(machine, "last_run_success") == 0 and metric(machine, "last_success_timestamp_seconds") == before
     assert "db_g1 does not answer" in capsys.readouterr().out.splitlines()[-1]
 
 
@@ -142,21 +142,21 @@ def test_a_node_that_does_not_answer_is_no_success_and_what_was_collected_is_cop
 def test_a_backup_outlasts_the_replacement_of_its_container(host, machine, monkeypatch, failure):
     monkeypatch.setattr(host, "REPLACEMENT_SECONDS", 0)
     machine.answer(("collect", *failure))
-    assert host.main("db_g1") == 1, "a container that stays away is a failure"
-    assert machine.did() == ["collect", "collect", "stats", "backup"]
+    assert host.main("db_g1") == 1, "a container that does not come back fails the run"
+    assert machine.subcommands() == ["collect", "collect", "stats", "backup"]
     monkeypatch.setattr(host, "time", SimpleNamespace(**vars(time) | {"sleep": lambda _: machine.answer(("collect", 0, COLLECTED))}))
     assert host.main("db_g1") == 0
 
 
-def test_a_failed_upload_is_no_success_and_repeats_no_census(host, machine):
+def test_a_failed_upload_fails_the_run_without_repeating_the_census(host, machine):
     machine.answer(("collect", 0, COLLECTED), ("--ignore-ctime", 1, "Fatal: no such host"))
     assert host.main("db_g1") == 1
     assert host.main("db_g1") == 1
-    assert machine.did() == ["collect", "prune", "stats", "backup", "collect", "stats", "backup"]
-    assert number(machine, "last_success_timestamp_seconds") is None
+    assert machine.subcommands() == ["collect", "prune", "stats", "backup", "collect", "stats", "backup"]
+    assert metric(machine, "last_success_timestamp_seconds") is None
 
 
-def test_a_copy_that_could_not_read_a_file_is_no_success(host, machine):
+def test_an_upload_with_an_unreadable_file_fails_the_run(host, machine):
     machine.answer(("collect", 0, COLLECTED), ("--ignore-ctime", 3, "at least one source file could not be read"))
     assert host.main("db_g1") == 1
 
@@ -178,7 +178,7 @@ def keep(machine, tmp_path, monkeypatch):
         "check_parts": 7,
         "drill_max_age_minutes": 30,
     }
-    settings |= {"repository": ""}  # it is on this host
+    settings |= {"repository": ""}  # the repositories are local
     (tmp_path / "settings.json").write_text(json.dumps(settings | {"image": "restore:1", "metrics_directory": str(tmp_path)}))
     for name in ("settings.json", "password", "state"):
         monkeypatch.setattr(module, name.split(".")[0].upper(), tmp_path / name)
@@ -194,16 +194,16 @@ def snapshot(minutes_ago: float, now: float) -> dict[str, Any]:
     return {"time": stamp, "id": name, "short_id": name, "tags": ["db_g1"], "paths": ["/s/db_g1/files", "/s/db_g1/sets"]}
 
 
-def test_which_copy_a_drill_takes(keep):
+def test_a_drill_picks_a_snapshot_that_covers_the_requested_time(keep):
     now = 1_780_000_000.0
-    copies = [snapshot(minutes, now) for minutes in (60, 50, 40, 5)]
+    snapshots = [snapshot(minutes, now) for minutes in (60, 50, 40, 5)]
 
     def taken(minutes_ago: float) -> str:
-        moment = datetime.fromtimestamp(now - minutes_ago * 60, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
-        return str(keep.choose(copies, moment, now, 30)["id"])
+        timestamp = datetime.fromtimestamp(now - minutes_ago * 60, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+        return str(keep.choose(snapshots, timestamp, now, 30)["id"])
 
-    assert keep.choose(copies, "newest", now, 30)["id"] == "5"
-    # What the first copy after the moment holds was collected before it began, perhaps before the moment.
+    assert keep.choose(snapshots, "newest", now, 30)["id"] == "5"
+    # The first snapshot after the requested time may have been collected before it, so the drill takes the next one.
     assert [taken(55), taken(45), taken(10)] == ["40", "5", "5"]
     with pytest.raises(keep.Failed, match="after the newest backup"):
         taken(4)
@@ -225,7 +225,7 @@ def test_without_a_backup_the_drill_fails(keep, machine, capsys):
     assert "b1 has no repository" in capsys.readouterr().out
 
 
-def test_only_before_the_first_backups_a_missing_repository_is_no_trouble(keep, tmp_path, capsys):
+def test_a_missing_repository_is_tolerated_only_before_the_first_backup(keep, tmp_path, capsys):
     (tmp_path / "repositories/a1/config").unlink()
     assert keep.main(["retain"]) == 0
     assert "REPOSITORY_AWAITED" in capsys.readouterr().out
@@ -246,7 +246,7 @@ def test_retention_gives_a_deployment_time_to_create_new_repositories(keep, caps
     assert (keep.main(["retain"]), events()) == (1, ["REPOSITORY_KEPT", "REPOSITORY_TROUBLE"])
 
 
-def test_a_repository_that_does_not_answer_is_named(keep, machine, monkeypatch, capsys):
+def test_a_repository_timeout_is_reported_with_its_cause(keep, machine, monkeypatch, capsys):
     (machine.programs / "restic").write_text("#!/bin/sh\necho 'dial tcp: no route to host' >&2\nexec sleep 60\n")
     monkeypatch.setattr(keep, "ANSWER_SEC", 1)
     assert keep.main(["list"]) == 0
@@ -269,13 +269,13 @@ def test_a_drill_restores_without_a_network_and_leaves_nothing(keep, machine, mo
     assert len(started) == 2 and all(call[call.index("--network") + 1] == "none" for call in started)
     assert not (machine.place / "scratch").exists()
     assert not any("not shown anywhere" in word for call in machine.calls for word in call)
-    told = values(machine.place / "holdfast_backup_server.prom")
+    metrics = values(machine.place / "holdfast_backup_server.prom")
     verified = 'holdfast_backup_verified_restore_last_success_timestamp_seconds{host="a1",node="db_g1"}'
     success = 'holdfast_backup_verified_restore_last_run_success{host="a1",node="db_g1"}'
-    assert told[success] == 1 and abs(told[verified] - time.time()) < 60
+    assert metrics[success] == 1 and abs(metrics[verified] - time.time()) < 60
     assert drill(keep, machine, 6) == 1, "one key differs"
     again = values(machine.place / "holdfast_backup_server.prom")
-    assert again[success] == 0 and again[verified] == told[verified]
+    assert again[success] == 0 and again[verified] == metrics[verified]
 
 
 @pytest.mark.parametrize("outcome", ["passed", "failed", "crashed"])
@@ -300,78 +300,78 @@ def test_the_timer_leaves_a_record_however_the_drill_ends(keep, machine, monkeyp
 DAY = 86400.0
 
 
-class Kept:
-    """What retention keeps of a node's copies, run after run. Each copy is (moment it claims, moment it was really made)."""
+class Retention:
+    """Simulates successive retention runs over one node's snapshots."""
 
     def __init__(self, keep: ModuleType) -> None:
         self.keep, self.noted = keep, None
-        self.copies: list[dict[str, Any]] = []
+        self.snapshots: list[dict[str, Any]] = []
 
     def add(self, *claimed: float) -> None:
-        for moment in claimed:
-            self.copies.append({**snapshot(0, moment), "id": f"{len(self.copies)} of {moment}", "hostname": "a1"})
+        for timestamp in claimed:
+            self.snapshots.append({**snapshot(0, timestamp), "id": f"{len(self.snapshots)} of {timestamp}", "hostname": "a1"})
 
     def run(self, now: float, keep_days: float = 35) -> list[str]:
-        self.noted = self.keep.note(self.copies, self.noted, now)
-        gone = self.keep.too_old(self.copies, self.noted, keep_days * DAY)
-        self.copies = [copy for copy in self.copies if copy["id"] not in gone]
-        return gone
+        self.noted = self.keep.note(self.snapshots, self.noted, now)
+        expired = self.keep.too_old(self.snapshots, self.noted, keep_days * DAY)
+        self.snapshots = [copy for copy in self.snapshots if copy["id"] not in expired]
+        return expired
 
 
-def test_a_host_that_copies_each_hour_has_three_whole_days_and_then_all_moments_up_to_the_limit(keep):
-    kept, begin = Kept(keep), 1_780_000_000.0 // DAY * DAY
+def test_retention_keeps_three_full_days_and_then_daily_snapshots_up_to_the_limit(keep):
+    retention, begin = Retention(keep), 1_780_000_000.0 // DAY * DAY
     for day in range(60):
-        kept.add(*[begin + day * DAY + hour * 3600 for hour in range(24)])
-        kept.run(begin + (day + 1) * DAY + 3.5 * 3600)
+        retention.add(*[begin + day * DAY + hour * 3600 for hour in range(24)])
+        retention.run(begin + (day + 1) * DAY + 3.5 * 3600)
     now = begin + 60 * DAY + 3.5 * 3600
-    ages = sorted((now - keep.seconds(copy["time"])) / DAY for copy in kept.copies)
-    assert len([age for age in ages if age < 3]) >= 3 * 24 - 4 and len(kept.copies) < 200
+    ages = sorted((now - keep.seconds(copy["time"])) / DAY for copy in retention.snapshots)
+    assert len([age for age in ages if age < 3]) >= 3 * 24 - 4 and len(retention.snapshots) < 200
     assert 35 <= ages[-1] < 38
     gaps = [later - sooner for sooner, later in itertools.pairwise(ages)]
-    assert max(gaps) <= 1, "each copy holds the two days before it, or more"
+    assert max(gaps) <= 1, "each snapshot covers at least the two days before it"
 
 
-def test_copies_of_a_host_that_is_gone_stay(keep):
-    kept, now = Kept(keep), 1_780_000_000.0
-    kept.add(*[now - day * DAY for day in range(30)])
+def test_snapshots_of_a_lost_host_never_expire(keep):
+    retention, now = Retention(keep), 1_780_000_000.0
+    retention.add(*[now - day * DAY for day in range(30)])
     for days in (0, 1, 100, 1000):
-        assert kept.run(now + days * DAY) == []
+        assert retention.run(now + days * DAY) == []
 
 
 @pytest.mark.parametrize("state_survives", [True, False])
-def test_the_first_backups_after_a_long_outage_expire_no_recent_one_from_before_it(keep, state_survives):
-    kept, now = Kept(keep), 1_780_000_000.0
-    kept.add(*[now - day * DAY for day in range(30)])
-    kept.run(now)
-    kept.noted = kept.noted if state_survives else None
-    gone = []
+def test_a_long_outage_does_not_age_earlier_snapshots(keep, state_survives):
+    retention, now = Retention(keep), 1_780_000_000.0
+    retention.add(*[now - day * DAY for day in range(30)])
+    retention.run(now)
+    retention.noted = retention.noted if state_survives else None
+    expired = []
     for day in range(100, 137):
-        kept.add(now + day * DAY)
-        gone.append(kept.run(now + day * DAY))
-    assert gone[:3] == [[]] * 3 and max(map(len, gone)) == 1, "the oldest goes each day, as if there had been no outage"
-    assert all(keep.seconds(copy["time"]) > now for copy in kept.copies)
+        retention.add(now + day * DAY)
+        expired.append(retention.run(now + day * DAY))
+    assert expired[:3] == [[]] * 3 and max(map(len, expired)) == 1, "the oldest goes each day, as if there had been no outage"
+    assert all(keep.seconds(copy["time"]) > now for copy in retention.snapshots)
 
 
-@pytest.mark.parametrize("wrong", [-400, 400])
-def test_a_wrong_clock_of_the_operations_host_removes_nothing_early(keep, wrong):
-    kept, now = Kept(keep), 1_780_000_000.0
+@pytest.mark.parametrize("skew_days", [-400, 400])
+def test_a_wrong_clock_of_the_operations_host_removes_nothing_early(keep, skew_days):
+    retention, now = Retention(keep), 1_780_000_000.0
     for day in range(10):
-        kept.add(now + day * DAY)
-        assert kept.run(now + (day + (wrong if day == 5 else 0)) * DAY) == []
+        retention.add(now + day * DAY)
+        assert retention.run(now + (day + (skew_days if day == 5 else 0)) * DAY) == []
 
 
-def test_a_date_that_no_calendar_has_stops_nothing(keep):
-    kept, now = Kept(keep), 1_780_000_000.0
-    kept.add(now)
-    kept.copies += [{"id": name, "time": name} for name in ("0000-01-01T00:00:00Z", "0001-01-01T00:00:00+23:59")]
-    kept.run(now)
-    assert kept.copies[0]["id"] == f"0 of {now}"
+def test_an_invalid_snapshot_date_does_not_break_retention(keep):
+    retention, now = Retention(keep), 1_780_000_000.0
+    retention.add(now)
+    retention.snapshots += [{"id": name, "time": name} for name in ("0000-01-01T00:00:00Z", "0001-01-01T00:00:00+23:59")]
+    retention.run(now)
+    assert retention.snapshots[0]["id"] == f"0 of {now}"
 
 
 def test_a_damaged_repository_counts_as_not_checked(keep, machine, capsys):
     machine.answer(("snapshots", 0, json.dumps([snapshot(1, time.time())])))
     assert keep.main(["retain"]) == 0
-    assert [verb for verb in machine.did() if verb != "snapshots"] == ["unlock", "check"]
+    assert [verb for verb in machine.subcommands() if verb != "snapshots"] == ["unlock", "check"]
     checked = 'holdfast_backup_check_last_success_timestamp_seconds{host="a1"}'
     before = values(machine.place / "holdfast_backup_server.prom")[checked]
     machine.answer(("snapshots", 0, json.dumps([snapshot(1, time.time())])), ("check", 1, "Fatal: repository contains errors"))
@@ -380,7 +380,7 @@ def test_a_damaged_repository_counts_as_not_checked(keep, machine, capsys):
     assert "repository contains errors" in capsys.readouterr().out
 
 
-def test_nothing_is_awaited_of_zones_that_have_left(keep):
+def test_metrics_omit_removed_hosts_and_nodes(keep):
     state = {part: {} for part in ("retained", "checked", "verified", "drilled")} | {
         "newest": {"a1 db_g1": 1, "a1 db_g4": 1, "e1 db_g1": 1}
     }
@@ -388,7 +388,7 @@ def test_nothing_is_awaited_of_zones_that_have_left(keep):
     assert [line.partition("{")[2] for line in shown.splitlines() if "{" in line] == ['host="a1",node="db_g1"} 1']
 
 
-def test_each_part_has_its_day(keep):
+def test_each_data_subset_is_checked_once_a_week(keep):
     assert {keep.part(1_780_000_000.0 + day * 86400, 7) for day in range(7)} == {f"{number}/7" for number in range(1, 8)}
 
 
@@ -408,5 +408,5 @@ def test_each_part_has_its_day(keep):
         ([], False),
     ],
 )
-def test_what_it_can_be_asked(keep, given, usable):
+def test_only_valid_arguments_are_accepted(keep, given, usable):
     assert keep.usable(given) is usable

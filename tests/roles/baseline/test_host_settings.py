@@ -1,4 +1,4 @@
-"""What role baseline sets, tried on a host of its own: a name space with another network and another /etc."""
+"""Role baseline's settings, tested in a sandbox with a private network and /etc."""
 
 import os
 import re
@@ -25,15 +25,15 @@ def host(tmp_path):
     host.close()
 
 
-def test_services_may_listen_before_the_address_is_there_and_no_interface_heeds_redirects(host):
-    """Docker starts nodes and edges at boot, on the host's address, and never again when that is not there yet."""
+def test_sysctl_allows_nonlocal_bind_and_disables_icmp_redirects(host):
+    """At boot Docker binds nodes and edges to the host's address, and does not retry if the address is not up yet."""
     settings = yaml.safe_load((ROOT / "roles/baseline/defaults/main.yml").read_text())["baseline_sysctl"]
-    # The kernel is shared with this machine; only the network is the host's own.
+    # Only network settings are namespaced. Any other would change this machine.
     settings = {name: value for name, value in settings.items() if name.startswith("net.ipv")}
     addresses = ("192.0.2.11", "2001:db8::11")
     for address in addresses:
         assert "Cannot assign requested address" in host.run("python3", "-c", BIND, address).stderr, (
-            "the address is there: this shows nothing"
+            "precondition: the address must not be assigned"
         )
     assert host.run("ip", "link", "add", "early0", "type", "veth").returncode == 0
 
@@ -56,7 +56,7 @@ def test_services_may_listen_before_the_address_is_there_and_no_interface_heeds_
 
 @pytest.fixture
 def keys(host):
-    """An agent with seven keys, the last of which the host knows, and the command that logs in with what the agent offers."""
+    """Start an SSH agent with seven keys, and yield an ssh command that offers them all."""
     socket = host.place / "agent"
     agent = subprocess.Popen(["ssh-agent", "-D", "-a", socket], stdout=subprocess.DEVNULL)
     while not socket.exists():
@@ -70,8 +70,8 @@ def keys(host):
     agent.wait()
 
 
-def test_who_has_many_keys_gets_in_and_is_not_shut_out_for_others_mistakes(host, keys):
-    """With the real server, whichever release it is: older ones know neither penalties nor the option that exempts from them."""
+def test_an_admin_with_many_keys_logs_in_even_after_failed_attempts(host, keys):
+    """Uses the installed sshd. Older releases have neither source penalties nor the option that exempts from them."""
     # Without systemd; test_ssh_access.py covers the restart and the rollback.
     (host.etc / "systemd/system").mkdir(parents=True, exist_ok=True)
     (host.etc / "ssh/sshd_config").write_text("Include /etc/ssh/sshd_config.d/10-holdfast.conf\n")
@@ -91,33 +91,33 @@ def test_who_has_many_keys_gets_in_and_is_not_shut_out_for_others_mistakes(host,
         server.wait()
 
 
-def test_time_servers_that_are_given_replace_debians_pool(host):
-    """As the time service itself says, started on Debian's settings; it does not touch the clock."""
+def test_configured_time_servers_replace_debians_pool(host):
+    """Queries a real chronyd, started with Debian's configuration and without control of the clock."""
     program = Path(str(shutil.which("chronyd", path=PATH)))
     for name in ("sources.d", "conf.d"):
         (host.etc / "chrony" / name).mkdir(parents=True, exist_ok=True)
     shutil.copy(program.parents[1] / "share/chrony/chrony.conf", host.etc / "chrony/chrony.conf")
     before = (host.etc / "chrony/chrony.conf").read_text()
 
-    def followed(*servers):
+    def sources(*servers):
         succeeded(host.play("baseline", "time", baseline_ntp_servers=list(servers)))
         service = host.start(program, "-x", "-d", "-u", "root", "-f", "/etc/chrony/chrony.conf")
         try:
-            while (said := host.run("chronyc", "-c", "-N", "sources", "-a")).returncode != 0:
+            while (result := host.run("chronyc", "-c", "-N", "sources", "-a")).returncode != 0:
                 assert service.poll() is None, service.communicate()
-            return {line.split(",")[2] for line in said.stdout.splitlines()}
+            return {line.split(",")[2] for line in result.stdout.splitlines()}
         finally:
             service.terminate()
             service.wait()
 
-    assert followed("192.0.2.123", "192.0.2.124") == {"192.0.2.123", "192.0.2.124"}
-    assert followed() == {"2.debian.pool.ntp.org"}
+    assert sources("192.0.2.123", "192.0.2.124") == {"192.0.2.123", "192.0.2.124"}
+    assert sources() == {"2.debian.pool.ntp.org"}
     assert (host.etc / "chrony/chrony.conf").read_text() == before
     assert_leases_tolerate_slewing(host)
 
 
 def assert_leases_tolerate_slewing(host):
-    """The holder's clock is slowed and the successor's sped up, both at chrony's limit."""
+    """Worst case: the lease holder's clock is slowed and its successor's sped up, both at chrony's maximum slew rate."""
     *_, ppm = 83333.333, *re.findall(r"(?m)^maxslewrate (.+)", succeeded(host.run("chronyd", "-p")).stdout)
     rate = float(ppm) / 1e6
     assert LEASE_SEC / (1 - rate) < WAIT_SEC / (1 + rate)
@@ -144,7 +144,7 @@ def test_only_the_security_archive_is_installed_unattended(tmp_path):
     assert re.findall(r"label=([\w-]+)", dump) == ["Debian-Security"]
 
 
-def test_sshd_gives_nothing_to_a_revoked_key_that_googles_agent_restored(host, keys):
+def test_sshd_denies_a_revoked_key_that_googles_agent_restored(host, keys):
     anna, ben = (" ".join((host.place / f"key{number}.pub").read_text().split()[:2]) for number in (0, 1))
     metadata = ["# Added by Google", f"{anna} admin"]
     lines, *_ = load("baseline", "baseline_authorized_keys").updated([*metadata, f"{anna} holdfast:anna"], {ben: "ben"})

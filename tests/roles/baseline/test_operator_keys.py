@@ -30,7 +30,7 @@ def test_a_listed_key_is_adopted_with_its_options_and_can_then_be_removed():
 
 
 def google_agent(lines, *metadata):
-    """The file after a start of Google's guest agent."""
+    """Return authorized_keys as Google's guest agent rewrites it at startup."""
     rest, kept = filter(None, lines), []
     for line in rest:
         if line == MARKER:
@@ -47,7 +47,7 @@ def deploy(lines, operators):
 
 
 def admitted(lines):
-    """The keys whose first line has no options."""
+    """The keys that can log in: sshd uses a key's first line, which must have no restricting options."""
     return {key for key in (ANNA, BEN) if next((line for line in lines if key in line and line[0] != "#"), "").startswith(key)}
 
 
@@ -83,7 +83,7 @@ def test_an_operator_may_have_several_keys_from_any_editor(tmp_path):
 
 
 @pytest.mark.parametrize("text", [PRIVATE, ANNA[:-8], ANNA.replace("ssh-ed25519", "ssh-rsa"), "<html>Not Found</html>"], ids=len)
-def test_what_is_no_public_key_is_refused(tmp_path, text):
+def test_an_invalid_public_key_is_rejected(tmp_path, text):
     (tmp_path / "ben.pub").write_text(text)
     with pytest.raises(AnsibleFilterError, match=r"ben\.pub"):
         keys.operator_keys(str(tmp_path))

@@ -29,7 +29,7 @@ esac
 
 
 class Server(OwnHost):
-    """As many providers hand it out: only root, with a key and a console password. User and port are only in the SSH configuration."""
+    """A typical new cloud server: only root, with a key and a console password. Only the SSH config names the user and port."""
 
     def __init__(self, place):
         super().__init__(place)
@@ -105,7 +105,7 @@ def test_root_keeps_its_key_login_and_console_password(server):
     assert server.root_logs_in() and server.has_console_password() and not server.timer_is_running()
     assert server.passes_the_checklist()
     (server.etc / DROP_IN).write_text((server.etc / DROP_IN).read_text().replace("PermitRootLogin", "#"))
-    assert not server.passes_the_checklist(), "Debian's default lets root in too, but nobody has decided that"
+    assert not server.passes_the_checklist(), "root login must be configured explicitly, not left to Debian's default"
 
 
 @pytest.mark.long
@@ -161,7 +161,7 @@ def test_an_access_list_that_a_restart_would_activate_is_refused(server):
         ("denygroups sudo", "DenyGroups"),
     ],
 )
-def test_access_lists(config, excluded_by):
+def test_an_access_list_that_excludes_the_user_is_detected(config, excluded_by):
     module = load("baseline", "baseline_sshd")
     assert module.excluding_list(module.parse(config), "admin", ["admin", "sudo"]) == excluded_by
 
@@ -172,7 +172,7 @@ def test_preflight_refuses_a_firewall_that_would_close_the_ssh_port(server):
 
 
 @pytest.mark.long
-def test_behind_port_forwarding_the_port_on_the_host_counts(server):
+def test_behind_port_forwarding_the_firewall_uses_the_hosts_own_ssh_port(server):
     forward = "table ip nat { chain out { type nat hook output priority -100; tcp dport 2201 redirect to :2222; }; }"
     assert server.run("nft", forward).returncode == 0
     (server.place / "known").write_text((server.place / "known").read_text().replace(":2222", ":2201"))

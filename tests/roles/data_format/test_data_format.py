@@ -1,4 +1,4 @@
-"""The shipped plays that detect and switch the data format, on hosts that are directories, with a `docker` that reads its answers there."""
+"""The real plays that detect and switch the data format. Each host is a directory, from which a fake `docker` reads its state."""
 
 import json
 import os
@@ -33,7 +33,7 @@ OLD, SWITCHED, REBUILT = EMPTY | {"deployed": True}, EMPTY | {"deployed": True, 
         pytest.param([REBUILT | {"stored": 2}], True, 1, 2, id="recovery of format 2, with a stale lock file"),
     ],
 )
-def test_which_format_a_deployment_has(hosts, complete, recorded, wanted):
+def test_the_data_format_is_derived_from_the_hosts_and_the_lock_file(hosts, complete, recorded, wanted):
     assert load("data_format", "data_format", "filter_plugins").data_format_of(hosts, complete, recorded) == wanted
 
 
@@ -68,7 +68,7 @@ case "$*" in
   *hget*) grep -qs DATA_FORMAT "$compose" && echo complete ;;
 esac
 """
-#: Role app, without what needs Docker or root.
+#: Role app's tasks, except those that need Docker or root.
 CONFIGURE = [
     {"ansible.builtin.import_tasks": "compatible.yml"},
     {"ansible.builtin.assert": {"that": "inventory_hostname != breaks | default('')"}},
@@ -137,7 +137,7 @@ class Deployment:
         return self.run("switch_format", plays, *options, **{"reason": "a test of the switch"} | given, confirm="switch")
 
     def formats(self) -> list[int]:
-        """What each host's instances are given."""
+        """The DATA_FORMAT in each host's Compose file."""
         files = [yaml.safe_load((self.place / name / "opt/holdfast/app.yaml").read_text()) for name in self.hosts]
         return [int(file["services"]["app_replicate"]["environment"].get("DATA_FORMAT", 1)) for file in files]
 
@@ -154,7 +154,7 @@ def passes(result: tuple[int, str]) -> str:
     ("image", "data_format", "limited", "hint"),
     [("old", 1, [], ""), ("old", 2, [], "holdfast-deploy images"), ("old", 1, ["billing"], "token revoke"), ("new", 2, ["billing"], "")],
 )
-def test_which_images_are_refused(tmp_path, monkeypatch, image, data_format, limited, hint):
+def test_an_old_image_is_refused_with_format_2_or_prefix_tokens(tmp_path, monkeypatch, image, data_format, limited, hint):
     write_program(tmp_path / "docker", DOCKER)
     monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
     refusal = load("data_format", "data_format_host").refusal(IMAGES[image], data_format, limited)
@@ -193,12 +193,12 @@ def test_a_new_deployment_gets_format_2_and_refuses_an_older_image(tmp_path):
     passes(new.site())
     assert (new.formats(), new.recorded()) == ([2, 2, 2], 2)
     new.lock.unlink()
-    code, said = new.site("--limit=b", detect=False, image="old")
-    assert code != 0 and "holdfast-deploy images" in said and IMAGES["old"] not in (tmp_path / "b/opt/holdfast/app.yaml").read_text()
+    code, output = new.site("--limit=b", detect=False, image="old")
+    assert code != 0 and "holdfast-deploy images" in output and IMAGES["old"] not in (tmp_path / "b/opt/holdfast/app.yaml").read_text()
 
 
 @pytest.mark.long
-def test_an_upgraded_deployment_switches_only_when_told_and_ready(tmp_path):
+def test_an_upgraded_deployment_switches_only_through_the_runbook_and_when_ready(tmp_path):
     old = Deployment(tmp_path)
     passes(old.site(detect=False, image="old"))
     limited = [{"name": "billing", "role": "read", "sha256": "0" * 64, "prefixes": ["billing/"]}]
@@ -210,15 +210,15 @@ def test_an_upgraded_deployment_switches_only_when_told_and_ready(tmp_path):
     containers = tmp_path / "c/containers"
     current = containers.read_text()
     containers.write_text(current.replace("app_replicate 2", "app_replicate "))
-    code, said = old.switch()
-    assert code != 0 and "app_replicate" in said
+    code, output = old.switch()
+    assert code != 0 and "app_replicate" in output
     containers.write_text(current)
     reachable, old.hosts["c"] = (
         old.hosts["c"],
         old.hosts["c"] | {"ansible_connection": "ssh", "ansible_host": "127.0.0.1", "ansible_port": 1},
     )
-    code, said = old.switch()
-    assert code != 0 and "replace_host" in said
+    code, output = old.switch()
+    assert code != 0 and "replace_host" in output
     old.hosts["c"] = reachable
     passes(old.switch("--check"))
     assert not list(tmp_path.glob("?/etc/holdfast/data_format")) and old.recorded() == 1

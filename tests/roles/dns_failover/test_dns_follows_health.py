@@ -1,4 +1,4 @@
-"""With a witness, the real gdnsd leaves the recorded region only while the other one alone has a healthy edge."""
+"""With a witness, the real gdnsd answers with the other region only while that region alone has a healthy edge."""
 
 import subprocess
 from types import SimpleNamespace

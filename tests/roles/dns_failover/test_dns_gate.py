@@ -1,4 +1,4 @@
-"""A name server that was off while the names were moved does not start with the region they left; against name servers of a few lines."""
+"""The startup check: a name server that missed a DNS switch must not start with the old region. Its peer is a minimal fake."""
 
 import json
 import socket
@@ -15,15 +15,15 @@ from role_modules import load_file
 FILE = str(Path(__file__).parents[3] / "roles/dns_failover/files/dns-failover-gate")
 MODULE = load_file(FILE)
 
-HERE = "127.0.0.1"
+LOOPBACK = "127.0.0.1"
 
 
-class Other:
-    """The other name server: answers ``text`` for epoch.kv.example. With another ``kind`` or ``code`` it does not hold the zone."""
+class Peer:
+    """A peer that answers the TXT query for epoch.kv.example with ``text``. ``kind`` is the record type, ``code`` the RCODE."""
 
     def __init__(self) -> None:
-        self.text, self.kind, self.code, self.asked = "east 1", 16, 0, 0
-        self._listening = socket.create_server((HERE, 0))
+        self.text, self.kind, self.code, self.queries = "east 1", 16, 0, 0
+        self._listening = socket.create_server((LOOPBACK, 0))
         self.port = self._listening.getsockname()[1]
         threading.Thread(target=self._serve, daemon=True).start()
 
@@ -36,7 +36,7 @@ class Other:
             with link:
                 question = MODULE.receive(link, struct.unpack(">H", MODULE.receive(link, 2))[0])
                 assert question[12:].startswith(b"\x05epoch\x02kv\x07example\0")
-                self.asked += 1
+                self.queries += 1
                 link.sendall(self.answer(question))
 
     def answer(self, question: bytes) -> bytes:
@@ -52,8 +52,8 @@ class Other:
 
 
 @pytest.fixture
-def other(tmp_path, monkeypatch):
-    made = Other()
+def peer(tmp_path, monkeypatch):
+    made = Peer()
     state = tmp_path / "state.json"
     state.write_text('{"region": "east", "epoch": 3}')
     monkeypatch.setattr(MODULE, "STATE", state)
@@ -70,52 +70,52 @@ def may_start(*others: str) -> bool:
 
 
 @pytest.mark.parametrize(("text", "starts"), [("west 4", False), ("west 3", True), ("east 3", True), ("east 2", True)])
-def test_only_a_higher_epoch_elsewhere_keeps_it_from_starting(other, text, starts, capsys):
-    other.text = text
-    assert may_start(HERE) is starts
-    assert other.asked == (1 if starts else MODULE.LOOKS)
+def test_only_a_peer_with_a_higher_epoch_blocks_startup(peer, text, starts, capsys):
+    peer.text = text
+    assert may_start(LOOPBACK) is starts
+    assert peer.queries == (1 if starts else MODULE.LOOKS)
     if not starts:
         assert "epoch 4, and this server holds region east, epoch 3. Run playbooks/names.yml" in capsys.readouterr().out
 
 
-def test_who_does_not_answer_forbids_nothing(other, monkeypatch):
+def test_an_unreachable_peer_does_not_block_startup(peer, monkeypatch):
     monkeypatch.setattr(MODULE, "LOOKS", 1)
-    other.text = "west 4"
-    assert not may_start("127.0.0.2", HERE), "one that is ahead is enough"
-    other.close()
-    assert may_start(HERE)
+    peer.text = "west 4"
+    assert not may_start("127.0.0.2", LOOPBACK), "one that is ahead is enough"
+    peer.close()
+    assert may_start(LOOPBACK)
     assert may_start()
 
 
-def test_one_that_accepts_and_says_nothing_forbids_nothing(other, monkeypatch):
+def test_a_peer_that_hangs_does_not_block_startup(peer, monkeypatch):
     monkeypatch.setattr(MODULE, "PATIENCE_SEC", 0.3)
-    with socket.create_server((HERE, 0)) as silent:
+    with socket.create_server((LOOPBACK, 0)) as silent:
         monkeypatch.setattr(MODULE, "PORT", silent.getsockname()[1])
-        assert may_start(HERE)
+        assert may_start(LOOPBACK)
 
 
 @pytest.mark.parametrize(("field", "value"), [("text", "rubbish"), ("text", "west four"), ("kind", 1), ("code", 5)])
-def test_what_is_no_epoch_forbids_nothing(other, monkeypatch, field, value):
+def test_an_invalid_answer_does_not_block_startup(peer, monkeypatch, field, value):
     monkeypatch.setattr(MODULE, "PATIENCE_SEC", 0.3)
-    other.text = "west 4"
-    setattr(other, field, value)
-    assert may_start(HERE)
+    peer.text = "west 4"
+    setattr(peer, field, value)
+    assert may_start(LOOPBACK)
 
 
-@pytest.mark.parametrize("held", [None, "{", "[]", '{"region": "east"}'])
-def test_without_a_state_it_is_gdnsds_own_matter(other, held):
-    other.text = "west 4"
-    MODULE.STATE.unlink() if held is None else MODULE.STATE.write_text(held)
-    assert may_start(HERE)
+@pytest.mark.parametrize("state", [None, "{", "[]", '{"region": "east"}'])
+def test_a_missing_or_corrupt_state_file_does_not_block_startup(peer, state):
+    peer.text = "west 4"
+    MODULE.STATE.unlink() if state is None else MODULE.STATE.write_text(state)
+    assert may_start(LOOPBACK)
 
 
-def test_it_starts_as_soon_as_this_server_has_caught_up(other, monkeypatch):
-    other.text = "west 4"
+def test_startup_proceeds_once_the_server_has_caught_up(peer, monkeypatch):
+    peer.text = "west 4"
     monkeypatch.setattr(MODULE.time, "sleep", lambda _: MODULE.STATE.write_text(json.dumps({"region": "west", "epoch": 4})))
-    assert may_start(HERE)
-    assert other.asked == 2
+    assert may_start(LOOPBACK)
+    assert peer.queries == 2
 
 
-def test_as_the_unit_calls_it(tmp_path):
-    """A process of its own, with nobody to ask."""
+def test_the_script_succeeds_without_peers(tmp_path):
+    """Runs as a separate process, as in the systemd unit."""
     assert subprocess.run([sys.executable, "-I", FILE, "kv.example"], cwd=tmp_path).returncode == 0

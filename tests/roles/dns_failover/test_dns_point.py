@@ -1,4 +1,4 @@
-"""A move of the names that is refused, by the role's own tasks: the printed cure works. With stand-ins for gdnsd and DNS."""
+"""When the role refuses a DNS switch, the suggested fix works. gdnsd and the DNS queries are stubs."""
 
 import json
 import re
@@ -45,7 +45,7 @@ PLAY = """
 
 
 class Servers:
-    """Two name servers that hold and answer east under epoch 1."""
+    """Two name servers that both serve region east at epoch 1."""
 
     def __init__(self, place):
         self.place = place
@@ -64,13 +64,13 @@ class Servers:
         for name in ("one", "two"):
             (place / name / "gdnsd/zones").mkdir(parents=True)
             (place / name / "held").mkdir()
-            self.hold(name, "east", 1)
+            self.set_state(name, "east", 1)
 
-    def hold(self, name, region, epoch):
+    def set_state(self, name, region, epoch):
         (self.place / name / "held/state.json").write_text(json.dumps({"region": region, "epoch": epoch}))
         (self.place / name / "gdnsd/zones/kv.example").write_text(f'epoch 3 TXT "{region} {epoch}"\n')
 
-    def held(self, name):
+    def state(self, name):
         return tuple(json.loads((self.place / name / "held/state.json").read_text()).values())
 
     def move(self, *arguments, strategy="linear"):
@@ -83,32 +83,32 @@ def servers(tmp_path):
     return Servers(tmp_path)
 
 
-def test_an_epoch_that_somebody_passed_names_the_argument_that_goes_on(servers):
-    servers.hold("one", "east", 1000)
-    code, said = servers.move()
-    assert code != 0 and "Epoch 2 is below 1000" in said, said
-    assert "one region east, epoch 1000" in said and servers.held("one") == ("east", 1000), said
-    servers.hold("two", "east", 1000)  # what playbooks/names.yml does
+def test_a_stale_epoch_error_suggests_an_argument_that_works(servers):
+    servers.set_state("one", "east", 1000)
+    code, output = servers.move()
+    assert code != 0 and "Epoch 2 is below 1000" in output, output
+    assert "one region east, epoch 1000" in output and servers.state("one") == ("east", 1000), output
+    servers.set_state("two", "east", 1000)  # what playbooks/names.yml does
     assert servers.move()[0] != 0, "and then the same runbook again is refused as before"
-    [argument] = set(re.findall(r"the same runbook with -e (\w+=\d+)", said))
+    [argument] = set(re.findall(r"the same runbook with -e (\w+=\d+)", output))
     assert servers.move("-e", argument)[0] == 0
-    assert servers.held("one") == servers.held("two") == ("west", 1001)
+    assert servers.state("one") == servers.state("two") == ("west", 1001)
 
 
-def test_the_argument_is_above_what_any_server_answers(servers):
-    servers.hold("one", "east", 7)
-    servers.hold("two", "east", 9)
-    _, said = servers.move()
-    assert set(re.findall(r"-e dns_failover_epoch=(\d+)", said)) == {"10"}, said
+def test_the_suggested_epoch_exceeds_that_of_every_server(servers):
+    servers.set_state("one", "east", 7)
+    servers.set_state("two", "east", 9)
+    _, output = servers.move()
+    assert set(re.findall(r"-e dns_failover_epoch=(\d+)", output)) == {"10"}, output
 
 
 @pytest.mark.parametrize("strategy", ["linear", "mitogen_linear"])
-def test_a_server_that_cannot_take_the_files_is_mended_and_the_same_runbook_goes_on(servers, strategy):
-    """Over both ways to run a module, each of which finds in its own way what modules share."""
+def test_a_rerun_succeeds_after_a_failing_server_is_fixed(servers, strategy):
+    """Covers both strategies, because each locates module_utils differently."""
     (servers.place / "one/stuck").touch()
-    code, said = servers.move(strategy=strategy)
-    assert code != 0 and "rolled back" in said, said
-    assert "run playbooks/names.yml" in said and "dns_failover_epoch=" not in said, said
+    code, output = servers.move(strategy=strategy)
+    assert code != 0 and "rolled back" in output, output
+    assert "run playbooks/names.yml" in output and "dns_failover_epoch=" not in output, output
     (servers.place / "one/stuck").unlink()
     assert servers.move(strategy=strategy)[0] == 0
-    assert servers.held("one") == servers.held("two") == ("west", 2)
+    assert servers.state("one") == servers.state("two") == ("west", 2)

@@ -1,4 +1,4 @@
-"""The role's own tasks against a primary name server elsewhere, a real BIND: they serve, move, refuse, and keep the key to themselves."""
+"""Role dns_failover with the rfc2136 provider, against a real BIND."""
 
 import shutil
 
@@ -26,21 +26,21 @@ INVENTORY = {
 
 
 class Play:
-    """The role's own tasks, from two hosts, against that server."""
+    """Runs the role's tasks on two hosts against the given server."""
 
     def __init__(self, server: Named) -> None:
         self.server, self.place = server, server.place
         role = self.place / "roles/dns_failover"
         shutil.copytree(ROOT / "roles/dns_failover", role)
-        for module in ("ask", "update"):  # at 53 the server of this machine may listen
+        for module in ("ask", "update"):  # avoid port 53, where this machine may run a name server
             path = role / f"library/dns_failover_{module}.py"
             text = path.read_text()
             assert '"default": 53}' in text
             path.write_text(text.replace('"default": 53}', f'"default": {server.port}}}'))
         (role / "tasks/rfc2136_install.yml").write_text("[]\n")
 
-    def run(self, verb: str, *arguments: str, **variables) -> tuple[int, str]:
-        play = {"any_errors_fatal": True, "tasks": [{"ansible.builtin.import_role": {"name": "dns_failover", "tasks_from": verb}}]}
+    def run(self, entry_point: str, *arguments: str, **variables) -> tuple[int, str]:
+        play = {"any_errors_fatal": True, "tasks": [{"ansible.builtin.import_role": {"name": "dns_failover", "tasks_from": entry_point}}]}
         done = run_play(self.place, play, *arguments, hosts={"one": {}, "two": {}}, variables=INVENTORY | variables)
         return done.returncode, " ".join((done.stdout + done.stderr).split())
 
@@ -51,25 +51,25 @@ def blank(tmp_path):
         yield server
 
 
-def test_the_role_serves_moves_refuses_and_keeps_the_secret_to_itself(blank):
+def test_the_role_creates_and_moves_records_without_logging_the_secret(blank):
     play = Play(blank)
-    code, said = play.run("main", "-vvv", "--diff")
-    assert code == 0 and MOVER not in said and blank.records() == EAST, said
-    code, said = play.run("main", dns_failover_left_out=["a"])
-    assert code == 0 and blank.records()["cp"] == ["192.0.2.12"], said
+    code, output = play.run("main", "-vvv", "--diff")
+    assert code == 0 and MOVER not in output and blank.records() == EAST, output
+    code, output = play.run("main", dns_failover_left_out=["a"])
+    assert code == 0 and blank.records()["cp"] == ["192.0.2.12"], output
     assert play.run("main")[0] == 0
     west = {"dns_failover_region": "west", "dns_failover_epoch": 2}
-    code, said = play.run("check_point", **west)
-    assert code == 0 and blank.records() == EAST, said
-    code, said = play.run("point", **west)
-    assert code == 0 and blank.records() == WEST, said
-    for verb in ("verify", "observe"):
-        assert play.run(verb)[0] == 0
-    for verb in ("check_point", "point"):
-        code, said = play.run(verb, **west | {"dns_failover_region": "east"})
-        assert code != 0 and "-e dns_failover_epoch=3." in said and blank.records() == WEST, said
-    code, said = play.run("point", "-vvv", **west | {"dns_failover_epoch": 3}, dns_failover_update_key_secret=OTHER)
-    assert code != 0 and "is not the secret that" in said and OTHER not in said and blank.records() == WEST, said
+    code, output = play.run("check_point", **west)
+    assert code == 0 and blank.records() == EAST, output
+    code, output = play.run("point", **west)
+    assert code == 0 and blank.records() == WEST, output
+    for entry_point in ("verify", "observe"):
+        assert play.run(entry_point)[0] == 0
+    for entry_point in ("check_point", "point"):
+        code, output = play.run(entry_point, **west | {"dns_failover_region": "east"})
+        assert code != 0 and "-e dns_failover_epoch=3." in output and blank.records() == WEST, output
+    code, output = play.run("point", "-vvv", **west | {"dns_failover_epoch": 3}, dns_failover_update_key_secret=OTHER)
+    assert code != 0 and "is not the secret that" in output and OTHER not in output and blank.records() == WEST, output
 
 
 @pytest.mark.parametrize(
@@ -84,12 +84,12 @@ def test_the_role_serves_moves_refuses_and_keeps_the_secret_to_itself(blank):
         ("dns_failover_left_out", ["c"]),
     ],
 )
-def test_preflight_names_what_is_wrong(tmp_path, name, value):
+def test_preflight_names_the_invalid_variable(tmp_path, name, value):
     server = Named(tmp_path)
-    code, said = Play(server).run("preflight", **{name: value})
-    assert code != 0 and name in said and (not value or "secret" not in name or value not in said), said
+    code, output = Play(server).run("preflight", **{name: value})
+    assert code != 0 and name in output and (not value or "secret" not in name or value not in output), output
 
 
-def test_preflight_takes_what_is_right(tmp_path):
-    code, said = Play(Named(tmp_path)).run("preflight")
-    assert code == 0, said
+def test_preflight_accepts_valid_settings(tmp_path):
+    code, output = Play(Named(tmp_path)).run("preflight")
+    assert code == 0, output

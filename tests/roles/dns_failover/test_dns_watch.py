@@ -1,4 +1,4 @@
-"""The name servers' watch: when it calls an edge dead, against TLS servers of a few lines."""
+"""The name servers' health checks of the edges, against minimal TLS servers."""
 
 import asyncio
 import json
@@ -16,7 +16,7 @@ MODULE = load_file(FILE)
 
 
 def verdicts(checks: str) -> str:
-    """For each check (1 alive, 0 not, s not but stalled, f fenced) the verdict after it."""
+    """Return the state (Up, Down, ? unknown) after each check: 1 passed, 0 failed, s failed during a local stall, f fenced."""
     judge, seen = MODULE.Judge(), ""
     for check in checks:
         judge.add(check == "1", check == "s", check == "f")
@@ -30,16 +30,16 @@ def verdicts(checks: str) -> str:
         ("1", "U"),
         ("0", "D"),
         ("1f11", "UDDU"),
-        ("1010101", "UUUUUUU"),  # one that fails is nothing
+        ("1010101", "UUUUUUU"),  # a single failure is ignored
         ("1100", "UUUD"),
         ("0011", "DDDU"),
         ("00101", "DDDDD"),
-        ("11sss11", "UUUUUUU"),  # its own standstill says nothing of the edge
-        ("1sssss", "UUUUUD"),  # but not for ever
+        ("11sss11", "UUUUUUU"),  # the checker's own stall is not the edge's fault
+        ("1sssss", "UUUUUD"),  # unless it persists
         ("sss0", "???D"),
     ],
 )
-def test_two_checks_in_a_row_decide(checks, expected):
+def test_two_consecutive_checks_change_the_state(checks, expected):
     assert verdicts(checks) == expected
 
 
@@ -66,7 +66,7 @@ def certificate(tmp_path_factory) -> Path:
 
 
 class Edge:
-    """Answers every request with ``answer``; None: never."""
+    """Responds to every request with ``answer``, or hangs if that is None."""
 
     def __init__(self) -> None:
         self.answer: bytes | None = self.of("a")
@@ -90,7 +90,7 @@ class Edge:
 
 
 def with_edge(certificate: Path, scenario, host="edge", trusted=True, seconds: float = 30, zone="a", **addresses: str) -> None:
-    """``seconds``: how long an answer is waited for."""
+    """Run ``scenario`` against a fake edge. ``seconds`` is the check timeout."""
 
     async def run() -> None:
         edge = Edge()
@@ -134,7 +134,7 @@ def test_connections_are_kept_and_renewed(certificate):
         assert edge.connections == 1
         assert await target.check() == ""
         assert edge.connections == 2
-        # A connection that the edge closed meanwhile is no failure.
+        # An idle connection that the edge has closed does not count as a failure.
         edge.writers[-1].transport.abort()
         assert await target.check() == ""
         assert edge.connections == 3
@@ -149,18 +149,18 @@ def test_connections_are_kept_and_renewed(certificate):
 @pytest.mark.parametrize(
     "answer", [None, b"", b"HTTP/1.1 200 OK\r\n\r\n", b"HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\nabc", b"x" * 70000]
 )
-def test_no_answer_and_rubbish_are_not_alive(certificate, answer):
+def test_a_timeout_or_malformed_response_fails_the_check(certificate, answer):
     async def scenario(edge, target, _server):
         edge.answer = answer
         assert await target.check() != ""
         edge.answer = edge.of("a")
         target._timeout = 30
-        assert await target.check() == "", "and it is seen when it is well again"
+        assert await target.check() == "", "recovery is detected"
 
     with_edge(certificate, scenario, seconds=30 if answer else 0.5)
 
 
-def test_an_edge_that_is_gone_is_not_alive(certificate):
+def test_a_refused_connection_fails_the_check(certificate):
     async def scenario(edge, target, server):
         assert await target.check() == ""
         server.close()
@@ -172,15 +172,15 @@ def test_an_edge_that_is_gone_is_not_alive(certificate):
 
 
 @pytest.mark.parametrize(("host", "trusted"), [("other", True), ("edge", False)])
-def test_a_certificate_that_does_not_hold_is_not_alive(certificate, host, trusted):
+def test_an_invalid_certificate_fails_the_check(certificate, host, trusted):
     async def scenario(_edge, target, _server):
         assert "certificate" in (await target.check()).lower()
 
     with_edge(certificate, scenario, host, trusted)
 
 
-def test_a_zone_may_be_called_by_a_number(certificate, tmp_path):
-    """The settings as the role writes them for `zone: 1`, and an edge whose service was given that zone."""
+def test_a_numeric_zone_name_is_supported(certificate, tmp_path):
+    """The role renders the integer `zone: 1`, and the edge reports it as a string."""
     role = Path(FILE).parents[1]
     given = {"dns_failover_regions": {"east": [{"zone": 1, "address": "127.0.0.1"}]}}
     task = {"ansible.builtin.template": {"src": str(role / "templates/watch.json.j2"), "dest": str(tmp_path / "watch.json")}}

@@ -1,4 +1,4 @@
-"""Only containers that are running, healthy and up to date let a role skip Compose. The lines are those of Compose 2.26."""
+"""A role skips Compose only if its containers are running, healthy and up to date. The sample output is from Compose 2.26."""
 
 from types import SimpleNamespace
 
@@ -28,7 +28,7 @@ BOTH = events(metrics="Running", node_metrics="Running")
     ],
     ids=["current", "another is unhealthy", "unhealthy", "missing", "not mentioned", "unknown line", "error"],
 )
-def test_current(plan, not_healthy, current):
+def test_services_are_current_only_if_all_are_running_and_healthy(plan, not_healthy, current):
     module = SimpleNamespace(
         params={"project_src": "/opt/holdfast", "services": ["metrics", "node_metrics"]},
         run_command=lambda command, **_: plan if "compose" in command else (0, not_healthy, ""),

@@ -24,7 +24,7 @@ def plan(zone="1", active="east", **changed):
     return PLAN({host: one for host, one in reports.items() if one}, zone, REGIONS, EDGES, {"cp": "https://cp.example.net"})
 
 
-def test_the_zone_is_the_active_regions_whatever_the_standby_does():
+def test_the_plan_targets_the_active_region_even_if_the_standby_is_down():
     assert plan() == plan(w1=None) and plan()["host"] == "e1"
     assert {"--target=3/ap=https://e3:5002", "--lost-zone=1", "--fallback=cp=https://cp.example.net"} < set(plan()["probe_options"])
 

@@ -17,7 +17,7 @@ from edge_config import on_loopback
 from local_servers import free_port, listens, until
 from redis_tasks import ROOT
 
-GIVEN = {
+VARIABLES = {
     "edge_zone": "a",
     "edge_cpus": "1.0",
     "edge_maxconn": 100,
@@ -65,7 +65,7 @@ class Edge:
         assert not self.command(f"disable health {backend}/app_cp_1; set server {backend}/app_cp_1 health {state}").strip()
 
     def connections(self):
-        """How many it has accepted so far."""
+        """The number of connections accepted so far."""
         return int(self.command("show stat cp 1 -1 typed").partition(".conn_tot.")[2].split()[0].rpartition(":")[2])
 
 
@@ -81,7 +81,7 @@ def running_edge(tmp_path_factory):
     threading.Thread(target=service.serve_forever, args=[0.01], daemon=True).start()
     template = jinja2.Environment(trim_blocks=True).from_string((ROOT / "roles/edge/templates/haproxy.cfg.j2").read_text())
     backends = {f"app_{mode}_1:8000": f"127.0.0.1:{service.server_port}" for mode in ("cp", "ap")}
-    config, ports = on_loopback(template.render(GIVEN), place, backends, free_port)
+    config, ports = on_loopback(template.render(VARIABLES), place, backends, free_port)
     (place / "edge.cfg").write_text(config)
     command = [ROOT / ".venv/bin/haproxy", "-db", "-f", place / "edge.cfg"]
     with (place / "edge.log").open("w") as log, subprocess.Popen(command, stdout=log, stderr=log) as process:
@@ -134,7 +134,7 @@ class Streams:
         return streams
 
     def receive(self, streams):
-        """Their statuses, with None for each that had no response when the connection ended."""
+        """Return each stream's status, or None if the connection ended before its response."""
         while not self.ended and not self.statuses.keys() >= set(streams):
             data = self.socket.recv(65536)
             self.ended = not data

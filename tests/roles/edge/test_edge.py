@@ -1,4 +1,4 @@
-"""What clients see when something fails behind the edge: a real HAProxy with the role's settings; service and names are the test's own."""
+"""What clients see when a backend fails: a real HAProxy with the role's configuration, a fake service and a fake DNS server."""
 
 import contextlib
 import http.client
@@ -18,7 +18,7 @@ from local_servers import free_port, until
 from redis_tasks import ROOT
 
 HAPROXY = ROOT / ".venv/bin/haproxy"
-GIVEN = {
+VARIABLES = {
     "ansible_managed": "",
     "edge_zone": "a",
     "edge_certificate_file": "",
@@ -29,12 +29,12 @@ GIVEN = {
     "edge_peers": [],
     "__edge_ciphers": ["ECDHE-RSA-AES128-GCM-SHA256"],
 }
-#: How long HAProxy keeps the address of a name that is not answered any more, unless it is told otherwise.
-FORGETS_SECONDS = 30
+#: How long HAProxy by default keeps an address after its name stops resolving.
+DNS_HOLD_SECONDS = 30
 
 
 class Service(http.server.BaseHTTPRequestHandler):
-    """Ready, and ends the connection instead of answering a write."""
+    """Passes health checks, but closes the connection instead of responding to a write."""
 
     protocol_version = "HTTP/1.1"
 
@@ -51,24 +51,24 @@ class Service(http.server.BaseHTTPRequestHandler):
         pass
 
 
-class Names(socketserver.BaseRequestHandler):
-    """Every name is 127.0.0.1."""
+class Resolver(socketserver.BaseRequestHandler):
+    """A DNS server that resolves every name to 127.0.0.1."""
 
     def handle(self) -> None:
         query, sender = self.request
         end = query.index(b"\0", 12) + 5
         wants_ipv4 = query[end - 4 : end - 2] == b"\0\1"
-        answer = b"\xc0\x0c\0\1\0\1\0\0\0\1\0\4\x7f\0\0\1" if wants_ipv4 else b""
-        sender.sendto(query[:2] + b"\x81\x80\0\1\0" + bytes([wants_ipv4]) + b"\0\0\0\0" + query[12:end] + answer, self.client_address)
+        response = b"\xc0\x0c\0\1\0\1\0\0\0\1\0\4\x7f\0\0\1" if wants_ipv4 else b""
+        sender.sendto(query[:2] + b"\x81\x80\0\1\0" + bytes([wants_ipv4]) + b"\0\0\0\0" + query[12:end] + response, self.client_address)
 
 
 class Edge:
     def __init__(self, place, names: int, service: int) -> None:
         template = jinja2.Environment(trim_blocks=True).from_string((ROOT / "roles/edge/templates/haproxy.cfg.j2").read_text())
         addresses = {"127.0.0.11:53": f"127.0.0.1:{names}"} | {f"{name}:8000": f"{name}:{service}" for name in ("app_cp_1", "app_ap_1")}
-        settings, ports = on_loopback(template.render(GIVEN), place, addresses, free_port)
+        settings, ports = on_loopback(template.render(VARIABLES), place, addresses, free_port)
         settings = settings.replace(f" ssl crt {place}/tls/tls.crt alpn h2,http/1.1", "")
-        self.port, self.numbers, self.log = ports[5001], ports[8405], place / "log"
+        self.port, self.metrics_port, self.log = ports[5001], ports[8405], place / "log"
         (place / "haproxy.cfg").write_text(settings)
         with self.log.open("w") as log:
             self.process = subprocess.Popen([HAPROXY, "-db", "-f", place / "haproxy.cfg"], stdout=log, stderr=log)
@@ -78,12 +78,12 @@ class Edge:
 
     def get(self, client: http.client.HTTPConnection, **headers: str) -> http.client.HTTPResponse:
         client.request("GET", "/health", headers=headers)
-        answer = client.getresponse()
-        answer.read()
-        return answer
+        response = client.getresponse()
+        response.read()
+        return response
 
     def logged(self, method: str) -> dict:
-        """The one request of that method. HAProxy writes its line after the client has its answer."""
+        """Wait for the single log entry with this method. HAProxy logs after it responds."""
 
         def lines() -> list[dict]:
             whole = [line for line in self.log.read_text().splitlines(keepends=True) if line.startswith("{") and line.endswith("\n")]
@@ -105,7 +105,7 @@ class Edge:
 def edge(tmp_path) -> Iterator[tuple[Edge, socketserver.UDPServer]]:
     with (
         http.server.ThreadingHTTPServer(("127.0.0.1", 0), Service) as service,
-        socketserver.ThreadingUDPServer(("127.0.0.1", 0), Names) as names,
+        socketserver.ThreadingUDPServer(("127.0.0.1", 0), Resolver) as names,
     ):
         for server in (service, names):
             threading.Thread(target=server.serve_forever, daemon=True).start()
@@ -120,7 +120,7 @@ def edge(tmp_path) -> Iterator[tuple[Edge, socketserver.UDPServer]]:
             names.shutdown()
 
 
-def test_a_zone_serves_on_without_the_engine_and_every_broken_write_has_an_answer(edge):
+def test_the_edge_serves_without_dockers_dns_and_reports_a_dropped_write_as_outcome_unknown(edge):
     edge, names = edge
     names.shutdown()
     names.server_close()
@@ -129,36 +129,36 @@ def test_a_zone_serves_on_without_the_engine_and_every_broken_write_has_an_answe
     client = edge.client()
     cookie = edge.get(client).getheader("Set-Cookie").partition(";")[0]
     assert edge.get(client, Cookie=cookie).status == 200
-    client.request("POST", "/write/key", body=b"value", headers={"Cookie": cookie})  # on a connection that was used before
+    client.request("POST", "/write/key", body=b"value", headers={"Cookie": cookie})  # on a reused connection
     broken = client.getresponse()
     assert broken.status == 502 and json.loads(broken.read())["error"]["code"] == "outcome_unknown"
     assert edge.logged("POST")["status"] == 502
 
-    while time.monotonic() < gone + FORGETS_SECONDS + 4:  # the event would be that it forgets
+    while time.monotonic() < gone + DNS_HOLD_SECONDS + 4:  # no event to wait for: the address must not expire
         assert edge.get(edge.client()).status == 200, edge.log.read_text()
         time.sleep(1)
 
 
-def test_its_numbers_say_which_replicas_are_ready_and_how_long_requests_take(edge):
-    """As `holdfast slow` reads them."""
+def test_metrics_report_ready_instances_and_request_timings(edge):
+    """Uses the parser of `holdfast slow`."""
     edge, _ = edge
     program = "import sys; from holdfast.slow.readings import edge; seen, ready = edge(sys.stdin.read()); print(*sorted(ready), *seen)"
     end = time.monotonic() + 30
     while True:
-        numbers = http.client.HTTPConnection("127.0.0.1", edge.numbers, timeout=15)
-        numbers.request("GET", "/metrics?scope=server")
-        text = numbers.getresponse().read()
+        metrics = http.client.HTTPConnection("127.0.0.1", edge.metrics_port, timeout=15)
+        metrics.request("GET", "/metrics?scope=server")
+        text = metrics.getresponse().read()
         done = subprocess.run([sys.executable, "-c", program], input=text, capture_output=True, env={"PYTHONPATH": str(ROOT / "app/src")})
-        said = done.stdout.decode().split()
-        if said == ["app_ap_1", "app_cp_1", "queue", "connect", "response", "total"]:
+        output = done.stdout.decode().split()
+        if output == ["app_ap_1", "app_cp_1", "queue", "connect", "response", "total"]:
             return
         assert time.monotonic() < end and done.returncode == 0, done
 
 
-def test_only_the_clients_paths_are_forwarded(edge):
+def test_only_public_paths_are_forwarded(edge):
     client = edge[0].client()
     for path, status in {"/v1/kv/a/b": 200, "/v1/kv?prefix=a": 200, "/v1/kvx": 404, "/metrics": 404}.items():
         client.request("GET", path)
-        answer = client.getresponse()
-        answer.read()
-        assert answer.status == status, path
+        response = client.getresponse()
+        response.read()
+        assert response.status == status, path

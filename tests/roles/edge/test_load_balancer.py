@@ -18,7 +18,7 @@ from redis_tasks import ROOT
 
 HAPROXY = ROOT / ".venv/bin/haproxy"
 BALANCER, PEER, CLIENT = "127.0.1.1", "127.0.1.2", "127.0.2.1"
-GIVEN = {
+VARIABLES = {
     "edge_zone": "a",
     "edge_cpus": "1.0",
     "edge_maxconn": 100,
@@ -53,7 +53,7 @@ def place(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def stack(place):
-    """`client_seen(through, source)`, once the load balancer's health check has passed."""
+    """Start both proxies. Yields a function that sends a request and returns the client address that the service saw."""
     authority = Authority("Test root")
     (place / "tls").mkdir()
     (place / "tls/tls.crt").write_text("".join(map(pem, authority.issue(["kv.example.net", "b1"]))))
@@ -70,7 +70,7 @@ def stack(place):
     template = jinja2.Environment(trim_blocks=True).from_string((ROOT / "roles/edge/templates/haproxy.cfg.j2").read_text())
     backends = {f"app_{mode}_1:8000": f"127.0.0.1:{service.server_port}" for mode in ("cp", "ap")}
     backends[f"{PEER}:1"] = f"{PEER}:{peer.server_port}"
-    edge, mapped = on_loopback(template.render(GIVEN), place, backends, free_port)
+    edge, mapped = on_loopback(template.render(VARIABLES), place, backends, free_port)
     ports = {"edge": mapped[5001], "balancer": free_port()}
     balancer = re.search(r"(?s)```\n(listen cp.*?)```", (ROOT / "docs/networks.md").read_text())[1]
     balancer = balancer.replace("bind :5001", f"bind 127.0.0.1:{ports['balancer']}").replace("ca.pem", f"{place}/tls/ca.pem")

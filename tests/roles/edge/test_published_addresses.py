@@ -47,7 +47,7 @@ def test_each_valid_address_is_published_once(tmp_path):
         ("0.0.0.0", "fib daddr type local"),
     ],
 )
-def test_the_stand_in_takes_over_every_published_address(tmp_path, addresses, match):
+def test_the_temporary_edge_takes_over_every_published_address(tmp_path, addresses, match):
     write_program(tmp_path / "docker", DOCKER)
     write_program(tmp_path / "sleep", "#!/bin/sh\n")
     write_program(tmp_path / "replace.sh", (ROLE / "files/replace.sh").read_text().replace("/opt/holdfast", str(tmp_path)))

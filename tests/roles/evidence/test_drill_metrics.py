@@ -1,4 +1,4 @@
-"""The numbers of drills on the hosts that are scraped: the newest of all control machines, whole at any moment."""
+"""Drill metrics on the scraped hosts: the newest result from any control machine wins, and updates are atomic."""
 
 import json
 import os
@@ -27,8 +27,8 @@ def text(**of):
     return "\n".join([*lines, "holdfast_drill_broken_records 0"]) + "\n"
 
 
-def numbers(merged):
-    """{runbook: {short name: value}} of a file."""
+def parse_metrics(merged):
+    """Parse a metrics file into {runbook: {short name: value}}."""
     found = {}
     for line in merged.splitlines():
         if match := METRICS.SERIES.fullmatch(line):
@@ -43,7 +43,7 @@ FAILED = {"at": 300, "ok": 0}
 
 
 @pytest.mark.parametrize(
-    ("there", "brought", "expected"),
+    ("existing", "published", "expected"),
     [
         ({}, {"a": OLD}, {"a": OLD}),
         ({"a": OLD}, {"a": NEW}, {"a": NEW}),
@@ -51,22 +51,22 @@ FAILED = {"at": 300, "ok": 0}
         ({"a": OLD}, {"a": FAILED}, {"a": OLD | FAILED}),
         ({"a": FAILED}, {"a": OLD}, {"a": OLD | FAILED}),
         ({"a": OLD}, {"b": NEW}, {"a": OLD, "b": NEW}),
-        ({"a": OLD}, {"a": {**OLD, "rto": 13}}, {"a": {**OLD, "rto": 13}}),  # judged again
+        ({"a": OLD}, {"a": {**OLD, "rto": 13}}, {"a": {**OLD, "rto": 13}}),  # the same run, re-evaluated
         ({"a": NEW | {"at": NOW + 7200, "success": NOW + 7200}}, {"a": OLD}, {"a": OLD}),  # written by a clock that was ahead
         ({"a": OLD}, {"a": NEW | {"at": NOW + 7200, "success": NOW + 7200}}, {"a": OLD}),
     ],
 )
-def test_each_runbook_keeps_its_newest_drill_and_its_newest_success(there, brought, expected):
-    merged = METRICS.merge(METRICS.merge("", text(**there), NOW + 9999) if there else "", text(**brought), NOW)
-    assert numbers(merged) == expected
+def test_each_runbook_keeps_its_newest_drill_and_its_newest_success(existing, published, expected):
+    merged = METRICS.merge(METRICS.merge("", text(**existing), NOW + 9999) if existing else "", text(**published), NOW)
+    assert parse_metrics(merged) == expected
 
 
-def test_a_damaged_file_is_replaced_and_nothing_odd_is_kept():
+def test_invalid_lines_in_the_existing_file_are_dropped():
     damaged = 'rubbish\nholdfast_drill_rto_seconds{runbook="a"}\nholdfast_drill_rto_seconds{runbook="a"} NaN\n\x00'
-    assert numbers(METRICS.merge(damaged, text(a=OLD), NOW)) == {"a": OLD}
+    assert parse_metrics(METRICS.merge(damaged, text(a=OLD), NOW)) == {"a": OLD}
 
 
-def test_each_metric_has_one_head_and_its_series_follow(tmp_path):
+def test_each_metric_has_one_header_followed_by_its_series(tmp_path):
     merged = METRICS.merge(text(a=OLD, b=FAILED), text(a=NEW), NOW)
     heads = [line.split()[2] for line in merged.splitlines() if line.startswith("# TYPE")]
     assert sorted(heads) == sorted({f"holdfast_drill_{name}" for name in SHORT.values()})
@@ -77,27 +77,27 @@ def test_each_metric_has_one_head_and_its_series_follow(tmp_path):
         last = name
 
 
-def module(directory, brought):
+def start_module(directory, published):
     process = subprocess.Popen([ROOT / ".venv/bin/python", MODULE], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
-    process.stdin.write(json.dumps({"ANSIBLE_MODULE_ARGS": {"directory": str(directory), "text": brought}}))
+    process.stdin.write(json.dumps({"ANSIBLE_MODULE_ARGS": {"directory": str(directory), "text": published}}))
     process.stdin.close()
     return process
 
 
-def test_many_that_bring_theirs_in_one_moment_lose_none_and_no_scrape_sees_half(tmp_path):
-    """The module as Ansible runs it, in processes of its own."""
-    started = [module(tmp_path / "made", text(**{f"r{number}": OLD})) for number in range(6)]
+def test_concurrent_updates_are_atomic_and_none_is_lost(tmp_path):
+    """Each update is a separate process, as under Ansible."""
+    started = [start_module(tmp_path / "made", text(**{f"r{number}": OLD})) for number in range(6)]
     path, seen = tmp_path / "made" / METRICS.FILE, 0
     while any(process.poll() is None for process in started):
         if path.exists():
             seen += 1
             assert path.read_text().endswith("\n") and "# TYPE holdfast_drill_rto_seconds" in path.read_text()
     assert seen and all(json.loads(process.stdout.read())["changed"] for process in started)
-    assert numbers(path.read_text()) == {f"r{number}": OLD for number in range(6)}
+    assert parse_metrics(path.read_text()) == {f"r{number}": OLD for number in range(6)}
     assert [one.name for one in path.parent.iterdir()] == [METRICS.FILE] and path.stat().st_mode & 0o777 == 0o644
 
 
-def test_what_cannot_be_written_leaves_the_file_of_before(tmp_path, monkeypatch):
+def test_a_failed_write_keeps_the_previous_file(tmp_path, monkeypatch):
     METRICS.land(tmp_path, text(a=OLD))
     before = (tmp_path / METRICS.FILE).read_text()
 
@@ -110,40 +110,40 @@ def test_what_cannot_be_written_leaves_the_file_of_before(tmp_path, monkeypatch)
     assert (tmp_path / METRICS.FILE).read_text() == before and len(list(tmp_path.iterdir())) == 1
     monkeypatch.undo()
     for nothing in ("", "holdfast: error\n", text(a=NEW).replace("# TYPE holdfast_drill_last_run_timestamp_seconds ", "# ")):
-        said = json.loads(module(tmp_path, nothing).stdout.read())
-        assert "holdfast_drill_last_run_timestamp_seconds" in said["msg"] and said["failed"]
+        output = json.loads(start_module(tmp_path, nothing).stdout.read())
+        assert "holdfast_drill_last_run_timestamp_seconds" in output["msg"] and output["failed"]
     assert (tmp_path / METRICS.FILE).read_text() == before
     (tmp_path / "a file").write_text("")
-    process = module(tmp_path / "a file", text(a=NEW))
+    process = start_module(tmp_path / "a file", text(a=NEW))
     assert "cannot be written" in json.loads(process.stdout.read())["msg"]
 
 
-def given(runs, hosts):
-    """A drill whose numbers go to these hosts."""
+def drill_arguments(runs, hosts):
+    """Arguments for a drill that publishes its metrics to these hosts."""
     where = json.dumps({"evidence_metrics_hosts": hosts, "evidence_metrics_directory": f"{runs.place}/scraped"})
     return ["-e", "drill=true", "-e", "drills=true", "-e", where]
 
 
-def test_a_drill_brings_its_numbers(tmp_path):
+def test_a_drill_publishes_its_metrics(tmp_path):
     runs = Runs(tmp_path)
-    code, said = runs.run(*given(runs, ["one"]), confirm="")
-    assert code == 0 and "drill metrics" not in said, said
-    found = numbers((runs.place / "scraped" / METRICS.FILE).read_text())
+    code, output = runs.run(*drill_arguments(runs, ["one"]), confirm="")
+    assert code == 0 and "drill metrics" not in output, output
+    found = parse_metrics((runs.place / "scraped" / METRICS.FILE).read_text())
     assert found["move"]["ok"] == 0, "a drill without a client was not measured"
     assert abs(found["move"]["at"] - time.time()) < 120
     runs.run("-e", json.dumps({"evidence_metrics_hosts": ["two"], "evidence_metrics_directory": f"{runs.place}/real"}))
-    assert not (runs.place / "real").exists(), "no drill, no numbers"
+    assert not (runs.place / "real").exists(), "only drills publish metrics"
 
 
-def test_a_host_that_is_off_is_named_and_fails_nothing(tmp_path):
+def test_an_unreachable_metrics_host_only_causes_a_warning(tmp_path):
     runs = Runs(tmp_path)
-    code, said = runs.run(*given(runs, ["one", "dead"]), confirm="")
-    assert code == 0 and "drill metrics on dead." in " ".join(said.split()), said
+    code, output = runs.run(*drill_arguments(runs, ["one", "dead"]), confirm="")
+    assert code == 0 and "drill metrics on dead." in " ".join(output.split()), output
     assert (runs.place / "scraped" / METRICS.FILE).exists(), "the other one has them"
 
 
-def answer_instead(tmp_path, script):
-    """Another `holdfast` for the callback plugin: the same checkout, but for the program it calls."""
+def stub_holdfast(tmp_path, script):
+    """Make the callback plugin run `script` instead of the real `holdfast`."""
     (tmp_path / "holdfast").mkdir()
     (tmp_path / "holdfast/__init__.py").write_text("")
     (tmp_path / "holdfast/__main__.py").write_text(f"import sys, time\n{script}\n")
@@ -151,39 +151,39 @@ def answer_instead(tmp_path, script):
 
 
 @pytest.mark.parametrize(
-    ("script", "said"),
+    ("script", "expected"),
     [
         ("sys.exit('the records are unreadable')", "holdfast evidence metrics: the records are unreadable"),
         ("time.sleep(60)", "timed out after 0.5 seconds"),
     ],
 )
-def test_numbers_that_cannot_be_made_are_said_and_nothing_is_brought(tmp_path, monkeypatch, script, said):
+def test_a_failure_to_generate_metrics_warns_and_publishes_nothing(tmp_path, monkeypatch, script, expected):
     monkeypatch.setattr(DRILL, "SOURCE", DRILL.SOURCE)
     monkeypatch.setattr(DRILL, "MADE_SECONDS", 0.5 if "sleep" in script else 60)
-    answer_instead(tmp_path, script)
-    warned, brought = [], []
-    DRILL.bring_metrics(tmp_path, ["one"], lambda text: brought.append(text) or [], warned.append)
+    stub_holdfast(tmp_path, script)
+    warned, published = [], []
+    DRILL.bring_metrics(tmp_path, ["one"], lambda text: published.append(text) or [], warned.append)
     DRILL.make_pages(tmp_path, warned.append)
-    assert said in warned[0] and "metrics on one" in warned[1] and brought == []
+    assert expected in warned[0] and "metrics on one" in warned[1] and published == []
     assert [warning.split(":")[0] for warning in warned[2:]] == ["holdfast evidence report", "holdfast evidence index"]
 
 
 @pytest.mark.long
-def test_an_interrupted_drill_stops_its_client_and_says_that_it_did_not_succeed(tmp_path):
+def test_an_interrupted_drill_stops_its_probe_and_publishes_a_failure(tmp_path):
     runs = Runs(tmp_path)
     file, before = runs.place / "scraped" / METRICS.FILE, time.time() - 5
     METRICS.land(file.parent, text(move={"at": before, "ok": 1, "success": before, "rto": 3, "rpo": 0}))
-    process = runs.start(*given(runs, ["one"]), "-e", "ticks=900", confirm="")
+    process = runs.start(*drill_arguments(runs, ["one"]), "-e", "ticks=900", confirm="")
     runs.until_it_waits(process)
     client = subprocess.Popen(["sleep", "900"], start_new_session=True)
     [run] = [path.parent for path in runs.place.glob("evidence/*/record.json") if json.loads(path.read_text())["ended"] is None]
     (run / "probe.pid").write_text(f"{client.pid}\n")
     process.send_signal(signal.SIGINT)
-    said, _ = process.communicate(timeout=100)
-    assert process.returncode != 0 and "without -e drill=true" in said, said
+    output, _ = process.communicate(timeout=100)
+    assert process.returncode != 0 and "without -e drill=true" in output, output
     try:
-        assert client.wait(timeout=1) == -signal.SIGTERM, "the client of the drill writes no more"
+        assert client.wait(timeout=1) == -signal.SIGTERM, "the drill's probe was stopped"
     finally:
         client.kill()
-    found = numbers(file.read_text())["move"]
-    assert found["ok"] == 0 and found["at"] > before == found["success"] and (run / "report.html").exists(), said
+    found = parse_metrics(file.read_text())["move"]
+    assert found["ok"] == 0 and found["at"] > before == found["success"] and (run / "report.html").exists(), output

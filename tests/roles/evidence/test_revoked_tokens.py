@@ -1,4 +1,4 @@
-"""A revoked token that is back in the inventory stops what would deploy it, and nothing else."""
+"""If a revoked token reappears in the inventory, only the runs that would deploy it are refused."""
 
 import json
 import re

@@ -1,4 +1,4 @@
-"""Who can read what of a host: HAProxy, redis_exporter, node_exporter and Redis with the role's settings. The service is the test's own."""
+"""Access control for a host's metrics: real HAProxy, redis_exporter, node_exporter and Redis, and a fake service."""
 
 import http.client
 import json
@@ -18,16 +18,28 @@ from redis_tasks import ROOT, node
 DEBIAN = ROOT / ".venv/debian"
 ROLE = ROOT / "roles/exporters"
 PASSWORD = "of the user that reads counters, 32"
-#: Who comes with which certificate: all are of the private CA.
+#: Names of client certificates. The private CA signs both.
 MONITOR, SERVICE = "monitoring.lab-ops1", "registry.lab-b1"
 
 
 class Host:
-    """A zone's host with both ways in. ``clients`` by their certificate; '' has none."""
+    """A zone host with both metrics ports. ``clients`` maps certificate names to TLS contexts; '' has no certificate."""
 
     def __init__(self, place: Path) -> None:
         self.place, self.processes = place, []
-        openssl(place, "req", *NEW_CERTIFICATE, "-subj", "/CN=ca", "-addext", "keyUsage=critical,keyCertSign", "-keyout", "ca.key", "-out", "ca.pem")
+        openssl(
+            place,
+            "req",
+            *NEW_CERTIFICATE,
+            "-subj",
+            "/CN=ca",
+            "-addext",
+            "keyUsage=critical,keyCertSign",
+            "-keyout",
+            "ca.key",
+            "-out",
+            "ca.pem",
+        )
         self.clients = {name: certificate(place, name) for name in (MONITOR, SERVICE)}
         self.clients[""] = ssl.create_default_context(cafile=str(place / "ca.pem"))
         self.service = http_server(lambda path: path)
@@ -54,7 +66,10 @@ class Host:
         self.run(
             DEBIAN / "prometheus-redis-exporter/usr/bin/prometheus-redis-exporter",
             f"-web.listen-address=127.0.0.1:{self.ports['redis_exporter']}",
-            *(word.replace("/run/secrets", str(self.place)).replace("/etc/holdfast/tls", str(own)) for word in self.told),
+            *(
+                word.replace("/run/secrets", str(self.place)).replace("/etc/holdfast/tls", str(own))
+                for word in self.redis_exporter_arguments
+            ),
         )
         self.run(ROOT / ".venv/bin/haproxy", "-db", "-f", self.place / "haproxy.cfg")
         self.run(DEBIAN / "prometheus-node-exporter/usr/bin/prometheus-node-exporter", *self.arguments)
@@ -62,7 +77,7 @@ class Host:
             self.wait_for(port)
 
     def write(self) -> None:
-        """The role's own files, with the paths and addresses of this test."""
+        """Render the role's templates, with this test's paths and addresses."""
         given = {
             "exporters_monitors": [{"name": "lab-ops1", "address": "127.0.0.1"}],
             "exporters_containers": ["app_cp_1"],
@@ -83,7 +98,7 @@ class Host:
         done = run_play(self.place, {"vars_files": files, "vars": given, "tasks": tasks}, "-e", json.dumps(given))
         assert done.returncode == 0, done.stdout + done.stderr
         service = f"127.0.0.1:{self.service.server_address[1]}"
-        self.put("haproxy.cfg", {
+        self.replace_in("haproxy.cfg", {
             "bind :9101": f"bind 127.0.0.1:{self.ports['containers']}",
             "bind 127.0.0.1:8404": f"bind 127.0.0.1:{self.ports['alive']}",
             "/etc/haproxy/tls": str(self.place / MONITOR),
@@ -91,13 +106,13 @@ class Host:
             "edge:8405": service,
             "node_metrics:9121": f"127.0.0.1:{self.ports['redis_exporter']}",
         })  # fmt: skip
-        self.put("web.yml", {"/etc/holdfast/exporters": str(self.place / MONITOR)})
-        self.put("node-exporter.env", {"/etc/holdfast/exporters": str(self.place)})
-        self.told = yaml.safe_load((self.place / "exporters.yaml").read_text())["services"]["node_metrics"]["command"]
+        self.replace_in("web.yml", {"/etc/holdfast/exporters": str(self.place / MONITOR)})
+        self.replace_in("node-exporter.env", {"/etc/holdfast/exporters": str(self.place)})
+        self.redis_exporter_arguments = yaml.safe_load((self.place / "exporters.yaml").read_text())["services"]["node_metrics"]["command"]
         words = (self.place / "node-exporter.env").read_text().partition('ARGS="')[2].rstrip('"\n').split()
-        self.arguments = [word for word in words if "systemd" not in word]  # there is none here
+        self.arguments = [word for word in words if "systemd" not in word]  # no systemd here
 
-    def put(self, name: str, changes: dict[str, str]) -> None:
+    def replace_in(self, name: str, changes: dict[str, str]) -> None:
         text = (self.place / name).read_text()
         for ours, here in changes.items():
             assert ours in text, (name, ours)
@@ -111,9 +126,9 @@ class Host:
     def wait_for(self, port: int) -> None:
         until(lambda: listens(port), *self.place.glob("*.log"))
 
-    def ask(self, port: str, path: str, who: str = MONITOR, method: str = "GET") -> tuple[int, str]:
-        """(status, text); (0, '') where the connection is refused."""
-        link = http.client.HTTPSConnection("127.0.0.1", self.ports[port], context=self.clients[who], timeout=30)
+    def scrape(self, port: str, path: str, client: str = MONITOR, method: str = "GET") -> tuple[int, str]:
+        """Return (status, body), or (0, '') if the connection is rejected."""
+        link = http.client.HTTPSConnection("127.0.0.1", self.ports[port], context=self.clients[client], timeout=30)
         try:
             link.request(method, path)
             answer = link.getresponse()
@@ -140,16 +155,16 @@ def host(tmp_path_factory) -> Iterator[Host]:
         made.stop()
 
 
-def test_a_monitor_reads_the_service_the_edge_and_the_nodes(host):
-    assert host.ask("containers", "/app_cp_1/metrics") == (200, "/metrics")
-    assert host.ask("containers", "/edge/metrics?metrics=haproxy_up") == (200, "/metrics?metrics=haproxy_up")
-    status, text = host.ask("containers", "/db_g1/metrics")
+def test_a_monitor_can_scrape_the_service_the_edge_and_the_nodes(host):
+    assert host.scrape("containers", "/app_cp_1/metrics") == (200, "/metrics")
+    assert host.scrape("containers", "/edge/metrics?metrics=haproxy_up") == (200, "/metrics?metrics=haproxy_up")
+    status, text = host.scrape("containers", "/db_g1/metrics")
     assert status == 200 and "redis_up 1\n" in text and "redis_memory_used_bytes" in text, text[:500]
     assert 'redis_exporter_last_scrape_error{err=""} 0' in text
 
 
-def test_a_monitor_reads_the_host(host):
-    status, text = host.ask("host", "/metrics")
+def test_a_monitor_can_scrape_the_host(host):
+    status, text = host.scrape("host", "/metrics")
     assert status == 200 and "node_memory_MemAvailable_bytes" in text
 
 
@@ -166,26 +181,26 @@ def test_a_monitor_reads_the_host(host):
         ("POST", "/app_cp_1/metrics"),
     ],
 )
-def test_nothing_else_can_be_asked(host, method, path):
-    status, text = host.ask("containers", path, method=method)
+def test_other_paths_and_methods_are_rejected(host, method, path):
+    status, text = host.scrape("containers", path, method=method)
     assert status in (404, 405) and "/" not in text
 
 
-def test_the_nodes_address_is_no_choice_of_who_asks(host):
+def test_the_client_cannot_choose_the_redis_target(host):
     """redis_exporter sends the password to whatever address it is given."""
-    status, text = host.ask("containers", "/db_g1/metrics?target=rediss://metrics@127.0.0.1:1")
+    status, text = host.scrape("containers", "/db_g1/metrics?target=rediss://metrics@127.0.0.1:1")
     assert status == 200 and "redis_up 1\n" in text
 
 
 @pytest.mark.parametrize(("port", "path", "refused"), [("containers", "/app_cp_1/metrics", 403), ("host", "/metrics", 0)])
-def test_nobody_else_reads(host, port, path, refused):
-    assert host.ask(port, path)[0] == 200
-    assert host.ask(port, path, SERVICE)[0] == refused
-    assert host.ask(port, path, "") == (0, "")
+def test_clients_without_a_monitor_certificate_are_rejected(host, port, path, refused):
+    assert host.scrape(port, path)[0] == 200
+    assert host.scrape(port, path, SERVICE)[0] == refused
+    assert host.scrape(port, path, "") == (0, "")
 
 
 def test_attached_volumes_are_measured(host, tmp_path):
-    """With a mount table of the test's own, and directories that stand for the mounts."""
+    """Uses a fake mount table, with plain directories as mount points."""
     mounts = ["/mnt/volume-1", "/media/data", "/var/lib/docker", "/var/lib/docker/plugins", "/run/lock"]
     (tmp_path / "proc/1").mkdir(parents=True)
     for mount in mounts:

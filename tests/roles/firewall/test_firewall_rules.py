@@ -1,4 +1,4 @@
-"""The firewall's rules in a network of their own, with a neighbour on the same link."""
+"""The firewall rules in a private network namespace, with a second host on the same link."""
 
 import json
 import re
@@ -10,7 +10,7 @@ from own_host import OwnHost
 from programs import succeeded
 from runs import ROOT
 
-GIVEN = {
+VARIABLES = {
     "firewall_ssh_port": 22,
     "firewall_admin_networks": ["192.0.2.0/24"],
     "firewall_openings": [],
@@ -18,8 +18,8 @@ GIVEN = {
     "firewall_isolation_seconds": 0,
     "ansible_managed": "a test",
 }
-GIVEN["__firewall_reached_port"] = 22
-#: Asks for an address as DHCPv6 clients do, and prints what comes back.
+VARIABLES["__firewall_reached_port"] = 22
+#: Sends a DHCPv6-style solicitation and prints the reply.
 CLIENT = """
 import socket
 link = socket.socket(socket.AF_INET6, socket.SOCK_DGRAM)
@@ -28,7 +28,7 @@ link.settimeout(60)
 link.sendto(b"SOLICIT", ("ff02::1:2", 547, 0, socket.if_nametoindex("up0")))
 print(link.recv(99).decode(), flush=True)
 """
-#: Answers it as servers do, from its own address; then asks the link who listens to groups, as switches and routers do.
+#: Replies from its unicast address like a DHCPv6 server, and sends a multicast listener (MLD) query like a router.
 SERVER = """
 import socket, struct
 link = socket.socket(socket.AF_INET6, socket.SOCK_DGRAM)
@@ -42,7 +42,7 @@ query.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_MULTICAST_HOPS, 1)
 query.sendto(struct.pack("!BBHHH16s", 130, 0, 0, 1000, 0, bytes(16)), ("ff02::1", 0, 0, index))
 link.sendto(b"ADVERTISE", client)
 """
-#: Connects from each (address, port) to a closed port of the host. Once the last attempt is refused, it prints which ones were.
+#: Connects from each source to a closed port, and prints which attempts got through the firewall. The last one must get through.
 REACHED = """
 import json, os, select, socket, sys
 os.sched_setaffinity(0, [min(os.sched_getaffinity(0))])  # keeps the packets in order
@@ -60,18 +60,18 @@ print(*("yes" if select.select([], [link], [], 0)[1] else "no" for link in links
 def rules(name: str, **more) -> str:
     environment = jinja2.Environment(trim_blocks=True, keep_trailing_newline=True)
     environment.tests["search"] = lambda text, pattern: re.search(pattern, text) is not None
-    return environment.from_string((ROOT / f"roles/firewall/templates/{name}.nft.j2").read_text()).render(GIVEN | more)
+    return environment.from_string((ROOT / f"roles/firewall/templates/{name}.nft.j2").read_text()).render(VARIABLES | more)
 
 
 @pytest.fixture
 def neighbours(tmp_path):
-    """Two hosts on one link, once their addresses are in use."""
+    """Two hosts on one link, with usable link-local addresses."""
     hosts = [OwnHost(tmp_path / name) for name in ("host", "server")]
     succeeded(hosts[0].run("ip", "link", "add", "up0", "type", "veth", "peer", "name", "up0", "netns", str(hosts[1].holder.pid)))
     for host in hosts:
         assert host.run("ip", "link", "set", "up0", "up").returncode == 0
     for host in hosts:
-        while "fe80" not in (said := host.run("ip", "-6", "address", "show", "dev", "up0").stdout) or "tentative" in said:
+        while "fe80" not in (output := host.run("ip", "-6", "address", "show", "dev", "up0").stdout) or "tentative" in output:
             pass
     yield hosts
     for host in hosts:
@@ -79,15 +79,15 @@ def neighbours(tmp_path):
 
 
 @pytest.mark.parametrize("isolated", [False, True], ids=["rules", "isolated"])
-def test_a_host_keeps_its_address_and_its_neighbours(neighbours, isolated):
+def test_dhcpv6_replies_and_mld_queries_are_accepted(neighbours, isolated):
     host, server = neighbours
     for name in ["rules", *(["isolation"] if isolated else [])]:
         succeeded(host.run("nft", "--file", "-", input=rules(name)))
-    answering = server.start("python3", "-c", SERVER, stderr=subprocess.STDOUT)
-    assert answering.stdout.readline() == "listens\n"
-    asked = host.run("python3", "-c", CLIENT)
-    assert asked.stdout == "ADVERTISE\n", asked.stderr
-    assert answering.wait() == 0
+    responder = server.start("python3", "-c", SERVER, stderr=subprocess.STDOUT)
+    assert responder.stdout.readline() == "listens\n"
+    client = host.run("python3", "-c", CLIENT)
+    assert client.stdout == "ADVERTISE\n", client.stderr
+    assert responder.wait() == 0
     seen = dict(line.split() for line in host.run("cat", "/proc/net/snmp6").stdout.splitlines())
     assert seen["Icmp6InGroupMembQueries"] == "1"
 
@@ -98,7 +98,7 @@ def test_a_redirect_replaces_hairpinning(neighbours, private):
         succeeded(host.run("sh", "-ec", f"ip address add 10.0.0.{number}/24 dev up0; ip route add default dev up0"))
     host, redirects = neighbours[0], [{"address": "192.0.2.1", "port": 5000, "to": private}]
     succeeded(host.run("nft", "--file", "-", input=rules("rules", firewall_redirects=redirects)))
-    succeeded(host.run("sh", "-ec", "nft list table inet holdfast | nft --check --file -"))  # as the rollback saves them
+    succeeded(host.run("sh", "-ec", "nft list table inet holdfast | nft --check --file -"))  # the rollback saves the rules in this form
     serve = f"import socket; s = socket.create_server(('{private}', 5000)); print(flush=True); print(s.accept()[1][0])"
     server = neighbours[int(private[-1]) - 1].start("timeout", "30", "python3", "-c", serve)
     server.stdout.readline()
@@ -124,7 +124,7 @@ def test_an_isolation_with_a_time_limit_ends_by_itself(neighbours):
     def reached(*ports):
         return succeeded(other.run("python3", "-c", REACHED, json.dumps([("192.0.2.2", 0, port) for port in ports]))).stdout.split()
 
-    succeeded(host.play("firewall", "isolate", **GIVEN | {"firewall_isolation_seconds": 600}))
+    succeeded(host.play("firewall", "isolate", **VARIABLES | {"firewall_isolation_seconds": 600}))
     assert reached(5001, 22) == ["no", "yes"]
     assert not (host.etc / "holdfast/firewall/isolation.nft").exists(), "a reboot would isolate it again"
     succeeded(host.run("nft", "--file", "-", input=rules("isolation", firewall_isolation_seconds=1)))

@@ -1,4 +1,4 @@
-"""The bill of materials: package URLs as the specification writes them, and the same image gives the same bill."""
+"""The SBOM has valid package URLs and is reproducible."""
 
 from role_modules import load_file
 
@@ -17,7 +17,7 @@ def test_packages_have_urls():
     assert urls == ["pkg:deb/debian/zlib1g@1%3A1.3.dfsg%2Breally1.3.1-1?arch=amd64", "pkg:pypi/prometheus-client@0.22.1"]
 
 
-def test_the_same_image_gives_the_same_bill():
+def test_the_same_image_gives_the_same_sbom():
     first = MODULE.cyclonedx(LINES, "app", "sha256:1")
     assert first == MODULE.cyclonedx(list(reversed(LINES)), "app", "sha256:1")
     assert first["serialNumber"] != MODULE.cyclonedx(LINES, "app", "sha256:2")["serialNumber"]

@@ -1,4 +1,4 @@
-"""An image's name follows its sources, wherever the checkout lies: else a changed service is never built."""
+"""An image's tag is a hash of its sources, wherever the checkout is. A missed change would never be built."""
 
 import json
 
@@ -8,7 +8,7 @@ from plays import run
 
 @pytest.fixture(scope="module", params=["plain", "tests", "benchmarks/x.egg-info", ".pytest_cache"])
 def hashes(request, tmp_path_factory):
-    """Hashes of the same sources in that folder: as they are, with a changed test, and with a changed service."""
+    """Source hashes for a checkout under the given directory: unchanged, with a changed test, and with a changed service."""
     place = tmp_path_factory.mktemp("images")
     checkout = place / request.param / "checkout"
     contexts = []
@@ -25,19 +25,19 @@ def hashes(request, tmp_path_factory):
         {"ansible.builtin.copy": {"content": "{{ __images_hashes | to_json }}", "dest": str(place / "hashes")}},
     ]
     given = {"images_list": contexts, "images_base": "debian:trixie-slim"}
-    code, said = run(place, {"hosts": "operations", "vars": given, "tasks": tasks}, {"one": {}})
-    assert code == 0, said
+    code, output = run(place, {"hosts": "operations", "vars": given, "tasks": tasks}, {"one": {}})
+    assert code == 0, output
     return json.loads((place / "hashes").read_text())
 
 
-def test_a_changed_service_has_another_name(hashes):
+def test_changing_the_service_changes_the_hash(hashes):
     assert hashes["service"] != hashes["one"]
 
 
-def test_a_changed_test_has_not(hashes):
+def test_changing_a_test_keeps_the_hash(hashes):
     assert hashes["test"] == hashes["one"]
 
 
-def test_the_name_is_the_same_everywhere(hashes):
-    # As commit f06a5c5 computes it: a release that changes nothing of an image does not build it again.
+def test_the_hash_does_not_depend_on_the_checkout_path(hashes):
+    # The value from release f06a5c5, so that an upgrade does not rebuild an unchanged image.
     assert hashes["one"] == "32abf5787f78283dfc026765409fa664a8ad69826ac22048099b53ee5900b363"

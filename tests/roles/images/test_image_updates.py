@@ -68,7 +68,19 @@ class Registry:
 
     def __init__(self, place):
         self.address, self.config, self.ca = f"127.0.0.1:{(port := free_port())}", place / "config.yml", place / "ca.pem"
-        openssl(place, "req", *NEW_CERTIFICATE, "-subj", "/CN=ca", "-addext", "keyUsage=critical,keyCertSign", "-keyout", "ca.key", "-out", "ca.pem")
+        openssl(
+            place,
+            "req",
+            *NEW_CERTIFICATE,
+            "-subj",
+            "/CN=ca",
+            "-addext",
+            "keyUsage=critical,keyCertSign",
+            "-keyout",
+            "ca.key",
+            "-out",
+            "ca.pem",
+        )
         certificate(place, "registry.ops1")
         text = jinja2.Template((ROOT / "roles/registry/templates/config.yml.j2").read_text()).render(registry_port=port)
         text = text.partition("auth:")[0].replace('":', '"127.0.0.1:').replace("/var/lib/docker-registry", f"{place}/blobs")
@@ -86,7 +98,7 @@ class Registry:
             return error
 
     def push(self, content):
-        """Under one tag, as rebuilds of the same sources are. Returns the digests of the manifest and of its layer."""
+        """Push under a fixed tag, like a rebuild of the same sources. Returns the manifest and layer digests."""
         layer = f"sha256:{hashlib.sha256(content).hexdigest()}"
         upload = self.request("POST", "blobs/uploads/").headers["Location"]
         assert self.request("PUT", f"{upload}&digest={layer}", content, "application/octet-stream").status == 201

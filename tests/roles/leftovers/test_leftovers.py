@@ -1,4 +1,4 @@
-"""What role leftovers lists and removes: never what is in use, and only what is named as it is listed. Docker is played by a script."""
+"""Role leftovers never lists anything in use, and removes only items named exactly as listed. `docker` is a stub."""
 
 import fcntl
 import json
@@ -76,9 +76,9 @@ class Host:
         return done.returncode, done.stdout + done.stderr
 
     def names(self) -> list[str]:
-        code, said = self.play()
-        assert code == 0, said
-        return [line.strip().strip('",').split(": ")[0] for line in said.splitlines() if line.strip().startswith('"here ')]
+        code, output = self.play()
+        assert code == 0, output
+        return [line.strip().strip('",').split(": ")[0] for line in output.splitlines() if line.strip().startswith('"here ')]
 
     @property
     def removed(self) -> list[str]:
@@ -102,20 +102,20 @@ def listed(host):
     ]
 
 
-def test_what_no_node_has_is_listed_with_size_and_age_and_nothing_is_removed(host, listed):
+def test_unused_data_is_listed_with_size_and_age_but_not_removed(host, listed):
     assert host.names() == listed
-    said = host.play()[1]
-    assert f"{host.data}/db_g9: data of db_g9, " in said and "KB, 3 days old" in said
-    assert "data of db_g1, kept by run 20260501T101500Z-restore_node, " in said
+    output = host.play()[1]
+    assert f"{host.data}/db_g9: data of db_g9, " in output and "KB, 3 days old" in output
+    assert "data of db_g1, kept by run 20260501T101500Z-restore_node, " in output
     assert all((host.data / name).is_dir() for name in ("db_g1", "db_g9", "lost+found")) and host.removed == []
 
 
-def test_only_what_is_named_goes(host, listed):
+def test_only_the_named_items_are_removed(host, listed):
     wanted = [listed[1], listed[4], listed[5]]
     assert host.play(*wanted, check=True)[0] == 0
     assert host.names() == listed
-    code, said = host.play(*wanted)
-    assert code == 0, said
+    code, output = host.play(*wanted)
+    assert code == 0, output
     assert not (host.data / "db_g9").exists() and host.removed == ["volume lost", "image app@sha256:3"]
     assert (host.data / "db_g1").is_dir() and (host.store / "db_g9").is_dir()
     assert host.names()[:3] == [listed[0], *listed[2:4]]
@@ -125,14 +125,14 @@ def test_only_what_is_named_goes(host, listed):
     "wrong",
     ["directory {data}/db_g1", "here directory {data}/db_g1", "here directory {data}", "here volume x", "db_g9", "there volume lost"],
 )
-def test_what_is_not_listed_is_refused_and_with_it_all_the_rest(host, listed, wrong):
-    code, said = host.play(listed[1], wrong.format(data=host.data))
-    assert code != 0 and "Nothing was removed." in said, said
+def test_one_unlisted_item_cancels_the_whole_removal(host, listed, wrong):
+    code, output = host.play(listed[1], wrong.format(data=host.data))
+    assert code != 0 and "Nothing was removed." in output, output
     assert (host.data / "db_g9").is_dir() and (host.data / "db_g1").is_dir() and host.removed == []
 
 
-def test_what_is_in_use_is_not_listed(host, listed):
-    """Each by a change of its own; the control is the list of before."""
+def test_items_in_use_are_not_listed(host, listed):
+    """A mount, a running image and a lock each hide one item. The original list is the control."""
     host.docker["container"].append({"Id": "c2", "Image": "sha256:3", "Mounts": [{"Source": f"{host.data}/db_g9/appendonlydir"}]})
     (host.data / ".restore/.db_g1.restore.lock").touch()
     with (host.data / ".restore/.db_g1.restore.lock").open("w") as lock:
@@ -141,8 +141,8 @@ def test_what_is_in_use_is_not_listed(host, listed):
     assert host.names() == [listed[0], listed[2], listed[3], listed[4]]
 
 
-def test_what_a_private_redis_may_run_on_is_not_listed(host, listed):
-    """It has the place of all that is being made mounted, and its arguments name the directory. A mount of all data is no such use."""
+def test_staged_data_is_not_listed_while_a_scratch_redis_mounts_it(host, listed):
+    """A scratch Redis mounts the whole .restore directory. A mount of the data root does not count as a use."""
     host.docker["container"].append({"Id": "c2", "Image": "sha256:2", "Mounts": [{"Source": f"{host.data}"}]})
     assert listed[2] in host.names()
     host.docker["container"].append({"Id": "c3", "Image": "sha256:2", "Mounts": [{"Source": f"{host.data}/.restore"}]})

@@ -1,4 +1,4 @@
-"""What a host records, and what of it reaches the collector, with Debian's rsyslogd and the role's own programs and settings."""
+"""Audit logging on a host and shipping to the collector, with Debian's rsyslogd and the role's programs and configuration."""
 
 import functools
 import gzip
@@ -22,7 +22,7 @@ from redis_tasks import ROOT
 ROLE = ROOT / "roles/logs"
 DEBIAN = ROOT / ".venv/debian/rsyslog-openssl"
 WITHIN_SEC = 30
-#: Put into the programs: records how much of each file has reached the disk.
+#: Injected into the programs to record how much of each file has been fsynced.
 RECORD_SYNCS = """import os
 def fsync(descriptor, real=os.fsync):
     size = os.fstat(descriptor).st_size
@@ -49,7 +49,7 @@ class Processes:
         process.send_signal(by)
         process.wait(10)
 
-    def said(self, name: str) -> str:
+    def output(self, name: str) -> str:
         return (self.place / f"{name}.log").read_text()
 
 
@@ -69,12 +69,24 @@ class Chain:
         self.log = place / "log/audit.jsonl"
         for name in ("log/hosts", "state", "send", "collect"):
             (place / name).mkdir(parents=True)
-        openssl(place, "req", *NEW_CERTIFICATE, "-subj", "/CN=ca", "-addext", "keyUsage=critical,keyCertSign", "-keyout", "ca.key", "-out", "ca.pem")
+        openssl(
+            place,
+            "req",
+            *NEW_CERTIFICATE,
+            "-subj",
+            "/CN=ca",
+            "-addext",
+            "keyUsage=critical,keyCertSign",
+            "-keyout",
+            "ca.key",
+            "-out",
+            "ca.pem",
+        )
         for name in ("monitoring.a1", "monitoring.ops1", "registry.ops1", "registry.a1"):
             certificate(place, name)
         for name in ("send", "collect"):
             text = (ROLE / f"files/holdfast-logs-{name}").read_text()
-            for theirs, here in {
+            for original, replacement in {
                 "/etc/holdfast/logs": place,
                 "/var/log/holdfast": place / "log",
                 "/var/lib/holdfast/logs": place / "state",
@@ -82,18 +94,20 @@ class Chain:
                 "import os\n": RECORD_SYNCS.format(place=place),
                 "RETRY_SEC, TIMEOUT_SEC = 1, 5,": "RETRY_SEC, TIMEOUT_SEC = 0.1, 0.1,",
             }.items():
-                text = text.replace(theirs, str(here))
+                text = text.replace(original, str(replacement))
             (place / f"holdfast-logs-{name}").write_text(text)
 
-    def collect(self, shown: str = "monitoring.ops1", hosts: tuple[str, ...] = ("a1", "b1")) -> None:
-        self._start("collect", shown, {"address": "127.0.0.1", "port": self.port, "hosts": hosts, "days": 90, "max_bytes": 10 << 30})
+    def collect(self, certificate_name: str = "monitoring.ops1", hosts: tuple[str, ...] = ("a1", "b1")) -> None:
+        self._start(
+            "collect", certificate_name, {"address": "127.0.0.1", "port": self.port, "hosts": hosts, "days": 90, "max_bytes": 10 << 30}
+        )
 
-    def send(self, shown: str = "monitoring.a1", hides_addresses: bool = False) -> None:
+    def send(self, certificate_name: str = "monitoring.a1", hides_addresses: bool = False) -> None:
         collector = {"name": "ops1", "address": "127.0.0.1", "port": self.port}
-        self._start("send", shown, {"collector": collector, "hides_addresses": hides_addresses})
+        self._start("send", certificate_name, {"collector": collector, "hides_addresses": hides_addresses})
 
-    def _start(self, name: str, shown: str, settings: dict[str, Any]) -> None:
-        shutil.copytree(self.place / shown, self.place / name, dirs_exist_ok=True)
+    def _start(self, name: str, certificate_name: str, settings: dict[str, Any]) -> None:
+        shutil.copytree(self.place / certificate_name, self.place / name, dirs_exist_ok=True)
         (self.place / name / "settings.json").write_text(json.dumps(settings))
         self.processes.start(name, "python3", "-I", self.place / f"holdfast-logs-{name}")
 
@@ -104,7 +118,7 @@ class Chain:
                 file.write(json.dumps({"source": "service", "number": self.written} | fields) + "\n")
 
     def rotate(self, number: int) -> None:
-        """As logrotate does with the role's settings: the file before this one is compressed."""
+        """Rotate the log and compress the previous rotated file, as logrotate does with the role's settings."""
         self.log.rename(f"{self.log}-20260101-{number}")
         self.log.touch()
         before = Path(f"{self.log}-20260101-{number - 1}")
@@ -114,7 +128,7 @@ class Chain:
             before.unlink()
 
     def cut_power(self) -> None:
-        """Both programs end, and the logs lose what was not synced."""
+        """Kill both programs, and truncate the logs to their last fsync."""
         for name in ("send", "collect"):
             self.processes.end(name, signal.SIGKILL)
         (self.place / "synced").touch()
@@ -123,15 +137,18 @@ class Chain:
             os.truncate(path, int(synced.get(str(path), 0)))
 
     def wait_until_recorded(self) -> None:
-        note = self.place / "state/sent.json"
-        wait_for(lambda: note.exists() and json.loads(note.read_text())[1] == self.log.stat().st_size, "the position was not recorded")
+        checkpoint = self.place / "state/sent.json"
+        wait_for(
+            lambda: checkpoint.exists() and json.loads(checkpoint.read_text())[1] == self.log.stat().st_size,
+            "the position was not recorded",
+        )
 
-    def came(self) -> list[dict[str, Any]]:
+    def collected(self) -> list[dict[str, Any]]:
         return [json.loads(line) for day in sorted(self.place.glob("log/hosts/a1/*.jsonl")) for line in day.read_text().splitlines()]
 
     def wait_for_all(self) -> Counter[int]:
-        wait_for(lambda: len({line["number"] for line in self.came()}) == self.written, "lines are missing")
-        return Counter(line["number"] for line in self.came())
+        wait_for(lambda: len({line["number"] for line in self.collected()}) == self.written, "lines are missing")
+        return Counter(line["number"] for line in self.collected())
 
 
 @pytest.fixture
@@ -142,7 +159,7 @@ def chain(tmp_path, processes) -> Chain:
 def test_nothing_is_lost_before_the_collector_has_ever_answered(chain):
     chain.write(100)
     chain.send()
-    wait_for(lambda: "COLLECTOR_AWAY" in chain.processes.said("send"), "the sender noticed nothing")
+    wait_for(lambda: "COLLECTOR_AWAY" in chain.processes.output("send"), "the sender did not report the outage")
     chain.processes.end("send", signal.SIGKILL)
     chain.rotate(1)
     chain.write(10)
@@ -151,27 +168,27 @@ def test_nothing_is_lost_before_the_collector_has_ever_answered(chain):
     assert set(chain.wait_for_all().values()) == {1}
 
 
-def test_nothing_is_lost_while_the_collector_is_away(chain):
-    """And the log is closed and compressed meanwhile, and the sender killed and started again."""
+def test_nothing_is_lost_during_a_collector_outage(chain):
+    """During the outage the log is rotated and compressed, and the sender is killed and restarted."""
     chain.collect()
     chain.send()
     chain.write(100)
     chain.wait_until_recorded()
     chain.processes.end("collect", signal.SIGKILL)
     chain.write(5000)
-    wait_for(lambda: "COLLECTOR_AWAY" in chain.processes.said("send"), "the sender noticed nothing")
+    wait_for(lambda: "COLLECTOR_AWAY" in chain.processes.output("send"), "the sender did not report the outage")
     chain.processes.end("send", signal.SIGKILL)
-    away = chain.processes.said("send").count("COLLECTOR_AWAY")
+    outages = chain.processes.output("send").count("COLLECTOR_AWAY")
     for number in (1, 2, 3):
         chain.rotate(number)
         chain.write(1000)
     chain.send()
     chain.write(10)
-    wait_for(lambda: chain.processes.said("send").count("COLLECTOR_AWAY") > away, "the sender noticed nothing")
-    assert len(chain.came()) == 100, "somebody else collects, so this test shows nothing"
+    wait_for(lambda: chain.processes.output("send").count("COLLECTOR_AWAY") > outages, "the sender did not report the outage")
+    assert len(chain.collected()) == 100, "precondition: no collector may run during the outage"
     chain.collect()
     assert set(chain.wait_for_all().values()) == {1}
-    wait_for(lambda: "COLLECTOR_BACK" in chain.processes.said("send"), "it did not say so")
+    wait_for(lambda: "COLLECTOR_BACK" in chain.processes.output("send"), "the sender did not report the recovery")
 
 
 def test_a_power_cut_loses_no_line_that_was_acknowledged(chain):
@@ -180,26 +197,26 @@ def test_a_power_cut_loses_no_line_that_was_acknowledged(chain):
     chain.send()
     chain.wait_until_recorded()
     chain.cut_power()
-    assert len(chain.came()) == len(chain.log.read_text().splitlines()) == 50
+    assert len(chain.collected()) == len(chain.log.read_text().splitlines()) == 50
 
 
 @pytest.mark.parametrize("damage", ["shortened log", "shortened log, note of the last release", "empty note"])
-def test_a_position_that_a_power_cut_has_damaged_skips_no_line(chain, damage):
+def test_a_checkpoint_damaged_by_a_power_cut_skips_no_line(chain, damage):
     chain.collect()
     chain.write(100)
     chain.send()
     chain.wait_until_recorded()
     chain.processes.end("send")
-    note, lines = chain.place / "state/sent.json", chain.log.read_text().splitlines(keepends=True)
+    checkpoint, lines = chain.place / "state/sent.json", chain.log.read_text().splitlines(keepends=True)
     if damage == "empty note":
-        note.write_text("")
-        os.utime(note, (time.time() - 60,) * 2)
+        checkpoint.write_text("")
+        os.utime(checkpoint, (time.time() - 60,) * 2)
         chain.write(5)
         chain.rotate(1)
     else:
         chain.log.write_text("".join(lines[:70]))
     if "last release" in damage:
-        note.write_text(json.dumps(json.loads(note.read_text())[:2]))
+        checkpoint.write_text(json.dumps(json.loads(checkpoint.read_text())[:2]))
     chain.write(50)
     chain.send()
     chain.wait_for_all()
@@ -216,15 +233,15 @@ def test_the_collector_starts_a_new_line_after_an_incomplete_one(chain):
     assert json.loads(max(day.parent.iterdir()).read_text().splitlines()[-1])["number"] == 1
 
 
-def test_a_line_that_is_written_after_its_file_was_closed_arrives(chain):
-    """rsyslog goes on with the old file until it is told."""
+def test_a_line_appended_to_a_rotated_file_is_delivered(chain):
+    """rsyslog keeps writing to the old file until it is signalled."""
     chain.collect()
     chain.send()
     chain.write(10)
     chain.wait_for_all()
     with chain.log.open("a") as held:
         chain.rotate(1)
-        time.sleep(0.5)  # several looks of the sender
+        time.sleep(0.5)  # several of the sender's polls
         chain.written += 1
         held.write(json.dumps({"number": chain.written}) + "\n")
     chain.write(1)
@@ -232,18 +249,18 @@ def test_a_line_that_is_written_after_its_file_was_closed_arrives(chain):
 
 
 @pytest.mark.parametrize(
-    ("sender", "collector", "said"),
+    ("sender", "collector", "expected"),
     [("registry.a1", "monitoring.ops1", "403"), ("monitoring.a1", "registry.ops1", "its certificate is for registry.ops1")],
 )
-def test_another_certificate_of_the_same_ca_is_refused(chain, sender, collector, said):
-    """On either side; and with the right ones the same lines arrive, without a restart of the other side."""
+def test_another_certificate_of_the_same_ca_is_refused(chain, sender, collector, expected):
+    """Covers both sides. With the right certificate the lines then arrive, without a restart of the other side."""
     chain.write(3)
     chain.collect(collector)
     chain.send(sender)
-    wait_for(lambda: said in chain.processes.said("send"), "nobody refused")
-    assert not chain.came()
-    for name, shown in (("send", sender), ("collect", collector)):
-        if shown.startswith("registry"):
+    wait_for(lambda: expected in chain.processes.output("send"), "no rejection was logged")
+    assert not chain.collected()
+    for name, certificate_name in (("send", sender), ("collect", collector)):
+        if certificate_name.startswith("registry"):
             chain.processes.end(name)
             getattr(chain, name)()
     chain.wait_for_all()
@@ -253,11 +270,11 @@ def test_lines_of_a_host_that_is_not_in_the_inventory_are_refused(chain):
     chain.write(1)
     chain.collect(hosts=("b1",))
     chain.send()
-    wait_for(lambda: "no lines are taken from monitoring.a1" in chain.processes.said("send"), "nobody refused")
-    assert not chain.came()
+    wait_for(lambda: "no lines are taken from monitoring.a1" in chain.processes.output("send"), "no rejection was logged")
+    assert not chain.collected()
 
 
-def test_the_monitor_is_told_when_each_host_was_heard_of_and_old_days_go(chain):
+def test_the_collector_exports_last_line_times_and_expires_old_logs(chain):
     old, young = (chain.place / f"log/hosts/a1/{day}.jsonl" for day in ("2026-01-01", "2026-03-01"))
     old.parent.mkdir()
     for path, days in ((old, 91), (young, 89)):
@@ -268,7 +285,9 @@ def test_the_monitor_is_told_when_each_host_was_heard_of_and_old_days_go(chain):
     metric = chain.place / "holdfast_logs.prom"
     wait_for(metric.exists, "no metric")
     assert f'holdfast_logs_last_line_timestamp_seconds{{host="a1"}} {heard:.0f}\n' in metric.read_text()
-    assert 'holdfast_logs_last_line_timestamp_seconds{host="b1"} 0\n' in metric.read_text(), "a host that never sent is not told of"
+    assert 'holdfast_logs_last_line_timestamp_seconds{host="b1"} 0\n' in metric.read_text(), (
+        "a host that never sent a line must still have a series"
+    )
     packed = young.with_suffix(".jsonl.gz")
     wait_for(lambda: packed.exists() and not young.exists(), "a day that is over was not compressed")
     assert gzip.decompress(packed.read_bytes()) == b"{}\n"
@@ -276,22 +295,22 @@ def test_the_monitor_is_told_when_each_host_was_heard_of_and_old_days_go(chain):
 
 
 @pytest.mark.parametrize("address", ["192.0.2.7", "2001:db8::7"])
-def test_addresses_of_ssh_lines_stay_in_their_region(chain, address):
-    (chain.place / "state/pseudonyms.key").touch()  # as a power cut could leave it
+def test_addresses_in_ssh_lines_are_pseudonymized_before_shipping(chain, address):
+    (chain.place / "state/pseudonyms.key").touch()  # an empty key file, as after a power cut
     chain.collect()
     chain.send(hides_addresses=True)
     for message in (f"Accepted publickey for admin from {address} port 4711 ssh2", f"authentication failure; rhost={address}  user=root"):
         chain.write(1, source="sshd-session", ts="2026-05-01T10:14:59.000Z", message=message)
     chain.write(1, key="sshd", message=f"from {address} port 1")
     chain.wait_for_all()
-    accepted, failed, other = chain.came()
+    accepted, failed, other = chain.collected()
     pseudonym = accepted["message"].split()[5]
     assert pseudonym.startswith("p:") and f"rhost={pseudonym} " in failed["message"] and accepted["ts"] == "2026-05-01T10:14:59.000Z"
-    assert address in other["message"], "lines of the service have pseudonyms already, where the inventory says so"
+    assert address in other["message"], "the service pseudonymizes its own lines, if configured"
 
 
 def rsyslogd(config: Path) -> list[str | Path]:
-    """With the C library that it was built with: this machine's may be older."""
+    """The command that runs rsyslogd with its bundled C library, because this machine's may be older."""
     [loader] = (DEBIAN / "usr").glob("lib*/ld-linux-*.so.*")
     [found] = (DEBIAN / "usr/lib").glob("*/libc.so.6")
     program = [loader, "--library-path", found.parent, DEBIAN / "usr/sbin/rsyslogd", "-M", found.parent / "rsyslog"]
@@ -310,15 +329,15 @@ class Recorder:
         done = run_play(place, {"vars_files": [str(ROLE / "defaults/main.yml")], "tasks": [task]}, *arguments)
         assert done.returncode == 0, done.stdout + done.stderr
         text = (place / "rsyslog.conf").read_text()
-        for theirs, here in {
+        for original, replacement in {
             "/var/spool/rsyslog": str(place / "spool"),
             "/var/lib/docker/containers": str(place / "containers"),
             "/var/log/holdfast": str(place / "log"),
             "/var/log/audit": str(place),
             'module(load="imjournal"': f'module(load="imuxsock" SysSock.Name="{place}/socket") #',
         }.items():
-            assert theirs in text, theirs
-            text = text.replace(theirs, here)
+            assert original in text, original
+            text = text.replace(original, replacement)
         (place / "rsyslog.conf").write_text(text)
 
     def start(self) -> None:
@@ -345,7 +364,7 @@ def recorder(tmp_path, processes) -> Recorder:
     return Recorder(tmp_path, processes)
 
 
-def test_writes_and_breaker_changes_are_on_record_and_reads_are_not(recorder):
+def test_writes_and_breaker_changes_are_audited_but_reads_are_not(recorder):
     recorder.start()
     wanted = ["CP_COMMIT", "CP_ABORTED", "AP_COMMIT", "BREAKER_CHANGE", "AUTHORIZATION_FAILURE", "TWO_VALUES_ONE_VERSION"]
     recorder.log("CP_READ", key="CP_COMMIT")
@@ -357,11 +376,11 @@ def test_writes_and_breaker_changes_are_on_record_and_reads_are_not(recorder):
         recorder.log("AUTHORIZATION_FAILURE", actor=text)
         wanted += ["CP_COMMIT", "AUTHORIZATION_FAILURE"]
     recorder.log("BREAKER_FORCED")
-    wait_for(lambda: "BREAKER_FORCED" in recorder.events(), "not on record")
+    wait_for(lambda: "BREAKER_FORCED" in recorder.events(), "the event was not logged")
     assert recorder.events() == [*wanted, "BREAKER_FORCED"]
 
 
-def test_commands_and_user_names_do_not_decide_the_event(recorder):
+def test_command_text_and_user_names_cannot_spoof_the_event_type(recorder):
     command = "TTY=pts/0 ; PWD=/ ; USER=root ; COMMAND=/usr/bin/grep"
     cases = [
         ("sudo", f"   admin : {command} 'x : 3 incorrect password attempts'", "SUDO_COMMAND"),
@@ -378,17 +397,17 @@ def test_commands_and_user_names_do_not_decide_the_event(recorder):
     recorder.start()
     for program, message, _ in cases:
         recorder.journal(program, message)
-    wait_for(lambda: len(recorder.events()) >= len(cases), "not on record")
+    wait_for(lambda: len(recorder.events()) >= len(cases), "the event was not logged")
     assert recorder.events() == [event for *_, event in cases]
 
 
-def test_what_was_closed_while_rsyslog_was_stopped_is_read(recorder):
+def test_a_log_rotated_while_rsyslog_was_stopped_is_still_read(recorder):
     recorder.start()
     recorder.log("CP_COMMIT")
-    wait_for(recorder.events, "not on record")
+    wait_for(recorder.events, "the event was not logged")
     recorder.processes.end("rsyslogd")
     recorder.log("CP_ABORTED")
     recorder.docker.rename(f"{recorder.docker}.1")
     recorder.log("AP_COMMIT")
     recorder.start()
-    wait_for(lambda: {"CP_ABORTED", "AP_COMMIT"} <= set(recorder.events()), "what was closed is missing")
+    wait_for(lambda: {"CP_ABORTED", "AP_COMMIT"} <= set(recorder.events()), "the rotated file was not read")

@@ -41,7 +41,7 @@ class Forwarding:
         wait_for(lambda: len({line["number"] for line in self.received()}) == self.host.written, self.place / "forward.log")
 
     def wait_for_failure(self) -> None:
-        wait_for(lambda: "FORWARDING_FAILED" in self.processes.said("forward"), self.place / "forward.log")
+        wait_for(lambda: "FORWARDING_FAILED" in self.processes.output("forward"), self.place / "forward.log")
 
     def metric(self) -> int:
         return int((self.place / "holdfast_logs_forward.prom").read_text().split()[-1])

@@ -1,4 +1,4 @@
-"""What people receive: a real Alertmanager with the role's configuration sends to servers on loopback."""
+"""Notifications from a real Alertmanager with the role's configuration, received by servers on loopback."""
 
 import re
 
@@ -92,7 +92,7 @@ def test_chat_and_mail_name_each_alert_with_its_summary_command_and_page(alertma
             assert f"Summary of {name}." in text and f"{RUNBOOKS}#{name}" in text
 
 
-def test_two_monitors_links_do_not_make_two_alerts(alertmanager, sink):
+def test_different_runbook_links_from_two_monitors_are_one_alert(alertmanager, sink):
     for runbooks in (f"{PAGES}/alerts.html", RUNBOOKS):
         fire(alertmanager, "LogBlocked", runbooks=runbooks, severity="critical", region="south")
     [alert] = alertmanager.api.json("/api/v2/alerts?filter=region%3Dsouth")
@@ -106,7 +106,7 @@ def test_emoji_go_templates_and_template_files_arrive_as_written(alertmanager, s
     assert (message["title"], message["text"]) == ("🔥 Störung", "für north firing")
 
 
-def test_the_heartbeat_is_due_at_every_turn_of_its_group(alertmanager):
+def test_the_heartbeat_repeats_at_every_group_interval(alertmanager):
     [route] = [
         one
         for one in yaml.safe_load((alertmanager.place / "alertmanager.yml").read_text())["route"]["routes"]
@@ -174,7 +174,7 @@ def test_the_test_alert_does_not_pass_without_an_answer(alertmanager, receivers,
 
 
 @pytest.mark.parametrize("variable", ["http_proxy", "HTTP_PROXY"])
-def test_monitors_are_asked_directly_whatever_the_proxy_variables_say(alertmanager, monkeypatch, variable):
+def test_requests_to_monitors_bypass_proxy_variables(alertmanager, monkeypatch, variable):
     for name in ("http_proxy", "HTTP_PROXY", "NO_PROXY"):
         monkeypatch.delenv(name, raising=False)
     monkeypatch.setenv(variable, "http://127.0.0.1:1")

@@ -22,7 +22,7 @@ def write_certificate(path: Path, name: str, days: int) -> float:
     return certificate.not_valid_after_utc.timestamp()
 
 
-def test_the_given_certificate_is_probed_even_after_it_has_expired(tmp_path):
+def test_an_operator_supplied_certificate_is_probed_even_after_it_has_expired(tmp_path):
     names, edge, exporter = ["*.kv.example.net"], free_port(), free_port()
     render_config(tmp_path, edge_certificate_file="given.pem", edge_server_names=names)
     targets = [

@@ -1,4 +1,4 @@
-"""The pages that a monitor serves, and the files for a Prometheus and a Grafana of one's own, as Debian's Prometheus understands them."""
+"""The monitors' console pages, and the files exported for an external Prometheus and Grafana, checked with Debian's Prometheus."""
 
 import json
 import re
@@ -20,8 +20,8 @@ ROLE = ROOT / "roles/monitoring"
 PAGES = yaml.safe_load((ROLE / "files/dashboards.yml").read_text())
 PANELS = [(page["name"], panel) for page in PAGES for panel in page["panels"]]
 QUERIES = [query for _, panel in PANELS for query in panel["queries"].values()]
-#: What the panels ask of others than the service: of exporters, HAProxy, Prometheus, and the text files of drills and backups.
-OTHERS = {
+#: Metrics in panels that do not come from the service, but from exporters, HAProxy, Prometheus and textfile collectors.
+EXTERNAL_METRICS = {
     "haproxy_backend_active_servers",
     "holdfast_backup_last_success_timestamp_seconds",
     "holdfast_backup_verified_restore_last_success_timestamp_seconds",
@@ -42,7 +42,7 @@ OTHERS = {
 
 @pytest.fixture(scope="module")
 def files(tmp_path_factory) -> Path:
-    """Beside the example's inventory, with a company's own Prometheus in place of monitors."""
+    """The exported files for the example inventory, with an external Prometheus instead of monitors."""
     place = tmp_path_factory.mktemp("company")
     inventory = shutil.copytree(ROOT / "inventories/production", place / "production")
     hosts = yaml.safe_load((inventory / "hosts.yml").read_text())
@@ -51,7 +51,7 @@ def files(tmp_path_factory) -> Path:
     (inventory / "group_vars/all/own.yml").write_text('exporters_monitors: [{name: prometheus.example.net, address: "192.0.2.99"}]\n')
     last = yaml.safe_load((ROOT / "playbooks/monitoring.yml").read_text())[-1]
     (inventory / "monitoring/prometheus").mkdir(parents=True)
-    (inventory / "monitoring/prometheus/rules.yml").write_text("groups: []\n")  # of an earlier run, and no inventory
+    (inventory / "monitoring/prometheus/rules.yml").write_text("groups: []\n")  # left by an earlier run; must not be parsed as inventory
     play(place, last, inventory)
     return inventory / "monitoring"
 
@@ -88,10 +88,10 @@ def get(url: str) -> int:
 
 def test_every_page_is_served(monitor):
     for name in ["start", "alerts", *(page["name"] for page in PAGES)]:
-        told = requests.get(f"{monitor}/consoles/{name}.html", timeout=30)
-        assert told.status_code == 200, told.text
-        assert "</html>" in told.text
-        assert all(panel["title"] in told.text.replace("&#39;", "'") for page, panel in PANELS if page == name)
+        response = requests.get(f"{monitor}/consoles/{name}.html", timeout=30)
+        assert response.status_code == 200, response.text
+        assert "</html>" in response.text
+        assert all(panel["title"] in response.text.replace("&#39;", "'") for page, panel in PANELS if page == name)
     assert requests.get(f"{monitor}/consoles/broken.html", timeout=30).status_code == 500
 
 
@@ -123,17 +123,17 @@ def test_runbook_links_can_point_elsewhere(tmp_path, url, valid):
 
 
 def test_prometheus_understands_every_query(monitor):
-    def told(query: str) -> str:
+    def status(query: str) -> str:
         return requests.get(f"{monitor}/api/v1/query", {"query": query}, timeout=30).json()["status"]
 
-    assert {query: told(query) for query in QUERIES} == dict.fromkeys(QUERIES, "success")
-    assert told("sum(") == "error"
+    assert {query: status(query) for query in QUERIES} == dict.fromkeys(QUERIES, "success")
+    assert status("sum(") == "error"
 
 
 def unknown(queries: list[str]) -> set[str]:
-    """Names in queries that nobody shows."""
+    """Metric names in the queries that nothing exports."""
     rules = yaml.safe_load((ROLE / "files/rules.yml").read_text())["groups"]
-    known = OTHERS | {rule["record"] for group in rules for rule in group["rules"] if "record" in rule}
+    known = EXTERNAL_METRICS | {rule["record"] for group in rules for rule in group["rules"] if "record" in rule}
     service = " ".join(path.read_text() for path in (ROOT / "app/src/holdfast").rglob("*.py"))
     found = set()
     for query in queries:
@@ -142,17 +142,17 @@ def unknown(queries: list[str]) -> set[str]:
     return {name for name in found - known if f'"{re.sub("_bucket$", "", name)}"' not in service}
 
 
-def test_every_number_in_a_panel_is_shown_by_somebody():
+def test_every_metric_in_a_panel_is_exported():
     assert unknown(QUERIES) == set()
     assert unknown(["max by (node) (rate(circuit_breaker_state[1m])) / lamps"]) == {"lamps"}
 
 
-def test_grafana_shows_the_same(files):
+def test_grafana_dashboards_match_the_console_pages(files):
     settings = {"max_staleness_ms": 5000, "region_rpo_seconds": 300}
     for page in PAGES:
-        told = json.loads((files / f"grafana/{page['name']}.json").read_text())
-        assert told["title"] == page["title"]
-        _alerts, *panels = told["panels"]
+        dashboard = json.loads((files / f"grafana/{page['name']}.json").read_text())
+        assert dashboard["title"] == page["title"]
+        _alerts, *panels = dashboard["panels"]
         assert [panel["title"] for panel in panels] == [panel["title"] for panel in page["panels"]]
         for shown, panel in zip(panels, page["panels"], strict=True):
             assert [target["expr"] for target in shown["targets"]] == list(panel["queries"].values())
@@ -161,8 +161,8 @@ def test_grafana_shows_the_same(files):
             assert steps == [None, *([settings.get(panel["limit"], panel["limit"])] if "limit" in panel else [])]
 
 
-def test_a_company_s_own_prometheus_takes_the_files(files, tmp_path):
-    """As the files' README says, with the certificate that it says how to make."""
+def test_an_external_prometheus_accepts_the_exported_files(files, tmp_path):
+    """Follows the exported README, including its commands for the client certificate."""
     shutil.copytree(files / "prometheus", tmp_path, dirs_exist_ok=True)
     jobs = yaml.safe_load((tmp_path / "scrape.yml").read_text())["scrape_configs"]
     assert {job["job_name"]: len(job["static_configs"]) for job in jobs}["holdfast_host"] == 7
@@ -175,13 +175,13 @@ def test_a_company_s_own_prometheus_takes_the_files(files, tmp_path):
         words = command.replace("<pki_ca_file>", "ca.pem").replace("<pki_ca_key_file>", "ca.key").split()
         subprocess.run(words, cwd=tmp_path, check=True, capture_output=True)
     shown = ["openssl", "x509", "-in", "tls.crt", "-noout", "-subject", "-ext", "subjectAltName"]
-    told = subprocess.run(shown, cwd=tmp_path, check=True, capture_output=True, text=True).stdout
-    assert "monitoring.prometheus.example.net" in told
-    assert "DNS:prometheus.example.net" in told
+    output = subprocess.run(shown, cwd=tmp_path, check=True, capture_output=True, text=True).stdout
+    assert "monitoring.prometheus.example.net" in output
+    assert "DNS:prometheus.example.net" in output
 
     theirs = [{"job_name": name} for name in ("host", "service", "edge", "redis", "edge_probe", "tls", "dns")]
-    whole = {"scrape_configs": theirs, "scrape_config_files": ["scrape.yml"], "rule_files": ["rules.yml", "settings.yml"]}
-    (tmp_path / "prometheus.yml").write_text(yaml.safe_dump(whole))
+    config = {"scrape_configs": theirs, "scrape_config_files": ["scrape.yml"], "rule_files": ["rules.yml", "settings.yml"]}
+    (tmp_path / "prometheus.yml").write_text(yaml.safe_dump(config))
     (tmp_path / "scrape.yml").write_text((tmp_path / "scrape.yml").read_text().replace("/etc/holdfast/exporters", str(tmp_path)))
     check = [DEBIAN / "promtool/usr/bin/promtool", "check", "config", tmp_path / "prometheus.yml"]
     done = subprocess.run(check, capture_output=True, text=True)

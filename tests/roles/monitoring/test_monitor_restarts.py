@@ -15,7 +15,7 @@ CONFIG = "{route: {receiver: NAME}, receivers: [{name: NAME}]}"
 
 @pytest.fixture
 def alertmanager(tmp_path, monkeypatch):
-    """Its peer accepts connections and never answers, so it is slow to start and handles no signal meanwhile."""
+    """An Alertmanager whose peer hangs, so that it starts slowly and handles no signals in the meantime."""
     monkeypatch.setenv("PATH", install(tmp_path))
     (tmp_path / "alertmanager.yml").write_text(CONFIG.replace("NAME", "first"))
     (tmp_path / "ca.pem").write_text("old")
@@ -31,7 +31,7 @@ def apply(alertmanager):
     return daemon.apply("alertmanager", [f"{place}/ca.pem"], [f"{place}/*.yml"], place / "applied", alertmanager.ready)
 
 
-def test_it_restarts_for_a_new_ca_reloads_for_a_new_configuration_and_else_does_nothing(alertmanager):
+def test_a_new_ca_restarts_alertmanager_and_a_new_config_reloads_it(alertmanager):
     assert apply(alertmanager) == "restart" and alertmanager.ready.page("")
     pid = alertmanager.pid
     assert apply(alertmanager) == ""

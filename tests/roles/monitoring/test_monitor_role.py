@@ -1,6 +1,6 @@
-"""The role monitoring and playbooks/test_alert.yml, whole, on a host with nothing but loopback.
+"""Role monitoring and playbooks/test_alert.yml end to end, in a sandbox whose only interface is loopback.
 
-The daemons and checkers are Debian's. systemd, dpkg and htpasswd are stand-ins.
+The daemons and checkers are Debian's. systemd, dpkg and htpasswd are stubs.
 """
 
 import json
@@ -33,7 +33,7 @@ case $verb in
   stop) stop;;
 esac
 """
-#: The hash is that of PASSWORD.
+#: A fake htpasswd that always writes HASH, the bcrypt hash of PASSWORD.
 HTPASSWD = """#!/bin/sh
 case $4 in *:*) echo "htpasswd: username contains illegal character ':'" >&2; exit 6;; esac
 if [ $1 = -v ]; then grep -q "^$4:" $3; else echo "$4:"'HASH' >> $3; fi
@@ -83,7 +83,7 @@ class Host(OwnHost):
         super().close()
 
     def ansible(self, playbook, *arguments, critical="/fine", **given):
-        """Return exit code, output, and what systemd was asked to do. The proxy refuses connections."""
+        """Return (exit code, output, systemctl calls). https_proxy points at a closed port, so any use of it fails."""
         variables = LOCAL | {
             "ansible_host": "127.0.0.1",
             "vault_monitoring_password": PASSWORD,
@@ -146,7 +146,7 @@ def test_the_error_of_htpasswd_is_shown(host):
 
 
 @pytest.mark.parametrize("given", [{"monitoring_wanted": False}, {"monitoring_receivers": []}, {"critical": "/not-deployed"}])
-def test_the_test_alert_fails_where_it_would_prove_nothing(host, given):
+def test_the_test_alert_fails_without_deployed_receivers(host, given):
     code, output, _ = host.ansible(ROOT / "playbooks/test_alert.yml", **given)
     assert code == 2 and "holdfast-deploy " in output and "delivered" not in output, output
 

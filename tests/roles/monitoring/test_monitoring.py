@@ -1,11 +1,11 @@
-"""What the monitors are told, as Debian's own programs understand it."""
+"""The monitors' configuration and alert rules, checked with Debian's promtool and amtool."""
 
 import re
 from pathlib import Path
 
 import pytest
 import yaml
-from monitoring_files import run_tool, render_config
+from monitoring_files import render_config, run_tool
 from programs import succeeded
 from redis_tasks import ROOT
 
@@ -16,7 +16,7 @@ def files(tmp_path_factory) -> Path:
     return render_config(tmp_path_factory.mktemp("monitor"), **more)
 
 
-def test_every_program_takes_its_file(files):
+def test_every_config_file_passes_its_checker(files):
     for package, name, *arguments in [
         ("promtool", "promtool", "check", "config", "--syntax-only", files / "prometheus.yml"),
         ("promtool", "promtool", "check", "config", "--syntax-only", files / "scrape.yml"),
@@ -27,7 +27,7 @@ def test_every_program_takes_its_file(files):
         succeeded(run_tool(package, name, *arguments))
 
 
-def test_every_host_container_and_node_is_watched(files):
+def test_every_host_container_and_node_is_scraped(files):
     written = [yaml.safe_load((files / name).read_text())["scrape_configs"] for name in ("scrape.yml", "prometheus.yml")]
     jobs = {job["static_configs"][0]["labels"].get("job", job["job_name"]): job["static_configs"] for jobs in written for job in jobs}
     assert {name: len(targets) for name, targets in jobs.items()} == {
@@ -37,19 +37,19 @@ def test_every_host_container_and_node_is_watched(files):
     assert {target["labels"]["part_of"] for targets in jobs.values() for target in targets} == {"holdfast"}
 
 
-def test_names_and_drills_are_missed_only_where_there_are_name_servers_and_two_regions(files, tmp_path):
+def test_dns_and_drill_alerts_need_name_servers_and_two_regions(files, tmp_path):
     host = {"name": "a1", "address": "127.0.0.1", "region": "east", "zone": "a", "containers": [], "nodes": []}
     small = render_config(tmp_path, monitoring_name_servers=[], monitoring_hosts=[host])
     for place, samples in ((files, [{"labels": "{}", "value": 2}]), (small, [])):
         missed = 'count(ALERTS{alertname="JobMissing", job="dns", alertstate="firing"} or ALERTS{alertname="DrillOverdue"})'
-        asked = {"expr": missed, "eval_time": "7m", "exp_samples": samples}
+        query = {"expr": missed, "eval_time": "7m", "exp_samples": samples}
         rules = [f"{place}/settings.yml", f"{place}/rules.yml"]
-        (tmp_path / "test.yml").write_text(yaml.safe_dump({"rule_files": rules, "tests": [{"promql_expr_test": [asked]}]}))
+        (tmp_path / "test.yml").write_text(yaml.safe_dump({"rule_files": rules, "tests": [{"promql_expr_test": [query]}]}))
         succeeded(run_tool("promtool", "promtool", "test", "rules", tmp_path / "test.yml"))
 
 
 @pytest.mark.long
-def test_the_heartbeat_tells_holdfast_health_that_there_is_no_receiver(tmp_path):
+def test_the_watchdog_alert_reports_that_there_are_no_receivers(tmp_path):
     render_config(tmp_path, monitoring_receivers=[], monitoring_upkeep_days=0)
     overdue = {"series": 'holdfast_upkeep_last_success_timestamp_seconds{part_of="holdfast"}', "values": "-9000000x2"}
     case = {"input_series": [overdue], "alert_rule_test": [{"alertname": "Watchdog", "eval_time": "1m"}]}
@@ -62,15 +62,15 @@ def test_the_heartbeat_tells_holdfast_health_that_there_is_no_receiver(tmp_path)
 @pytest.mark.parametrize(
     ("unit", "evaluated"), [("s", "15s"), ("m", "1m"), ("day", "4m"), pytest.param("m", "15s", marks=pytest.mark.long)]
 )
-def test_the_rules_fire_when_they_should_and_stay_quiet_else(files, tmp_path, unit, evaluated):
-    """Cases whose samples are minutes apart last for hours; those with four minutes, for a day."""
+def test_alert_rules_pass_their_promtool_tests(files, tmp_path, unit, evaluated):
+    """Cases are grouped by sample interval, so that those spanning hours or a day can be evaluated less often."""
     cases = (ROOT / "tests/roles/monitoring/rules_test.yml").read_text()
-    whole = yaml.safe_load(re.sub(r"((?:series|labels): '?\w+\{)(?!part_of)", r'\1part_of="holdfast", ', cases))
-    assert {case["interval"][-1] for case in whole["tests"]} == {"s", "m"}
+    suite = yaml.safe_load(re.sub(r"((?:series|labels): '?\w+\{)(?!part_of)", r'\1part_of="holdfast", ', cases))
+    assert {case["interval"][-1] for case in suite["tests"]} == {"s", "m"}
     part = {
         "rule_files": [str(files / "settings.yml"), str(files / "rules.yml")],
         "evaluation_interval": evaluated,
-        "tests": [case for case in whole["tests"] if unit == ("day" if case["interval"] == "4m" else case["interval"][-1])],
+        "tests": [case for case in suite["tests"] if unit == ("day" if case["interval"] == "4m" else case["interval"][-1])],
     }
     (tmp_path / "test.yml").write_text(yaml.safe_dump(part))
     succeeded(run_tool("promtool", "promtool", "test", "rules", tmp_path / "test.yml"))
@@ -84,12 +84,12 @@ def test_the_rules_fire_when_they_should_and_stay_quiet_else(files, tmp_path, un
         (["alertname=Watchdog"], "heartbeat"),
     ],
 )
-def test_who_is_told(files, labels, receiver):
+def test_each_severity_is_routed_to_its_receiver(files, labels, receiver):
     done = run_tool("prometheus-alertmanager", "amtool", "config", "routes", "test", f"--config.file={files}/alertmanager.yml", *labels)
     assert done.stdout.strip() == receiver, done.stdout + done.stderr
 
 
-def test_three_sites_owe_a_zone_drill_and_have_a_higher_latency_threshold(tmp_path):
+def test_three_sites_require_a_zone_drill_and_have_a_higher_latency_threshold(tmp_path):
     host = {"name": "a1", "address": "127.0.0.1", "region": "east", "zone": "a", "containers": [], "nodes": []}
     render_config(tmp_path, monitoring_hosts=[host], zone_round_trip_ms=80)
     old = f"{-93 * 86400}x5"

@@ -1,4 +1,4 @@
-"""What a monitor is asked, by the checklist and by drills: a real Prometheus and a real Alertmanager answer."""
+"""The queries that the checklist and the drills send to a monitor, against a real Prometheus and Alertmanager."""
 
 import os
 import subprocess
@@ -12,9 +12,9 @@ from role_modules import load
 from runs import ROOT
 
 alerts = load("monitoring", "monitoring_alerts")
-looks = load("monitoring", "monitoring_looks")
+checks = load("monitoring", "monitoring_looks")
 DEBIAN = ROOT / ".venv/debian"
-SHOWN = {
+METRICS = {
     "/well": """
 alertmanager_cluster_members 2
 alertmanager_notifications_failed_total{integration="webhook"} 0
@@ -49,7 +49,7 @@ groups:
 
 def metrics(path):
     now = time.time()
-    return SHOWN[path].replace("{now}", str(now)).replace("{old}", str(now - 3600))
+    return METRICS[path].replace("{now}", str(now)).replace("{old}", str(now - 3600))
 
 
 @pytest.fixture(scope="module")
@@ -60,19 +60,19 @@ def monitor(tmp_path_factory):
     (place / "rules.yml").write_text(RULES)
     port = free_port()
     options = [f"--config.file={place}/prometheus.yml", f"--storage.tsdb.path={place}/data", f"--web.listen-address=127.0.0.1:{port}"]
-    asked = looks.Monitor(f"http://127.0.0.1:{port}", "holdfast", "anything", None)
-    with running("prometheus", place, options, lambda: ready(asked)):
-        yield asked
+    client = checks.Monitor(f"http://127.0.0.1:{port}", "holdfast", "anything", None)
+    with running("prometheus", place, options, lambda: ready(client)):
+        yield client
     server.shutdown()
 
 
 @contextmanager
 def running(package, place, options, is_ready):
-    """Debian's program, which finds what its package has in /usr/share."""
+    """Run a Debian daemon with its package's files mounted on /usr/share."""
     user = [] if os.geteuid() == 0 else ["--map-root-user"]
-    there = ["unshare", "--mount", *user, "sh", "-c", 'mount --bind "$0" /usr/share && exec "$@"', DEBIAN / package / "usr/share"]
+    with_share = ["unshare", "--mount", *user, "sh", "-c", 'mount --bind "$0" /usr/share && exec "$@"', DEBIAN / package / "usr/share"]
     with (place / "log").open("w") as log:
-        process = subprocess.Popen([*there, DEBIAN / package / "usr/bin" / package, *options], stdout=log, stderr=log)
+        process = subprocess.Popen([*with_share, DEBIAN / package / "usr/bin" / package, *options], stdout=log, stderr=log)
     until(lambda: is_ready() or process.poll() is not None, place / "log")
     assert process.poll() is None, (place / "log").read_text()[-2000:]
     yield
@@ -80,58 +80,58 @@ def running(package, place, options, is_ready):
     process.wait()
 
 
-def ready(asked) -> bool:
-    """Every source was read, and the rules judged."""
+def ready(client) -> bool:
+    """Whether every target has been scraped and the rules have been evaluated."""
     try:
-        return len(asked.ask("up")) == 3 and len(asked.ask("node_time_seconds")) == 2 and bool(asked.ask("ALERTS"))
+        return len(client.ask("up")) == 3 and len(client.ask("node_time_seconds")) == 2 and bool(client.ask("ALERTS"))
     except OSError:
         return False
 
 
-def test_a_source_that_answers_nonsense_is_named(monitor):
-    [wrong], _ = looks.scrapes(monitor)
+def test_a_target_with_invalid_metrics_is_reported(monitor):
+    [wrong], _ = checks.scrapes(monitor)
     assert "confused (host): " in wrong, wrong
 
 
-def test_hosts_whose_logs_do_not_come_are_named(monitor):
-    assert looks.logs(monitor, ["lab-a1"])[0] == []
-    late, never = looks.logs(monitor, ["lab-a1", "lab-b1", "lab-c1"])[0]
+def test_hosts_with_late_or_missing_logs_are_reported(monitor):
+    assert checks.logs(monitor, ["lab-a1"])[0] == []
+    late, never = checks.logs(monitor, ["lab-a1", "lab-b1", "lab-c1"])[0]
     assert late.startswith("lab-b1 sent its last line 60 min ago") and never.startswith("lab-c1 sent no")
 
 
-def test_a_clock_that_is_off_is_named(monitor):
-    [wrong] = until(lambda: looks.clocks(monitor)[0], "no clock is reported", seconds=30)
+def test_clock_skew_is_reported(monitor):
+    [wrong] = until(lambda: checks.clocks(monitor)[0], "no clock is reported", seconds=30)
     assert wrong.startswith("the clock of ill is 3600 s off"), wrong
 
 
-def test_monitors_that_do_not_see_each_other_are_named(monitor):
-    assert looks.meets(monitor, "well", 2)[0] == []
-    assert looks.meets(monitor, "ill", 2)[0][0].startswith("1 of 2 ")
+def test_an_incomplete_alertmanager_cluster_is_reported(monitor):
+    assert checks.meets(monitor, "well", 2)[0] == []
+    assert checks.meets(monitor, "ill", 2)[0][0].startswith("1 of 2 ")
 
 
-def test_rules_are_judged_and_nobody_is_told(monitor, tmp_path, monkeypatch):
-    monkeypatch.setattr(looks, "DATA", str(tmp_path))
-    assert looks.judges(monitor)[0] == []
-    assert looks.delivers(monitor, True)[0] == []
-    assert "monitoring_receivers" in looks.delivers(monitor, False)[0][0]
+def test_rule_evaluation_passes_and_missing_receivers_are_reported(monitor, tmp_path, monkeypatch):
+    monkeypatch.setattr(checks, "DATA", str(tmp_path))
+    assert checks.judges(monitor)[0] == []
+    assert checks.delivers(monitor, True)[0] == []
+    assert "monitoring_receivers" in checks.delivers(monitor, False)[0][0]
 
 
-def test_a_receiver_that_refuses_is_named(monitor):
-    SHOWN["/well"] = SHOWN["/well"].replace('"webhook"} 0', '"webhook"} 7')
-    wrong = until(lambda: looks.delivers(monitor, True)[0], "no delivery problem is reported", seconds=30)
+def test_failed_notifications_are_reported(monitor):
+    METRICS["/well"] = METRICS["/well"].replace('"webhook"} 0', '"webhook"} 7')
+    wrong = until(lambda: checks.delivers(monitor, True)[0], "no delivery problem is reported", seconds=30)
     assert "(webhook)" in wrong[0] and " well " in wrong[0], wrong
 
 
-def test_pages_that_are_not_there_are_named(monitor):
-    assert looks.pages(monitor, ["/metrics"])[0] == []
-    assert "404" in looks.pages(monitor, ["/consoles/none.html"])[0][0]
+def test_missing_pages_are_reported(monitor):
+    assert checks.pages(monitor, ["/metrics"])[0] == []
+    assert "404" in checks.pages(monitor, ["/consoles/none.html"])[0][0]
 
 
-def test_a_monitor_that_does_not_answer_fails_each_item():
-    """Not with a trace: each item says why."""
+def test_an_unreachable_monitor_fails_each_item():
+    """Each item gives the cause instead of raising an exception."""
     given = {"url": "http://127.0.0.1:1", "username": "holdfast", "password": "anything", "ca_file": "", "name": "well", "monitors": 2}
     given |= {"log_hosts": ["lab-a1"], "pages": ["/consoles/start.html"], "tells": True, "heartbeat": True}
-    items = looks.items(given)
+    items = checks.items(given)
     assert [item["passed"] for item in items] == [False] * 7 + [True], items
     # Without monitors the checklist fails the same items.
     watched = yaml.safe_load((ROOT / "roles/verify/vars/main.yml").read_text())["__verify_watched"]
@@ -144,20 +144,20 @@ def alertmanager(tmp_path_factory):
     place, port = tmp_path_factory.mktemp("alertmanager"), free_port()
     (place / "alertmanager.yml").write_text("{route: {receiver: nobody}, receivers: [{name: nobody}]}")
     options = [f"--config.file={place}/alertmanager.yml", f"--storage.path={place}/data", f"--web.listen-address=127.0.0.1:{port}"]
-    asked = alerts.Monitor(f"http://127.0.0.1:{port}", "holdfast", "anything", None)
-    with running("prometheus-alertmanager", place, [*options, "--cluster.listen-address="], lambda: answers(asked)):
-        yield asked
+    client = alerts.Monitor(f"http://127.0.0.1:{port}", "holdfast", "anything", None)
+    with running("prometheus-alertmanager", place, [*options, "--cluster.listen-address="], lambda: responds(client)):
+        yield client
 
 
-def answers(asked) -> bool:
+def responds(client) -> bool:
     try:
-        return asked.page("/-/ready") != ""
+        return client.page("/-/ready") != ""
     except OSError:
         return False
 
 
 def silenced(alertmanager, **labels: str) -> bool:
-    """Whether an alert with these labels, sent now, would be told to nobody."""
+    """Send an alert with these labels, and return whether it is suppressed."""
     alertmanager.page("/api/v2/alerts", "POST", [{"labels": labels}])
     end = time.monotonic() + 10
     while time.monotonic() < end:
@@ -168,7 +168,7 @@ def silenced(alertmanager, **labels: str) -> bool:
     raise AssertionError(labels)
 
 
-def test_a_region_is_silenced_and_the_heartbeat_goes_on(alertmanager):
+def test_a_silence_covers_its_region_but_not_the_heartbeat(alertmanager):
     alerts.silence(alertmanager, "east", 60, "a drill")
     alerts.silence(alertmanager, "none", 60, "a drill")
     alerts.silence(alertmanager, "east", 600, "another drill")
@@ -182,13 +182,13 @@ def test_a_region_is_silenced_and_the_heartbeat_goes_on(alertmanager):
     assert silenced(alertmanager, alertname="NoStandby", severity="warning")
 
 
-def test_alerts_that_fired_are_known_though_one_monitor_is_away(monitor, monkeypatch):
+def test_fired_alerts_are_found_while_one_monitor_is_down(monitor, monkeypatch):
     monkeypatch.setattr(alerts, "AWAITED_SECONDS", 1)
-    away = alerts.Monitor("http://127.0.0.1:1", "holdfast", "anything", None)
+    unreachable = alerts.Monitor("http://127.0.0.1:1", "holdfast", "anything", None)
     since = time.time() - 120
-    fired, missed = alerts.seen_by_any([away, monitor], since, ["NodeDown east"])
+    fired, missed = alerts.seen_by_any([unreachable, monitor], since, ["NodeDown east"])
     assert list(fired) == ["NodeDown east db_g1"] and 0 < fired["NodeDown east db_g1"] <= 120 and missed == []
     assert alerts.seen_by_any([monitor], since, ["RegionUnseen east"])[1] == ["RegionUnseen east"]
     assert alerts.seen_by_any([monitor], time.time(), [])[0] == {}, "it fired before"
     with pytest.raises(OSError, match=r"127\.0\.0\.1:1"):
-        alerts.seen_by_any([away], since, [])
+        alerts.seen_by_any([unreachable], since, [])
