@@ -1,4 +1,4 @@
-"""Preflight refuses a mix of CPU architectures. Every host is this machine, with facts and a uname of the test's own."""
+"""Preflight refuses a mix of CPU architectures. Every host is this machine, with fake facts and a fake uname."""
 
 import json
 import os

@@ -1,4 +1,4 @@
-"""What inventories from `init` get for certificate renewal and ACME."""
+"""The certificate renewal and ACME settings derived for inventories from `init`."""
 
 import json
 import ssl
@@ -21,7 +21,7 @@ def inventory(place: Path, *hosts, **answers) -> Path:
     return place / "prod"
 
 
-def test_three_servers_renew_from_each_other_whatever_else_the_inventory_opens(tmp_path):
+def test_the_renewal_port_stays_open_when_firewall_openings_is_overridden(tmp_path):
     """Inventories from the first release define firewall_openings themselves."""
     given = {"firewall_openings": [], "monitoring_wanted": False}
     hosts = resolve(inventory(tmp_path, ZONES), "pki_distributors network_host address", tmp_path / "playbooks", **given)

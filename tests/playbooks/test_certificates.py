@@ -1,6 +1,6 @@
-"""What preflight says of certificates, before anything changes: a given one for the edge, and the private CA.
+"""Preflight checks of an operator-supplied edge certificate and of the private CA.
 
-All cases are hosts of one playbook run, each with files of its own, so that the whole takes no longer than one case.
+To save time, each case is a host with its own files in a single playbook run.
 """
 
 import re
@@ -31,36 +31,39 @@ PLAY = """
 """
 
 
-def given(days: float = 90, made_with: Key | None = None, name: str = NAME, **changes: Callable[[Given], object]):
-    """A given certificate; each of `certificate`, `key`, `trust` becomes what the function returns, no file with None; `names` as well."""
+def supplied(days: float = 90, made_with: Key | None = None, name: str = NAME, **changes: Callable[[Given], object]):
+    """A case with an operator-supplied certificate.
+
+    `changes` maps `certificate`, `key`, `trust` or `names` to a function that returns the new value. None deletes the file.
+    """
 
     def make(place: Path) -> dict[str, object]:
-        held = Given(place, name, days, key=made_with)
+        bundle = Given(place, name, days, key=made_with)
         for part, change in changes.items():
             if part == "names":
-                held.variables["edge_server_names"] = change(held)
-            elif (text := change(held)) is None:
-                held.files[part].unlink()
+                bundle.variables["edge_server_names"] = change(bundle)
+            elif (text := change(bundle)) is None:
+                bundle.files[part].unlink()
             else:
-                held.write(part, str(text))
-        return {"role": "edge", "tasks_from": "preflight_certificate", **held.variables}
+                bundle.write(part, str(text))
+        return {"role": "edge", "tasks_from": "preflight_certificate", **bundle.variables}
 
     return make
 
 
 def issued(**wrong: object):
-    """The certificate file as the same CA would have made it with something `wrong`."""
+    """Reissue the certificate from the same CA, with the defect `wrong`."""
 
-    def change(held: Given) -> str:
-        certificate, _ = held.intermediate.issue([NAME], key=held.key, **wrong)
-        return pem(certificate) + pem(held.intermediate.certificate)
+    def change(bundle: Given) -> str:
+        certificate, _ = bundle.intermediate.issue([NAME], key=bundle.key, **wrong)
+        return pem(certificate) + pem(bundle.intermediate.certificate)
 
     return change
 
 
-def a_cas_own(place: Path) -> dict[str, object]:
-    """What `openssl req -x509` makes."""
-    variables = given()(place)
+def self_signed_ca(place: Path) -> dict[str, object]:
+    """A self-signed CA certificate, as `openssl req -x509` creates."""
+    variables = supplied()(place)
     own = Authority(NAME)
     for part, text in {"certificate": pem(own.certificate), "key": pem(own.key), "trust": pem(own.certificate)}.items():
         (place / f"{part}.pem").write_text(text)
@@ -68,21 +71,21 @@ def a_cas_own(place: Path) -> dict[str, object]:
 
 
 def in_one_file(place: Path) -> dict[str, object]:
-    variables = given()(place)
+    variables = supplied()(place)
     both = (place / "key.pem").read_text() + (place / "certificate.pem").read_text()
     (place / "certificate.pem").write_text(both)
     return variables | {"edge_key_file": variables["edge_certificate_file"]}
 
 
-def vaulted(held: Given) -> str:
-    password = held.files["key"].parent.parent / "password"
-    command = [ansible_vault(held.files["key"].parent), "encrypt", "--vault-password-file", password, held.files["key"]]
+def vaulted(bundle: Given) -> str:
+    password = bundle.files["key"].parent.parent / "password"
+    command = [ansible_vault(bundle.files["key"].parent), "encrypt", "--vault-password-file", password, bundle.files["key"]]
     subprocess.run(command, cwd=ROOT, capture_output=True, check=True)
-    return held.files["key"].read_text()
+    return bundle.files["key"].read_text()
 
 
-def with_an_intermediate_that_ends(place: Path) -> dict[str, object]:
-    variables = given()(place)
+def expiring_intermediate(place: Path) -> dict[str, object]:
+    variables = supplied()(place)
     root = Authority("Test root")
     ending = Authority("Test intermediate", under=root, days=5)
     certificate, key = ending.issue([NAME])
@@ -92,7 +95,7 @@ def with_an_intermediate_that_ends(place: Path) -> dict[str, object]:
 
 
 def ca(days: float = 3650, certificate: str = "", key: Callable[[Authority], str] = lambda authority: pem(authority.key, PASSPHRASE)):
-    """The private CA's files; an empty text for no such file."""
+    """A case with the private CA's files. An empty key means that its file is missing."""
 
     def make(place: Path) -> dict[str, object]:
         authority = Authority("Holdfast CA", days=days)
@@ -106,7 +109,7 @@ def ca(days: float = 3650, certificate: str = "", key: Callable[[Authority], str
 
 
 def named(*names: str):
-    """A host's certificate with these alternative names."""
+    """A case with these subject alternative names for the host."""
     return lambda place: ca()(place) | {"pki_subject_alternative_names": list(names)}
 
 
@@ -118,43 +121,46 @@ def no_ca_yet(place: Path) -> dict[str, object]:
 
 
 CASES = {
-    "good": (given(), "^passed$"),
-    "wildcard-and-rsa": (given(made_with=rsa.generate_private_key(65537, 2048), name="*.example.net", names=lambda _: [NAME]), "^passed$"),
+    "good": (supplied(), "^passed$"),
+    "wildcard-and-rsa": (
+        supplied(made_with=rsa.generate_private_key(65537, 2048), name="*.example.net", names=lambda _: [NAME]),
+        "^passed$",
+    ),
     "in-one-file": (in_one_file, "^passed$"),
-    "intermediate-first": (given(certificate=lambda held: pem(held.intermediate.certificate) + pem(held.certificate)), "^passed$"),
-    "roots-from-windows": (given(trust=lambda held: "\ufeff" + pem(held.root.certificate).replace("\n", "\r\n")), "^passed$"),
-    "key-in-a-vault": (given(key=vaulted), "^passed$"),
-    "key-of-another": (given(key=lambda _: pem(Authority("x").key)), r"^edge_key_file .* does not match edge_certificate_file"),
-    "key-with-a-passphrase": (given(key=lambda held: pem(held.key, PASSPHRASE)), "edge_key_file .* openssl pkey -in"),
-    "key-is-no-file": (given(key=lambda _: None), "edge_key_file .* not a file"),
+    "intermediate-first": (supplied(certificate=lambda bundle: pem(bundle.intermediate.certificate) + pem(bundle.certificate)), "^passed$"),
+    "roots-from-windows": (supplied(trust=lambda bundle: "\ufeff" + pem(bundle.root.certificate).replace("\n", "\r\n")), "^passed$"),
+    "key-in-a-vault": (supplied(key=vaulted), "^passed$"),
+    "key-of-another": (supplied(key=lambda _: pem(Authority("x").key)), r"^edge_key_file .* does not match edge_certificate_file"),
+    "key-with-a-passphrase": (supplied(key=lambda bundle: pem(bundle.key, PASSPHRASE)), "edge_key_file .* openssl pkey -in"),
+    "key-is-no-file": (supplied(key=lambda _: None), "edge_key_file .* not a file"),
     "without-the-intermediate": (
-        given(certificate=lambda held: pem(held.certificate)),
+        supplied(certificate=lambda bundle: pem(bundle.certificate)),
         r"unable to get local issuer certificate\. Append the intermediates",
     ),
-    "foreign-root": (given(trust=lambda _: pem(Authority("Test root").certificate)), "root in edge_trust_file"),
-    "no-certificate": (given(certificate=lambda _: "nothing of the kind\n"), "BEGIN CERTIFICATE"),
-    "no-names": (given(names=lambda _: []), "^edge_certificate_file needs edge_key_file"),
+    "foreign-root": (supplied(trust=lambda _: pem(Authority("Test root").certificate)), "root in edge_trust_file"),
+    "no-certificate": (supplied(certificate=lambda _: "nothing of the kind\n"), "BEGIN CERTIFICATE"),
+    "no-names": (supplied(names=lambda _: []), "^edge_certificate_file needs edge_key_file"),
     "name-lacking": (
-        given(names=lambda _: [NAME, "other.example.net"]),
+        supplied(names=lambda _: [NAME, "other.example.net"]),
         "lacks the name other.example.net of edge_server_names; it has DNS:kv.example.net",
     ),
     "common-name-only": (
-        given(certificate=issued(in_common_name_only=True)),
+        supplied(certificate=issued(in_common_name_only=True)),
         r"has a common name \(kv\.example\.net\) but no subject alternative name.* subjectAltName=DNS:kv\.example\.net\.$",
     ),
-    "for-clients": (given(certificate=issued(use=ExtendedKeyUsageOID.CLIENT_AUTH)), "is for TLS Web Client Authentication only"),
-    "a-cas-own": (a_cas_own, "is a CA certificate.*CA:FALSE"),
-    "not-begun": (given(certificate=issued(begins=1)), "not yet valid .* clock"),
-    "hosts-own-name": (given(names=lambda _: [NAME, "hosts-own-name"]), "^edge_server_names .* hosts-own-name"),
-    "ended": (given(days=-1), "has expired .* Renew"),
-    "ends-within-a-week": (given(days=6.9), "within 7 days .* Renew"),
-    "intermediate-ends": (with_an_intermediate_that_ends, "certificate has expired"),
-    "weak-key": (given(made_with=rsa.generate_private_key(65537, 1024)), "RSA of 2048 bits or more"),  # noqa: S505
+    "for-clients": (supplied(certificate=issued(use=ExtendedKeyUsageOID.CLIENT_AUTH)), "is for TLS Web Client Authentication only"),
+    "a-cas-own": (self_signed_ca, "is a CA certificate.*CA:FALSE"),
+    "not-begun": (supplied(certificate=issued(begins=1)), "not yet valid .* clock"),
+    "hosts-own-name": (supplied(names=lambda _: [NAME, "hosts-own-name"]), "^edge_server_names .* hosts-own-name"),
+    "ended": (supplied(days=-1), "has expired .* Renew"),
+    "ends-within-a-week": (supplied(days=6.9), "within 7 days .* Renew"),
+    "intermediate-ends": (expiring_intermediate, "certificate has expired"),
+    "weak-key": (supplied(made_with=rsa.generate_private_key(65537, 1024)), "RSA of 2048 bits or more"),  # noqa: S505
     "ca-good": (ca(), "^passed$"),
     "ca-not-there-yet": (no_ca_yet, "^passed$"),
     "ca-ended": (ca(days=-1), "^pki_ca_file .* expired .* roles/pki/README.md"),
     "ca-key-of-another": (ca(key=lambda _: pem(Authority("Holdfast CA").key, PASSPHRASE)), "^pki_ca_key_file .* match pki_ca_file"),
-    "ca-other-passphrase": (ca(key=lambda held: pem(held.key, "another")), r"with pki_ca_passphrase \(.*passphrase"),
+    "ca-other-passphrase": (ca(key=lambda bundle: pem(bundle.key, "another")), r"with pki_ca_passphrase \(.*passphrase"),
     "ca-without-its-key": (ca(key=lambda _: ""), "pki_ca_file .* pki_ca_key_file .* is missing"),
     "addresses": (named("DNS:a1", "IP:192.0.2.255", "IP:127.0.0.1", "IP:2001:db8::1", "IP:::1"), "^passed$"),
     "address-by-name": (
@@ -167,12 +173,12 @@ CASES = {
 
 
 @pytest.fixture(scope="module")
-def said(tmp_path_factory) -> dict[str, str]:
-    """Case -> what its preflight said: `passed`, or why not."""
+def messages(tmp_path_factory) -> dict[str, str]:
+    """Case -> preflight's error message, or `passed`."""
     place = tmp_path_factory.mktemp("certificates")
     (place / "password").write_text("a password for one test\n")
     hosts, files = {}, {}
-    for name, (make, _said) in CASES.items():
+    for name, (make, _expected) in CASES.items():
         (place / name).mkdir()
         files[name] = place / name / "said"
         hosts[name] = {**make(place / name), "said_file": str(files[name])}
@@ -182,5 +188,5 @@ def said(tmp_path_factory) -> dict[str, str]:
 
 
 @pytest.mark.parametrize("case", CASES)
-def test_it_says(said, case):
-    assert re.search(CASES[case][1], said[case]), said[case]
+def test_preflight_accepts_valid_certificates_and_explains_invalid_ones(messages, case):
+    assert re.search(CASES[case][1], messages[case]), messages[case]

@@ -1,4 +1,4 @@
-"""All zones at once is for the first time only: one host that serves, or may serve, makes playbooks/zones.yml go zone after zone."""
+"""Only a first deployment runs in parallel. If any host may be serving, playbooks/zones.yml rolls out one zone at a time."""
 
 import json
 import re
@@ -11,7 +11,7 @@ from runs import ROOT
 
 PLAYS = {play["name"]: play for play in yaml.safe_load((ROOT / "playbooks/zones.yml").read_text())}
 NODES, SERVICE = (PLAYS[name] for name in ("Deploy the Redis nodes", "Deploy the app instances and edges"))
-#: Programs of a host, which say what the test wants.
+#: Stubs that print a node's guard and its recorded role from the environment.
 DOCKER = """#!/bin/sh
 [ "$GUARD" = "does not run" ] && exit 1
 case "$*" in *role) echo master ;; *) echo "$GUARD" ;; esac
@@ -25,12 +25,16 @@ SILENT = NEW | {"ansible_connection": "ssh", "ansible_host": "127.0.0.1", "ansib
 
 
 def batches(place, hosts: dict[str, dict], *arguments: str) -> list[int]:
-    """How many hosts at a time, as the shipped play has it after the shipped look at the nodes."""
+    """The batch sizes of the real play, after the real tasks have inspected the nodes."""
     for name, text in {"docker": DOCKER, "cat": CAT}.items():
         write_program(place / name, text)
-    held = {"ansible_connection": "local", "ansible_python_interpreter": "{{ ansible_playbook_python }}", "region_active_at_first": "east"}
-    held |= {"redis_node_nodes": [{"name": "db_g1"}], "redis_node_follows_at_first": False}
-    (place / "hosts.json").write_text(json.dumps({"all": {"vars": held, "children": {"zones": {"hosts": hosts}}}}))
+    variables = {
+        "ansible_connection": "local",
+        "ansible_python_interpreter": "{{ ansible_playbook_python }}",
+        "region_active_at_first": "east",
+    }
+    variables |= {"redis_node_nodes": [{"name": "db_g1"}], "redis_node_follows_at_first": False}
+    (place / "hosts.json").write_text(json.dumps({"all": {"vars": variables, "children": {"zones": {"hosts": hosts}}}}))
     environment = {"PATH": f"{place}:/usr/bin:/bin", "GUARD": "{{ guard }}", "RECORD": "{{ record }}"}
     observe = {"ansible.builtin.import_role": {"name": "redis_node", "tasks_from": "observe", "rolespec_validate": False}}
     shown = {"ansible.builtin.debug": {"msg": "BATCH {{ ansible_play_batch | length }}"}, "run_once": True}
@@ -42,7 +46,7 @@ def batches(place, hosts: dict[str, dict], *arguments: str) -> list[int]:
     return [int(size) for size in re.findall(r"BATCH (\d+)", done.stdout)]
 
 
-def test_nodes_and_service_go_by_the_same_rule():
+def test_nodes_and_app_instances_use_the_same_batch_size():
     assert NODES["serial"] == SERVICE["serial"]
 
 
@@ -58,14 +62,14 @@ def test_nodes_and_service_go_by_the_same_rule():
     ],
     ids=["new", "interrupted", "serving", "one serves", "one is down", "one is silent"],
 )
-def test_all_at_once_only_where_nobody_can_be_serving(tmp_path, hosts, sizes):
+def test_the_rollout_is_parallel_only_if_no_host_can_be_serving(tmp_path, hosts, sizes):
     assert batches(tmp_path, dict(zip("abc", hosts, strict=True))) == sizes
 
 
-def test_with_a_limit_the_others_may_serve(tmp_path):
+def test_a_run_with_limit_is_serial(tmp_path):
     assert batches(tmp_path, {"a": NEW, "b": NEW, "c": NEW}, "--limit", "a,b") == [1, 1]
 
 
-def test_what_somebody_decides_wins(tmp_path):
+def test_an_explicit_batch_size_wins(tmp_path):
     assert batches(tmp_path, {"a": SERVES, "b": SERVES, "c": SERVES}, "-e", "rollout_hosts_at_once=100%") == [3]
     assert batches(tmp_path, {"a": NEW, "b": NEW, "c": NEW}, "-e", "rollout_hosts_at_once=2") == [2, 1]

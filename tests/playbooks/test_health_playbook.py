@@ -1,4 +1,4 @@
-"""playbooks/health.yml, with this machine in place of every host and a `holdfast` of the test's own."""
+"""playbooks/health.yml, with this machine as every host and a fake `holdfast`."""
 
 import json
 import os
@@ -26,19 +26,19 @@ def health(place: Path, *arguments: str, script: str = "echo 'the engine says {{
     return done.stdout
 
 
-def test_it_shows_why_hosts_do_not_report(tmp_path):
+def test_errors_from_hosts_are_shown(tmp_path):
     output = health(tmp_path)
     assert output.count("\nCRITICAL RegionUnseen\n") == 2 and "the engine says {{ 7*7 }}" in " ".join(output.split()), output
     assert "\n    ssh lab-a1 sudo holdfast health\n" in output, output
 
 
-def test_it_shows_why_the_report_fails(tmp_path):
+def test_an_error_writing_the_report_is_shown(tmp_path):
     (tmp_path / "health.html").mkdir()
     assert "Is a directory" in health(tmp_path)
 
 
 @pytest.mark.parametrize(("finding", "code"), [("ImageUpdatesPending", 0), pytest.param("DiskFills", 2, marks=pytest.mark.long)])
-def test_upkeep_is_not_stopped_by_what_it_resolves(tmp_path, finding, code):
+def test_upkeep_is_not_blocked_by_findings_that_it_fixes(tmp_path, finding, code):
     findings = [{"code": finding, "severity": "warning", "what": "", "notice": "", "next": ""}]
     report = {"serves": "east is active", "findings": findings, "unseen": [], "versions": [], "notes": ["Set monitoring_receivers."]}
     output = health(tmp_path, *upkeep.STEPS[0].command[1:], script=f"echo '{json.dumps(report)}'; exit 3", code=code)

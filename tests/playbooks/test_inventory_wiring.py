@@ -1,4 +1,4 @@
-"""What hosts resolve to: inventories decide, playbooks/group_vars makes the rest of it, and those that were released go on as they are."""
+"""Host variables: playbooks/group_vars (the wiring) derives what an inventory leaves unset, and released inventories still work."""
 
 import functools
 import io
@@ -40,13 +40,13 @@ SHOW = """
           {%- endfor -%}
           {{ all }}
 """
-#: What the example has decided otherwise since then.
-DECIDED_SINCE = {"baseline_sysctl", "logs_service_events", "pki_renew_before_days"}
-Found = dict[str, dict[str, Any]]
+#: Variables deliberately changed in the example since the first release.
+CHANGED_SINCE_RELEASE = {"baseline_sysctl", "logs_service_events", "pki_renew_before_days"}
+HostVariables = dict[str, dict[str, Any]]
 
 
-class Place:
-    """A checkout's folders as far as an inventory sees them: inventories/ENV, and .lab with the lab's secrets."""
+class Checkout:
+    """A minimal checkout: inventories/, and .lab with the lab's secrets."""
 
     def __init__(self, root: Path) -> None:
         self.root = root
@@ -57,7 +57,7 @@ class Place:
         (secrets / "api_tokens.json").write_text("[]")
 
     def add(self, name: str, environment: str, released: bool) -> Path:
-        """The inventory ENV of the first release or of today, as inventories/NAME."""
+        """Copy an inventory from the first release or the current tree to inventories/`name`."""
         place = self.root / "inventories" / name
         if released:
             for path, text in RELEASED.items():
@@ -72,8 +72,8 @@ class Place:
             (place / "group_vars/all/vault.yml").write_text(yaml.safe_dump({name: f"the vault's {name}" for name in VAULT}))
         return place
 
-    def resolve(self, inventory: Path, names: list[str], wired: bool = True, **decided: Any) -> Found:
-        """Variables by host. `wired`: as a playbook of today sees them."""
+    def resolve(self, inventory: Path, names: list[str], wired: bool = True, **decided: Any) -> HostVariables:
+        """Return the variables by host. `wired` includes the current playbooks/group_vars."""
         playbooks = self.root / ("wired" if wired else "alone")
         playbooks.mkdir(exist_ok=True)
         (playbooks / "show.yml").write_text(SHOW)
@@ -88,28 +88,28 @@ class Place:
 
 
 @pytest.fixture
-def place(tmp_path: Path) -> Place:
-    return Place(tmp_path)
+def place(tmp_path: Path) -> Checkout:
+    return Checkout(tmp_path)
 
 
 def released_names(environment: str) -> list[str]:
     files = [yaml.safe_load(text) or {} for path, text in RELEASED.items() if path.startswith(f"{environment}/group_vars")]
-    return sorted({name for held in files for name in held})
+    return sorted({name for variables in files for name in variables})
 
 
-def differing(one: Found, other: Found) -> dict[str, tuple[Any, Any]]:
-    """HOST NAME -> both values."""
+def differing(one: HostVariables, other: HostVariables) -> dict[str, tuple[Any, Any]]:
+    """Return {"host variable": (first value, second value)} for the values that differ."""
     return {
         f"{host} {name}": (value, other[host].get(name, "none"))
-        for host, held in one.items()
-        for name, value in held.items()
-        if name not in DECIDED_SINCE and value != other[host].get(name, "none")
+        for host, variables in one.items()
+        for name, value in variables.items()
+        if name not in CHANGED_SINCE_RELEASE and value != other[host].get(name, "none")
     }
 
 
 @pytest.mark.parametrize("environment", ["production", "lab"])
-def test_hosts_resolve_to_what_they_did_when_released(place, environment):
-    """With the inventory of then, and with that of today, which leaves most of it to the wiring."""
+def test_host_variables_are_unchanged_since_the_first_release(place, environment):
+    """Covers the released inventory, and the current one, which leaves most variables to playbooks/group_vars."""
     names = released_names(environment)
     then = place.add("then", environment, released=True)
     (place.root / "state/pki").mkdir(parents=True)  # a deployment whose CA has not been moved
@@ -119,12 +119,12 @@ def test_hosts_resolve_to_what_they_did_when_released(place, environment):
     assert differing(alone, resolve(then, names)) == {}
     if environment == "production":  # today's lab comes from init
         now = place.add("now", environment, released=False)
-        assert differing(alone, resolve(now, names, monitoring_wanted=False)) == {}  # nobody watched then
+        assert differing(alone, resolve(now, names, monitoring_wanted=False)) == {}  # the first release had no monitoring
 
 
-def test_whatever_an_inventory_says_wins(place):
-    """Also in its group_vars/all, which Ansible by itself puts below what stands beside the playbooks."""
-    names = sorted({name for held in WIRING.values() for name in held})
+def test_inventory_variables_override_derived_ones(place):
+    """Even in the inventory's group_vars/all, which Ansible normally ranks below the playbooks' group_vars."""
+    names = sorted({name for variables in WIRING.values() for name in variables})
     mine = place.add("mine", "production", released=False)
     decided = {name for path in mine.glob("group_vars/*/*.yml") for name in yaml.safe_load(path.read_text()) or {}}
     own = {name: f"my own {name}" for name in names if name not in decided}
@@ -134,12 +134,11 @@ def test_whatever_an_inventory_says_wins(place):
         assert found == own, host
 
 
-def test_what_the_wiring_makes_stands_nowhere_else():
-    """In the example are decisions only."""
+def test_the_example_does_not_repeat_derived_variables():
     for path in (ROOT / "inventories/production/group_vars").glob("*/*.yml"):
         again = {
             name
             for name, value in (yaml.safe_load(path.read_text()) or {}).items()
-            if any(held.get(name) == value and "{{" in str(value) for held in WIRING.values())
+            if any(variables.get(name) == value and "{{" in str(value) for variables in WIRING.values())
         }
         assert not again, path

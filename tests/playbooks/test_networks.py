@@ -61,7 +61,7 @@ def test_hosts_use_private_addresses_in_their_network_and_public_ones_across(hos
     assert d1["app_node_access"]["db_g2"] == {"ssh": "d1.example.net", "public_address": "198.51.100.1"}
 
 
-def test_images_have_one_name_and_need_no_hairpinning(hosts):
+def test_all_hosts_use_one_registry_address_without_hairpinning(hosts):
     assert {host["registry_address"] for host in hosts.values()} == {"192.0.2.1:5000"}
     assert hosts["b1"]["firewall_redirects"] == [{"address": "192.0.2.1", "port": 5000, "to": "10.0.0.1"}]
     assert hosts["d1"]["firewall_redirects"] == []
@@ -126,7 +126,7 @@ def check_generated(place, **settings):
     assert (d1["app_log_level"], d1["images_lock_file"]) == ("WARNING", f"{place}/images.lock.yml")
 
 
-def test_the_manuals_constructed_groups(tmp_path):
+def test_the_documented_constructed_inventory_works(tmp_path):
     source = {
         name: {
             "address": vm["private_ip"],
@@ -144,8 +144,8 @@ def test_the_manuals_constructed_groups(tmp_path):
 
 
 @pytest.mark.long
-def test_the_manuals_terraform_output(tmp_path):
-    """With the real program. Its instances are a local value, so it needs no provider."""
+def test_the_documented_terraform_output_is_a_valid_inventory(tmp_path):
+    """Runs the real OpenTofu or Terraform. The instances are a local value, so no provider is needed."""
     if not (program := shutil.which("tofu") or shutil.which("terraform")):
         assert shutil.which("micromamba"), "put tofu or terraform on PATH, or micromamba, which installs OpenTofu"
         subprocess.run(["micromamba", "create", "-yq", "--prefix", tmp_path / "tofu", "--channel", "conda-forge", "opentofu"], check=True)

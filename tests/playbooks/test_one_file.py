@@ -1,4 +1,4 @@
-"""An inventory of one file: what its user decided is enough for every role, in each shape that it may have."""
+"""A single-file inventory provides everything that the roles need, in every supported topology."""
 
 import json
 import re
@@ -13,7 +13,7 @@ from init_arguments import STANDBY, ZONES, arguments
 from loaded_ansible import ROOT, playbook
 from programs import succeeded, write_program
 
-#: Each role with the hosts that have it. Of imported roles Ansible checks what they are given, whatever tags are asked for.
+#: Host pattern -> roles. Ansible validates the arguments of imported roles regardless of --tags.
 ROLES = {
     "zones:operations": "baseline firewall pki docker_engine logs audit evidence exporters rotation drill",
     "zones": "region redis_node app edge backup restore restore_region leftovers",
@@ -34,8 +34,8 @@ def shapes(tmp_path_factory):
     return place
 
 
-def checked(inventory: Path, place: Path, **given):
-    """What Ansible says of the roles' arguments; no task of theirs runs."""
+def validate_arguments(inventory: Path, place: Path, **given):
+    """Validate the roles' arguments without running their tasks."""
     plays = [
         {
             "hosts": hosts,
@@ -51,13 +51,13 @@ def checked(inventory: Path, place: Path, **given):
 
 
 @pytest.mark.parametrize("shape", ["three", *(pytest.param(shape, marks=pytest.mark.long) for shape in ("standby", "example"))])
-def test_every_role_is_given_what_it_needs(shapes, shape, tmp_path):
-    done = succeeded(checked(shapes / shape, tmp_path))
+def test_every_role_passes_argument_validation(shapes, shape, tmp_path):
+    done = succeeded(validate_arguments(shapes / shape, tmp_path))
     assert done.stdout.count("Validating arguments against arg spec") >= 19
 
 
-def test_what_a_role_cannot_take_is_seen(shapes, tmp_path):
-    done = checked(shapes / "three", tmp_path, redis_node_nodes="no list")
+def test_control_an_invalid_argument_fails_validation(shapes, tmp_path):
+    done = validate_arguments(shapes / "three", tmp_path, redis_node_nodes="no list")
     assert done.returncode != 0 and "redis_node_nodes" in done.stdout
 
 
@@ -73,7 +73,7 @@ def certificates(host):
     return sorted(one["name"] for one in host["pki_certificates"])
 
 
-def test_three_servers(shapes, tmp_path):
+def test_three_servers_get_their_nodes_firewall_rules_and_certificates(shapes, tmp_path):
     assert len((shapes / "three/hosts.yml").read_text().splitlines()) <= 30
     hosts = resolve(shapes / "three", NAMES, tmp_path / "playbooks")
     a1, b1 = hosts["a1.example.net"], hosts["b1.example.net"]
@@ -93,13 +93,13 @@ def test_three_servers(shapes, tmp_path):
     assert len(a1["monitoring_hosts"]) == 3 and a1["kept_directory"].endswith("/holdfast-three")
 
 
-def test_a_standby_region(shapes, tmp_path):
+def test_a_standby_region_gets_matching_nodes_and_firewall_access(shapes, tmp_path):
     hosts = resolve(shapes / "standby", f"{NAMES} drill_resolvers", tmp_path / "playbooks")
     b1, d1 = hosts["b1.example.net"], hosts["d1.example.net"]
     east, west = (b1["regions"][region] for region in ("east", "west"))
     assert [node["name"] for node in east["nodes"]] == [node["name"] for node in west["nodes"]]
     assert (b1["region_other"], d1["region_other"]) == ("west", "east")
-    # Edges, monitors and runbooks are no clients of the given networks, and need a way in.
+    # Edges, monitors and runbooks are outside the client networks, but need access too.
     assert {"10.8.0.0/16", "203.0.113.0/24", "192.0.2.11", "198.51.100.13"} <= set(openings(b1)["edge"])
     assert "any" not in openings(b1)["edge"]
     assert "198.51.100.11" in openings(b1)["redis_node"]
@@ -108,8 +108,8 @@ def test_a_standby_region(shapes, tmp_path):
     assert b1["drill_resolvers"] == ["192.0.2.11", "198.51.100.11"]
 
 
-def test_nothing_follows_from_the_order_of_keys_or_the_name_of_the_folder(tmp_path):
-    """A tool sorts the keys, which puts the smaller standby and its monitor first; and somebody renames folder and zone."""
+def test_key_order_and_directory_name_do_not_affect_the_topology(tmp_path):
+    """Sorting the keys puts the smaller standby and its monitor first. The directory and a zone are also renamed."""
     hosts = [f"m{n},192.0.2.{n},eu-west-1,{n}" for n in (1, 2, 3)] + ["d1,192.0.2.4,eu-central-1,1", "ops,192.0.2.5"]
     assert init.main(arguments(tmp_path / "mine", hosts, backups="s3:s3.example.net/bucket"), "init") == 0
     add_vault(tmp_path / "mine")
@@ -125,7 +125,7 @@ def test_nothing_follows_from_the_order_of_keys_or_the_name_of_the_folder(tmp_pa
     assert m1["kept_directory"] == f"{Path.home()}/holdfast-mine" and m1["backup_trusts_system_cas"]
 
 
-def test_an_inventory_that_an_earlier_init_wrote_means_the_same(shapes, tmp_path):
+def test_an_inventory_from_an_earlier_init_resolves_the_same(shapes, tmp_path):
     names = "regions region_active_at_first kept_directory"
     shutil.copytree(shapes / "standby", tmp_path / "standby")
     file = tmp_path / "standby/hosts.yml"
@@ -133,8 +133,10 @@ def test_an_inventory_that_an_earlier_init_wrote_means_the_same(shapes, tmp_path
     file.write_text(text.replace("  children:", "  children: &groups", 1) + "    given_groups: *groups\n")
     earlier, now = (resolve(place / "standby", names, tmp_path / name) for name, place in (("earlier", tmp_path), ("now", shapes)))
     assert earlier == now
-    said = without_hosts(tmp_path / "standby", tmp_path).stdout
-    assert "main_region: east" in said and f"production_state_dir: {Path.home()}/holdfast-standby" in said and "given_groups" in said, said
+    output = without_hosts(tmp_path / "standby", tmp_path).stdout
+    assert (
+        "main_region: east" in output and f"production_state_dir: {Path.home()}/holdfast-standby" in output and "given_groups" in output
+    ), output
 
 
 def test_preflight_names_the_place_of_missing_backup_keys(tmp_path):
@@ -146,20 +148,20 @@ def test_preflight_names_the_place_of_missing_backup_keys(tmp_path):
 
 
 def without_hosts(inventory: Path, place: Path, *given: str):
-    """Preflight, as far as it gets where ssh reaches nobody."""
+    """Run preflight with every host unreachable."""
     write_program(place / "ssh", "#!/bin/sh\nexit 255\n")
     return playbook("playbooks/preflight.yml", "-i", inventory, *given, ANSIBLE_SSH_EXECUTABLE=str(place / "ssh"))
 
 
 def test_the_manual_names_every_port(shapes, tmp_path):
-    """Those who build security groups have only that table."""
+    """Operators build their security groups from that table."""
     hosts = resolve(shapes / "example", "network_host", tmp_path / "playbooks").values()
     opened = {int(port) for host in hosts for opening in host["network_host"]["openings"] for port in opening["ports"]}
     rows = re.findall(r"(?m)^\| (\d[^|]*)\|", (ROOT / "docs/security.md").read_text())
     assert {int(port) for port in re.findall(r"\d+", " ".join(rows))} == opened | {22}
 
 
-def test_the_example(shapes, tmp_path):
+def test_the_example_inventory_resolves_to_its_declared_layout(shapes, tmp_path):
     hosts = resolve(shapes / "example", NAMES, tmp_path / "playbooks")
     a1, operations = hosts["a1.east.example.net"], hosts["ops1.example.net"]
     assert a1["regions"] == yaml.safe_load((ROOT / "inventories/production/group_vars/all/regions.yml").read_text())["regions"]
@@ -180,7 +182,7 @@ def test_the_example(shapes, tmp_path):
     assert a1["kept_directory"].endswith("/holdfast-production")
 
 
-def test_a_standby_of_one_host_and_an_operations_host(tmp_path):
+def test_a_single_host_standby_and_a_separate_operations_host_are_supported(tmp_path):
     """A node keeps its name when the hosts are listed in another order."""
     assert init.main(arguments(tmp_path / "mine", ["ops1.example.net,192.0.2.20", *reversed(ZONES), STANDBY[0]]), "init") == 0
     add_vault(tmp_path / "mine")
@@ -196,18 +198,18 @@ def test_a_standby_of_one_host_and_an_operations_host(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("shape", "said", "unsaid"),
+    ("shape", "expected", "unexpected"),
     [
         ("three", ["db_g1, app, edge, registry, backup server, monitor", "no standby", "4 minutes", "backup_repository"], []),
         ("standby", ["db_g1, app, edge, monitor, name server", "cp.kv.example.net", "backup_repository"], ["no standby"]),
         ("example", ["registry, backup server, monitor, name server", "at the same site"], ["no standby", "with its region"]),
     ],
 )
-def test_preflight_shows_what_it_comes_to_before_it_asks_a_host(shapes, shape, said, unsaid, tmp_path):
+def test_preflight_shows_the_layout_before_contacting_a_host(shapes, shape, expected, unexpected, tmp_path):
     done = without_hosts(shapes / shape, tmp_path)
     shown, _, after = done.stdout.partition("UNREACHABLE")
     assert done.returncode == 4 and after, done.stdout
-    assert [text for text in said if text not in shown] == [] and [text for text in unsaid if text in shown] == [], shown
+    assert [text for text in expected if text not in shown] == [] and [text for text in unexpected if text in shown] == [], shown
     assert "production_state_dir" not in shown and "main_region" not in shown
     assert f"holdfast-deploy site -i {shapes / shape}" in shown
 
@@ -216,16 +218,16 @@ def test_the_layout_shows_the_witness(shapes, tmp_path):
     assert "backup server, witness, monitor" in without_hosts(shapes / "example", tmp_path, "-e", "witness_wanted=true").stdout
 
 
-def test_the_minutes_lost_are_those_of_the_backups(shapes, tmp_path):
+def test_the_data_loss_estimate_follows_the_backup_interval(shapes, tmp_path):
     assert "2 minutes" in without_hosts(shapes / "three", tmp_path, "-e", "backup_aof_minutes=2").stdout
 
 
 @pytest.mark.parametrize("shape", ["standby", *(pytest.param(shape, marks=pytest.mark.long) for shape in ("three", "example"))])
-def test_the_whole_site_can_be_read(shapes, shape):
+def test_site_passes_the_syntax_check(shapes, shape):
     succeeded(playbook("playbooks/site.yml", "-i", shapes / shape, "--syntax-check"))
 
 
-def test_three_sites_have_two_monitors_and_name_servers_and_limits_that_follow_the_distance(tmp_path):
+def test_three_sites_get_two_monitors_two_name_servers_and_longer_timeouts(tmp_path):
     given = {"stretched": "79.2 ms", "domain": "kv.example.net", "backups": "s3:s3.example.net/bucket"}
     assert init.main(arguments(tmp_path / "sites", ZONES, **given), "init") == 0
     two = ["a1.example.net", "b1.example.net"]

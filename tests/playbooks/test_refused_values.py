@@ -1,6 +1,6 @@
-"""What preflight says of values that would not work where they go, by name and with a cure; and that it lets through what works.
+"""Preflight accepts valid values, and rejects invalid ones with the variable's name and a fix.
 
-All cases are hosts of one playbook run.
+Each case is a host in a single playbook run.
 """
 
 import re
@@ -23,7 +23,7 @@ NODES = [{"name": f"db_g{number}", "host": f"host{number}", "address": f"192.0.2
 TOKENS = [{"name": role, "role": role, "sha256": digit * 64} for role, digit in (("read", "1"), ("write", "2"), ("admin", "3"))]
 STANDBY = [node | {"address": node["address"].replace("192.0.2", "198.51.100")} for node in NODES]
 WITNESS = {"app_witness": "203.0.113.1:6379", "app_peer_region": "west", "app_peer_nodes": STANDBY}
-GIVEN = {
+VALID_VARIABLES = {
     "app": {
         "app_image": "",
         "app_region": "east",
@@ -95,15 +95,17 @@ CASES = {
 
 
 @pytest.fixture(scope="module")
-def said(tmp_path_factory) -> dict[str, str]:
-    """Case -> what its preflight said: `passed`, or why not."""
+def messages(tmp_path_factory) -> dict[str, str]:
+    """Case -> preflight's error message, or `passed`."""
     place = tmp_path_factory.mktemp("refused")
-    hosts = {name: {"role": role, "said_file": str(place / name), **GIVEN[role], **more} for name, (role, more, _) in CASES.items()}
+    hosts = {
+        name: {"role": role, "said_file": str(place / name), **VALID_VARIABLES[role], **more} for name, (role, more, _) in CASES.items()
+    }
     done = run_play(place, PLAY, hosts=hosts)
     assert done.returncode == 0, done.stdout[-3000:] + done.stderr[-1000:]
     return {name: " ".join((place / name).read_text().split()) for name in CASES}
 
 
 @pytest.mark.parametrize("case", CASES)
-def test_it_says(said, case):
-    assert re.search(CASES[case][2], said[case]), said[case]
+def test_preflight_accepts_valid_values_and_explains_invalid_ones(messages, case):
+    assert re.search(CASES[case][2], messages[case]), messages[case]

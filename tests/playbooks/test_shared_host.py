@@ -1,4 +1,4 @@
-"""Operations on a host of a zone: it has what both need, and neither shuts the other out."""
+"""A zone host that is also the operations host gets the configuration of both, without conflicts."""
 
 import os
 import shutil
@@ -14,7 +14,7 @@ SHARED, OTHER = "a1.east.example.net", "b1.east.example.net"
 
 @pytest.fixture(scope="module")
 def hosts(tmp_path_factory):
-    """The variables of the example's hosts, its operations being on one of a zone."""
+    """Host variables of the example inventory, with operations moved onto a zone host."""
     place = tmp_path_factory.mktemp("shared")
     mine = shutil.copytree(ROOT / "inventories/production", place / "mine")
     add_vault(mine)
@@ -30,7 +30,7 @@ def named(entries, key="name"):
     return [entry[key] for entry in entries]
 
 
-def test_it_has_the_parts_of_both(hosts):
+def test_the_shared_host_gets_both_sets_of_ports_certificates_and_roles(hosts):
     shared, other = hosts[SHARED], hosts[OTHER]
     opened = named(shared["firewall_openings"])
     assert {"edge", "redis_node", "registry", "backup", "exporters", "monitoring", "logs", "dns"} <= set(opened)
@@ -38,25 +38,25 @@ def test_it_has_the_parts_of_both(hosts):
     certificates = named(shared["pki_certificates"])
     assert sorted(certificates) == ["app", "backup", "edge", "monitoring", "redis_node", "registry"]
     assert sorted(named(other["pki_certificates"])) == ["app", "backup", "edge", "monitoring", "redis_node"]
-    # The watches read the key as their own user, the server has a copy of it.
+    # The backup containers read the key as their own user. The backup server has a copy.
     assert [entry["owner"] for entry in shared["pki_certificates"] if entry["name"] == "backup"] == [10002]
     assert {"redis_node", "edge", "registry", "docker_engine", "backup"} <= set(named(shared["pki_roles"], "role"))
     assert sorted(named(shared["pki_endpoints"])) == ["backup", "edge", "edge", "redis_node", "registry"]
     assert shared["rotation_roles"] == ["redis_node", "app", "registry", "docker_engine"]
 
 
-def test_it_is_counted_once(hosts):
+def test_the_shared_host_is_monitored_once(hosts):
     assert len(named(hosts[SHARED]["monitoring_hosts"])) == 6
 
 
 @pytest.mark.parametrize("before", [None, 0o700], ids=["new", "closed before"])
-def test_the_directory_above_the_data_lets_others_through(tmp_path, before):
-    """The server of backups has its repositories in it, and the watches of backups mount it."""
+def test_the_parent_of_the_data_directory_is_traversable(tmp_path, before):
+    """The backup server keeps its repositories there, and the backup containers mount it."""
     above = tmp_path / "holdfast"
     if before:
         above.mkdir(before)
     opened, made = (task("data_directory", name) for name in ("Make the parent", "Create the node's directories"))
-    made["loop"] = made["loop"][:1]  # the others are of the machine
+    made["loop"] = made["loop"][:1]  # the other items are system paths
     made["loop"][0]["owner"] = str(os.getuid())
     given = {"redis_node_data_directory": str(above / "redis"), "node": {"name": "db_g1"}}
     done = run(tmp_path, [opened, made], {"a1": {"db_g1": 1}}, **given)
@@ -65,6 +65,6 @@ def test_the_directory_above_the_data_lets_others_through(tmp_path, before):
     assert not (above / "redis/db_g1").stat().st_mode & 0o077
 
 
-def test_the_role_opens_it_before_it_makes_the_nodes_own():
+def test_the_parent_is_made_traversable_before_the_node_directories_are_created():
     names = [each["name"] for each in yaml.safe_load((ROOT / "roles/redis_node/tasks/data_directory.yml").read_text())]
     assert names.index("Make the parent of the data directory traversable") < names.index("Create the node's directories")

@@ -59,7 +59,7 @@ def test_a_new_patch_release_runs_a_runbook_with_the_patches(tmp_path):
 
 
 def test_a_vault_and_a_weak_password_corrupt_neither_output_nor_record(tmp_path):
-    """The password is part of the name under which role `evidence` reports to the callback; "runbooks" is a token's name in every vault."""
+    """Ansible masks secrets in any text. This password occurs in `holdfast_evidence`, and every vault has a token named "runbooks"."""
     runs = Runs(tmp_path)
     (tmp_path / "password").write_text("holdfast")
     (tmp_path / "group_vars").mkdir()

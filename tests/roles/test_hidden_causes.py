@@ -1,4 +1,4 @@
-"""A command that no_log guards fails with its cause, and without the secret."""
+"""A failing no_log task reports its cause without revealing the secret."""
 
 import os
 
@@ -35,19 +35,19 @@ def node(tmp_path):
         yield client
 
 
-def test_a_node_that_still_takes_the_old_password_is_named(tmp_path, node):
+def test_a_node_that_still_accepts_the_old_password_is_reported(tmp_path, node):
     listed = tasks("roles/rotation/tasks/refused.yml", "Try the old")
     users = [{"name": "service", "old": "{{ lookup('env', 'OLD') }}", "new": "{{ lookup('env', 'NEW') }}"}]
     given = {"port": redis_tasks.port_of(node), "rotation_nodes": ["db_g1"], "__rotation_users": users}
     node.execute_command("ACL", "SETUSER", "service", "on", f">{OLD}", f">{NEW}")
-    code, said = run(tmp_path, listed, **given)
-    assert code == 2 and "db_g1" in said and "OK OK" in said, said
+    code, output = run(tmp_path, listed, **given)
+    assert code == 2 and "db_g1" in output and "OK OK" in output, output
     node.execute_command("ACL", "SETUSER", "service", f"<{OLD}")
     assert run(tmp_path, listed, **given)[0] == 0
     assert run(tmp_path, listed, **given | {"rotation_nodes": []})[0] == 0, "a host without nodes"
 
 
-def test_why_a_node_refuses_the_replicas_password_is_shown(tmp_path, node):
+def test_the_redis_error_for_a_rejected_replication_password_is_shown(tmp_path, node):
     listed = tasks("roles/redis_node/tasks/users.yml", "Set the replication password")
     given = {"port": redis_tasks.port_of(node), "redis_node_nodes": [{"name": "db_g1"}, {"name": "off"}]}
     given |= {"redis_node_replica_password": "{{ lookup('env', 'NEW') }}", "__redis_node_live": {"results": [{"rc": 0}, {"rc": 1}]}}
@@ -57,15 +57,15 @@ def test_why_a_node_refuses_the_replicas_password_is_shown(tmp_path, node):
     }
     assert run(tmp_path, listed, **given)[0] == 0 and node.config_get("masterauth") == {"masterauth": NEW}
     node.execute_command("ACL", "SETUSER", "default", "-config")
-    code, said = run(tmp_path, listed, **given)
-    assert code == 2 and "NOPERM" in said, said
+    code, output = run(tmp_path, listed, **given)
+    assert code == 2 and "NOPERM" in output, output
 
 
-def test_why_htpasswd_fails_is_shown(tmp_path):
+def test_the_htpasswd_error_is_shown(tmp_path):
     listed = tasks("roles/registry/tasks/configure.yml", "Write the password hash")
     given = {"registry_username": "holdfast", "registry_password": "{{ lookup('env', 'NEW') }}"}
-    code, said = run(tmp_path, listed, **given, __registry_known={})
-    assert code == 2 and "cannot create file" in said, said
+    code, output = run(tmp_path, listed, **given, __registry_known={})
+    assert code == 2 and "cannot create file" in output, output
     assert run(tmp_path, listed, **given, __registry_known={"rc": 0})[0] == 0
 
 

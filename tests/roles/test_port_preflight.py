@@ -1,4 +1,4 @@
-"""Whose listening on the ports of edge and nodes is right: the engine's, with and without docker-proxy, and nobody else's."""
+"""Only dockerd and docker-proxy may already listen on the edge and node ports."""
 
 import contextlib
 import os
@@ -17,7 +17,7 @@ LISTEN = "import socket, sys; s = socket.create_server(('127.0.0.1', 0)); print(
 
 @contextlib.contextmanager
 def listener(place: Path, name: str) -> Iterator[int]:
-    """A process of that name, and the port on which it listens."""
+    """Run a listening process with this name, and yield its port."""
     program = place / name
     shutil.copy(os.path.realpath(sys.executable), program)
     env = {"PYTHONHOME": sys.base_prefix}
@@ -29,7 +29,7 @@ def listener(place: Path, name: str) -> Iterator[int]:
 
 
 def preflight(place: Path, role: str, **variables: object) -> subprocess.CompletedProcess[str]:
-    """The role's look at its ports."""
+    """Run the role's port check."""
     tasks = [task for task in yaml.safe_load((ROOT / f"roles/{role}/tasks/preflight.yml").read_text()) if "_listeners" in str(task)]
     assert len(tasks) == 2
     (place / "play.yml").write_text(yaml.safe_dump([{"hosts": "all", "gather_facts": False, "vars": variables, "tasks": tasks}]))
@@ -37,14 +37,14 @@ def preflight(place: Path, role: str, **variables: object) -> subprocess.Complet
 
 
 @pytest.mark.parametrize("role", ["edge", "redis_node"])
-def test_ports_may_be_the_engines_own_or_docker_proxys_and_nobody_elses(tmp_path, role):
-    def look(first: int, second: int) -> subprocess.CompletedProcess[str]:
+def test_preflight_refuses_ports_held_by_anything_but_docker(tmp_path, role):
+    def check(first: int, second: int) -> subprocess.CompletedProcess[str]:
         if role == "edge":
             return preflight(tmp_path, role, edge_cp_port=first, edge_ap_port=second)
         return preflight(tmp_path, role, redis_node_nodes=[{"name": "db_g1", "port": first}, {"name": "db_g2", "port": second}])
 
     with listener(tmp_path, "dockerd") as engine, listener(tmp_path, "docker-proxy") as proxy, listener(tmp_path, "nginx") as other:
-        done = look(engine, proxy)
+        done = check(engine, proxy)
         assert done.returncode == 0, done.stdout
-        done = look(engine, other)
+        done = check(engine, other)
         assert done.returncode != 0 and f"Port {other} of here " in " ".join(done.stdout.split()), done.stdout

@@ -1,4 +1,4 @@
-"""Each switch and number of each role gives the same as text and as YAML's own kind, in every template, condition and argument with it."""
+"""Every boolean and numeric role variable behaves the same when given as a string, in all templates, conditions and arguments."""
 
 import json
 import shutil
@@ -18,15 +18,15 @@ from ansible.vars.manager import VariableManager
 from loaded_ansible import ROOT
 from role_sources import load, role_tasks, roles, specs, templates
 
-#: A host with nodes that is a name server too.
+#: A host that has nodes and is also a name server.
 HOST = "d1.west.example.net"
 OPTIONS = {name: option["type"] for role in roles(ROOT) for name, option in specs(role).items()}
-SWITCHES = {name for name, kind in OPTIONS.items() if kind == "bool"}
+BOOLEANS = {name for name, kind in OPTIONS.items() if kind == "bool"}
 NUMBERS = {name for name, kind in OPTIONS.items() if kind in ("int", "float")}
 NODE = {"name": "db_g1", "node": "db_g1", "address": "192.0.2.1", "port": 6379, "region_epoch": 3}
-#: What tasks have found out before: nothing, but for what follows.
-NOTHING = {"changed": False, "rc": 0, "stdout": "", "stdout_lines": [], "results": []}
-FOUND: dict[str, Any] = {
+#: Registered results of earlier tasks: empty, unless FACTS has a value.
+EMPTY_RESULT = {"changed": False, "rc": 0, "stdout": "", "stdout_lines": [], "results": []}
+FACTS: dict[str, Any] = {
     "__drill_report": {"stdout": '{"rto_seconds": 12.5}'},
     "__dns_failover_asked": {"answers": [{"epoch": 7}]},
     "__drill_missing": ["a token file"],
@@ -54,7 +54,10 @@ FOUND: dict[str, Any] = {
 
 @pytest.fixture(scope="module")
 def render(tmp_path_factory) -> Callable[[dict[str, Any]], dict[tuple[str, str], str]]:
-    """Renders whatever uses a switch or a number, with the variables of inventories/production and those given: (file, text) -> result."""
+    """A function that renders all Jinja with a boolean or numeric variable, and returns {(file, text): result}.
+
+    It uses the variables of inventories/production, with the given overrides.
+    """
     place = tmp_path_factory.mktemp("values") / "production"
     shutil.copytree(ROOT / "inventories/production", place)
     names = {name for name in OPTIONS if "password" in name or "secret" in name or "passphrase" in name}
@@ -66,36 +69,36 @@ def render(tmp_path_factory) -> Callable[[dict[str, Any]], dict[tuple[str, str],
     loader = DataLoader()
     loader.set_basedir(str(ROOT / "playbooks"))
     inventory = InventoryManager(loader=loader, sources=[str(place / "hosts.yml")])
-    held = {}
+    context = {}
     for role in roles(ROOT):
         if (role / "filter_plugins").is_dir():
             filter_loader.add_directory(str(role / "filter_plugins"))
-        held |= loader.load_from_file(str(role / "defaults/main.yml"), trusted_as_template=True) or {}
+        context |= loader.load_from_file(str(role / "defaults/main.yml"), trusted_as_template=True) or {}
     variables = VariableManager(loader=loader, inventory=inventory)
-    held |= variables.get_vars(host=inventory.get_host(HOST)) | {"hostvars": HostVars(inventory, variables, loader)}
+    context |= variables.get_vars(host=inventory.get_host(HOST)) | {"hostvars": HostVars(inventory, variables, loader)}
     for role in roles(ROOT):
         for path in role.glob("vars/main.yml"):
-            held |= loader.load_from_file(str(path), trusted_as_template=True) or {}
+            context |= loader.load_from_file(str(path), trusted_as_template=True) or {}
         for _, task in role_tasks(role):
-            held |= {task["register"]: NOTHING} if "register" in task else {}
-            held |= {name: trusted(value) for name, value in task.get("vars", {}).items()}
-    held |= {
+            context |= {task["register"]: EMPTY_RESULT} if "register" in task else {}
+            context |= {name: trusted(value) for name, value in task.get("vars", {}).items()}
+    context |= {
         "ansible_managed": "",
         "ansible_check_mode": False,
         "ansible_playbook_python": sys.executable,
         "playbook_dir": str(ROOT / "playbooks"),
     }
-    held |= {"ansible_search_path": [str(role) for role in roles(ROOT)], "role_path": str(ROOT / "roles/backup"), **FOUND}
-    wanted = [(file, text) for file, text in templates(ROOT) if any(name in text for name in SWITCHES | NUMBERS)]
+    context |= {"ansible_search_path": [str(role) for role in roles(ROOT)], "role_path": str(ROOT / "roles/backup"), **FACTS}
+    wanted = [(file, text) for file, text in templates(ROOT) if any(name in text for name in BOOLEANS | NUMBERS)]
 
     def rendered(given: dict[str, Any]) -> dict[tuple[str, str], str]:
-        templar = Templar(loader=loader, variables=held | given)
+        templar = Templar(loader=loader, variables=context | given)
         results = {}
         for file, text in wanted:
             try:
                 results[file, text] = json.dumps(templar.template(trust_as_template(text)), default=str)
-            except AnsibleError as problem:
-                results[file, text] = f"failed: {problem}"
+            except AnsibleError as error:
+                results[file, text] = f"failed: {error}"
         return results
 
     return rendered
@@ -116,27 +119,27 @@ def trusted(value: Any) -> Any:
         *(pytest.param(*pair, marks=pytest.mark.long) for pair in ((True, "Yes"), (True, "true"), (False, "off"), (False, "0"))),
     ],
 )
-def test_switches(render, typed, text):
-    wanted, found = (render(dict.fromkeys(SWITCHES, value)) for value in (typed, text))
+def test_booleans_given_as_strings_render_the_same(render, typed, text):
+    wanted, found = (render(dict.fromkeys(BOOLEANS, value)) for value in (typed, text))
     assert {place: found[place] for place in found if found[place] != wanted[place]} == {}
 
 
 @pytest.mark.parametrize(
     ("typed", "text"), [(8, "08"), *(pytest.param(*pair, marks=pytest.mark.long) for pair in ((7, "7"), (3000, "3e3")))]
 )
-def test_numbers(render, typed, text):
+def test_numbers_given_as_strings_render_the_same(render, typed, text):
     wanted, found = (render(dict.fromkeys(NUMBERS, value)) for value in (typed, text))
     assert {place: found[place] for place in found if found[place] != wanted[place]} == {}
 
 
-def test_each_is_rendered(render):
-    """What fails here is no proof above: FOUND lacks something."""
+def test_every_variable_is_rendered_successfully_at_least_once(render):
+    """The tests above prove nothing for a template that fails to render. If this fails, add the missing value to FACTS."""
     results = render({})
     good = " ".join(text for (_, text), result in results.items() if not result.startswith("failed: "))
     failed = {place: result for place, result in results.items() if result.startswith("failed: ")}
-    assert {name for name in SWITCHES | NUMBERS if name not in good} == set(), failed
+    assert {name for name in BOOLEANS | NUMBERS if name not in good} == set(), failed
 
 
-def test_the_project_has_such_options():
-    assert len(SWITCHES) >= 10 and len(NUMBERS) >= 50
+def test_the_variable_discovery_finds_booleans_and_numbers():
+    assert len(BOOLEANS) >= 10 and len(NUMBERS) >= 50
     assert load(ROOT / "roles/app/defaults/main.yml")["app_replicas"] == 2

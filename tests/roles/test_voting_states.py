@@ -1,4 +1,4 @@
-"""Jinja and the modules that run on hosts cannot import the service's definition of the guard states that count towards a quorum."""
+"""Roles duplicate the service's list of voting guard states, because Jinja and host modules cannot import it."""
 
 import ast
 import re

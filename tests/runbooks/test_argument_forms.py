@@ -7,7 +7,7 @@ import shlex
 from datetime import UTC, datetime
 
 import pytest
-from runbook_stage import RUNBOOK_ARGUMENTS, ROOT, Stage
+from runbook_stage import ROOT, RUNBOOK_ARGUMENTS, Stage
 
 FILTERS = runpy.run_path(str(ROOT / "roles/evidence/filter_plugins/argument_forms.py"))["FilterModule"]().filters()
 NODES = [{"name": "db_g1", "host": "d1.example.net"}, {"name": "db_g2", "host": "e1"}, {"name": "db_g3", "host": "e1"}]
@@ -15,7 +15,7 @@ RUN = "20260501T101459Z-restore_region"
 
 
 @pytest.mark.parametrize(
-    ("given", "meant"),
+    ("given", "expected"),
     [
         *[
             (given, ["db_g1", "db_g3"])
@@ -28,12 +28,12 @@ RUN = "20260501T101459Z-restore_region"
         *[(given, []) for given in ("", [], None)],
     ],
 )
-def test_nodes(given, meant):
-    assert FILTERS["node_names"](given, NODES) == meant
+def test_node_lists_accept_several_separators_and_host_names(given, expected):
+    assert FILTERS["node_names"](given, NODES) == expected
 
 
 @pytest.mark.parametrize(
-    ("name", "given", "meant"),
+    ("name", "given", "expected"),
     [
         *[("duration_seconds", given, 5400) for given in (5400, "5400", "5400s", "5400 s", "90m", "90 min", "1h30m", "1.5h")],
         *[("duration_seconds", given, given) for given in ("", "yes", "-5", "5ms", "1,800", "1 800", "inf")],
@@ -44,8 +44,8 @@ def test_nodes(given, meant):
         ("run_name", "by_hand", "by_hand"),
     ],
 )
-def test_other_arguments(name, given, meant):
-    assert FILTERS[name](given) == meant
+def test_durations_timestamps_and_run_names_are_normalized(name, given, expected):
+    assert FILTERS[name](given) == expected
 
 
 @pytest.mark.parametrize(
@@ -56,16 +56,20 @@ def test_other_arguments(name, given, meant):
         pytest.param("restore_drill", "backup", "drill", "backup_drill_to", marks=pytest.mark.long),
     ],
 )
-def test_hosts_get_the_one_form_that_every_release_reads(tmp_path, runbook, role, entry, variable):
+def test_hosts_receive_timestamps_in_the_format_that_every_release_parses(tmp_path, runbook, role, entry, variable):
     stage = Stage(tmp_path)
     stage._role(role, entry, {"ansible.builtin.assert": {"that": f"{variable} == '2026-05-01T10:14:59Z'"}})
     done = stage.run(runbook, "--check", "-e", json.dumps({"to": "2026-05-01 11:14:59.250+0100"}))
     assert done.code == 0 and f"{role}/{entry}" in [called for _, called, _ in done.called], done.output
 
 
-@pytest.mark.parametrize("runbook", [pytest.param(name, marks=[] if name == "restore_key" else pytest.mark.long) for name in sorted(RUNBOOK_ARGUMENTS)])
+@pytest.mark.parametrize(
+    "runbook", [pytest.param(name, marks=[] if name == "restore_key" else pytest.mark.long) for name in sorted(RUNBOOK_ARGUMENTS)]
+)
 def test_the_command_in_the_header_runs(tmp_path, runbook):
     [arguments] = re.findall(rf"# Command: holdfast-deploy run {runbook} -i INVENTORY (.*)", (ROOT / f"runbooks/{runbook}.yml").read_text())
-    own = tuple(name for name in ("reason", *RUNBOOK_ARGUMENTS[runbook]) if name != "accept_unfenced")  # the stage's hosts do not accept SSH
+    own = tuple(
+        name for name in ("reason", *RUNBOOK_ARGUMENTS[runbook]) if name != "accept_unfenced"
+    )  # the stage's hosts do not accept SSH
     done = Stage(tmp_path).run(runbook, "--check", *shlex.split(arguments), without=own)
     assert done.code == 0 and done.called, done.output

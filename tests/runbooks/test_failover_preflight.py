@@ -1,4 +1,4 @@
-"""What a change of region must refuse before its point of no return: the shipped runbooks, on the stage of runbook_stage.py."""
+"""The checks that a failover or failback makes before its point of no return. Real runbooks, with the stubs of runbook_stage.py."""
 
 import os
 import re
@@ -11,7 +11,7 @@ import pytest
 from holdfast.evidence import drill
 from programs import write_program
 from real_regions import NAMES, PASSWORD, program, regions, ssh, wait_for
-from runbook_stage import RUNBOOK_ARGUMENTS, ROOT, Stage, entries, phase_of, plays
+from runbook_stage import ROOT, RUNBOOK_ARGUMENTS, Stage, entries, phase_of, plays
 
 __all__ = ["regions", "ssh"]  # fixtures
 
@@ -20,8 +20,8 @@ HOST_CHECKS = {"region/skip_broken", "region/switchover_idle", "region/switchove
 CLIENT = {"drill/client", "drill/judge", "drill/beside", "drill/replay", "region/come_back"}
 
 
-def real(stage, role, *task_files):
-    """These task files of the role are the shipped ones, with its variables and filters."""
+def use_real_tasks(stage, role, *task_files):
+    """Replace these stubs with the role's real task files, variables and plugins."""
     place, source = stage.place / "roles" / role, ROOT / "roles" / role
     for directory in ("defaults", "vars"):
         shutil.copytree(source / directory, place / directory, dirs_exist_ok=True)
@@ -38,14 +38,14 @@ def called(run):
 
 @pytest.fixture
 def failover(tmp_path, regions, ssh):
-    """Runs dr_failover.yml to east, whose real replicas are planned for, detached and promoted."""
+    """A function that runs dr_failover.yml to east, with real planning, detaching and promotion of its replicas."""
     east, docker = regions.east, tmp_path / "bin/docker"
     docker.parent.mkdir()
     settings = [f"export {name}={shlex.quote(value)}" for name, value in east.env("cp").items()]
     settings.append('[ "$1" != ps ] || exec echo app_cp_2')
     write_program(docker, "\n".join(["#!/bin/sh", *settings, "shift 3", f'exec {shlex.join(program(None))} "$@"', ""]))
     stage = Stage(tmp_path / "stage", PATH=f"{docker.parent}:{os.environ['PATH']}")
-    real(stage, "region", "plan", "observe", "promote")
+    use_real_tasks(stage, "region", "plan", "observe", "promote")
     detach = [
         {
             "ansible.builtin.command": f"redis-cli -e -p {node.port} --user tester --pass {PASSWORD} replicaof no one",
@@ -56,7 +56,7 @@ def failover(tmp_path, regions, ssh):
     ]
     stage._role("redis_node", "promote", *detach)
     for node in east.nodes.values():
-        node.client().config_set("replica-serve-stale-data", "yes")  # as role redis_node has it
+        node.client().config_set("replica-serve-stale-data", "yes")  # as role redis_node configures it
     return lambda *options, **more: stage.run("dr_failover", *options, to="east", confirm="east", ansible_port=ssh, **more)
 
 
@@ -82,7 +82,7 @@ def test_after_a_primary_was_dead_for_days_the_printed_advice_completes_the_fail
 
 
 @pytest.mark.long
-def test_a_mistyped_node_is_refused_before_the_names_move(failover):
+def test_a_mistyped_node_is_refused_before_the_dns_switch(failover):
     refused = failover("-e", "without=db-g2")
     assert refused.code == 2 and "db-g2" in refused.output and not called(refused) & SWITCHING, refused.output
 
@@ -90,7 +90,7 @@ def test_a_mistyped_node_is_refused_before_the_names_move(failover):
 @pytest.fixture(scope="module")
 def stage(tmp_path_factory):
     made = Stage(tmp_path_factory.mktemp("stage"))
-    real(made, "drill", "credentials", "route")
+    use_real_tasks(made, "drill", "credentials", "route")
     return made
 
 
@@ -103,7 +103,7 @@ def credentials(tmp_path):
 
 
 @pytest.mark.parametrize("runbook", ["dr_failover", "dr_failback", "open_region"])
-def test_the_names_are_checked_in_preflight(runbook):
+def test_dns_is_checked_in_preflight(runbook):
     """test_dns_update_role.py has the check itself; test_runbook_gate.py shows that a failed Preflight ends the run."""
     assert "dns_failover/check_point" in [entry for play in plays(runbook) if phase_of(play) == "2 Preflight" for entry in entries(play)]
 
@@ -129,7 +129,7 @@ def test_every_runbook_that_acts_as_a_client_checks_its_credentials_in_preflight
     ("runbook", "lost"),
     [pytest.param("restore_node", "drill_authorization_file", marks=pytest.mark.long), ("dr_failback", "drill_ca_file")],
 )
-def test_other_runbooks_refuse_an_empty_file_before_any_change(stage, credentials, runbook, lost):
+def test_other_runbooks_refuse_an_empty_credential_file_before_any_change(stage, credentials, runbook, lost):
     os.truncate(credentials[lost], 0)
     refused = stage.run(runbook, **credentials)
     assert refused.code == 2 and credentials[lost] in refused.output, refused.output
@@ -164,7 +164,7 @@ def test_one_edge_that_refuses_the_connection_proves_the_route(stage, credential
 @pytest.mark.long
 def test_without_a_route_a_failback_warns_first_and_skips_the_client_test(tmp_path, credentials, no_route):
     stage = Stage(tmp_path / "stage")
-    real(stage, "drill", "credentials", "route", "client")
+    use_real_tasks(stage, "drill", "credentials", "route", "client")
     done = stage.run("dr_failback", **credentials, **no_route)
     assert done.code == 0 and done.output.index("127.0.0.2") < done.output.index("3 Confirm"), done.output
     assert done.records[0]["facts"]["outcome"] == "not verified as a client"
@@ -172,7 +172,7 @@ def test_without_a_route_a_failback_warns_first_and_skips_the_client_test(tmp_pa
 
 def test_a_partition_drill_isolates_the_old_region_after_the_probe_has_started(tmp_path):
     stage = Stage(tmp_path)
-    real(stage, "drill", "setup", "finish")
+    use_real_tasks(stage, "drill", "setup", "finish")
     steps = ["drill/preflight", "monitoring/silence", "drill/start", "firewall/isolate", "drill/end", "monitoring/unsilence"]
     for step in steps:
         stage._role(*step.split("/"))

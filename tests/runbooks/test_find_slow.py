@@ -1,4 +1,4 @@
-"""runbooks/find_slow.yml takes parts out and in again: the roles' own tasks, where `holdfast` and Docker keep in files what runs."""
+"""runbooks/find_slow.yml takes components out of service and returns them. Real tasks, with fake `holdfast` and `docker`."""
 
 import os
 import shutil
@@ -10,7 +10,7 @@ from loaded_python import python
 from programs import write_program
 from runbook_stage import ROOT, Run, Stage
 
-#: Says what a host measures; HOST comes from the interpreter of its modules.
+#: A fake `holdfast` that prints a host's measurements. Each host's Python wrapper sets HOST.
 HOLDFAST = """#!{python} -IS
 import json, os, pathlib
 host, nodes = os.environ["HOST"], ["db_g1", "db_g2", "db_g3"]
@@ -27,7 +27,7 @@ print(json.dumps({{
 """
 DOCKER = """#!/bin/sh
 case "$*" in
-  ps*) exit ;;  # nobody restarts a node here: tests/roles/redis_node/test_redis_voters.py has that
+  ps*) exit ;;  # skips the quorum check, which tests/roles/redis_node/test_redis_voters.py covers
   exec*) echo PONG; exit ;;
 esac
 [ "$1" = compose ] && shift
@@ -40,7 +40,7 @@ done
 
 
 class Zones:
-    """Two hosts that serve, and one that stands by."""
+    """Two active hosts and one standby host."""
 
     def __init__(self, place: Path) -> None:
         self.states = place / "states"
@@ -72,11 +72,11 @@ class Zones:
         left = tuple({"out", "confirm"} - set(given) - ({"confirm"} if part else set()))
         return self.stage.run("find_slow", without=left, **self.more, **({"confirm": part} if part else {}), **given)
 
-    def done(self) -> list[str]:
-        """What Docker was told since the last time."""
-        told = self.states / "done"
-        lines = told.read_text().splitlines() if told.exists() else []
-        told.unlink(missing_ok=True)
+    def docker_calls(self) -> list[str]:
+        """Return and clear the log of Docker commands."""
+        log = self.states / "done"
+        lines = log.read_text().splitlines() if log.exists() else []
+        log.unlink(missing_ok=True)
         return lines
 
 
@@ -85,31 +85,31 @@ def zones(tmp_path_factory: pytest.TempPathFactory) -> Zones:
     return Zones(tmp_path_factory.mktemp("zones"))
 
 
-def test_without_a_part_it_only_looks(zones):
-    looked = zones.run()
-    assert looked.code == 0 and zones.done() == [], looked.output
-    assert "The node a1/db_g1 is slow: a small read takes 300 ms, versus 0.8 ms" in looked.output, looked.output
-    assert "-e out=a1/db_g1 -e '{reason: high latency}'" in looked.output and "Skipped: west (not the active region)." in looked.output, (
-        looked.output
+def test_without_a_target_the_runbook_only_reports(zones):
+    report = zones.run()
+    assert report.code == 0 and zones.docker_calls() == [], report.output
+    assert "The node a1/db_g1 is slow: a small read takes 300 ms, versus 0.8 ms" in report.output, report.output
+    assert "-e out=a1/db_g1 -e '{reason: high latency}'" in report.output and "Skipped: west (not the active region)." in report.output, (
+        report.output
     )
 
 
-REPLICAS = ["app_ap_1", "app_cp_1", "app_replicate"]
+INSTANCES = ["app_ap_1", "app_cp_1", "app_replicate"]
 
 
-def test_of_a_zone_the_replicas_go_before_the_node(zones):
+def test_a_zones_app_instances_stop_before_its_node(zones):
     out = zones.run(out="a1")
-    assert out.code == 0 and zones.done() == [f"stop a1 {name}" for name in [*REPLICAS, "db_g1"]], out.output
+    assert out.code == 0 and zones.docker_calls() == [f"stop a1 {name}" for name in [*INSTANCES, "db_g1"]], out.output
     assert "not running" in out.output, "the table after the change"
     for part in zones.states.iterdir():
         part.unlink()
 
 
 @pytest.mark.long
-def test_a_part_goes_out_once_and_comes_back_once_and_one_that_is_needed_stays(zones):
-    assert zones.run(out="a1/db_g1").code == 0 and zones.done() == ["stop a1 db_g1"]
-    assert zones.run(out="a1/app_cp_1").code == 0 and zones.done() == ["stop a1 app_cp_1"]
-    for given, said in (
+def test_components_can_be_taken_out_and_returned_but_required_ones_are_refused(zones):
+    assert zones.run(out="a1/db_g1").code == 0 and zones.docker_calls() == ["stop a1 db_g1"]
+    assert zones.run(out="a1/app_cp_1").code == 0 and zones.docker_calls() == ["stop a1 app_cp_1"]
+    for given, expected in (
         ({"out": "a1/db_g1"}, "-e back=a1/db_g1 to return it. Nothing was changed."),
         ({"out": "b1/db_g2"}, "3 nodes (still voting: b1/db_g3)"),
         ({"out": "b1/app_cp_1"}, "no cp app instance"),
@@ -117,14 +117,14 @@ def test_a_part_goes_out_once_and_comes_back_once_and_one_that_is_needed_stays(z
         ({"out": "a1/db_g7"}, "db_g1, app_ap_1, app_cp_1, or the whole host a1. Nothing was changed."),
     ):
         refused = zones.run(**given)
-        assert refused.code == 2 and said in refused.output and zones.done() == [], refused.output
+        assert refused.code == 2 and expected in refused.output and zones.docker_calls() == [], refused.output
     back = zones.run(back="a1")
-    assert back.code == 0 and zones.done() == [f"start a1 {name}" for name in ["db_g1", *REPLICAS]], back.output
+    assert back.code == 0 and zones.docker_calls() == [f"start a1 {name}" for name in ["db_g1", *INSTANCES]], back.output
     assert not list(zones.states.iterdir())
 
 
 @pytest.mark.parametrize(
-    ("given", "said"),
+    ("given", "expected"),
     [
         ({"out": "a9"}, "'a9' is not a part. Give -e out=<host> or <host>/<container>, such as a1"),
         ({"out": ""}, "'' is not a part"),
@@ -132,6 +132,6 @@ def test_a_part_goes_out_once_and_comes_back_once_and_one_that_is_needed_stays(z
         ({"out": "a1", "back": "b1"}, "not both"),
     ],
 )
-def test_a_part_that_is_none_is_refused_before_anything_is_touched(zones, given, said):
+def test_an_invalid_target_is_refused_before_any_change(zones, given, expected):
     refused = zones.run(**given)
-    assert refused.code == 2 and said in refused.output and not refused.called and "is undefined" not in refused.output, refused.output
+    assert refused.code == 2 and expected in refused.output and not refused.called and "is undefined" not in refused.output, refused.output

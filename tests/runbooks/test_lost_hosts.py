@@ -1,4 +1,4 @@
-"""Runs in which hosts are missing: what the shipped plays make of it. Their own tasks, with stand-ins for what looks at hosts."""
+"""How the real plays handle missing hosts. The tasks that inspect hosts are stubs."""
 
 import json
 import shutil
@@ -12,7 +12,7 @@ from runs import ROOT
 
 
 class Zones:
-    """The play with which playbooks/zones.yml begins. East is active at first; west serves, if anybody says so."""
+    """The first play of playbooks/zones.yml. East is the initial region; host `old` may report that west is active now."""
 
     def __init__(self, place):
         self.place = place
@@ -33,30 +33,30 @@ class Zones:
         return run(self.place, self.play, {"old": host(0, serves), "new": host(1, [])}, *arguments)
 
 
-def test_a_new_node_is_told_by_the_others_which_region_serves(tmp_path):
-    code, said = Zones(tmp_path).run()
-    assert code == 0 and "ACTIVE new west" in said, said
+def test_a_new_node_learns_the_active_region_from_the_other_hosts(tmp_path):
+    code, output = Zones(tmp_path).run()
+    assert code == 0 and "ACTIVE new west" in output, output
 
 
-def test_a_new_node_alone_is_not_guessed_at(tmp_path):
+def test_a_run_limited_to_a_new_node_requires_region_active(tmp_path):
     zones = Zones(tmp_path)
-    code, said = zones.run("--limit", "new")
-    assert code != 0 and "db_g1 has never run on new" in said and "-e region_active=east" in said, said
-    code, said = zones.run("--limit", "new", "-e", "region_active=west")
-    assert code == 0 and "ACTIVE new west" in said, said
+    code, output = zones.run("--limit", "new")
+    assert code != 0 and "db_g1 has never run on new" in output and "-e region_active=east" in output, output
+    code, output = zones.run("--limit", "new", "-e", "region_active=west")
+    assert code == 0 and "ACTIVE new west" in output, output
     assert zones.run("--limit", "old")[0] == 0
 
 
-def test_a_node_that_has_run_and_the_very_first_run_need_nobody(tmp_path):
+def test_an_existing_node_and_a_first_deployment_need_no_active_region(tmp_path):
     zones = Zones(tmp_path)
     assert zones.run("--limit", "old", west=False)[0] == 0
-    code, said = zones.run(west=False)
-    assert code == 0 and "ACTIVE new as at first" in said, said
+    code, output = zones.run(west=False)
+    assert code == 0 and "ACTIVE new as at first" in output, output
 
 
 @pytest.fixture
 def ssh():
-    """The port of somebody who greets as SSH servers do."""
+    """A port that sends an SSH banner."""
     server = socket.create_server(("127.0.0.1", 0))
 
     def greet():
@@ -74,7 +74,7 @@ def ssh():
 
 
 class NameServers:
-    """The play of dr_failover.yml that chooses the name servers to move, with the names' role replaced by one that says which."""
+    """The play of dr_failover.yml that selects the name servers to update. A stub role prints the selection."""
 
     def __init__(self, place, port):
         self.place, self.port = place, port
@@ -92,31 +92,32 @@ class NameServers:
         shutil.copytree(ROOT / "roles/region", place / "roles/region")
 
     def run(self, **servers):
-        """For each host: whether it can be reached, and the server that it asks; None: that does not answer."""
+        """Each host is (reachable by SSH, the DNS server that it queries). A server of None does not respond."""
         hosts = {}
         for name, (reached, server) in servers.items():
             observed = {"answers": server is not None, "server": server or "192.0.2.1"}
             hosts[name] = {"ansible_host": "127.0.0.1", "ansible_port": self.port if reached else 1, "observed": observed}
-        code, said = run(self.place, self.play, hosts)
-        return code, [name for name in servers if f"MOVED by {name}" in said], said
+        code, output = run(self.place, self.play, hosts)
+        return code, [name for name in servers if f"MOVED by {name}" in output], output
 
 
-REACHED, AWAY = True, False
+REACHABLE, UNREACHABLE = True, False
 
 
 @pytest.mark.parametrize(
     ("servers", "moved"),
     [
-        ({"one": (REACHED, "192.0.2.1"), "two": (REACHED, "192.0.2.2")}, ["one", "two"]),
-        ({"one": (REACHED, "192.0.2.1"), "two": (AWAY, None)}, ["one"]),
-        ({"one": (REACHED, None), "two": (REACHED, "192.0.2.2")}, ["two"]),
-        ({"one": (REACHED, "192.0.2.1"), "two": (AWAY, "192.0.2.2")}, []),  # it goes on answering the region that is lost
-        ({"one": (REACHED, "192.0.2.53"), "two": (AWAY, "192.0.2.53")}, ["one"]),  # a primary elsewhere, which the first one moves
-        ({"one": (AWAY, "192.0.2.53"), "two": (AWAY, "192.0.2.53")}, []),
+        ({"one": (REACHABLE, "192.0.2.1"), "two": (REACHABLE, "192.0.2.2")}, ["one", "two"]),
+        ({"one": (REACHABLE, "192.0.2.1"), "two": (UNREACHABLE, None)}, ["one"]),
+        ({"one": (REACHABLE, None), "two": (REACHABLE, "192.0.2.2")}, ["two"]),
+        ({"one": (REACHABLE, "192.0.2.1"), "two": (UNREACHABLE, "192.0.2.2")}, []),  # it would keep pointing clients at the lost region
+        # A shared external primary, which the first host updates.
+        ({"one": (REACHABLE, "192.0.2.53"), "two": (UNREACHABLE, "192.0.2.53")}, ["one"]),
+        ({"one": (UNREACHABLE, "192.0.2.53"), "two": (UNREACHABLE, "192.0.2.53")}, []),
     ],
     ids=["both", "one is down", "one is stopped", "one cannot be reached and answers", "one primary for both", "nobody moves the primary"],
 )
-def test_a_name_server_that_answers_and_is_not_moved_stops_a_failover(tmp_path, ssh, servers, moved):
-    code, found, said = NameServers(tmp_path, ssh).run(**servers)
-    assert found == moved and (code == 0) == bool(moved), said
-    assert moved or f"Name server {servers['two'][1]} still answers" in said, said
+def test_a_live_name_server_that_cannot_be_updated_stops_a_failover(tmp_path, ssh, servers, moved):
+    code, found, output = NameServers(tmp_path, ssh).run(**servers)
+    assert found == moved and (code == 0) == bool(moved), output
+    assert moved or f"Name server {servers['two'][1]} still answers" in output, output

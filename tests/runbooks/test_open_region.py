@@ -1,4 +1,4 @@
-"""runbooks/open_region.yml with what role region really does, on real nodes of two regions. The other roles are those of the stage."""
+"""runbooks/open_region.yml with the real role region, on Redis nodes in two regions. The other roles are stubs."""
 
 import json
 import shutil
@@ -19,7 +19,7 @@ def stage(tmp_path, regions):
     made = Stage(tmp_path / "stage")
     role = made.place / "roles/region"
     shutil.copytree(ROOT / "roles/region/defaults", role / "defaults")
-    for entry in REAL:  # on each host, Docker runs the holdfast of that host's region
+    for entry in REAL:  # each host's fake `docker` runs holdfast with its own region's settings
         tasks = (ROOT / f"roles/region/tasks/{entry}.yml").read_text()
         path = f'  environment: {{PATH: "{made.place}/{{{{ region }}}}:/usr/bin"}}\n'
         (role / f"tasks/{entry}.yml").write_text(tasks.replace("  holdfast_command:", f"{path}  holdfast_command:"))
@@ -31,7 +31,7 @@ def stage(tmp_path, regions):
     return made
 
 
-def test_after_a_power_cut_of_everything(regions, stage, ssh):
+def test_after_a_total_power_loss_a_region_opens_with_accept_unfenced(regions, stage, ssh):
     west, east = regions.west, regions.east
     east.kill_nodes()
     west.kill_nodes()
@@ -44,8 +44,8 @@ def test_after_a_power_cut_of_everything(regions, stage, ssh):
     assert {west.guard(node)["region_epoch"] for node in NAMES} == {"1"}
 
     app = west.run("serve", "cp")
-    look = stage.run("open_region", "--check", without=("confirm",), to="west", accept_unfenced="east", ansible_port=ssh)
-    assert look.code == 0 and "db_g1 in west: member at region epoch 1, unconfirmed" in look.output, look.output
+    dry_run = stage.run("open_region", "--check", without=("confirm",), to="west", accept_unfenced="east", ansible_port=ssh)
+    assert dry_run.code == 0 and "db_g1 in west: member at region epoch 1, unconfirmed" in dry_run.output, dry_run.output
     assert app.write("k", "v").code == "fenced"
     done = stage.run("open_region", accept_unfenced="east", **given)
     assert done.code == 0 and "confirm that west" in done.output, done.output
@@ -55,8 +55,8 @@ def test_after_a_power_cut_of_everything(regions, stage, ssh):
 
 
 @pytest.mark.long
-def test_a_region_that_serves_out_of_sight_is_not_closed(regions, stage, ssh):
-    """West was fenced for a move; east took over, and the network between them is cut. Only east's own hosts know."""
+def test_an_active_region_behind_a_partition_is_not_fenced(regions, stage, ssh):
+    """West was fenced, east took over, and the link between them is cut. Only east's hosts know that it is active."""
     assert regions.west.region("fence", "--epoch", "2", "--reason", "planned", "--copies", "10")[0] == 0
     regions.fail_over(2)
     regions.cut_regions()
@@ -67,8 +67,8 @@ def test_a_region_that_serves_out_of_sight_is_not_closed(regions, stage, ssh):
     assert regions.east.region("fence", "--epoch", "40", "--reason", "west shall serve after all")[0] == 0
     done = stage.run("open_region", to="west", confirm="west", accept_unfenced="east", ansible_port=ssh)
     assert done.code == 0, done.output
-    assert {west["region_epoch"] for west in map(regions.west.guard, NAMES)} == {"50"}, "above what east has, which west cannot see"
+    assert {west["region_epoch"] for west in map(regions.west.guard, NAMES)} == {"50"}, "above east's epoch, which west cannot see"
     assert regions.west.states() == ["member"] * 3 and regions.east.guard("db_g1")["region_epoch"] == "50"
     regions.cut_regions(False)
-    assert region.region_serves(regions.west.region("status")[1], "east") == [], "dr_follow.yml, which comes next, begins"
-    assert regions.east.region("compare", "--out", "-")[0] in (0, 4), "and can list what only east has"
+    assert region.region_serves(regions.west.region("status")[1], "east") == [], "the next step, dr_follow.yml, would pass its preflight"
+    assert regions.east.region("compare", "--out", "-")[0] in (0, 4), "east's unreplicated writes can be listed"

@@ -26,10 +26,10 @@ sys.path.append(str(ROOT / "app/tests/unit"))
 from statuses import AWAY, NAMES, copy, primary
 
 HOST = "a1.east.example.net"
-#: What a reader of a page fills in. Alerts and `holdfast health` may leave only a decision open.
+#: Placeholders that the manual may use. Alerts and `holdfast health` may use only the one for an operator's decision.
 PLACEHOLDERS = {"<region>": "west", "<host>": HOST, "<zone>": "a"}
 DECISION = {"<that region>": "west"}
-#: Region -> (its hosts are up, it serves).
+#: Scenario -> region -> (hosts are up, region is active).
 STATES = {
     "active lost": {"east": (0, 0), "west": (1, 0)},
     "other serves": {"east": (0, 0), "west": (1, 1)},
@@ -41,7 +41,7 @@ QUOTED = r'"(?:[^"\\]|\\.)*"'
 
 @pytest.fixture(scope="module")
 def inventory(tmp_path_factory) -> Path:
-    """The example, which allows no drills, in a folder whose name needs quoting for the shell and for YAML."""
+    """The example inventory, which allows no drills, in a directory whose name needs shell and YAML quoting."""
     place = shutil.copytree(ROOT / "inventories/production", tmp_path_factory.mktemp("commands") / 'Zoë\'s "prod" 1')
     add_vault(place)
     tasks = [
@@ -64,7 +64,7 @@ def deployment(inventory) -> Deployment:
 
 @pytest.fixture(scope="module")
 def annotations(inventory) -> dict[tuple[str, str, str], dict[str, str]]:
-    """(state, alert, its label `certificate`) -> what Prometheus renders. Each alert is made to fire; the recording rules are real."""
+    """Rendered annotations by (scenario, alert, `certificate` label). Every alert is forced to fire; the recording rules are real."""
     rules = yaml.safe_load((inventory.parent / "rules.yml").read_text())
     alerts = [rule for group in rules["groups"] for rule in group["rules"] if "alert" in rule]
     for alert in alerts:
@@ -94,7 +94,7 @@ def annotations(inventory) -> dict[tuple[str, str, str], dict[str, str]]:
 
 
 def from_health() -> set[str]:
-    """The next commands for each pair of these states of two regions, and for one node in trouble."""
+    """The commands that `holdfast health` suggests, for every combination of these region states and node faults."""
     closed = {"state": FENCED, "fenced_from": MEMBER, "fenced_epoch": 1}
 
     def states(region: str, other: str) -> list[dict[str, Status]]:
@@ -124,7 +124,7 @@ def from_health() -> set[str]:
 
 
 def from_pages(deployment: Deployment) -> set[str]:
-    """A runbook's name alone is a reference; with arguments it is a command."""
+    """The commands on the on-call and alert pages. A runbook's name without arguments is only a reference."""
     pages = [*ROOT.glob("docs/alerts/*.md"), ROOT / "docs/on-call.md"]
     text = "\n".join(page.read_text() for page in pages)
     for pattern, folder in ((r"run (\w+)", "runbooks"), (r"(?!upkeep)(\w+)", "playbooks")):
@@ -139,7 +139,7 @@ def filled(command: str, values: dict[str, str]) -> str:
 
 
 def commands_in(advice: str) -> list[str]:
-    """Ours, without the words around them."""
+    """Extract the holdfast and ansible-playbook commands from a text."""
     return re.findall(r"(?:^|[:;] )((?:ansible-playbook|holdfast) .*?)(?=; |$)", advice)
 
 
@@ -167,17 +167,17 @@ def test_every_suggested_command_is_accepted(annotations, deployment, inventory,
     advice = health | {texts["first"] for texts in annotations.values()}
     commands = {command for text in advice for command in commands_in(text)} | from_pages(deployment)
     assert all(any("runbooks/" in command for command in commands_in(text)) for text in advice if "runbooks/" in text)
-    assert {command: why for command in commands if (why := problem(command))} == {}
+    assert {command: reason for command in commands if (reason := problem(command))} == {}
     plays = [shlex.split(command) for command in commands if not command.startswith("holdfast ")]
     assert [words for words in plays if words[2:4] != ["-i", str(inventory)]] == []
 
     # The check treats both regions alike, so one of two commands that differ only in the region is enough.
     distinct = {re.sub("to=(east|west)", "", command): command for command in sorted(commands) if "runbooks/" in command}
-    assert {command: why for command in distinct.values() if (why := rejection(command, tmp_path))} == {}
+    assert {command: reason for command in distinct.values() if (reason := rejection(command, tmp_path))} == {}
 
 
 @pytest.mark.parametrize("arguments", ["--check -e to=west", "--check -e '{reason: no region is named}'"])
-def test_control(deployment, tmp_path, arguments):
+def test_control_a_command_with_a_missing_argument_is_rejected(deployment, tmp_path, arguments):
     assert "[ERROR]" in rejection(
         deployment.complete(f"ansible-playbook runbooks/dr_follow.yml -i inventories/<env> {arguments}"), tmp_path
     )
@@ -201,13 +201,13 @@ def test_a_failover_is_suggested_only_to_a_region_that_can_take_over(annotations
 
 
 @pytest.mark.parametrize("alert", ["CertificateEnds", "CertificateEndsThisWeek"])
-def test_a_given_certificate_is_replaced_and_not_rotated(annotations, alert):
+def test_an_operator_supplied_certificate_is_replaced_and_not_rotated(annotations, alert):
     private, given = (annotations["other serves", alert, kind]["first"] for kind in ("", "given"))
     assert "rotate_certificates.yml" in private and "rotate_certificates.yml" not in given
     assert given.endswith("--tags edge")
 
 
-def test_the_package_is_run_by_its_own_command(tmp_path):
+def test_an_installed_package_suggests_holdfast_deploy(tmp_path):
     """An installed package has no pyproject.toml beside its ansible.cfg."""
     (tmp_path / "ansible.cfg").touch()
     show = ["zones[0]", "-i", "inventories/production", "--playbook-dir", "playbooks", "-m", "debug", "-a", "var=playbook_command"]

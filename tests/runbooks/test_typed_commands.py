@@ -1,4 +1,4 @@
-"""What the docs tell people to type can be typed: `holdfast` takes such arguments, and each playbook is there and knows its own."""
+"""Every command in the docs is valid: `holdfast` accepts its arguments, and each playbook exists and knows its variables."""
 
 import pytest
 from holdfast_cli.dev.lint import project_files
@@ -9,8 +9,8 @@ PAGES = [file for file in project_files(ROOT) if file.suffix == ".md" and file.n
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: page.stem)
-def test_what_a_page_says_can_be_typed(page):
-    assert {command: why for command in code(page.read_text()) if (why := problem(command))} == {}
+def test_every_documented_command_is_valid(page):
+    assert {command: reason for command in code(page.read_text()) if (reason := problem(command))} == {}
 
 
 @pytest.mark.parametrize(
@@ -29,5 +29,5 @@ def test_what_a_page_says_can_be_typed(page):
         ("`ansible-playbook runbooks/restore_node.yml -i inventories/<env> -e nodde=a`", True),
     ],
 )
-def test_control(text, wrong):
+def test_control_invalid_commands_are_detected(text, wrong):
     assert [bool(problem(command)) for command in code(text) if problem(command)] == [True] * wrong

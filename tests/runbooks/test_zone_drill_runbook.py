@@ -74,7 +74,7 @@ class Sites:
             subprocess.run([self.place / "power", state, f"h{n}"], env={"PATH": PATH})
 
     def drill(self, *options, **more):
-        """Exit code, output and the newest record. Every zone must be as it was, and unlocked."""
+        """Return (exit code, output, latest record). Asserts that the run left every zone as it found it, and unlocked."""
         up = sorted(self.place.glob("h*.pid"))
         given = {"drill_zone": 1, "confirm": 1, "fault": "power", "drill_outage_seconds": 15, "reason": "on loopback"} | more
         command = [ROOT / "runbooks/zone_drill.yml", "-i", self.place / "prod", "-e", json.dumps(given), *options]
@@ -117,7 +117,7 @@ def test_a_failed_drill_brings_the_zone_back(sites):
     assert (code, record["verdict"], record["failed_phase"]) == (2, "failed", "phase 6 Verify") and "INCOMPLETE" not in output, output
 
 
-def test_it_refuses_while_another_zone_is_down(sites):
+def test_the_drill_is_refused_while_another_zone_is_down(sites):
     sites.power("off", 3)
     try:
         code, output, record = sites.drill()

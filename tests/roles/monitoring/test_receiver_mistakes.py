@@ -16,7 +16,7 @@ PLAY = """
   tasks:
     - ansible.builtin.include_role: {name: monitoring, tasks_from: preflight}
 """
-#: Host -> the receiver's integrations as a user writes them, and what the refusal must name. Nothing: it passes.
+#: Host -> (the receiver's integrations in YAML, words expected in the error). No words means that it is valid.
 INVENTORY = {
     "go_template": ("slack_configs: [{api_url: URL, title: '{{ .CommonLabels.alertname }}'}]", ["critical", "title", "!unsafe"]),
     "go_range": ("slack_configs: [{api_url: URL, text: '{{ range .Alerts }}x{{ end }}'}]", ["critical", "text", "!unsafe"]),
@@ -33,9 +33,9 @@ INVENTORY = {
 def test_preflight_names_the_receiver_and_the_cause_without_the_secret(tmp_path):
     path = install(tmp_path)
     (tmp_path / "host_vars").mkdir()
-    for host, (written, _) in INVENTORY.items():
+    for host, (integrations, _) in INVENTORY.items():
         (tmp_path / f"host_vars/{host}.yml").write_text(
-            f"monitoring_receivers:\n  - name: critical\n    {written.replace('URL', repr(URL))}\n"
+            f"monitoring_receivers:\n  - name: critical\n    {integrations.replace('URL', repr(URL))}\n"
         )
     variables = LOCAL | REQUIRED | {"vault_url": URL}
     done = run_play(tmp_path, PLAY, "--check", "-v", hosts=dict.fromkeys(INVENTORY), variables=variables, PATH=path)
@@ -99,7 +99,7 @@ def errors(tmp_path, monkeypatch):
         ({"api_url": URL, "text": '{{ template "slack.default.txet" . }}'}, "txet"),
     ],
 )
-def test_amtool_explains_the_rest_without_the_secret(errors, config, named):
+def test_amtool_reports_other_mistakes_without_the_secret(errors, config, named):
     [error] = errors({"name": "critical", "slack_configs": [config]}, {})
     assert "critical" in error and named in error and SECRET[:7].lower() not in error.lower()
 
@@ -109,7 +109,7 @@ def test_a_broken_template_file_is_named(errors):
     assert "team.tmpl" in error
 
 
-def test_what_the_control_machine_requires_is_enough_for_amtool(errors):
+def test_receivers_with_only_the_required_fields_pass_amtool(errors):
     """Also renders each default that Holdfast redefines."""
     values = MAIL | {"chat_id": 1} | dict.fromkeys(["url", "api_url", "webhook_url"], URL)
     receiver = {kind: [{name.split("|")[0]: values.get(name, SECRET) for name in names}] for kind, names in check.REQUIRED.items()}

@@ -35,7 +35,7 @@ def hosts(**changed):
         ({"private_network": ""}, "private_network"),
     ],
 )
-def test_a_wrong_address_is_named(wrong, named):
+def test_an_invalid_address_is_reported(wrong, named):
     assert NETWORK.address_problems(hosts(), "h2") == []
     [problem] = NETWORK.address_problems(hosts(h2=wrong), "h2")
     assert named in problem
@@ -63,7 +63,7 @@ def test_behind_a_jump_host_nothing_is_refused():
     assert NETWORK.public_verdict(hosts(), {}) == {"problems": [], "unverified": ["h1", "h2", "h3", "h4"]}
 
 
-def test_ports_are_tested_at_the_address_that_leads_there():
+def test_ports_are_tested_at_the_address_that_the_source_host_uses():
     def targets(source, firewalled=False, **changed):
         return [one["target"] for one in NETWORK.ports(hosts(**changed), source, firewalled)]
 
@@ -75,7 +75,7 @@ def test_ports_are_tested_at_the_address_that_leads_there():
 
 
 @pytest.mark.parametrize(
-    ("there", "back", "declared", "deployed", "may_refuse", "expected"),
+    ("outbound_ms", "return_ms", "declared", "deployed", "may_refuse", "expected"),
     [
         (2, 2, 0, False, True, []),
         (84, 300, 80, False, True, []),
@@ -87,8 +87,8 @@ def test_ports_are_tested_at_the_address_that_leads_there():
         (140, 140, 80, False, False, ["warning"]),
     ],
 )
-def test_only_a_new_deployment_is_refused_for_distance(there, back, declared, deployed, may_refuse, expected):
-    measured = {"h1": {"h2": 1}, "h2": {"h3": there}, "h3": {"h2": back}, "h4": {}}
+def test_only_a_new_deployment_is_refused_for_distance(outbound_ms, return_ms, declared, deployed, may_refuse, expected):
+    measured = {"h1": {"h2": 1}, "h2": {"h3": outbound_ms}, "h3": {"h2": return_ms}, "h4": {}}
     verdict = NETWORK.distance(hosts(h1={"deployed": deployed}), measured, declared, may_refuse)
     assert list(verdict) == expected and all("h2 and h3" in text for text in verdict.values())
     assert decisions.MAX_ROUND_TRIP_MS == NETWORK.MAX_ROUND_TRIP_MS

@@ -1,4 +1,4 @@
-"""The stages of a CA's rotation on the control machine: who signs, who is trusted, and a run that was killed in the midst of one."""
+"""CA rotation on the control machine: which CA signs and which are trusted at each stage, and recovery from an interruption."""
 
 import json
 import subprocess
@@ -19,15 +19,15 @@ PLAY = """
 """
 
 
-def run(place: Path, verb: str, stage: str = "") -> subprocess.CompletedProcess[str]:
+def run(place: Path, entry_point: str, stage: str = "") -> subprocess.CompletedProcess[str]:
     files = {"pki_ca_file": f"{place}/ca.pem", "pki_ca_key_file": f"{place}/ca.key", "pki_ca_passphrase": PASSPHRASE}
-    given = files | {"verb": verb, "stage": stage, "pki_subject_alternative_names": []}
+    given = files | {"verb": entry_point, "stage": stage, "pki_subject_alternative_names": []}
     (place / "play.yml").write_text(PLAY)
     return playbook(place / "play.yml", "-i", "localhost,", "-e", json.dumps(given))
 
 
-def good(place: Path, verb: str, stage: str = "") -> None:
-    done = run(place, verb, stage)
+def run_ok(place: Path, entry_point: str, stage: str = "") -> None:
+    done = run(place, entry_point, stage)
     assert done.returncode == 0, done.stdout[-3000:] + done.stderr[-1000:]
 
 
@@ -44,41 +44,41 @@ def signs(place: Path, ca: x509.Certificate) -> bool:
 
 @pytest.fixture
 def place(tmp_path) -> Path:
-    good(tmp_path, "ca")
+    run_ok(tmp_path, "ca")
     return tmp_path
 
 
-def test_stages(place):
+def test_accept_use_and_drop_replace_the_ca_and_are_idempotent(place):
     (old,) = trusted(place)
     assert "stage=accept" in run(place, "ca_stage", "use").stdout and trusted(place) == [old]
-    good(place, "ca_stage", "accept")
+    run_ok(place, "ca_stage", "accept")
     first, new = trusted(place)
     assert first == old and signs(place, old) and new.public_key() != old.public_key()
-    good(place, "ca_stage", "accept")
+    run_ok(place, "ca_stage", "accept")
     assert trusted(place) == [old, new], "the same new CA after an interruption"
-    good(place, "ca")
+    run_ok(place, "ca")
     assert trusted(place) == [old, new], "playbooks leave it alone meanwhile"
-    good(place, "ca_stage", "use")
+    run_ok(place, "ca_stage", "use")
     assert trusted(place) == [new, old] and signs(place, new)
-    good(place, "ca_stage", "use")
-    good(place, "ca")
+    run_ok(place, "ca_stage", "use")
+    run_ok(place, "ca")
     assert trusted(place) == [new, old] and signs(place, new)
     assert "stage=drop" in run(place, "ca_stage", "accept").stdout
-    good(place, "ca_stage", "drop")
+    run_ok(place, "ca_stage", "drop")
     assert trusted(place) == [new] and signs(place, new)
-    good(place, "ca_stage", "drop")
-    good(place, "ca_over")
+    run_ok(place, "ca_stage", "drop")
+    run_ok(place, "ca_over")
     assert trusted(place) == [new] and not (place / "rotation").exists()
 
 
-def test_a_kill_between_key_and_certificate(place):
-    """The key is the new CA's already, the certificates are not: the stage is finished by running it again."""
-    good(place, "ca_stage", "accept")
+def test_rerunning_use_recovers_from_a_kill_between_key_and_certificate(place):
+    """The new CA's key is already installed, but the old CA's certificate still comes first."""
+    run_ok(place, "ca_stage", "accept")
     old, new = trusted(place)
     rotation = place / "rotation"
     (rotation / "old.key").write_bytes((place / "ca.key").read_bytes())
     (rotation / "old.pem").write_bytes(old.public_bytes(Encoding.PEM))
     (place / "ca.key").write_bytes((rotation / "new.key").read_bytes())
     assert not signs(place, trusted(place)[0])
-    good(place, "ca_stage", "use")
+    run_ok(place, "ca_stage", "use")
     assert trusted(place) == [new, old] and signs(place, new)

@@ -88,7 +88,7 @@ def test_no_host_has_the_ca_key_or_its_own_future_certificates(deployed):
         assert certificate.not_valid_before_utc < datetime.now(UTC) - timedelta(minutes=55), "backdated"
 
 
-def test_two_years_with_one_distributor_left(fleet):
+def test_one_distributor_is_enough_to_renew_for_two_years(fleet):
     """Between days 31 and 700 the host is off, and its certificate expires."""
     a1, b1, _ = fleet.hosts
     b1.distribute()
@@ -98,7 +98,7 @@ def test_two_years_with_one_distributor_left(fleet):
     assert (gauge_days(a1, "supply_end"), gauge_days(a1, "ca_end")) == (750, 1825)
 
 
-def test_a_distributor_hands_out_nothing_early(fleet):
+def test_a_distributor_does_not_serve_future_certificates(fleet):
     b1 = fleet.hosts[1]
     b1.distribute()
     get = urllib.request.build_opener(urllib.request.ProxyHandler({})).open
@@ -170,7 +170,7 @@ def test_a_mismatched_pair_reaches_no_daemon(fleet):
     assert (a1.root / "commands").read_text() == "try-restart docker-registry\n"
 
 
-def test_a_host_of_any_name_gets_its_certificate(fleet):
+def test_a_long_host_name_is_truncated_in_the_common_name(fleet):
     name = ".".join(["a-very-long-label-of-a-name"] * 9)
     certificate = x509.load_pem_x509_certificate(signed(fleet, fleet.hosts[0], request={"host": name, "names": [f"DNS:{name}"]}).encode())
     assert certificate.subject.rfc4514_string() == f"CN=edge.{name}"[:67]
@@ -197,7 +197,7 @@ def test_a_later_run_changes_only_what_the_inventory_changed(fleet):
 
 
 @pytest.mark.long
-def test_both_rotations_replace_the_supply(fleet):
+def test_leaf_and_ca_rotation_both_replace_the_presigned_certificates(fleet):
     a1, b1, _ = fleet.hosts
     b1.distribute()
     old_ca = x509.load_pem_x509_certificate((fleet.place / "ca.pem").read_bytes())
@@ -216,7 +216,7 @@ def test_both_rotations_replace_the_supply(fleet):
 
 
 @pytest.mark.long
-def test_nothing_outlives_the_ca(tmp_path):
+def test_no_certificate_outlives_the_ca(tmp_path):
     fleet = Fleet(tmp_path)
     fleet.play("pki/main", check=True)
     fleet.play("pki/ca", "pki/main", pki_ca_days=40)

@@ -23,7 +23,7 @@ ACTIVE, STANDBY = [backup(10), backup(100), backup(200)], [backup(role="slave")]
 
 
 def plan(east, west, to="newest", without="", begun_in=""):
-    """Each backup is a set, or the fields of a surveyed node."""
+    """Each item of `east` and `west` is a `backup()`, or a node's complete survey result."""
     nodes = [node for region in REGIONS.values() for node in region["nodes"]]
     found = [
         node | ({"uploaded": made["moment"], "newest": made, "chosen": made} if "moment" in made else made)
@@ -77,7 +77,7 @@ def test_a_second_run_cannot_change_the_region():
     assert plan(ACTIVE, STANDBY, begun_in="west")["refusal"] and not plan(ACTIVE, STANDBY, begun_in="east")["refusal"]
 
 
-def test_one_record_of_the_activation_stops_a_second_restore():
+def test_an_activation_recorded_on_one_host_prevents_a_second_restore():
     begun = plan(ACTIVE, STANDBY)
     hosts = [{"name": "a1", "unused": False, "record": begun}, {"name": "b1", "unused": False, "record": {}}]
     assert FILTERS["recovery_progress"](hosts) == {"plan": {}, "region": "east", "used": ["b1"]}

@@ -1,4 +1,4 @@
-"""What a follower may catch up from is memory beside that for data: the role's settings on a real Redis."""
+"""The replication backlog gets memory in addition to the data limit. Uses the role's settings on a real Redis."""
 
 import jinja2
 from redis_tasks import ROOT, port_of, running_node
@@ -8,19 +8,19 @@ VALUE = "x" * 1_000_000
 NAMES = ("maxmemory", "maxmemory-policy", "repl-backlog-size")
 
 
-def test_a_long_backlog_takes_no_room_from_data(tmp_path):
+def test_a_full_backlog_does_not_reduce_the_memory_for_data(tmp_path):
     template = jinja2.Environment(trim_blocks=True).from_string((ROOT / "roles/redis_node/templates/redis.conf.j2").read_text())
     given = {"redis_node_maxmemory_bytes": DATA, "__redis_node_backlog_bytes": BACKLOG, "redis_node_maxclients": 100}
     settings = [line.split() for line in template.render(given).splitlines() if line.startswith(NAMES)]
     options = [word for name, value in settings for word in (f"--{name}", value)]
     with (
         running_node(tmp_path / "primary", *options) as client,
-        running_node(tmp_path / "follower", "--replicaof", f"127.0.0.1 {port_of(client)}") as copy,
+        running_node(tmp_path / "follower", "--replicaof", f"127.0.0.1 {port_of(client)}") as replica,
     ):
-        while copy.info("replication")["master_link_status"] != "up":
+        while replica.info("replication")["master_link_status"] != "up":
             pass
         for _ in range(2 * BACKLOG // len(VALUE)):
             client.set("key", VALUE)
-            assert client.wait(1, 10_000) == 1, "what a slow follower has not read yet is no part of this"
+            assert client.wait(1, 10_000) == 1, "the replica must keep up, so that its output buffer does not count"
         for number in range(DATA // len(VALUE) // 2):
             client.set(f"key{number}", VALUE)

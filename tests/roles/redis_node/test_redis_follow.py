@@ -1,4 +1,4 @@
-"""When a node counts as a follower that has caught up: role redis_node's own wait, beside real Redis nodes."""
+"""Role redis_node's wait for a replica to catch up, against real Redis nodes."""
 
 import socket
 import subprocess
@@ -9,21 +9,21 @@ import pytest
 from redis_tasks import node, port_of, run, running_node, task
 
 KEYS = 20_000
-#: Microseconds that Redis takes for each key of a rewrite: seconds for all of them, as for a node with a million keys.
-SLOWLY = 250
+#: Delay per key in an AOF rewrite. It makes the rewrite take seconds, as with a million keys.
+KEY_SAVE_DELAY_US = 250
 
 
 @pytest.fixture
 def follower(tmp_path):
-    """(process, client, place) of a node with an append-only file, which has just copied all keys from another one."""
+    """(process, client, directory) of a replica that has just finished a full sync and is still rewriting its AOF."""
     first, primary = node(tmp_path / "primary")
     primary.eval(f"for i = 1, {KEYS} do redis.call('SET', 'key' .. i, i) end", 0)
-    second, copy = node(tmp_path / "follower", "--appendonly", "yes", "--rdb-key-save-delay", str(SLOWLY))
-    copy.replicaof("127.0.0.1", port_of(primary))
+    second, replica = node(tmp_path / "follower", "--appendonly", "yes", "--rdb-key-save-delay", str(KEY_SAVE_DELAY_US))
+    replica.replicaof("127.0.0.1", port_of(primary))
     try:
-        while copy.info("replication")["master_link_status"] != "up":
+        while replica.info("replication")["master_link_status"] != "up":
             time.sleep(0.01)
-        yield second, copy, tmp_path / "follower"
+        yield second, replica, tmp_path / "follower"
     finally:
         for process in (first, second):
             process.kill()
@@ -39,7 +39,7 @@ def keys_after_a_power_cut(follower) -> int:
 
 
 def follow(follower, place: Path, master_port: int = 0) -> subprocess.CompletedProcess[str]:
-    """On two hosts with a node each, both of which are this one."""
+    """Run the task on two hosts, whose nodes are both this replica."""
     _process, client, _place = follower
     master = {"address": "127.0.0.1", "port": master_port or client.info("replication")["master_port"]}
     hosts = {"one": {"follower": port_of(client)}, "two": {"other": port_of(client)}}
@@ -47,9 +47,9 @@ def follow(follower, place: Path, master_port: int = 0) -> subprocess.CompletedP
     return run(place, [task("follow", "Start replication")], hosts, **given)
 
 
-def test_a_follower_has_caught_up_when_its_file_has_too(follower, tmp_path):
+def test_the_wait_ends_only_after_the_aof_rewrite(follower, tmp_path):
     _process, client, _place = follower
-    assert client.info("persistence")["aof_rewrite_in_progress"] == 1, "it has hardly begun"
+    assert client.info("persistence")["aof_rewrite_in_progress"] == 1, "precondition: the rewrite is still running"
     done = follow(follower, tmp_path)
     assert done.returncode == 0, done.stdout + done.stderr
     assert (tmp_path / "asked").read_text().split() == ["follower", "other"]
@@ -57,14 +57,14 @@ def test_a_follower_has_caught_up_when_its_file_has_too(follower, tmp_path):
     assert keys_after_a_power_cut(follower) == KEYS
 
 
-def test_nodes_follow_one_after_the_other_and_the_first_that_does_not_catch_up_ends_it(follower, tmp_path):
-    with socket.socket() as nobody:
-        nobody.bind(("127.0.0.1", 0))
-        done = follow(follower, tmp_path, nobody.getsockname()[1])
+def test_replicas_sync_one_at_a_time_and_a_timeout_stops_the_run(follower, tmp_path):
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        done = follow(follower, tmp_path, closed.getsockname()[1])
     assert done.returncode != 0 and "after 2 s:" in done.stdout and "master_link_status:down" in done.stdout, done.stdout
     assert (tmp_path / "asked").read_text().split() == ["follower"]
 
 
-def test_control_before_that_a_power_cut_takes_the_whole_copy(follower):
+def test_control_a_power_cut_before_the_rewrite_ends_loses_all_keys(follower):
     assert follower[1].info("replication")["master_link_status"] == "up"
     assert keys_after_a_power_cut(follower) == 0

@@ -1,4 +1,4 @@
-"""Any password works wherever the role puts it: real Redis nodes read the rendered files, and are given it while they run."""
+"""Passwords with special characters work both in the rendered configuration and when set on a running Redis."""
 
 import shutil
 import subprocess
@@ -21,8 +21,8 @@ COMMAND = redis_tasks.task("users", "Set the replication password")["ansible.bui
 
 
 @pytest.fixture(scope="module")
-def written(tmp_path_factory) -> Path:
-    """<case>.conf as replication.conf.j2 gives it, <case>.sent as users.yml sends it to a node that runs."""
+def rendered(tmp_path_factory) -> Path:
+    """A directory with <case>.conf from replication.conf.j2, and <case>.sent, the input that users.yml sends to a running node."""
     place = tmp_path_factory.mktemp("passwords")
     tasks = []
     for name, password in PASSWORDS.items():
@@ -38,18 +38,18 @@ def written(tmp_path_factory) -> Path:
 
 
 @pytest.mark.parametrize("case", PASSWORDS)
-def test_a_node_starts_with_it_and_is_given_it(written, tmp_path, case):
-    with redis_tasks.running_node(tmp_path / "node", "--include", str(written / f"{case}.conf")) as client:
+def test_the_password_works_at_startup_and_at_runtime(rendered, tmp_path, case):
+    with redis_tasks.running_node(tmp_path / "node", "--include", str(rendered / f"{case}.conf")) as client:
         assert client.config_get("masterauth") == {"masterauth": PASSWORDS[case]}
         client.config_set("masterauth", "another")
         program, *arguments = COMMAND["cmd"].partition("}} ")[2].split()
         tool = [shutil.which(program), "-p", str(redis_tasks.port_of(client)), *arguments]
-        sent = (written / f"{case}.sent").read_bytes() + (b"" if COMMAND.get("stdin_add_newline") is False else b"\n")
-        said = subprocess.run(tool, input=sent, capture_output=True, check=True)
-        assert said.stdout.strip() == b"OK"
+        sent = (rendered / f"{case}.sent").read_bytes() + (b"" if COMMAND.get("stdin_add_newline") is False else b"\n")
+        result = subprocess.run(tool, input=sent, capture_output=True, check=True)
+        assert result.stdout.strip() == b"OK"
         assert client.config_get("masterauth") == {"masterauth": PASSWORDS[case]}
 
 
-def test_what_worked_without_quotes_is_written_as_ever(written):
-    assert (written / "plain.conf").read_text().endswith(f"\nmasterauth {PASSWORDS['plain']}\n")
-    assert (written / "signs.conf").read_text().endswith(f"\nmasterauth {PASSWORDS['signs']}\n")
+def test_passwords_that_need_no_quotes_stay_unquoted(rendered):
+    assert (rendered / "plain.conf").read_text().endswith(f"\nmasterauth {PASSWORDS['plain']}\n")
+    assert (rendered / "signs.conf").read_text().endswith(f"\nmasterauth {PASSWORDS['signs']}\n")

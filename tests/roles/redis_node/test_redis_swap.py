@@ -1,4 +1,4 @@
-"""A planned change of region: the nodes that served follow those that serve, and copy nothing, beside real Redis nodes."""
+"""In a switchover, the old primaries become replicas without a full resync. Uses real Redis nodes."""
 
 import time
 from pathlib import Path
@@ -14,22 +14,22 @@ PROMOTE, SWAP = task("promote", "Promote the nodes"), task("swap", "Demote the o
 
 @pytest.fixture
 def pair(tmp_path):
-    """(the node that served, its copy), in step; on the first one keys expire all the time, as counters of rate limits do."""
+    """(primary, replica), in sync. Keys keep expiring on the primary, like rate limit counters."""
     options = ("--appendonly", "yes")
-    with running_node(tmp_path / "served", *options) as primary, running_node(tmp_path / "copies", *options) as copy:
+    with running_node(tmp_path / "served", *options) as primary, running_node(tmp_path / "copies", *options) as replica:
         for number in range(KEYS):
             primary.set(f"soon{number}", "x", px=1000 + number * 200)
-        copy.replicaof("127.0.0.1", port_of(primary))
-        while copy.info("replication")["master_link_status"] != "up":
+        replica.replicaof("127.0.0.1", port_of(primary))
+        while replica.info("replication")["master_link_status"] != "up":
             time.sleep(0.01)
-        yield primary, copy
+        yield primary, replica
 
 
-def play(pair, place: Path, *tasks: dict, planned: bool = True, namesake_port: int = 0) -> str:
-    served, serves = pair
-    namesake = {"address": "127.0.0.1", "port": namesake_port or port_of(served)}
-    given = {"__redis_node_namesakes": {"db": namesake}, "redis_node_planned": planned, "redis_node_advertise_address": ""}
-    done = run(place, list(tasks), {"one": {"db": port_of(serves)}}, **given)
+def play(pair, place: Path, *tasks: dict, planned: bool = True, peer_port: int = 0) -> str:
+    old_primary, new_primary = pair
+    peer = {"address": "127.0.0.1", "port": peer_port or port_of(old_primary)}
+    given = {"__redis_node_namesakes": {"db": peer}, "redis_node_planned": planned, "redis_node_advertise_address": ""}
+    done = run(place, list(tasks), {"one": {"db": port_of(new_primary)}}, **given)
     assert done.returncode == 0, done.stdout + done.stderr
     return done.stdout
 
@@ -43,7 +43,7 @@ def wait_for_an_expiry(client: redis.Redis) -> None:
     until(lambda: expired(client) != before, "all keys are gone already", seconds=20)
 
 
-def in_step(follower: redis.Redis, primary: redis.Redis) -> bool:
+def replicates(follower: redis.Redis, primary: redis.Redis) -> bool:
     primary.set("written", "since")
     for _ in range(200):
         if follower.get("written") == b"since":
@@ -53,35 +53,35 @@ def in_step(follower: redis.Redis, primary: redis.Redis) -> bool:
 
 
 @pytest.mark.parametrize("activation_seconds", [1, pytest.param(20, marks=pytest.mark.long)])
-def test_a_node_that_served_follows_and_copies_nothing(pair, tmp_path, activation_seconds):
+def test_the_old_primary_becomes_a_replica_with_a_partial_resync(pair, tmp_path, activation_seconds):
     """Keys reach their expiry while the new region is activated, which is slow on busy machines."""
-    served, serves = pair
-    wait_for_an_expiry(served)
+    old_primary, new_primary = pair
+    wait_for_an_expiry(old_primary)
     out = play(pair, tmp_path, PROMOTE, {"ansible.builtin.pause": {"seconds": activation_seconds}}, SWAP)
     assert out.count("changed: [one]") == 2, out
-    with pytest.raises(redis.ReadOnlyError):  # and is not held back any more
-        redis.Redis(port=port_of(served), socket_timeout=5).incr("n")
-    assert in_step(served, serves)
-    told = serves.info("stats")
-    assert (told["sync_full"], told["sync_partial_ok"]) == (0, 1)
+    with pytest.raises(redis.ReadOnlyError):  # rejected at once, so writes are no longer paused
+        redis.Redis(port=port_of(old_primary), socket_timeout=5).incr("n")
+    assert replicates(old_primary, new_primary)
+    stats = new_primary.info("stats")
+    assert (stats["sync_full"], stats["sync_partial_ok"]) == (0, 1)
 
 
-def test_control_a_node_that_wrote_since_is_left_alone(pair, tmp_path):
-    """It would copy everything, beside all others and while the region has just begun to serve."""
-    served, serves = pair
+def test_control_an_old_primary_that_diverged_is_not_demoted(pair, tmp_path):
+    """It would need a full resync, together with all the other nodes and just as the new region starts to serve."""
+    old_primary, new_primary = pair
     play(pair, tmp_path, PROMOTE, planned=False)
-    wait_for_an_expiry(served)
-    served.execute_command("CLIENT", "PAUSE", 60_000, "WRITE")
+    wait_for_an_expiry(old_primary)
+    old_primary.execute_command("CLIENT", "PAUSE", 60_000, "WRITE")
     assert "ok: [one]" in play(pair, tmp_path, SWAP)
-    assert served.role()[0] == b"master" and serves.info("stats")["sync_full"] == 0
-    began = time.monotonic()
-    served.set("may", "write")  # as when a region that could not hand over is opened again
-    assert time.monotonic() - began < 20
-    served.replicaof("127.0.0.1", port_of(serves))
-    assert in_step(served, serves)
-    assert serves.info("stats")["sync_full"] == 1, "the control: a follower that wrote more is copied anew"
+    assert old_primary.role()[0] == b"master" and new_primary.info("stats")["sync_full"] == 0
+    started = time.monotonic()
+    old_primary.set("may", "write")  # writes resume, as needed to reopen a region after a failed switchover
+    assert time.monotonic() - started < 20
+    old_primary.replicaof("127.0.0.1", port_of(new_primary))
+    assert replicates(old_primary, new_primary)
+    assert new_primary.info("stats")["sync_full"] == 1, "control: a diverged replica needs a full resync"
 
 
-def test_a_promotion_waits_for_no_namesake(pair, tmp_path):
-    play(pair, tmp_path, PROMOTE, namesake_port=1)
+def test_promotion_succeeds_if_the_old_primary_is_unreachable(pair, tmp_path):
+    play(pair, tmp_path, PROMOTE, peer_port=1)
     assert pair[1].role()[0] == b"master"

@@ -1,4 +1,4 @@
-"""The start guard of the nodes' image, on the log of a real Redis that lost its power while it wrote."""
+"""The node image's entrypoint checks, on the AOF of a real Redis that lost power during a write."""
 
 import os
 import shutil
@@ -15,10 +15,10 @@ KEYS = {f"key{number}": str(number) * 50 for number in range(20)}
 
 
 class Node:
-    """A node whose /data is `place/data`. What the guard and Redis say is in `said`."""
+    """A node whose /data is `place/data`. `output` collects the messages of the entrypoint and Redis."""
 
     def __init__(self, place: Path) -> None:
-        self.place, self.data, self.said = place, place / "data", ""
+        self.place, self.data, self.output = place, place / "data", ""
         self.data.mkdir()
         settings = (
             f"port 0\nunixsocket {place}/s\ndir {self.data}\nappendonly yes\nappendfsync always\naof-timestamp-enabled yes\nsave ''\n"
@@ -32,7 +32,7 @@ class Node:
         self.client = redis.Redis(unix_socket_path=f"{place}/s", decode_responses=True, retry=None)
 
     def start(self) -> bool:
-        """Whether it serves; else it has ended, and Docker would start it again."""
+        """Start the node. Returns False if it exits, in which case Docker would restart it."""
         env = os.environ | {"REDIS_NODE_ID": "db_g1", "REDIS_NODE_INIT": "true"}
         with (self.place / "log").open("w") as log:
             self.process = subprocess.Popen(["sh", "-c", self.script], env=env, stdout=log, stderr=log)
@@ -44,7 +44,7 @@ class Node:
                     time.sleep(0.02)
             return False
         finally:
-            self.said += (self.place / "log").read_text()
+            self.output += (self.place / "log").read_text()
 
     def kill(self) -> None:
         self.process.kill()
@@ -59,15 +59,15 @@ class Node:
 
 @pytest.fixture
 def node(tmp_path):
-    """It has acknowledged KEYS, and is gone without a warning."""
+    """A node that was killed after it acknowledged KEYS."""
     made = Node(tmp_path)
-    assert made.start(), made.said
+    assert made.start(), made.output
     with made.client.pipeline(transaction=False) as writes:
         for key, value in KEYS.items():
             writes.set(key, value)
         assert all(writes.execute())
     made.kill()
-    made.said = ""
+    made.output = ""
     yield made
     made.kill()
 
@@ -91,19 +91,19 @@ TORN = {
 }
 
 
-@pytest.mark.parametrize("rest", TORN.values(), ids=TORN)
-def test_half_a_command_at_the_end_keeps_no_node_from_starting(node, rest):
-    whole = node.log.read_bytes()
+@pytest.mark.parametrize("tail", TORN.values(), ids=TORN)
+def test_a_torn_last_command_is_truncated_and_the_node_starts(node, tail):
+    intact = node.log.read_bytes()
     log = node.log
-    log.write_bytes(whole + rest)
-    assert node.start() or node.start(), node.said
+    log.write_bytes(intact + tail)
+    assert node.start() or node.start(), node.output
     assert {key: node.client.get(key) for key in KEYS} == KEYS and node.client.get("late") is None
-    kept = log.with_name(f"{log.name}.cut-at-{len(whole)}")
-    assert kept.read_bytes() == rest
-    assert f"Its last {len(rest)} bytes were cut off" in node.said and str(kept) in node.said
+    kept = log.with_name(f"{log.name}.cut-at-{len(intact)}")
+    assert kept.read_bytes() == tail
+    assert f"Its last {len(tail)} bytes were cut off" in node.output and str(kept) in node.output
     node.client.set("afterwards", "1")
     node.kill()
-    assert node.start(), node.said
+    assert node.start(), node.output
     assert node.client.get("afterwards") == "1"
 
 
@@ -121,28 +121,28 @@ DAMAGED = {
 
 
 @pytest.mark.parametrize("damage", DAMAGED.values(), ids=DAMAGED)
-def test_whatever_else_is_wrong_is_left_as_it_is(node, damage):
-    """Acknowledged writes are behind it."""
+def test_other_corruption_blocks_startup_and_is_not_truncated(node, damage):
+    """Truncating would lose the acknowledged writes after the damage."""
     damaged = damage(node.log.read_bytes())
     node.log.write_bytes(damaged)
     assert not node.start() and not node.start()
-    assert node.log.read_bytes() == damaged and "cut off" not in node.said
-    assert "is damaged at byte" in node.said and "restore_node.yml" in node.said
+    assert node.log.read_bytes() == damaged and "cut off" not in node.output
+    assert "is damaged at byte" in node.output and "restore_node.yml" in node.output
 
 
-def test_a_log_that_is_whole_is_not_touched(node):
+def test_an_intact_aof_is_not_modified(node):
     """Also if nothing was written between two starts."""
     before = node.log.read_bytes()
     for _ in range(2):
-        assert node.start(), node.said
+        assert node.start(), node.output
         node.kill()
-    assert node.log.read_bytes() == before and "redis-node:" not in node.said
+    assert node.log.read_bytes() == before and "redis-node:" not in node.output
 
 
 def test_a_dump_is_reported_as_ignored(node):
-    assert node.start() and "dump.rdb" not in node.said
+    assert node.start() and "dump.rdb" not in node.output
     node.client.save()
     node.client.set("key1", "newer")
     node.kill()
     assert node.start() and node.client.get("key1") == "newer"
-    assert all(name in node.said for name in ("dump.rdb", "restore_node", "restore_region", "restore_key"))
+    assert all(name in node.output for name in ("dump.rdb", "restore_node", "restore_region", "restore_key"))

@@ -1,4 +1,4 @@
-"""The nodes' users as the role writes them, in a real Redis: both passwords are accepted for a while, and then the old one is not."""
+"""The role's ACL users in a real Redis: their permissions, and password rotation."""
 
 import contextlib
 import hashlib
@@ -46,7 +46,7 @@ def running(place, *options):
 
 @pytest.fixture
 def node(tmp_path):
-    """(port, file of its users) of a Redis that knows the old password."""
+    """(port, ACL file) of a Redis that accepts the old password."""
     acl = tmp_path / "users.acl"
     acl.write_text(users(redis_node_service_password=OLD))
     with running(tmp_path, "--aclfile", str(acl)) as port:
@@ -69,7 +69,7 @@ def load(port: int, acl: Path, text: str) -> None:
     redis.Redis(port=port, username="operator", password=OTHER["redis_node_operator_password"]).execute_command("ACL", "LOAD")
 
 
-def test_both_passwords_while_they_overlap_and_only_the_new_one_afterwards(node):
+def test_both_passwords_work_during_a_rotation_and_only_the_new_one_after(node):
     port, acl = node
     assert accepted(port, "service", OLD, NEW) == [OLD]
     load(port, acl, users(redis_node_service_password=NEW, redis_node_service_password_previous=OLD))
@@ -87,8 +87,8 @@ def test_no_user_is_without_a_password_and_each_has_its_own(node):
         redis.Redis(port=port, retry=None).execute_command("PING")
 
 
-def test_what_was_changed_in_the_node_itself_is_put_right(node, tmp_path):
-    """By the role's own program, which says whether anything changed."""
+def test_reloading_users_reverts_manual_acl_changes(node, tmp_path):
+    """Runs the role's script, which also reports whether anything changed."""
     port, _acl = node
     program = yaml.safe_load((ROOT / "roles/redis_node/vars/main.yml").read_text())["__redis_node_load_users"]
     tool = shutil.which("redis-cli") or str(ROOT / ".venv/bin/redis-cli")
@@ -128,7 +128,7 @@ REFUSED = {
 
 
 @pytest.mark.parametrize("user", ["metrics", "backup"])
-def test_a_user_for_one_purpose_may_do_that_and_no_more(node, user):
+def test_the_metrics_and_backup_users_have_only_the_permissions_they_need(node, user):
     port, acl = node
     given = {"redis_node_service_password": OLD, "redis_node_metrics_password": METRICS, "redis_node_backup_password": BACKUP}
     load(port, acl, users(**given))
@@ -140,7 +140,7 @@ def test_a_user_for_one_purpose_may_do_that_and_no_more(node, user):
             client.execute_command(*command.split())
 
 
-def test_without_a_password_there_is_no_such_user(node):
+def test_optional_users_are_omitted_without_a_password(node):
     port, acl = node
     load(port, acl, users(redis_node_service_password=OLD))
     operator = redis.Redis(port=port, username="operator", password=OTHER["redis_node_operator_password"])
@@ -149,7 +149,7 @@ def test_without_a_password_there_is_no_such_user(node):
 
 @pytest.fixture
 def follower(node, tmp_path):
-    """(its port, its primary's port, the file of the primary's users); it follows with the old password."""
+    """(replica's port, primary's port, primary's ACL file). The replica authenticates with the old password."""
     primary, acl = node
     load(primary, acl, users(redis_node_service_password=NEW, redis_node_replica_password=OLD))
     with running(tmp_path / "follower", "--replicaof", f"127.0.0.1 {primary}", "--masteruser", "replica", "--masterauth", OLD) as port:
@@ -157,7 +157,7 @@ def follower(node, tmp_path):
 
 
 def linked(port: int, primary: int, seconds: float) -> bool:
-    """Whether the follower's link is up within so many seconds, as both see it: it may not know yet that it is down."""
+    """Whether replication is up within `seconds`. Checks both sides, because the replica may not have noticed a disconnect yet."""
     operator = redis.Redis(port=primary, username="operator", password=OTHER["redis_node_operator_password"])
     end = time.monotonic() + seconds
     while time.monotonic() < end:
@@ -172,8 +172,8 @@ def linked(port: int, primary: int, seconds: float) -> bool:
 
 
 @pytest.mark.parametrize("given", [True, False], ids=["with-the-roles-command", "control"])
-def test_a_running_follower_is_given_its_new_password(follower, given):
-    """As roles/redis_node/tasks/users.yml does, by standard input; the control is not given it, and cannot come back."""
+def test_a_running_replica_reconnects_with_its_new_password(follower, given):
+    """The password is set through stdin, as in roles/redis_node/tasks/users.yml. The control skips that, and cannot reconnect."""
     port, primary, acl = follower
     assert linked(port, primary, 60)
     tasks = yaml.safe_load((ROOT / "roles/redis_node/tasks/users.yml").read_text())

@@ -1,4 +1,4 @@
-"""A node is restarted only while the others are a majority of confirmed voters, by what real nodes say of themselves."""
+"""A node is restarted only if the other nodes form a quorum of confirmed voters."""
 
 import json
 import os
@@ -22,20 +22,20 @@ def node(name, state="member", epoch=1, membership=1, confirmed="run", region="e
     return MODULE.Said(state, region, name, str(epoch), str(membership), confirmed, "run")
 
 
-def judge(target="db_g1", confirmed=True, nodes=NODES, **others):
-    """``others``: what differs from three members that were confirmed."""
-    said = {name: node(name) for name in nodes}
+def check_restart(target="db_g1", confirmed=True, nodes=NODES, **others):
+    """Check whether ``target`` may restart. Every node is a confirmed member, unless ``others`` overrides it."""
+    states = {name: node(name) for name in nodes}
     for name, one in others.items():
-        said[name] = one if one is None or isinstance(one, MODULE.Said) else node(name, **one)
-    return MODULE.judge(target, said, confirmed)
+        states[name] = one if one is None or isinstance(one, MODULE.Said) else node(name, **one)
+    return MODULE.judge(target, states, confirmed)
 
 
 def test_two_confirmed_members_of_three_are_enough():
-    assert judge() == ("", ["db_g2", "db_g3"])
+    assert check_restart() == ("", ["db_g2", "db_g3"])
 
 
 @pytest.mark.parametrize(
-    ("other", "why"),
+    ("other", "reason"),
     [
         (None, "db_g2 is unreachable"),
         ({"state": "recovering"}, "db_g2 does not vote: it is recovering"),
@@ -48,35 +48,35 @@ def test_two_confirmed_members_of_three_are_enough():
         (MODULE.Said("", "", "", "", "", "", "run"), "db_g2 has no guard"),
     ],
 )
-def test_one_that_does_not_vote_holds_a_restart_up_although_its_port_is_open(other, why):
-    said = judge(db_g2=other).why
-    assert why in said or (other == {"membership": 2} and "membership epoch" in said), said
+def test_a_peer_that_does_not_vote_blocks_the_restart(other, reason):
+    output = check_restart(db_g2=other).why
+    assert reason in output or (other == {"membership": 2} and "membership epoch" in output), output
 
 
-def test_a_restart_of_the_one_that_does_not_vote_takes_nothing_away():
+def test_a_non_voting_node_may_restart():
     for one in ({"state": "recovering"}, {"confirmed": "earlier"}, {"epoch": 0}, None):
-        assert judge("db_g2", db_g2=one) == ("", ["db_g1", "db_g3"])
+        assert check_restart("db_g2", db_g2=one) == ("", ["db_g1", "db_g3"])
 
 
-def test_the_last_confirmed_one_is_kept_though_no_majority_is_confirmed_at_this_moment():
+def test_the_last_confirmed_node_may_not_restart():
     started = {"confirmed": "earlier"}
-    assert "db_g2 has restarted" in judge("db_g1", db_g2=started, db_g3=started).why
+    assert "db_g2 has restarted" in check_restart("db_g1", db_g2=started, db_g3=started).why
 
 
-def test_where_nobody_confirms_a_start_counts_at_once():
+def test_restarted_peers_count_immediately_if_confirmation_is_not_required():
     started = {"confirmed": "earlier"}
-    assert judge(confirmed=False, db_g2=started, db_g3=started).why == ""
-    assert judge(db_g2={"confirmed": ""}).why == "", "a guard of before there was another region"
+    assert check_restart(confirmed=False, db_g2=started, db_g3=started).why == ""
+    assert check_restart(db_g2={"confirmed": ""}).why == "", "a guard that predates the standby region"
 
 
 def test_promoted_nodes_vote():
     promoted = {name: {"state": "promoted", "epoch": 2} for name in NODES}
-    assert judge(**promoted) == ("", ["db_g2", "db_g3"])
-    assert "recovering" in judge(**promoted | {"db_g3": {"state": "recovering", "epoch": 2}}).why
+    assert check_restart(**promoted) == ("", ["db_g2", "db_g3"])
+    assert "recovering" in check_restart(**promoted | {"db_g3": {"state": "recovering", "epoch": 2}}).why
 
 
 @pytest.mark.parametrize(
-    "all_alike",
+    "states",
     [
         dict.fromkeys(NODES, MODULE.Said("", "", "", "", "", "", "run")),
         {name: {"state": "fenced", "epoch": 2} for name in NODES},
@@ -85,21 +85,21 @@ def test_promoted_nodes_vote():
     ],
     ids=["new", "fenced", "healing", "fence under way"],
 )
-def test_where_no_majority_votes_anyhow_the_others_must_answer_and_no_more(all_alike):
-    assert judge(**all_alike) == ("", [])
-    assert judge(**all_alike | {"db_g2": None}).why == "db_g2 is unreachable"
+def test_without_a_quorum_to_lose_the_peers_only_need_to_be_reachable(states):
+    assert check_restart(**states) == ("", [])
+    assert check_restart(**states | {"db_g2": None}).why == "db_g2 is unreachable"
 
 
-def test_of_five_two_may_be_away():
+def test_five_nodes_allow_a_restart_with_one_other_node_down_but_not_two():
     five = (*NODES, "db_g4", "db_g5")
-    assert judge(nodes=five, db_g5={"state": "recovering"}).why == ""
-    said = judge(nodes=five, db_g5={"state": "recovering"}, db_g4=None).why
-    assert said == "db_g4 is unreachable; db_g5 does not vote: it is recovering"
+    assert check_restart(nodes=five, db_g5={"state": "recovering"}).why == ""
+    output = check_restart(nodes=five, db_g5={"state": "recovering"}, db_g4=None).why
+    assert output == "db_g4 is unreachable; db_g5 does not vote: it is recovering"
 
 
 DOCKER = """#!/bin/sh
 # "docker ps ...": whether the node runs.
-# "docker exec db_g1 timeout 3 redis-cli ...": the node's own client without an address is that of the container.
+# "docker exec db_g1 timeout 3 redis-cli ...": without an address, redis-cli connects to that container's node.
 [ "$1" = exec ] || { echo "$RUNNING"; exit; }
 shift; own=$1; shift
 case " $* " in *" -p "*) exec "$@" ;; esac
@@ -110,7 +110,7 @@ exec redis-cli -p "$port" "$@"
 
 @pytest.fixture
 def nodes(tmp_path, monkeypatch):
-    """Three real nodes: {name: (client, what the module is told of it)}."""
+    """Three real nodes: {name: (client, its entry in the module's arguments)}."""
     (tmp_path / "bin").mkdir()
     write_program(tmp_path / "bin/docker", DOCKER)
     monkeypatch.setenv("PATH", f"{tmp_path}/bin:{os.environ['PATH']}")
@@ -134,10 +134,10 @@ def nodes(tmp_path, monkeypatch):
 
 
 def run(nodes, seconds=0.0):
-    """The module as Ansible runs it."""
+    """Run the module as a subprocess, as Ansible does."""
     given = {
         "node": "db_g1",
-        "others": [told for name, (_, told) in nodes.items() if name != "db_g1"],
+        "others": [entry for name, (_, entry) in nodes.items() if name != "db_g1"],
         "confirmed": True,
         "seconds": seconds,
     }
@@ -146,7 +146,7 @@ def run(nodes, seconds=0.0):
     return json.loads(subprocess.run(command, input=text, capture_output=True, text=True, timeout=60).stdout)
 
 
-def test_real_nodes_are_asked_through_the_one_that_is_restarted(nodes):
+def test_the_module_queries_real_peers_through_the_target_node(nodes):
     assert sorted(run(nodes)["voting"]) == ["db_g2", "db_g3"]
     client = nodes["db_g2"][0]
     client.hset("holdfast:guard", "confirmed", EARLIER)
@@ -158,7 +158,7 @@ def test_real_nodes_are_asked_through_the_one_that_is_restarted(nodes):
     assert "db_g2 is unreachable" in run(nodes)["msg"]
 
 
-def test_it_waits_for_one_that_is_confirmed_a_moment_later(nodes):
+def test_the_module_waits_for_a_peer_to_be_confirmed(nodes):
     client = nodes["db_g2"][0]
     right = client.hget("holdfast:guard", "confirmed")
     client.hset("holdfast:guard", "confirmed", EARLIER)
@@ -167,10 +167,10 @@ def test_it_waits_for_one_that_is_confirmed_a_moment_later(nodes):
     assert later.wait() == 0
 
 
-def test_the_tasks_of_a_restart_stop_it_and_let_a_node_start_that_does_not_run(nodes, tmp_path):
+def test_the_tasks_block_an_unsafe_restart_but_let_a_stopped_node_start(nodes, tmp_path):
     play = {"tasks": [{"ansible.builtin.include_tasks": str(TASKS)}]}
-    told = [one for _, one in nodes.values()]
-    play["vars"] = {"node": told[0], "__redis_node_others": told[1:], "redis_node_other_region": [{"name": "db_g1"}]}
+    entries = [one for _, one in nodes.values()]
+    play["vars"] = {"node": entries[0], "__redis_node_others": entries[1:], "redis_node_other_region": [{"name": "db_g1"}]}
     play["module_defaults"] = {"redis_node_voters": {"seconds": 1}}
 
     def start(running="the container"):
@@ -178,9 +178,9 @@ def test_the_tasks_of_a_restart_stop_it_and_let_a_node_start_that_does_not_run(n
         done = run_play(tmp_path, play, **given)
         return done.returncode, " ".join(done.stdout.split())
 
-    code, said = start()
-    assert code == 0, said
+    code, output = start()
+    assert code == 0, output
     nodes["db_g3"][0].hset("holdfast:guard", "state", "recovering")
-    code, said = start()
-    assert code != 0 and "db_g1 was not restarted" in said and "db_g3 does not vote: it is recovering" in said, said
+    code, output = start()
+    assert code != 0 and "db_g1 was not restarted" in output and "db_g3 does not vote: it is recovering" in output, output
     assert start(running="")[0] == 0

@@ -1,4 +1,4 @@
-"""A region hands over, or serves again, or the run says that it refuses: the role's own tasks, with a docker that answers as it is told."""
+"""A handover either completes, is rolled back, or reports that the region is still fenced. Real tasks, with a fake `docker`."""
 
 import json
 import shutil
@@ -8,7 +8,7 @@ from plays import run
 from programs import write_program
 from runs import ROOT
 
-#: Answers each command of `holdfast region` as it is told (exit code, standard output, standard error), and notes it.
+#: Logs each `holdfast region` command, and replies with a canned (exit code, stdout, stderr).
 DOCKER = """#!/usr/bin/env python3
 import json, pathlib, sys
 place = pathlib.Path(__file__).parent
@@ -30,14 +30,14 @@ FENCED = [0, '{"epoch": 7}', ""]
 LATE = [3, '{"epoch": 7}', "holdfast region: fenced, but not shown within 10 s by the other region's db_g2"]
 OPEN = [0, "{}", ""]
 NO_SERVICE = [1, "", "Error response from daemon: container app_cp_1 is not running"]
-SHUT = [6, "{}", "holdfast region: only no node of the other region shows that it was not promoted; nothing was changed"]
+REFUSED = [6, "{}", "holdfast region: only no node of the other region shows that it was not promoted; nothing was changed"]
 
 
-COPY = {"reachable": True, "role": "replica", "link": "up"}
+REPLICA = {"reachable": True, "role": "replica", "link": "up"}
 
 
-def hand_over(place, monkeypatch, peers=(COPY, COPY), entry="hand_over", fence_seconds=20, **answers):
-    """(exit code, which commands were run, what was said) with three hosts, and a play after it."""
+def hand_over(place, monkeypatch, peers=(REPLICA, REPLICA), entry="hand_over", fence_seconds=20, **answers):
+    """Run the entry point on three hosts. Returns (exit code, commands run, output)."""
     shutil.copytree(ROOT / "roles/region", place / "roles/region")
     for after_the_fence in ("start", "export"):
         (place / f"roles/region/tasks/{after_the_fence}.yml").write_text("[]")
@@ -56,60 +56,60 @@ def hand_over(place, monkeypatch, peers=(COPY, COPY), entry="hand_over", fence_s
     given |= {"region_export_file": str(place / "export")}
     after = {"name": "Go on", "ansible.builtin.debug": {"msg": "WENT ON"}}
     play = {"hosts": "zones", "any_errors_fatal": True, "vars": given, "tasks": [task, after]}
-    code, said = run(place, play, {"one": {}, "two": {}, "three": {}})
-    asked = (place / "asked").read_text().split("\n")[:-1] if (place / "asked").exists() else []
-    assert ("WENT ON" in said) == (code == 0), said
-    return code, asked, said
+    code, output = run(place, play, {"one": {}, "two": {}, "three": {}})
+    commands = (place / "asked").read_text().split("\n")[:-1] if (place / "asked").exists() else []
+    assert ("WENT ON" in output) == (code == 0), output
+    return code, commands, output
 
 
-def test_a_region_whose_copies_show_the_fence_has_handed_over(tmp_path, monkeypatch):
-    code, asked, said = hand_over(tmp_path, monkeypatch, fence=FENCED)
-    assert code == 0 and asked == ["fence"], said
+def test_the_handover_succeeds_once_the_fence_has_replicated(tmp_path, monkeypatch):
+    code, commands, output = hand_over(tmp_path, monkeypatch, fence=FENCED)
+    assert code == 0 and commands == ["fence"], output
 
 
 @pytest.mark.parametrize(
-    "peer", [{"reachable": False, "reason": "timeout"}, COPY | {"link": "down"}], ids=["behind-a-firewall", "link-down"]
+    "peer", [{"reachable": False, "reason": "timeout"}, REPLICA | {"link": "down"}], ids=["behind-a-firewall", "link-down"]
 )
-def test_nothing_is_fenced_while_a_copy_is_not_seen(tmp_path, monkeypatch, peer):
-    """The hosts of the other region may see this one all the same."""
-    code, asked, said = hand_over(tmp_path, monkeypatch, peers=(COPY, peer))
-    assert code != 0 and asked == [], said
-    assert "east does not see db_g2 in west" in said and "Nothing was switched." in said
+def test_nothing_is_fenced_while_a_replica_is_unreachable_or_disconnected(tmp_path, monkeypatch, peer):
+    """Connectivity may be asymmetric: the other region could still reach this one."""
+    code, commands, output = hand_over(tmp_path, monkeypatch, peers=(REPLICA, peer))
+    assert code != 0 and commands == [], output
+    assert "east does not see db_g2 in west" in output and "Nothing was switched." in output
 
 
-def test_a_region_whose_copies_are_late_serves_again(tmp_path, monkeypatch):
-    code, asked, said = hand_over(tmp_path, monkeypatch, fence=LATE, unfence=OPEN)
-    assert code != 0 and asked == ["fence", "fence", "unfence"], said
-    assert "not shown within 10 s by the other region's db_g2 Nothing was switched, and east is serving again." in said
+def test_the_fence_is_lifted_if_it_does_not_replicate_in_time(tmp_path, monkeypatch):
+    code, commands, output = hand_over(tmp_path, monkeypatch, fence=LATE, unfence=OPEN)
+    assert code != 0 and commands == ["fence", "fence", "unfence"], output
+    assert "not shown within 10 s by the other region's db_g2 Nothing was switched, and east is serving again." in output
 
 
-def test_a_node_that_does_not_vote_afterwards_is_named(tmp_path, monkeypatch):
+def test_a_node_that_does_not_vote_after_the_rollback_is_reported(tmp_path, monkeypatch):
     missed = [3, "{}", "holdfast region: db_g3: the fence never got there"]
-    code, _asked, said = hand_over(tmp_path, monkeypatch, fence=LATE, unfence=missed)
-    assert code != 0 and "serving again. holdfast region: db_g3: the fence never got there" in said
+    code, _commands, output = hand_over(tmp_path, monkeypatch, fence=LATE, unfence=missed)
+    assert code != 0 and "serving again. holdfast region: db_g3: the fence never got there" in output
 
 
-def test_a_region_that_cannot_be_opened_again_is_said_to_refuse(tmp_path, monkeypatch):
-    code, asked, said = hand_over(tmp_path, monkeypatch, fence=LATE, unfence=SHUT)
-    assert code != 0 and asked == ["fence", "fence", "unfence"], said
-    assert "east STILL REFUSES ALL CLIENTS" in said and "only no node of the other region shows" in said
-    assert "holdfast region unfence --epoch 7 --confirm east" in said and "east is serving" not in said
+def test_a_failed_unfence_reports_that_the_region_refuses_clients(tmp_path, monkeypatch):
+    code, commands, output = hand_over(tmp_path, monkeypatch, fence=LATE, unfence=REFUSED)
+    assert code != 0 and commands == ["fence", "fence", "unfence"], output
+    assert "east STILL REFUSES ALL CLIENTS" in output and "only no node of the other region shows" in output
+    assert "holdfast region unfence --epoch 7 --confirm east" in output and "east is serving" not in output
 
 
-@pytest.mark.parametrize("answer", [[2, "", "holdfast: unrecognized arguments: --copies 10"], SHUT], ids=["old service", "refused"])
-def test_a_fence_that_was_never_begun_closes_nothing(tmp_path, monkeypatch, answer):
-    code, asked, said = hand_over(tmp_path, monkeypatch, fence=answer)
-    assert code != 0 and asked == ["fence"], said
-    assert f"{answer[2]} Nothing was switched, and east is serving." in said
+@pytest.mark.parametrize("answer", [[2, "", "holdfast: unrecognized arguments: --copies 10"], REFUSED], ids=["old service", "refused"])
+def test_a_rejected_fence_needs_no_rollback(tmp_path, monkeypatch, answer):
+    code, commands, output = hand_over(tmp_path, monkeypatch, fence=answer)
+    assert code != 0 and commands == ["fence"], output
+    assert f"{answer[2]} Nothing was switched, and east is serving." in output
 
 
-def test_a_service_that_stopped_meanwhile_does_not_keep_the_region_closed(tmp_path, monkeypatch):
-    code, asked, said = hand_over(tmp_path, monkeypatch, fence=NO_SERVICE, fence_by_run=FENCED)
-    assert code == 0 and asked == ["fence", "fence by run"], said
+def test_the_fence_is_retried_in_a_temporary_container_if_the_instance_stopped(tmp_path, monkeypatch):
+    code, commands, output = hand_over(tmp_path, monkeypatch, fence=NO_SERVICE, fence_by_run=FENCED)
+    assert code == 0 and commands == ["fence", "fence by run"], output
 
 
 @pytest.mark.parametrize(("entry", "waits"), [("fence", False), ("come_back", True)])
-def test_a_busy_host_is_waited_for_only_while_no_client_waits(tmp_path, monkeypatch, entry, waits):
+def test_a_slow_fence_is_awaited_in_a_failback_but_not_in_a_failover(tmp_path, monkeypatch, entry, waits):
     """A failover cannot wait for a slow fence; during a failback the other region serves."""
-    code, _asked, said = hand_over(tmp_path, monkeypatch, entry=entry, fence_seconds=0.001, fence=FENCED)
-    assert (code == 0) == waits, said
+    code, _commands, output = hand_over(tmp_path, monkeypatch, entry=entry, fence_seconds=0.001, fence=FENCED)
+    assert (code == 0) == waits, output

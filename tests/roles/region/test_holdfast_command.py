@@ -11,7 +11,7 @@ GONE = "echo Error response from daemon: container is not running >&2; exit 1"
 @pytest.fixture
 def docker(tmp_path, monkeypatch):
     def install(running, first=":"):
-        """`first`: what happens in app_cp_1."""
+        """`running` is the shell code for `docker ps`, and `first` that for `docker exec app_cp_1`."""
         script = f'#!/bin/sh\ncase "$*" in ps*) {running}; exit;; "exec app_cp_1"*) {first};; esac\necho "$@"\n'
         write_program(tmp_path / "docker", script)
         monkeypatch.setattr(module, "TEMPORARY", [word.replace("/opt/holdfast", "/") for word in module.TEMPORARY])

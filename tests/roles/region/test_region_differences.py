@@ -1,4 +1,4 @@
-"""Role region's looks at what the region's nodes differ in: what `holdfast compare` said decides. A script plays Docker."""
+"""How role region acts on the result of `holdfast compare`. `docker` is a stub."""
 
 import json
 import os
@@ -9,17 +9,21 @@ import pytest
 from plays import run_play
 from programs import write_program
 
-ALIKE = {"healable": 0, "unread": {}, "text": "7 keys are alike on the 3 nodes of east.\n"}
+IDENTICAL = {"healable": 0, "unread": {}, "text": "7 keys are alike on the 3 nodes of east.\n"}
 MISSED = {"healable": 2, "unread": {}, "text": "2 keys of 7 are not alike:\nNext: holdfast compare --heal\n"}
 PARKED = {"healable": 0, "unread": {}, "text": "1 key of 7 is not alike:\nNext: holdfast parked restamp db_g1\n"}
-AWAY = {"healable": 0, "unread": {"db_g3": "it does not answer"}, "text": "7 keys are alike.\nNot read: db_g3: it does not answer.\n"}
+UNREACHABLE = {
+    "healable": 0,
+    "unread": {"db_g3": "it does not answer"},
+    "text": "7 keys are alike.\nNot read: db_g3: it does not answer.\n",
+}
 
 
-def play(place: Path, entry: str, code: int, told: dict[str, Any], **given: Any) -> tuple[int, str, list[str]]:
-    """(exit code, what Ansible said, how `holdfast` was called)."""
+def play(place: Path, entry: str, code: int, report: dict[str, Any], **given: Any) -> tuple[int, str, list[str]]:
+    """Return (exit code, Ansible's output, the arguments passed to `docker`)."""
     listing = '#!/bin/sh\n[ "$1" != ps ] || exec echo app_cp_1'
     write_program(place / "docker", f'{listing}\nprintf "%s\\n" "$@" >> {place}/called\ncat {place}/told\nexit {code}\n')
-    (place / "told").write_text(json.dumps(told))
+    (place / "told").write_text(json.dumps(report))
     tasks = [{"ansible.builtin.import_role": {"name": "region", "tasks_from": entry}}]
     known = {"region_nodes": [], "region_other": "west", "region_export_file": "/none"}
     path = f"{place}:{os.environ['PATH']}"
@@ -29,17 +33,25 @@ def play(place: Path, entry: str, code: int, told: dict[str, Any], **given: Any)
 
 
 @pytest.mark.parametrize(
-    ("code", "told", "passed"),
-    [(0, ALIKE, True), (4, PARKED, True), (4, MISSED, False), (3, AWAY, False), (2, {"text": "", "unread": {}, "healable": 0}, False)],
+    ("code", "report", "passed"),
+    [
+        (0, IDENTICAL, True),
+        (4, PARKED, True),
+        (4, MISSED, False),
+        (3, UNREACHABLE, False),
+        (2, {"text": "", "unread": {}, "healable": 0}, False),
+    ],
 )
-def test_only_what_has_another_cure_may_be_left(tmp_path: Path, code: int, told: dict[str, Any], passed: bool) -> None:
-    ended, said, called = play(tmp_path, "healed", code, told)
-    assert (ended == 0) is passed, said
-    assert all(line in said for line in told["text"].splitlines()), said
+def test_verification_tolerates_only_differences_that_healing_cannot_fix(
+    tmp_path: Path, code: int, report: dict[str, Any], passed: bool
+) -> None:
+    exit_code, output, called = play(tmp_path, "healed", code, report)
+    assert (exit_code == 0) is passed, output
+    assert all(line in output for line in report["text"].splitlines()), output
     assert called == ["exec", "app_cp_1", "holdfast", "compare", "--json"]
 
 
-def test_one_key_is_healed_alone_whatever_its_name(tmp_path: Path) -> None:
-    ended, said, called = play(tmp_path, "heal", 0, {**ALIKE, "healed": 1}, face="ap", key="--a 'key'")
-    assert ended == 0 and "changed=1" in said, said
+def test_a_single_key_with_special_characters_can_be_healed(tmp_path: Path) -> None:
+    exit_code, output, called = play(tmp_path, "heal", 0, {**IDENTICAL, "healed": 1}, face="ap", key="--a 'key'")
+    assert exit_code == 0 and "changed=1" in output, output
     assert called[4:] == ["--json", "--face", "ap", "--key=--a 'key'", "--heal"]

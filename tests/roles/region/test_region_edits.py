@@ -1,4 +1,4 @@
-"""An edit of the inventory that changes on what acknowledged writes rest is refused: the shipped tasks, with real nodes."""
+"""Inventory edits that would change the quorum under acknowledged writes are refused. Real tasks and Redis nodes."""
 
 import json
 import os
@@ -11,7 +11,7 @@ from redis_tasks import node, port_of
 from role_modules import load, load_file
 from runs import ROOT
 
-#: As on each host: the nodes that run there, and the settings of its service.
+#: A fake `docker` that reports each host's running nodes and its service settings.
 DOCKER = """#!/bin/sh
 cd "{place}/$HOST" 2> /dev/null || exit 1
 case "$1 $2" in
@@ -38,7 +38,7 @@ THREE, FIVE = ("db_g1", "db_g2", "db_g3"), ("db_g1", "db_g2", "db_g3", "db_g4", 
 
 
 class Hosts:
-    """A zone for each node: host a has db_g1, and so on. ``names``: those that the region was deployed with."""
+    """A region deployed with the nodes ``names``, one per zone: host a has db_g1, and so on."""
 
     def __init__(self, place, names):
         self.place, self.running = place, []
@@ -63,15 +63,15 @@ class Hosts:
             process.wait()
 
     def site(self, names, *arguments, tasks="recorded"):
-        """(whether it went on, what was said) with an inventory that has these nodes."""
+        """Run with an inventory that has these nodes. Returns (whether the check passed, output)."""
         local = {"region": "east", "region_other": "west", "region_export_file": "/dev/null"}
         local["region_nodes"] = [{"name": n, "host": h} for h, n in zip("abcde", names, strict=False)]
         play = json.dumps(PLAY).replace("recorded", tasks)
         path = f"{self.place}:{os.environ['PATH']}"
         done = run_play(self.place, play, *arguments, hosts=dict.fromkeys("abcde"[: len(names)]), variables=local, PATH=path)
-        said = " ".join((done.stdout + done.stderr).split())
-        assert ("Touch a host" in said) == (done.returncode == 0), said
-        return done.returncode == 0, said
+        output = " ".join((done.stdout + done.stderr).split())
+        assert ("Touch a host" in output) == (done.returncode == 0), output
+        return done.returncode == 0, output
 
 
 @pytest.fixture
@@ -87,33 +87,33 @@ def deployed(tmp_path):
         hosts.stop()
 
 
-def test_two_zones_more_are_refused_before_anything_is_touched(deployed):
+def test_adding_zones_is_refused_before_any_change(deployed):
     hosts = deployed(THREE)
-    went_on, said = hosts.site(FIVE)
-    assert not went_on and "the inventory adds db_g4, db_g5; according to their guards the nodes are db_g1, db_g2, db_g3" in said, said
+    passed, output = hosts.site(FIVE)
+    assert not passed and "the inventory adds db_g4, db_g5; according to their guards the nodes are db_g1, db_g2, db_g3" in output, output
     assert hosts.site(THREE[::-1][1:] + THREE[2:])[0] is False, "the first two have changed places"
     assert hosts.site(THREE)[0]
 
 
-def test_two_zones_less_are_refused_though_nodes_are_down_and_with_check_and_limit(deployed):
+def test_removing_zones_is_refused_even_with_nodes_down_or_with_check_and_limit(deployed):
     hosts = deployed(FIVE)
     hosts.running[0].terminate()
     hosts.running[1].terminate()
     for arguments in ([], ["--check", "--limit", "a"]):
-        went_on, said = hosts.site(THREE, *arguments)
-        assert not went_on and "the inventory leaves out db_g4, db_g5" in said, said
+        passed, output = hosts.site(THREE, *arguments)
+        assert not passed and "the inventory leaves out db_g4, db_g5" in output, output
 
 
-def test_an_upgrade_of_nodes_without_a_record_and_an_edit_in_one_run(deployed):
+def test_an_edit_is_detected_from_the_settings_if_guards_have_no_node_list(deployed):
     hosts = deployed(THREE)
     for place in (hosts.place / "a/db_g1", hosts.place / "b/db_g2", hosts.place / "c/db_g3"):
         subprocess.run(["redis-cli", "-p", place.read_text(), "hdel", "holdfast:guard", "nodes"], check=True, capture_output=True)
-    went_on, said = hosts.site(FIVE)
-    assert not went_on and "adds db_g4, db_g5; according to the service's settings the nodes are db_g1, db_g2, db_g3" in said, said
+    passed, output = hosts.site(FIVE)
+    assert not passed and "adds db_g4, db_g5; according to the service's settings the nodes are db_g1, db_g2, db_g3" in output, output
     assert hosts.site(THREE)[0]
 
 
-def test_a_runbook_refuses_an_edit_that_was_never_deployed_before_it_closes_anything(deployed):
+def test_a_runbook_refuses_an_undeployed_edit_before_fencing(deployed):
     hosts = deployed(())
     for host in "abcde":
         (hosts.place / host).mkdir()
@@ -127,16 +127,16 @@ def test_a_runbook_refuses_an_edit_that_was_never_deployed_before_it_closes_anyt
         "lag_seconds": 0.1,
     }
     (hosts.place / "status").write_text(json.dumps({"region": "east", "epoch": 1, "nodes": dict.fromkeys(FIVE, follower), "peers": {}}))
-    went_on, said = hosts.site(THREE, tasks="plan")
-    assert not went_on and "db_g1, db_g2, db_g3 in east, but db_g1, db_g2, db_g3, db_g4, db_g5" in said, said
+    passed, output = hosts.site(THREE, tasks="plan")
+    assert not passed and "db_g1, db_g2, db_g3 in east, but db_g1, db_g2, db_g3, db_g4, db_g5" in output, output
     assert hosts.site(FIVE, tasks="plan")[0]
 
 
-def test_nothing_is_recorded_before_the_first_deploy(deployed):
+def test_the_first_deployment_accepts_any_nodes(deployed):
     assert deployed(()).site(FIVE)[0]
 
 
-def test_the_settings_are_found_where_the_container_is_gone(tmp_path, monkeypatch):
+def test_settings_are_read_from_the_compose_file_if_the_container_is_gone(tmp_path, monkeypatch):
     module = load("region", "region_recorded")
     monkeypatch.setenv("PATH", str(tmp_path))
     assert module.settings(str(tmp_path / "app.yaml")) == {}
@@ -146,19 +146,19 @@ def test_the_settings_are_found_where_the_container_is_gone(tmp_path, monkeypatc
     held = module.settings(str(tmp_path / "app.yaml"))
     assert (held["REGION"], module.names(held["NODES"])) == ("east", ["db_g1", "db_g2"])
     assert {"REGION", "NODES", "PEER_NODES"} <= set(module.settings(str(ROOT / "roles/app/templates/app.yaml.j2"))), (
-        "they stand so in the shipped file"
+        "the real template has these settings"
     )
 
 
 def edits(*hosts, names=THREE, others=THREE):
-    """Of an inventory in which hosts a, b, ... of east have these nodes: what is refused, given what each host says."""
+    """Return the refusals for an inventory with the nodes `names` on hosts a, b, ..., given each host's report."""
     nodes = [{"name": n, "host": h} for h, n in zip("abcde", names, strict=False)]
     return EDITS.region_edits(
         {h: {"region": "east", "nodes": nodes, "others": others, "said": s} for h, s in zip("abcde", hosts, strict=False)}
     )
 
 
-def says(*names, guards=None, **more):
+def report(*names, guards=None, **more):
     return {"region": "east", "nodes": list(names), "peers": list(THREE), "guards": guards or {}} | more
 
 
@@ -166,44 +166,44 @@ def guard(**more):
     return {"state": "member", "region": "east", "region_epoch": 1, "membership_epoch": 1, "nodes": list(THREE), "confirmed": True} | more
 
 
-def test_without_records_most_hosts_say_which_nodes_there_are():
-    three, five = says(*THREE), says(*FIVE)
+def test_without_guard_records_the_majority_of_hosts_decides_the_node_list():
+    three, five = report(*THREE), report(*FIVE)
     assert edits(five, five, three, five, five, names=FIVE) == [], "a host missed the run in which the region grew"
-    [said] = edits(five, five, three)
-    assert "leaves out db_g4, db_g5" in said
-    assert edits(says(), says(), says()) == []
+    [output] = edits(five, five, three)
+    assert "leaves out db_g4, db_g5" in output
+    assert edits(report(), report(), report()) == []
 
 
-def test_an_edit_names_the_runbook_and_no_playbook_runs_in_the_middle_of_it():
-    [said] = edits(says(*THREE), names=FIVE)
-    assert "runbooks/change_zones.yml" in said
-    [said] = edits(says(*FIVE), says(*FIVE, changing=True), names=FIVE)
-    assert "zone change is in progress" in said
+def test_an_edit_suggests_change_zones_and_playbooks_are_refused_during_one():
+    [output] = edits(report(*THREE), names=FIVE)
+    assert "runbooks/change_zones.yml" in output
+    [output] = edits(report(*FIVE), report(*FIVE, changing=True), names=FIVE)
+    assert "zone change is in progress" in output
 
 
-def test_the_latest_record_counts():
-    old, new = says(*FIVE, guards={"db_g1": guard(nodes=list(FIVE))}), says(*FIVE, guards={"db_g2": guard(membership_epoch=2)})
+def test_the_highest_membership_epoch_wins():
+    old, new = report(*FIVE, guards={"db_g1": guard(nodes=list(FIVE))}), report(*FIVE, guards={"db_g2": guard(membership_epoch=2)})
     assert edits(old, new) == []
     assert len(edits(old, new, names=FIVE)) == 1
 
 
-def test_a_host_of_another_region_and_a_node_that_runs_elsewhere():
-    [said] = edits(says(*THREE, region="west"))
-    assert "a was deployed in region west" in said and "the inventory has it in east" in said
-    [said] = edits(says(*THREE, guards={"db_g2": guard()}))
-    assert "db_g2 runs on a, but the inventory has it on b" in said and "docker stop db_g2" in said
+def test_moving_a_host_or_a_node_is_refused():
+    [output] = edits(report(*THREE, region="west"))
+    assert "a was deployed in region west" in output and "the inventory has it in east" in output
+    [output] = edits(report(*THREE, guards={"db_g2": guard()}))
+    assert "db_g2 runs on a, but the inventory has it on b" in output and "docker stop db_g2" in output
 
 
-def test_the_other_region_is_left_out_only_while_this_one_serves():
-    serves = says(*THREE, guards={"db_g1": guard()})
+def test_the_other_region_can_be_removed_only_while_this_one_is_active():
+    serves = report(*THREE, guards={"db_g1": guard()})
     assert edits(serves, others=[]) == []
-    second, healed = says(*THREE, guards={"db_g2": guard()}), says(*THREE, guards={"db_g3": guard(state="recovering")})
+    second, healed = report(*THREE, guards={"db_g2": guard()}), report(*THREE, guards={"db_g3": guard(state="recovering")})
     assert edits(serves, second, healed, others=[]) == [], "a majority votes"
-    assert len(edits(serves, says(*THREE), healed, others=[])) == 1
+    assert len(edits(serves, report(*THREE), healed, others=[])) == 1
     for one in (
-        says(*THREE),
-        *(says(*THREE, guards={"db_g1": guard(**more)}) for more in ({"region": "west"}, {"state": "fenced"}, {"confirmed": False})),
+        report(*THREE),
+        *(report(*THREE, guards={"db_g1": guard(**more)}) for more in ({"region": "west"}, {"state": "fenced"}, {"confirmed": False})),
     ):
-        [said] = edits(one, others=[])
-        assert "only the region east" in said
+        [output] = edits(one, others=[])
+        assert "only the region east" in output
         assert edits(one) == []

@@ -1,4 +1,4 @@
-"""What a runbook concludes from `holdfast region status`: epochs, how far behind, and what it refuses."""
+"""The failover plan derived from `holdfast region status`: the new epoch, the replication lag and the refusals."""
 
 import itertools
 import re
@@ -43,45 +43,45 @@ def status(nodes=None, peers=None, epoch=3):
     }
 
 
-GONE = {"reachable": False, "reason": "timeout"}
+UNREACHABLE = {"reachable": False, "reason": "timeout"}
 
 
 def plan(given, **options):
     return region.region_plan(given, "east", 300, **options)
 
 
-def test_a_sound_standby_can_take_over_under_the_next_epoch():
-    made = plan(status())
-    assert (made["epoch"], made["lag_seconds"], made["refusals"]) == (4, 0.4, [])
-    assert made["behind"][0] == "db_g1: replica, link up, 7 keys, 0.4 s behind, 100 bytes behind"
+def test_a_healthy_standby_takes_over_at_the_next_epoch():
+    result = plan(status())
+    assert (result["epoch"], result["lag_seconds"], result["refusals"]) == (4, 0.4, [])
+    assert result["behind"][0] == "db_g1: replica, link up, 7 keys, 0.4 s behind, 100 bytes behind"
 
 
-def test_a_region_without_power_is_no_refusal():
-    made = plan(status([replica(12.0, link="down")] * 3, [GONE] * 3))
-    assert made["refusals"] == [] and made["lag_seconds"] == 12.0
-    assert "bytes behind unknown" in made["behind"][0]
+def test_an_unreachable_active_region_does_not_block_the_failover():
+    result = plan(status([replica(12.0, link="down")] * 3, [UNREACHABLE] * 3))
+    assert result["refusals"] == [] and result["lag_seconds"] == 12.0
+    assert "bytes behind unknown" in result["behind"][0]
 
 
-def advice(made):
+def advice(result):
     """The arguments that the refusals suggest."""
-    suggested = dict(re.findall(r"-e (without|accept_data_loss)=(\S+)", " ".join(made["refusals"])))
+    suggested = dict(re.findall(r"-e (without|accept_data_loss)=(\S+)", " ".join(result["refusals"])))
     return {name: value.split(",") if name == "without" else float(value) for name, value in suggested.items()}
 
 
 @pytest.mark.parametrize(("options", "refused"), [({}, True), ({"accept_data_loss": 400}, True), ({"accept_data_loss": 600}, False)])
-def test_more_loss_than_the_target_must_be_accepted_in_seconds(options, refused):
+def test_lag_beyond_the_rpo_needs_a_large_enough_accept_data_loss(options, refused):
     assert bool(plan(status([replica(), replica(500.0), replica(900.0)]), **options)["refusals"]) is refused
 
 
 def test_one_dead_primary_does_not_block_a_failover_and_is_shown_for_ap():
-    made = plan(status([replica(), replica(333.0, link="down"), replica(0.6)], [primary(), GONE, primary()]))
-    assert (made["refusals"], made["lag_seconds"]) == ([], 0.6)
-    assert "0.6 s" in made["loss"][0] and "333.0 s" in made["loss"][1] and "db_g2" in made["loss"][1]
+    result = plan(status([replica(), replica(333.0, link="down"), replica(0.6)], [primary(), UNREACHABLE, primary()]))
+    assert (result["refusals"], result["lag_seconds"]) == ([], 0.6)
+    assert "0.6 s" in result["loss"][0] and "333.0 s" in result["loss"][1] and "db_g2" in result["loss"][1]
 
 
 @pytest.mark.parametrize("count", [1, 2, 3, 4, 5])
 def test_the_bound_is_the_age_of_the_oldest_write_that_some_majority_could_lose(count):
-    """By brute force. A write survives if one node of its majority has a replica that counts and is fresher than the write."""
+    """Checked by brute force. A write survives if a node in its quorum has a usable replica that is newer than the write."""
     kinds = {"good": {}, "without": {}, "repairing": {"state": "recovering"}}
     for chosen in itertools.product(kinds, repeat=count):
         without = [f"db_g{number}" for number, kind in enumerate(chosen, 1) if kind == "without"]
@@ -90,9 +90,9 @@ def test_the_bound_is_the_age_of_the_oldest_write_that_some_majority_could_lose(
         lags = [float(7 * number % 11) for number in range(count)]
         held = [lag if kind == "good" else float("inf") for lag, kind in zip(lags, chosen, strict=True)]
         oldest = max(min(majority) for majority in itertools.combinations(held, count // 2 + 1))
-        made = plan(status([replica(lag, **kinds[kind]) for lag, kind in zip(lags, chosen, strict=True)]), without=without)
-        assert made["lag_seconds"] == (None if oldest == float("inf") else oldest), chosen
-        assert bool(made["refusals"]) == (oldest == float("inf")), chosen
+        result = plan(status([replica(lag, **kinds[kind]) for lag, kind in zip(lags, chosen, strict=True)]), without=without)
+        assert result["lag_seconds"] == (None if oldest == float("inf") else oldest), chosen
+        assert bool(result["refusals"]) == (oldest == float("inf")), chosen
 
 
 STALE = replica(2 * DAY, link="down")
@@ -103,7 +103,7 @@ STALE = replica(2 * DAY, link="down")
     [
         ([replica(), STALE, replica()], [], ["db_g2"], False),
         ([replica(), replica(DAY - 60), replica()], [], ["db_g2"], False),
-        ([replica(), GONE, replica()], [], ["db_g2"], False),
+        ([replica(), UNREACHABLE, replica()], [], ["db_g2"], False),
         ([replica(), replica(None, link="down"), replica()], [], ["db_g2"], False),
         ([replica(), replica(problem="loading"), replica()], [], ["db_g2"], False),
         ([replica(), replica(region=None, region_epoch=None, state=None), replica()], [], ["db_g2"], False),
@@ -111,8 +111,8 @@ STALE = replica(2 * DAY, link="down")
         ([replica(), replica(state="recovering", restored_to="2026-05-01T10:14:59Z"), replica()], [], ["db_g2"], False),
         ([replica(), STALE, replica(500.0)], [], ["db_g2"], True),
         ([replica(), STALE, replica(state="recovering")], [], ["db_g2"], True),
-        ([replica(), STALE, replica(), GONE, replica()], [], ["db_g2", "db_g4"], False),
-        ([replica(), STALE, replica(), GONE, replica()], ["db_g4"], ["db_g2", "db_g4"], False),
+        ([replica(), STALE, replica(), UNREACHABLE, replica()], [], ["db_g2", "db_g4"], False),
+        ([replica(), STALE, replica(), UNREACHABLE, replica()], ["db_g4"], ["db_g2", "db_g4"], False),
         ([STALE] * 3, [], None, True),
     ],
     ids=[
@@ -131,7 +131,7 @@ STALE = replica(2 * DAY, link="down")
         "region down for days",
     ],
 )
-def test_the_advice_of_a_refusal_gets_the_next_run_through(nodes, given, without, accepts_loss):
+def test_the_suggested_arguments_resolve_the_refusal(nodes, given, without, accepts_loss):
     suggested = advice(plan(status(nodes), without=given))
     assert (suggested.get("without"), "accept_data_loss" in suggested) == (without, accepts_loss)
     assert plan(status(nodes), **suggested)["refusals"] == []
@@ -141,37 +141,37 @@ def test_the_advice_of_a_refusal_gets_the_next_run_through(nodes, given, without
     ("nodes", "options"),
     [
         ([replica(), STALE, STALE], {}),
-        ([replica(), STALE, GONE], {}),
+        ([replica(), STALE, UNREACHABLE], {}),
         ([replica()] * 3, {"without": ["db_g1", "db_g2"]}),
         ([replica(), replica(node="db_g3"), replica(node="db_g2")], {}),
         ([replica(recorded_nodes=["db_g1", "db_g2", "db_g3", "db_g4", "db_g5"])] * 3, {}),
-        ([replica(), GONE, replica()], {"planned": True}),
+        ([replica(), UNREACHABLE, replica()], {"planned": True}),
     ],
     ids=["two stale", "stale and down", "no majority", "crossed replicas", "other nodes recorded", "planned"],
 )
-def test_what_no_argument_resolves_is_refused_without_suggesting_one(nodes, options):
-    made = plan(status(nodes), accept_data_loss=9 * DAY, **options)
-    assert made["refusals"] and advice(made) == {}
+def test_no_argument_is_suggested_if_none_would_help(nodes, options):
+    result = plan(status(nodes), accept_data_loss=9 * DAY, **options)
+    assert result["refusals"] and advice(result) == {}
 
 
 @pytest.mark.parametrize(
-    ("nodes", "peers", "said"),
+    ("nodes", "peers", "expected"),
     [
         ([primary("west", 3)] * 3, [primary("east", 3)] * 3, "both regions claim"),
-        ([primary("west", 4)] * 3, [GONE] * 3, "already active"),
+        ([primary("west", 4)] * 3, [UNREACHABLE] * 3, "already active"),
         ([primary("west", 4)] * 3, [primary("east", 3)] * 3, "already active"),
     ],
 )
-def test_what_is_refused(nodes, peers, said):
-    made = plan(status(nodes, peers))
-    assert len(made["refusals"]) >= 1 and any(said in line for line in made["refusals"])
+def test_a_failover_to_an_already_active_region_is_refused(nodes, peers, expected):
+    result = plan(status(nodes, peers))
+    assert len(result["refusals"]) >= 1 and any(expected in line for line in result["refusals"])
 
 
-def test_a_node_that_was_given_up_is_not_waited_for():
-    assert plan(status([replica(), GONE, replica()]), without=["db_g2"])["refusals"] == []
+def test_an_excluded_node_may_be_unreachable():
+    assert plan(status([replica(), UNREACHABLE, replica()]), without=["db_g2"])["refusals"] == []
 
 
-def test_a_planned_change_needs_every_link():
+def test_a_switchover_needs_every_replication_link():
     assert plan(status([replica(), replica(link="down"), replica()]))["refusals"] == []
     assert "db_g2 in west is not replicating" in plan(status([replica(), replica(link="down"), replica()]), planned=True)["refusals"][0]
 
@@ -180,19 +180,19 @@ def test_a_planned_change_needs_every_link():
     ("nodes", "peers"),
     [
         ([replica()] * 3, [primary("east", 4, "fenced")] * 3),
-        ([primary("west", 4, "recovering"), replica(), replica()], [GONE] * 3),
+        ([primary("west", 4, "recovering"), replica(), replica()], [UNREACHABLE] * 3),
     ],
 )
-def test_an_interrupted_run_goes_on_under_its_own_epoch(nodes, peers):
-    made = plan(status(nodes, peers, epoch=4))
-    assert made["epoch"] == 4 and made["refusals"] == []
+def test_an_interrupted_failover_resumes_at_its_own_epoch(nodes, peers):
+    result = plan(status(nodes, peers, epoch=4))
+    assert result["epoch"] == 4 and result["refusals"] == []
 
 
-def test_who_serves_before_a_planned_change():
+def test_a_switchover_needs_the_source_region_to_be_the_only_active_one():
     serving = status([primary("west", 4)] * 3, [primary("east", 4, "fenced")] * 3)
     assert region.region_serves(serving, "east") == []
     assert "east is already active" in region.region_serves(status(), "east")[0]
-    assert "no quorum" in region.region_serves(status(peers=[GONE] * 3), "east")[0]
+    assert "no quorum" in region.region_serves(status(peers=[UNREACHABLE] * 3), "east")[0]
     assert "both regions claim" in region.region_serves(status([primary("west")] * 3), "east")[0]
 
 
@@ -203,22 +203,22 @@ def test_who_serves_before_a_planned_change():
         ([primary("west", 4, "fenced")] * 3, [primary("east", 4, "recovering"), replica(region="west"), replica(region="west")]),
     ],
 )
-def test_a_planned_change_goes_on_where_it_was_cut_off(nodes, peers):
+def test_an_interrupted_switchover_can_be_resumed(nodes, peers):
     assert region.region_serves(status(nodes, peers, epoch=4), "east") == []
 
 
-def test_a_promotion_cut_off_among_its_nodes_goes_on_under_its_epoch():
+def test_a_partial_promotion_resumes_at_its_own_epoch():
     nodes = [primary("west", 4, "promoted"), primary("west", 4, "recovering"), primary("east", 3)]
-    assert plan(status(nodes, [GONE] * 3, epoch=4))["epoch"] == 4
+    assert plan(status(nodes, [UNREACHABLE] * 3, epoch=4))["epoch"] == 4
 
 
-@pytest.mark.parametrize("third", [primary("west", 4, "recovering"), primary("west", 4, "promoted"), GONE])
+@pytest.mark.parametrize("third", [primary("west", 4, "recovering"), primary("west", 4, "promoted"), UNREACHABLE])
 def test_a_promotion_that_is_not_settled_is_repeated_under_its_epoch(third):
-    """It takes writes, and reads no key of before: one node was left out, or one that was given up is waited for."""
-    without = ["db_g3"] if third is GONE else []
-    for peers in ([GONE] * 3, [primary("east", 3)] * 3, [primary("east", 4, "fenced")] * 3):
-        made = plan(status([primary("west", 4, "promoted")] * 2 + [third], peers, epoch=4), without=without)
-        assert (made["epoch"], made["refusals"]) == (4, [])
+    """The region accepts writes but cannot read older keys: it waits for a node that was missed or excluded."""
+    without = ["db_g3"] if third is UNREACHABLE else []
+    for peers in ([UNREACHABLE] * 3, [primary("east", 3)] * 3, [primary("east", 4, "fenced")] * 3):
+        result = plan(status([primary("west", 4, "promoted")] * 2 + [third], peers, epoch=4), without=without)
+        assert (result["epoch"], result["refusals"]) == (4, [])
 
 
 @pytest.mark.parametrize(
@@ -228,75 +228,78 @@ def test_a_promotion_that_is_not_settled_is_repeated_under_its_epoch(third):
         [primary("west", 4, "promoted", history=4)] * 3,
     ],
 )
-def test_a_promotion_that_is_being_settled_and_a_restore_are_nothing_to_take_over(nodes):
-    assert "already active" in plan(status(nodes, [GONE] * 3, epoch=4))["refusals"][0]
+def test_a_settling_promotion_or_a_restored_region_counts_as_already_active(nodes):
+    assert "already active" in plan(status(nodes, [UNREACHABLE] * 3, epoch=4))["refusals"][0]
 
 
-def test_a_fence_that_was_taken_back_but_for_one_node_is_over():
+def test_the_epoch_of_a_fence_lifted_on_a_majority_is_not_reused():
     left = [primary("east", 5), primary("east", 5), primary("east", 5, "fenced")]
     assert plan(status(peers=left, epoch=5))["epoch"] == 6
 
 
-@pytest.mark.parametrize("peers", [[GONE] * 3, [primary(), primary(state="recovering"), GONE], [GONE, primary(state="recovering"), GONE]])
-def test_a_node_that_was_being_healed_as_its_region_was_lost_is_no_promotion_that_was_begun(peers):
-    """Or the promotion would have to use the epoch at which its copies served, which it refuses."""
+@pytest.mark.parametrize(
+    "peers",
+    [[UNREACHABLE] * 3, [primary(), primary(state="recovering"), UNREACHABLE], [UNREACHABLE, primary(state="recovering"), UNREACHABLE]],
+)
+def test_a_node_under_repair_is_not_mistaken_for_an_interrupted_promotion(peers):
+    """Otherwise the plan would reuse the old region's epoch, which promotion refuses."""
     healed = replica(state="recovering")
-    for nodes in ([replica(), healed, replica()], [healed, replica(None, link="down", region=None, state=None), GONE]):
-        made = plan(status(nodes, peers), without=["db_g2", "db_g3"])
-        assert made["epoch"] > 3, made
+    for nodes in ([replica(), healed, replica()], [healed, replica(None, link="down", region=None, state=None), UNREACHABLE]):
+        result = plan(status(nodes, peers), without=["db_g2", "db_g3"])
+        assert result["epoch"] > 3, result
 
 
-def test_a_returned_region_that_was_fenced_too_high_is_no_change_that_was_begun():
-    made = plan(status([primary("west", 5, "fenced")] * 3, [primary("east", 3)] * 3, epoch=5))
-    assert "run dr_follow -i INVENTORY -e to=west" in made["refusals"][0]
+def test_a_returned_region_fenced_at_a_higher_epoch_is_not_an_interrupted_failover():
+    result = plan(status([primary("west", 5, "fenced")] * 3, [primary("east", 3)] * 3, epoch=5))
+    assert "run dr_follow -i INVENTORY -e to=west" in result["refusals"][0]
 
 
-SHOWS = replica(400.0, state="fenced", region_epoch=4, link="down")
+FENCED_REPLICA = replica(400.0, state="fenced", region_epoch=4, link="down")
 
 
-def test_a_copy_that_shows_the_fence_lacks_nothing_however_long_ago_it_was_while_the_fence_is_seen_to_stand():
-    made = plan(status([SHOWS] * 3, [primary(epoch=4, state="fenced")] * 3, epoch=4))
-    assert (made["epoch"], made["lag_seconds"], made["refusals"]) == (4, 0.0, [])
+def test_a_replicated_fence_means_zero_lag_while_the_primaries_are_still_fenced():
+    result = plan(status([FENCED_REPLICA] * 3, [primary(epoch=4, state="fenced")] * 3, epoch=4))
+    assert (result["epoch"], result["lag_seconds"], result["refusals"]) == (4, 0.0, [])
 
 
 @pytest.mark.parametrize(
     ("peers", "epoch"),
     [
-        ([GONE] * 3, 14),  # taken back after the links broke, and gone on
-        ([primary(epoch=4, state="fenced"), primary(epoch=4), GONE], 5),
+        ([UNREACHABLE] * 3, 14),  # the fence may have been lifted after the links broke
+        ([primary(epoch=4, state="fenced"), primary(epoch=4), UNREACHABLE], 5),
         ([primary(epoch=4, state="fenced"), primary(epoch=4), primary(epoch=4)], 5),
-        ([SHOWS | {"region": "west", "role": "primary"}] * 3, 14),
+        ([FENCED_REPLICA | {"region": "west", "role": "primary"}] * 3, 14),
     ],
 )
-def test_a_fence_that_only_copies_show_may_have_been_taken_back(peers, epoch):
-    made = plan(status([SHOWS] * 3, peers, epoch=4))
-    assert (made["epoch"], made["lag_seconds"]) == (epoch, 400.0)
-    assert "unless east was unfenced" in made["refusals"][0]
+def test_a_fence_seen_only_on_replicas_does_not_prove_zero_lag(peers, epoch):
+    result = plan(status([FENCED_REPLICA] * 3, peers, epoch=4))
+    assert (result["epoch"], result["lag_seconds"]) == (epoch, 400.0)
+    assert "unless east was unfenced" in result["refusals"][0]
 
 
-def test_a_region_that_cannot_be_asked_may_have_gone_on_under_higher_epochs():
-    assert plan(status(peers=[GONE] * 3))["epoch"] == 13
-    assert plan(status(peers=[GONE, GONE, primary()]))["epoch"] == 13
-    assert plan(status(peers=[GONE, primary(), primary()]))["epoch"] == 4
-    cut_off = status([primary("west", 13, "recovering"), replica(), replica()], [GONE] * 3, epoch=13)
-    assert plan(cut_off)["epoch"] == 13, "its own epoch is above already"
+def test_the_epoch_skips_ahead_if_the_old_region_has_no_reachable_quorum():
+    assert plan(status(peers=[UNREACHABLE] * 3))["epoch"] == 13
+    assert plan(status(peers=[UNREACHABLE, UNREACHABLE, primary()]))["epoch"] == 13
+    assert plan(status(peers=[UNREACHABLE, primary(), primary()]))["epoch"] == 4
+    interrupted = status([primary("west", 13, "recovering"), replica(), replica()], [UNREACHABLE] * 3, epoch=13)
+    assert plan(interrupted)["epoch"] == 13, "a resumed run does not skip ahead again"
 
 
-def test_a_returned_region_is_no_copy():
-    made = plan(status([primary("west", 2, "fenced")] * 3, [primary("east", 3)] * 3))
-    assert "run dr_follow -i INVENTORY -e to=west" in made["refusals"][0]
+def test_a_returned_region_must_follow_before_it_can_take_over():
+    result = plan(status([primary("west", 2, "fenced")] * 3, [primary("east", 3)] * 3))
+    assert "run dr_follow -i INVENTORY -e to=west" in result["refusals"][0]
 
 
-def test_a_copy_that_was_cut_loose_is_as_old_as_its_heartbeat():
-    loose = primary("east", 3, heartbeat="2026-01-01T00:00:00.000+00:00")
-    assert plan(status([loose] * 3))["lag_seconds"] > 86400
+def test_a_detached_replicas_lag_comes_from_its_heartbeat():
+    detached = primary("east", 3, heartbeat="2026-01-01T00:00:00.000+00:00")
+    assert plan(status([detached] * 3))["lag_seconds"] > 86400
 
 
 def test_without_a_readable_guard_the_epoch_is_unknown():
     blank = replica(region=None, region_epoch=None, state=None)
-    assert "epoch is unknown" in plan(status([blank] * 3, [GONE] * 3, epoch=0))["refusals"][0]
+    assert "epoch is unknown" in plan(status([blank] * 3, [UNREACHABLE] * 3, epoch=0))["refusals"][0]
 
 
 def test_a_region_is_not_followed_while_one_of_its_primaries_is_down():
-    serving = status([primary("west", 4), GONE, primary("west", 4)], [primary("east", 4, "fenced")] * 3)
+    serving = status([primary("west", 4), UNREACHABLE, primary("west", 4)], [primary("east", 4, "fenced")] * 3)
     assert "db_g2" in region.region_serves(serving, "east")[0]

@@ -1,4 +1,4 @@
-"""Runbooks go on with the hosts that Ansible reaches: also through a jump host, and also those that have had enough of this machine."""
+"""The SSH reachability check of the runbooks, including hosts behind a jump host and hosts that throttle this machine."""
 
 import json
 import socket
@@ -12,7 +12,7 @@ from role_modules import load
 from runs import ROOT
 
 MODULE = load("region", "region_reach")
-ASK = f"""
+PROBE = f"""
 import json, sys
 sys.path[:0] = [{str(ROOT / "roles/region/library")!r}]
 import region_reach
@@ -20,26 +20,26 @@ print(json.dumps([region_reach.answers("127.0.0.1", port, sys.argv[1:], seconds_
 """
 
 
-@pytest.mark.parametrize("said", [b"SSH-2.0-x\r\n", b"Not allowed at this time\r\n", b"Exceeded MaxStartups\r\n"])
-def test_any_words_mean_that_a_host_lives(said):
-    """OpenSSH punishes addresses that failed to log in, and says so instead of its name."""
+@pytest.mark.parametrize("banner", [b"SSH-2.0-x\r\n", b"Not allowed at this time\r\n", b"Exceeded MaxStartups\r\n"])
+def test_any_banner_means_that_the_host_is_up(banner):
+    """OpenSSH penalizes addresses with failed logins, and sends them a notice instead of its version."""
     with socket.create_server(("127.0.0.1", 0)) as server:
 
         def greet():
             with server.accept()[0] as link:
-                link.sendall(said)
+                link.sendall(banner)
 
         threading.Thread(target=greet, daemon=True).start()
         assert MODULE.answers("127.0.0.1", server.getsockname()[1], seconds=60)
 
 
-def test_a_host_that_says_nothing_does_not_answer():
+def test_a_host_without_a_banner_is_unreachable():
     with socket.create_server(("127.0.0.1", 0)) as server:
         assert not MODULE.answers("127.0.0.1", server.getsockname()[1], seconds=0.2)
 
 
-def test_what_is_reached_through_a_jump_host_answers_and_what_that_one_does_not_reach_does_not(tmp_path):
-    """The jump host's own greeting is not the host's."""
+def test_a_probe_through_a_jump_host_reports_the_targets_reachability(tmp_path):
+    """The jump host's banner must not count as the target's."""
     host, key, configuration = OwnHost(tmp_path), tmp_path / "key", tmp_path / "ssh.cfg"
     subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], check=True)
     jump = "Host jump\n  HostName 127.0.0.1\n  Port 2222\n  User backup\n"
@@ -51,9 +51,9 @@ def test_what_is_reached_through_a_jump_host_answers_and_what_that_one_does_not_
             ["-F", configuration, "-J", "jump"],
             ["-F", configuration, f"-oProxyCommand=ssh -F {configuration} -W %h:%p jump"],
         ):
-            done = host.run(sys.executable, "-c", ASK, *arguments)
+            done = host.run(sys.executable, "-c", PROBE, *arguments)
             assert done.returncode == 0 and json.loads(done.stdout) == [True, False, False], done
-        direct = host.run(sys.executable, "-c", ASK, "-F", configuration)
+        direct = host.run(sys.executable, "-c", PROBE, "-F", configuration)
         assert json.loads(direct.stdout) == [True, False, False], direct
     finally:
         server.terminate()

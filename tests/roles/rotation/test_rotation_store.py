@@ -1,4 +1,4 @@
-"""Where secrets are kept while they are rotated: both kinds of store, all stages, and a kill after each write."""
+"""The secret store during a rotation: vault and directory stores, every stage, and a kill after each write."""
 
 import hashlib
 import json
@@ -23,7 +23,7 @@ def entry(name: str, token: str) -> dict[str, str]:
 
 @pytest.fixture(params=["vault", "directory"])
 def place(request, tmp_path):
-    """(a way to open the store anew, the directory of tokens), with old values in it and something of somebody else's."""
+    """(a function that reopens the store, the token directory). The store has the old secrets; the vault also has an unrelated entry."""
     old = {name: f"old-{name}" for name in VARIABLES} | {f"{name}_previous": "" for name in rotation.OVERLAPPING}
     old |= {"app_api_tokens": [entry("read", "old-token"), entry("write", "unknown")]}
     tokens = tmp_path / "tokens"
@@ -40,20 +40,20 @@ def place(request, tmp_path):
     return lambda: rotation.VaultStore(Vault(vault, keys), NAMES), tokens
 
 
-def go(place, state: str, wanted: str = "", kinds: list[str] | None = None) -> dict:
+def act(place, state: str, wanted: str = "", kinds: list[str] | None = None) -> dict:
     opened, tokens = place
     return rotation.act(opened(), state, wanted, kinds or [], tokens, checking=False)
 
 
-def test_stages_of_everything(place):
+def test_accept_use_and_drop_rotate_every_secret(place):
     tokens = place[1]
-    first = go(place, "accept")["given"]
+    first = act(place, "accept")["given"]
     assert [entry["name"] for entry in first["app_api_tokens"]] == ["read", "read.old", "write", "write.old"]
     for name in rotation.OVERLAPPING:
         assert first[name] == f"old-{name}" and len(first[f"{name}_previous"]) == 48
     assert first["registry_password"] == "old-registry_password" and (tokens / "read").read_text() == "old-token"
-    go(place, "reached")
-    second = go(place, "use")["given"]
+    act(place, "reached")
+    second = act(place, "use")["given"]
     for name in rotation.OVERLAPPING:
         assert (second[name], second[f"{name}_previous"]) == (first[f"{name}_previous"], f"old-{name}")
     assert len(second["registry_password"]) == 48
@@ -61,41 +61,41 @@ def test_stages_of_everything(place):
         second["app_api_tokens"][0] == entry("read", (tokens / "read").read_text()) and second["app_api_tokens"] == first["app_api_tokens"]
     )
     assert all((tokens / name).stat().st_mode & 0o077 == 0 for name in ("read", "write"))
-    go(place, "reached")
-    dropped = go(place, "drop")
+    act(place, "reached")
+    dropped = act(place, "drop")
     third = dropped["given"]
     assert [entry["name"] for entry in third["app_api_tokens"]] == ["read", "write"]
     assert {third[f"{name}_previous"] for name in rotation.OVERLAPPING} == {""} and third["app_secret_key"] == second["app_secret_key"]
     assert dropped["retired"]["registry_password"] == "old-registry_password" and dropped["retired"]["tokens"] == {"read": "old-token"}
-    last = go(place, "over")
+    last = act(place, "over")
     assert last["given"] == third and last["stage"] == "" and last["retired"] == {"tokens": {}}
-    assert go(place, "read", "use")["given"] == third
+    assert act(place, "read", "use")["given"] == third
 
 
-def test_each_stage_again_changes_nothing(place):
-    """As after a kill: the values of the first attempt stay."""
+def test_repeating_a_stage_changes_nothing(place):
+    """A rerun after a kill must keep the values from the first attempt."""
     for state in ("accept", "use", "drop"):
-        once = go(place, state)
-        again = go(place, state)
+        once = act(place, state)
+        again = act(place, state)
         assert again["given"] == once["given"] and not again["changed"] and again["retired"] == once["retired"]
-        go(place, "reached")
+        act(place, "reached")
 
 
-def test_only_some(place):
-    after = go(place, "accept", kinds=["secret_key", "registry"])
+def test_only_the_selected_kinds_are_rotated(place):
+    after = act(place, "accept", kinds=["secret_key", "registry"])
     assert after["given"]["redis_node_service_password_previous"] == "" and len(after["given"]["app_api_tokens"]) == 2
     assert set(after["retired"]) == {"app_secret_key", "registry_password", "tokens"}
-    assert "only" in go(place, "read", "use", kinds=["redis"])["wrong"]
-    assert go(place, "read", "use", kinds=["registry", "secret_key"])["wrong"] == ""
+    assert "only" in act(place, "read", "use", kinds=["redis"])["wrong"]
+    assert act(place, "read", "use", kinds=["registry", "secret_key"])["wrong"] == ""
 
 
-def test_what_comes_next(place):
+def test_stages_out_of_order_are_refused_and_the_next_one_is_suggested(place):
     seen = {}
     for state in ("", "accept", "reached", "use", "reached", "drop"):
         if state:
-            go(place, state)
-        said = [go(place, "read", wanted) for wanted in rotation.STAGES]
-        seen[f"{state}{len(seen)}"] = [" ".join(answer["steps"]) or f"-> {answer['wrong'].rpartition('=')[2]}" for answer in said]
+            act(place, state)
+        results = [act(place, "read", wanted) for wanted in rotation.STAGES]
+        seen[f"{state}{len(seen)}"] = [" ".join(answer["steps"]) or f"-> {answer['wrong'].rpartition('=')[2]}" for answer in results]
     assert list(seen.values()) == [
         ["accept", "accept use", "-> use first."],
         ["accept", "accept use", "-> use first."],
@@ -106,20 +106,20 @@ def test_what_comes_next(place):
     ]
 
 
-def test_a_rotation_by_hand_is_not_overwritten(place):
+def test_a_manual_rotation_is_not_overwritten(place):
     opened, _tokens = place
-    held = opened().read() | {"app_secret_key_previous": "mine"}
+    secrets = opened().read() | {"app_secret_key_previous": "mine"}
     store = opened()
     store.read()
-    store.write(held)
-    assert "app_secret_key_previous is set" in go(place, "read", "use")["wrong"]
+    store.write(secrets)
+    assert "app_secret_key_previous is set" in act(place, "read", "use")["wrong"]
 
 
-def test_what_others_keep_in_the_vault_stays(place):
+def test_unrelated_vault_entries_are_preserved(place):
     store = place[0]()
     if isinstance(store, rotation.Directory):
         pytest.skip("a directory holds nothing of others")
-    go(place, "accept")
+    act(place, "accept")
     store.read()
     assert store.all["vault_mine"] == "my own" and store.vault.path.read_text().startswith("$ANSIBLE_VAULT;")
     assert store.vault.path.stat().st_mode & 0o077 == 0
@@ -129,9 +129,9 @@ KILLS = [("directory", count) for count in range(14)] + [("vault", count) for co
 
 
 @pytest.mark.parametrize(("place", "survives"), KILLS, indirect=["place"])
-def test_a_kill_between_two_writes(place, survives, monkeypatch):
-    """After so many replaced files the process is gone: the next run finds the stage before or the one after, whole."""
-    before, done = go(place, "accept")["given"], []
+def test_a_kill_between_two_writes_leaves_a_consistent_stage(place, survives, monkeypatch):
+    """The process dies after replacing `survives` files. The next run sees either the old stage or the new one."""
+    before, done = act(place, "accept")["given"], []
     real = os.replace
 
     def dying(self, target):
@@ -143,24 +143,24 @@ def test_a_kill_between_two_writes(place, survives, monkeypatch):
     with monkeypatch.context() as patch:
         patch.setattr(Path, "replace", dying)
         try:
-            go(place, "use")
+            act(place, "use")
         except KeyboardInterrupt:
-            found = go_read(place)
+            found = read_state(place)
             assert found["given"] == before or found["stage"] == "use"
-    after = go(place, "use")
+    after = act(place, "use")
     assert after["stage"] == "use" and after["given"]["app_secret_key"] == before["app_secret_key_previous"]
     assert (place[1] / "read").read_text() == after["tokens"]["read"]
-    assert after["retired"]["tokens"] == {"read": "old-token"}, "what is to be refused later is still known"
+    assert after["retired"]["tokens"] == {"read": "old-token"}, "the old token is kept, to verify later that it is rejected"
 
 
-def go_read(place) -> dict:
-    return go(place, "read", "use")
+def read_state(place) -> dict:
+    return act(place, "read", "use")
 
 
-def test_the_runbooks_token_follows_its_client_and_is_tried_after_the_drop(tmp_path):
+def test_the_drill_token_is_rotated_with_its_client_and_the_old_one_is_kept_for_verification(tmp_path):
     """On a machine that has no token files."""
-    held = {"app_api_tokens": [entry("read", "other"), entry("write", "old-token")], "vault_drill_token": "old-token"}
-    accepted = rotation.accept(held, ["tokens"], tmp_path)
+    secrets = {"app_api_tokens": [entry("read", "other"), entry("write", "old-token")], "vault_drill_token": "old-token"}
+    accepted = rotation.accept(secrets, ["tokens"], tmp_path)
     assert accepted["vault_drill_token"] == "old-token" and accepted["rotation"]["retired_tokens"] == {"write": "old-token"}
     used = rotation.use(accepted)
     assert rotation.use(used) == used and entry("write", used["vault_drill_token"]) in rotation.drop(used)["app_api_tokens"]

@@ -1,4 +1,4 @@
-"""holdfast-updates: since when images and the host have been waiting. A script stands in for Docker."""
+"""holdfast-updates exports how long image updates and reboots have been pending. `docker` is a stub."""
 
 import os
 from types import SimpleNamespace

@@ -1,4 +1,4 @@
-"""Which hosts an update goes through, and what on a host says that it should start anew."""
+"""Which hosts are updated, and how a pending reboot is detected."""
 
 import socket
 import subprocess
@@ -18,7 +18,7 @@ def todo(*packages: str, restart: str = "", begun: bool = False) -> dict:
     return {"packages": list(packages), "restart": restart, "begun": begun}
 
 
-def test_only_hosts_that_need_it_are_touched():
+def test_only_hosts_with_pending_work_are_updated():
     hosts = {"a1": todo("libc6"), "b1": todo(), "c1": todo(restart="the kernel 6.1 is older than 6.2")}
     assert CHOSEN(hosts, "")["hosts"] == ["a1", "c1"]
     assert CHOSEN(hosts, "false")["hosts"] == ["a1"]
@@ -26,14 +26,14 @@ def test_only_hosts_that_need_it_are_touched():
     assert "b1: nothing to do" in CHOSEN(hosts, "")["rest"]
 
 
-def test_a_run_that_was_interrupted_goes_on_with_the_hosts_it_had_not_done():
+def test_an_interrupted_update_resumes_with_its_unfinished_hosts():
     hosts = {"a1": todo("just-out"), "b1": todo(begun=True), "c1": todo("libc6", begun=True)}
     for reboot in ("", "true"):
         assert CHOSEN(hosts, reboot)["hosts"] == ["b1", "c1"], "b1 may be out of service, so a1 must not leave"
 
 
 @pytest.mark.parametrize(
-    ("files", "why"),
+    ("files", "reason"),
     [
         ({}, ""),
         ({"run/reboot-required": "", "run/reboot-required.pkgs": "linux\ndbus\nlinux\n"}, "dbus, linux"),
@@ -42,20 +42,20 @@ def test_a_run_that_was_interrupted_goes_on_with_the_hosts_it_had_not_done():
     ],
     ids=["nothing", "Debian says so", "a newer kernel", "an older kernel"],
 )
-def test_what_runs_and_is_older_than_what_is_installed_is_a_reason(tmp_path, files, why):
+def test_a_newer_kernel_or_debians_flag_requires_a_reboot(tmp_path, files, reason):
     for name, text in files.items():
         (tmp_path / name).parent.mkdir(exist_ok=True)
         (tmp_path / name).write_text(text)
-    assert REBOOT.restart(tmp_path, "6.12.9-amd64") == why
+    assert REBOOT.restart(tmp_path, "6.12.9-amd64") == reason
 
 
 @pytest.mark.parametrize(
     ("where", "file", "reason"),
     [("host", "/usr/local/sbin/daemon", True), ("container", "/usr/local/sbin/daemon", False), ("host", "/run/daemon", False)],
 )
-def test_code_that_was_upgraded_while_it_runs_is_a_reason(tmp_path, where, file, reason):
+def test_an_upgraded_running_host_program_requires_a_reboot(tmp_path, where, file, reason):
     """With the kernel's /proc, in namespaces that hold only this test's processes. The file is replaced as dpkg does it."""
-    look = f"import upkeep_reboot, pathlib; print(upkeep_reboot.restart(pathlib.Path({str(tmp_path)!r}), '6.1'))"
+    check = f"import upkeep_reboot, pathlib; print(upkeep_reboot.restart(pathlib.Path({str(tmp_path)!r}), '6.1'))"
     script = f"""
         mount -t tmpfs tmpfs "$(dirname {file})"
         cp /bin/sh {file}
@@ -67,13 +67,13 @@ def test_code_that_was_upgraded_while_it_runs_is_a_reason(tmp_path, where, file,
         "$0" -c "$1"
     """
     (tmp_path / "proc").symlink_to("/proc")
-    command = ["unshare", "--map-root-user", "--pid", "--fork", "--mount-proc", "sh", "-ec", script, sys.executable, look]
+    command = ["unshare", "--map-root-user", "--pid", "--fork", "--mount-proc", "sh", "-ec", script, sys.executable, check]
     env = {"PATH": "/usr/bin:/bin", "PYTHONPATH": str(ROOT / "roles/upkeep/module_utils")}
     before, after = subprocess.run(command, cwd=tmp_path, env=env, capture_output=True, text=True, check=True).stdout.splitlines()
     assert before == "" and ("daemon" in after) == reason, after
 
 
-def test_a_library_is_named_once_and_deleted_data_is_not():
+def test_only_deleted_executable_library_mappings_are_reported():
     maps = """\
 7f00-7f01 r--p 00000000 08:01 17       /usr/lib/x86_64-linux-gnu/libssl.so.3 (deleted)
 7f01-7f02 r-xp 00001000 08:01 17       /usr/lib/x86_64-linux-gnu/libssl.so.3 (deleted)

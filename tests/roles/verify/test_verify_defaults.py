@@ -1,4 +1,4 @@
-"""What `holdfast-deploy init` deploys passes the checklist, and what is wrong still fails it."""
+"""The defaults of `holdfast-deploy init` pass the checklist, and real problems still fail it."""
 
 import json
 import re
@@ -23,8 +23,8 @@ DOCKERFILES = {
     "redis_node": "roles/redis_node/files/image/Dockerfile",
 }
 COMPOSE = sorted(ROOT.glob("roles/*/templates/*.yaml.j2"))
-#: Containers that run for seconds, and the rules that they cannot meet.
-ROOT_READS = {"runs as root"}  # files that only root may read
+#: Short-lived containers, and the rules from which they are exempt.
+ROOT_READS = {"runs as root"}  # they read files that only root can
 EXEMPT = {
     "edge/tasks/configure.yml": ROOT_READS,
     "exporters/tasks/containers.yml": ROOT_READS,
@@ -47,11 +47,14 @@ def host(**attributes):
 
 
 def faults(user, mounts, **given) -> set[str]:
-    """What the checklist says of a container that `docker inspect` shows so."""
-    shown = {"Name": "/it", "Config": {"User": user}, "HostConfig": given, "Mounts": [{"Source": mount} for mount in mounts]}
-    looked = host(containers=[shown])
+    """The checklist's findings for a container with these `docker inspect` values."""
+    inspected = {"Name": "/it", "Config": {"User": user}, "HostConfig": given, "Mounts": [{"Source": mount} for mount in mounts]}
+    checker = host(containers=[inspected])
     return {
-        fault for passed, said in (looked.privileges(), looked.limits()) if not passed for fault in said.removeprefix("it: ").split(", ")
+        fault
+        for passed, output in (checker.privileges(), checker.limits())
+        if not passed
+        for fault in output.removeprefix("it: ").split(", ")
     }
 
 
@@ -89,7 +92,7 @@ def run_faults(command: str) -> set[str]:
 
 
 def docker_runs():
-    """(file, the lines of the command, with the role's lists of options that it names)."""
+    """Yield (file, command) for each `docker run` in the roles, with the option lists that it references appended."""
     for path in sorted(ROOT.glob("roles/*/*/**/*")):
         if path.is_file() and path.suffix != ".pyc":
             name, text = path.relative_to(ROOT / "roles"), path.read_text().replace('self.wanted["container"]', "__restore_container")
@@ -109,7 +112,7 @@ def test_every_compose_service_meets_the_container_rules(inventory, tmp_path):
     (tmp_path / "render.yml").write_text(
         json.dumps([{"hosts": "operations", "connection": "local", "roles": [s.parts[-3] for s in COMPOSE]}])
     )
-    found = {name: "0" for source in COMPOSE for name in re.findall(r"__\w+_hash", source.read_text())}  # on the host
+    found = {name: "0" for source in COMPOSE for name in re.findall(r"__\w+_hash", source.read_text())}  # normally computed on the host
     found |= {"images_locked": {name: name for name in DOCKERFILES}, "__redis_node_made": {"db_g1": {"cpus": "1", "memory": "1g"}}}
     done = playbook(tmp_path / "render.yml", "-i", inventory, "-e", json.dumps(found))
     assert done.returncode == 0, done.stdout + done.stderr
@@ -131,8 +134,8 @@ def test_every_docker_run_meets_the_container_rules():
     [({}, 0, "WARN"), ({"verify_strict": True}, 2, "FAIL")],
     ids=["defaults", "strict"],
 )
-def test_what_init_does_not_set_up_only_warns(inventory, tmp_path, given, code, verdict):
-    """The shipped report play, on what a monitor without receivers and heartbeat finds."""
+def test_features_that_init_does_not_configure_only_warn(inventory, tmp_path, given, code, verdict):
+    """Runs the real report play on the findings of a monitor without receivers or a heartbeat."""
     unset = {"Alerts are defined and delivered": "Monitoring", "Health is watched from outside": "High availability"}
     items = [{"section": section, "item": item, "passed": False, "evidence": "none"} for item, section in unset.items()]
     (tmp_path / "playbooks").mkdir()
@@ -150,12 +153,15 @@ def test_what_init_does_not_set_up_only_warns(inventory, tmp_path, given, code, 
     )
 
 
-def test_a_real_failure_is_no_warning(tmp_path):
+def test_a_real_failure_is_not_downgraded_to_a_warning(tmp_path):
     (tmp_path / "1-dr_failover").mkdir()
     (tmp_path / "1-dr_failover/record.json").write_text('{"drill": true, "verdict": "failed"}')
     item = {"section": "Security", "item": "x", "passed": False, "evidence": ""}
-    looks = [{"host": "a", "items": [item | {"pending": True}, FILTERS.drill_item(str(tmp_path), 0, True)]}, {"host": "b", "items": [item]}]
-    assert [row["verdict"] for row in FILTERS.verdicts(looks, {}, strict=False)] == ["FAIL", "FAIL"]
+    reports = [
+        {"host": "a", "items": [item | {"pending": True}, FILTERS.drill_item(str(tmp_path), 0, True)]},
+        {"host": "b", "items": [item]},
+    ]
+    assert [row["verdict"] for row in FILTERS.verdicts(reports, {}, strict=False)] == ["FAIL", "FAIL"]
 
 
 @pytest.mark.parametrize(
@@ -164,12 +170,12 @@ def test_a_real_failure_is_no_warning(tmp_path):
     ids=["released ID", "title", "unknown"],
 )
 def test_an_item_is_waived_by_its_id_or_its_title(name, verdicts):
-    looks = [{"host": "a", "items": [{"section": "Configuration", "item": "The clock is kept", "passed": False, "evidence": ""}]}]
-    rows = FILTERS.verdicts(looks, {name: "no NTP here"})
+    reports = [{"host": "a", "items": [{"section": "Configuration", "item": "The clock is kept", "passed": False, "evidence": ""}]}]
+    rows = FILTERS.verdicts(reports, {name: "no NTP here"})
     assert [row["verdict"] for row in rows] == verdicts and rows[0]["item"] == "The clock is kept"
 
 
-def test_the_given_certificate_is_checked_for_expiry(tmp_path, monkeypatch):
+def test_an_operator_supplied_certificate_is_checked_for_expiry(tmp_path, monkeypatch):
     monkeypatch.setattr(HOST, "HOLDFAST", tmp_path)
     for folder, days, passed in (("tls/edge", 80, True), ("edge/given", 2, False)):
         (tmp_path / folder).mkdir(parents=True)

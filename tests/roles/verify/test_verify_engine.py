@@ -1,4 +1,4 @@
-"""The checklist tells when Docker was upgraded and still runs as it was before: nobody restarts it."""
+"""The checklist detects a Docker daemon that was upgraded but not restarted. Nothing restarts it automatically."""
 
 import shutil
 import subprocess
@@ -20,7 +20,7 @@ def test_a_program_that_was_replaced_while_it_runs_is_noticed(tmp_path, monkeypa
             (tmp_path / "docker.pid").write_text(str(engine.pid))
             assert host.engine_current() == (True, f"{program} is the installed version")
             update.rename(program)  # as dpkg does
-            passed, said = host.engine_current()
-            assert passed is False and "systemctl restart docker" in said
+            passed, output = host.engine_current()
+            assert passed is False and "systemctl restart docker" in output
         finally:
             engine.kill()

@@ -1,4 +1,4 @@
-"""The checklist's look at TLS notices a server that takes what is old: the control of what it says about edges and the registry."""
+"""Negative control for the checklist's TLS check of edges and registry: it detects obsolete protocols and ciphers."""
 
 import socket
 import ssl
@@ -12,13 +12,13 @@ from role_modules import load_file
 NAME = "edge.example.net"
 
 
-def look():
+def load_checks():
     return load_file("roles/verify/library/verify_network.py")
 
 
 @pytest.fixture
 def serve(tmp_path):
-    """Serves TLS as told; returns what the look is given."""
+    """A function that starts a TLS server with the given settings, and returns the check's arguments."""
     authority = Authority("Test root")
     certificate, key = authority.issue([NAME])
     (tmp_path / "ca.pem").write_text(pem(authority.certificate))
@@ -63,15 +63,15 @@ def serve(tmp_path):
         (ssl.TLSVersion.TLSv1_2, "ECDHE-ECDSA-AES128-SHA:ECDHE+AESGCM", ["CBC ciphers"]),
     ],
 )
-def test_it_names_what_a_server_takes(serve, lowest, ciphers, accepted):
+def test_obsolete_protocols_and_ciphers_are_reported(serve, lowest, ciphers, accepted):
     given = serve(lowest, ciphers)
-    passed, said = look().tls(given, [given["port"]])
+    passed, output = load_checks().tls(given, [given["port"]])
     assert passed is not bool(accepted)
-    assert [kind for kind in ("TLS 1.0", "TLS 1.1", "CBC ciphers") if f"accepts {kind}" in said] == accepted, said
+    assert [kind for kind in ("TLS 1.0", "TLS 1.1", "CBC ciphers") if f"accepts {kind}" in output] == accepted, output
 
 
 def test_a_server_with_a_foreign_certificate_is_an_error(serve, tmp_path):
     given = serve(ssl.TLSVersion.TLSv1_2, "ECDHE+AESGCM")
     (tmp_path / "ca.pem").write_text(pem(Authority("Test root").certificate))
     with pytest.raises(ssl.SSLError):
-        look().tls(given, [given["port"]])
+        load_checks().tls(given, [given["port"]])

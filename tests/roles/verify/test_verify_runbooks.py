@@ -1,4 +1,4 @@
-"""The checklist's look at runbooks: one that is missing, that nobody would find, or that Ansible does not take fails it."""
+"""The checklist fails if a runbook is missing, is not listed in the README, or fails Ansible's syntax check."""
 
 import json
 import shutil
@@ -10,7 +10,7 @@ from runs import ROOT
 
 ITEM = "Runbooks for common incidents are there"
 FIRE, FLOOD = "| it burns | `fire.yml`: puts it out |\n", "| it rains, or drips | `flood.yml` |\n"
-TAKEN, REFUSED = {"rc": 0, "stderr": ""}, {"rc": 4, "stderr": "[WARNING]: x\n[ERROR]: the role 'pump'\nwas not found"}
+SYNTAX_OK, SYNTAX_ERROR = {"rc": 0, "stderr": ""}, {"rc": 4, "stderr": "[WARNING]: x\n[ERROR]: the role 'pump'\nwas not found"}
 
 
 @pytest.fixture(scope="module")
@@ -19,28 +19,28 @@ def filters():
 
 
 @pytest.mark.parametrize(
-    ("table", "there", "taken", "passed", "said"),
+    ("table", "files", "syntax_check", "passed", "expected"),
     [
-        (FIRE + FLOOD, "fire flood", TAKEN, True, "fire.yml: it burns; flood.yml: it rains, or drips"),
-        (FIRE + FLOOD, "fire", TAKEN, False, "flood.yml is missing, but listed for: it rains, or drips"),
-        (FIRE, "fire flood", TAKEN, False, "flood.yml is not listed"),
-        ("| 1 Open | checks `fire.yml` |\n", "", TAKEN, False, "README.md lists no incident"),
-        (None, "fire", TAKEN, False, "README.md lists no incident"),
-        (FIRE, "fire", REFUSED, False, "the role 'pump' was not found"),
+        (FIRE + FLOOD, "fire flood", SYNTAX_OK, True, "fire.yml: it burns; flood.yml: it rains, or drips"),
+        (FIRE + FLOOD, "fire", SYNTAX_OK, False, "flood.yml is missing, but listed for: it rains, or drips"),
+        (FIRE, "fire flood", SYNTAX_OK, False, "flood.yml is not listed"),
+        ("| 1 Open | checks `fire.yml` |\n", "", SYNTAX_OK, False, "README.md lists no incident"),
+        (None, "fire", SYNTAX_OK, False, "README.md lists no incident"),
+        (FIRE, "fire", SYNTAX_ERROR, False, "the role 'pump' was not found"),
         (FIRE, "fire", {"msg": "no such command"}, False, "no such command"),
     ],
 )
-def test_incidents_and_runbooks_belong_together(filters, tmp_path, table, there, taken, passed, said):
+def test_the_incident_table_must_match_the_runbook_files(filters, tmp_path, table, files, syntax_check, passed, expected):
     if table is not None:
         (tmp_path / "README.md").write_text(f"| incident | runbook |\n| --- | --- |\n{table}")
-    for name in there.split():
+    for name in files.split():
         (tmp_path / f"{name}.yml").touch()
-    item = filters.runbooks_item(str(tmp_path), taken)
-    assert item["passed"] == passed and said in item["evidence"], item
+    item = filters.runbooks_item(str(tmp_path), syntax_check)
+    assert item["passed"] == passed and expected in item["evidence"], item
 
 
 def verdict(place) -> dict:
-    """The item as the role's own tasks report it, of a project whose runbooks are in `place`. Other items fail: there is no host here."""
+    """Run the role's report on the runbooks in `place`, and return this item. Other items fail, because there are no hosts."""
     given = {"verify_hosts": [], "verify_node_zones": [], "verify_report_file": f"{place}/evidence/verify.json"}
     task = {"name": "Report", "ansible.builtin.import_role": {"name": "verify", "tasks_from": "report"}}
     done = run_play(place, {"vars": given | {"verify_runbooks_directory": f"{place}/runbooks"}, "tasks": [task]}, cwd=place)
@@ -51,7 +51,7 @@ def verdict(place) -> dict:
 
 
 @pytest.mark.long
-def test_the_projects_own_runbooks_pass_and_one_that_ansible_does_not_take_fails(tmp_path):
+def test_the_shipped_runbooks_pass_and_a_broken_one_fails(tmp_path):
     shutil.copytree(ROOT / "runbooks", tmp_path / "runbooks")
     for name in ("roles", "playbooks", "plugins", "ansible.cfg"):
         (tmp_path / name).symlink_to(ROOT / name)

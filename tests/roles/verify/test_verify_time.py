@@ -1,4 +1,4 @@
-"""The checklist's look at a host's clock, with the real time service: it passes only while chrony follows somebody."""
+"""The checklist's clock check passes only while a real chronyd is synchronized."""
 
 import json
 import sys
@@ -7,7 +7,7 @@ import pytest
 from own_host import OwnHost
 from runs import ROOT
 
-LOOK = f"""
+CHECK = f"""
 import json, sys
 sys.path[:0] = [{str(ROOT / "roles/verify/library")!r}]
 from verify_host import Host
@@ -19,7 +19,7 @@ print(json.dumps(host.time_kept()))
 
 @pytest.fixture
 def chrony(tmp_path):
-    """A host, and what starts a time service on it; none of them touches the clock (-x)."""
+    """A sandbox host, and a function that starts chronyd in it. With -x, chronyd does not adjust the clock."""
     host, started = OwnHost(tmp_path), []
 
     def start(name, *lines):
@@ -33,14 +33,14 @@ def chrony(tmp_path):
     host.close()
 
 
-def test_a_clock_that_follows_nobody_fails_and_one_that_follows_a_server_passes(chrony):
+def test_the_check_fails_until_chrony_is_synchronized(chrony):
     host, start = chrony
     start("client", "server 127.0.0.2 port 1123 iburst", "pidfile /run/client.pid")
     while (tracking := host.run("chronyc", "-n", "tracking")).returncode != 0:
         pass
     assert "System time     : 0.000000000 seconds" in tracking.stdout
-    passed, said = json.loads(host.run(sys.executable, "-c", LOOK).stdout)
-    assert not passed and "chronyc sources" in said, said
+    passed, output = json.loads(host.run(sys.executable, "-c", CHECK).stdout)
+    assert not passed and "chronyc sources" in output, output
 
     start(
         "server",
@@ -55,5 +55,5 @@ def test_a_clock_that_follows_nobody_fails_and_one_that_follows_a_server_passes(
     host.run("chronyc", "burst", "4/4")
     synchronised = host.run("chronyc", "waitsync", "600", "0", "0", "0.1")
     assert synchronised.returncode == 0, synchronised.stdout
-    passed, said = json.loads(host.run(sys.executable, "-c", LOOK).stdout)
-    assert passed and said.startswith("off by "), said
+    passed, output = json.loads(host.run(sys.executable, "-c", CHECK).stdout)
+    assert passed and output.startswith("off by "), output

@@ -7,7 +7,7 @@ MODULE = load("verify", "verify_host")
 
 
 @pytest.mark.parametrize(("name", "passed"), [("db_g1", False), ("witness", None)])
-def test_a_primary_without_a_guard(monkeypatch, name, passed):
+def test_a_primary_without_a_guard_fails_unless_it_is_the_witness(monkeypatch, name, passed):
     host = MODULE.Host.__new__(MODULE.Host)
     host.containers = [{"Name": f"/{name}", "Config": {"Cmd": None, "Env": [f"REDIS_NODE_ID={name}"]}}]
     monkeypatch.setattr(MODULE, "output", lambda *command: "master\n0\n" if command[-1] == "role" else "\n")

@@ -19,7 +19,7 @@ RECORD = {"drill": True, "started": "1970-01-01T00:00:00Z", "rto_seconds": 5, "r
         ("failed", None, False, 1, (False, True)),
     ],
 )
-def test_which_zone_drills_count(tmp_path, verdict, fault, has_standby, days, expected):
+def test_a_recent_passed_zone_drill_counts_only_without_a_standby(tmp_path, verdict, fault, has_standby, days, expected):
     (tmp_path / "1-zone_drill").mkdir()
     (tmp_path / "1-zone_drill/record.json").write_text(json.dumps(RECORD | {"verdict": verdict, "fault": fault}))
     item = FILTERS.drill_item(str(tmp_path), days * 86400, has_standby)

@@ -1,4 +1,4 @@
-"""What ran, what runs and what is to run: from the Compose files of this release and the one before to the record and back."""
+"""Version names and history: from the Compose files of this and an earlier release to the record, and back in a rollback."""
 
 import json
 import subprocess
@@ -15,7 +15,7 @@ def load(role, name):
 
 
 APP, VERSIONS = load("app", "app_version"), load("versions", "versions")
-PLACE = {
+HOST_VARIABLES = {
     "app_region": "east",
     "app_zone": "a",
     "app_nodes": [{"name": "db_g1", "host": "one", "address": "192.0.2.1", "port": 6379}],
@@ -27,11 +27,11 @@ PLACE = {
 
 
 def rendered(place, **given):
-    """The Compose file of role app with these variables, in which settings may be text."""
+    """The version that role app derives from its Compose file with these variables. Settings may be strings."""
     place.mkdir(exist_ok=True)
     write = {"ansible.builtin.copy": {"content": "{{ __app_version | to_json }}", "dest": str(place / "version")}}
     tasks = [{"ansible.builtin.import_role": {"name": "app", "tasks_from": "version"}}, write]
-    done = run_play(place, {"tasks": tasks}, "-e", json.dumps(PLACE | given), hosts={"one": {}})
+    done = run_play(place, {"tasks": tasks}, "-e", json.dumps(HOST_VARIABLES | given), hosts={"one": {}})
     assert done.returncode == 0, done.stdout
     return json.loads((place / "version").read_text())["wanted"]
 
@@ -40,14 +40,14 @@ def image(letter):
     return "192.0.2.9:5000/holdfast/app@sha256:" + letter * 64
 
 
-def test_a_version_is_named_after_image_and_settings_and_gives_itself_again(tmp_path):
+def test_a_version_name_is_reproducible_from_image_and_settings(tmp_path):
     one = rendered(tmp_path / "1", app_image=image("a"))
     other, tuned = rendered(tmp_path / "2", app_image=image("b")), rendered(tmp_path / "3", app_image=image("a"), app_log_level="ERROR")
     assert one["version"].startswith("aaaaaaaa-") and one["image"] == image("a")
     assert other["version"].split("-") == ["bbbbbbbb", one["version"].split("-")[1]]
     assert tuned["version"].startswith("aaaaaaaa-") and tuned["version"] != one["version"]
     assert tuned["settings"] == one["settings"] | {"app_log_level": "ERROR"}
-    assert rendered(tmp_path / "4", app_image=image("a"), **tuned["settings"]) == tuned, "what is recorded brings it back"
+    assert rendered(tmp_path / "4", app_image=image("a"), **tuned["settings"]) == tuned, "the recorded settings reproduce the version"
 
 
 def test_optional_settings_are_part_of_the_version_and_a_rollback_restores_them(tmp_path):
@@ -68,14 +68,14 @@ def test_the_state_backend_is_not_part_of_the_version(tmp_path):
     assert enabled["tfstate"] and enabled["version"] == "aaaaaaaa-8978a0" and "app_tfstate" not in enabled["settings"]
 
 
-def test_a_change_of_zones_is_no_version(tmp_path):
-    """Else the way back would lead to nodes that are joining or leaving."""
+def test_a_zone_change_does_not_create_a_version(tmp_path):
+    """Otherwise a rollback could restore a list of joining or leaving nodes."""
     during = rendered(tmp_path / "during", app_image=image("a"), app_changing_nodes=["db_g1"])
     assert during == rendered(tmp_path / "after", app_image=image("a"))
 
 
-def test_a_host_of_the_release_before_says_what_it_was_given():
-    """So the first new version has a way back."""
+def test_settings_are_parsed_from_the_first_releases_compose_file():
+    """This makes the first upgrade reversible."""
     template = subprocess.run(["git", "show", "f06a5c5:roles/app/templates/app.yaml.j2"], cwd=ROOT, capture_output=True, text=True)
     if template.returncode:
         pytest.skip("a checkout without its history")
@@ -85,10 +85,10 @@ def test_a_host_of_the_release_before_says_what_it_was_given():
     environment.filters |= {"to_json": json.dumps, "bool": bool}
     defaults = yaml.safe_load((ROOT / "roles/app/defaults/main.yml").read_text())
     inner = {"ansible_managed": "", "__app_hash": "h", "__app_replicators": ["app_replicate"], "app_image": image("c")}
-    held = APP.app_version(environment.from_string(template.stdout).render({**defaults, **PLACE, **inner}))
-    assert (held["version"], held["image"]) == ("", image("c"))
-    assert held["settings"]["app_network_timeout_seconds"] == "1.0" and held["settings"]["app_replicas"] == 2
-    assert set(held["settings"]) <= set(defaults)
+    parsed = APP.app_version(environment.from_string(template.stdout).render({**defaults, **HOST_VARIABLES, **inner}))
+    assert (parsed["version"], parsed["image"]) == ("", image("c"))
+    assert parsed["settings"]["app_network_timeout_seconds"] == "1.0" and parsed["settings"]["app_replicas"] == 2
+    assert set(parsed["settings"]) <= set(defaults)
 
 
 OLD, NEW = ({"app": image(letter), "edge": "edge"} for letter in "ab")
@@ -97,7 +97,7 @@ TUNED = {"app_log_level": "INFO", "app_replicas": 2}
 
 
 def host(images, name="aaaaaaaa-111111", other="", **settings):
-    """One that runs these images. ``other``: the version of its second instance."""
+    """The report of a host that runs these images. ``other`` gives its second instance a different version."""
     given = {"version": name, "settings": TUNED | settings}
     both = [images["app"], NEW["app"] if other else images["app"]]
     rows = [f"app_cp_{number} {one} {version}" for number, one, version in zip((1, 2), both, (name, other or name), strict=True)]
@@ -108,18 +108,18 @@ def version(images, name="aaaaaaaa-111111", **more):
     return {"version": name, "images": images, "sources": {}, "settings": {"all": TUNED}} | more
 
 
-def test_a_host_has_still_to_get_what_differs():
+def test_components_that_differ_from_the_target_are_outdated():
     here, named = host(OLD), "aaaaaaaa-111111"
     assert VERSIONS.versions_behind(here, named, OLD) == []
     assert VERSIONS.versions_behind(here, named, NEW) == ["app"]
     assert VERSIONS.versions_behind(here, "aaaaaaaa-222222", OLD) == ["app"], "other settings"
     assert VERSIONS.versions_behind(here, named, OLD | {"edge": "another"}) == ["edge"]
-    assert VERSIONS.versions_behind(host(OLD, other="bbbbbbbb-111111"), named, OLD) == ["app"], "one instance is another"
+    assert VERSIONS.versions_behind(host(OLD, other="bbbbbbbb-111111"), named, OLD) == ["app"], "one instance runs another version"
     surplus = VERSIONS.versions_here(["app_cp_1 x v", "app_cp_3 y w", "edge e "], {"settings": {"app_replicas": 1}})
     assert VERSIONS.versions_behind(surplus, "v", {"app": "x", "edge": "e"}) == [], "an instance that the inventory has no more"
 
 
-def test_what_ran_before_is_known_after_an_interrupted_run():
+def test_the_previous_version_is_known_after_an_interrupted_rollout():
     known = [version(OLD, since="1")]
     new = host(NEW, "bbbbbbbb-111111")
     first = VERSIONS.versions_running({"a": host(OLD), "b": host(OLD)}, [], LOCKED)
@@ -129,13 +129,13 @@ def test_what_ran_before_is_known_after_an_interrupted_run():
     assert (by_hand["images"], by_hand["sources"]) == (NEW, LOCKED["sources"]), "the record is behind"
 
 
-def test_settings_of_one_host_stay_its_own():
+def test_per_host_settings_are_preserved():
     made = VERSIONS.versions_made({"a": host(OLD), "b": host(OLD, app_log_level="ERROR")}, OLD, LOCKED)
     assert VERSIONS.versions_values(made, "a") == {"app_image": OLD["app"], "edge_image": "edge", **VERSIONS.IMPLIED, **TUNED}
     assert VERSIONS.versions_values(made, "b")["app_log_level"] == "ERROR"
 
 
-def test_previous_is_what_ran_before_and_was_not_left():
+def test_previous_skips_versions_that_were_rolled_back():
     oldest = version(OLD | {"edge": "older"}, "99999999-111111", since="1")
     old, new = version(OLD, since="2"), version(NEW, "bbbbbbbb-111111", since="3")
 
@@ -150,35 +150,39 @@ def test_previous_is_what_ran_before_and_was_not_left():
     assert chosen({"a": runs_new}, known, "12345678") == ("bbbbbbbb-111111", None)
     assert chosen({"a": runs_new}, [new]) == ("bbbbbbbb-111111", None)
 
-    left = VERSIONS.versions_left(known, new, "4", "run", "slow")
-    assert chosen({"a": runs_old, "b": runs_new}, left) == ("bbbbbbbb-111111", "aaaaaaaa-111111"), "it goes on where it was interrupted"
-    assert chosen({"a": runs_old}, VERSIONS.versions_recorded(left, old, "5")) == ("aaaaaaaa-111111", "99999999-111111")
-    assert chosen({"a": runs_old}, left, "bbbbbbbb-111111")[1] == "bbbbbbbb-111111", "by its name it can be had again"
+    rolled_back = VERSIONS.versions_left(known, new, "4", "run", "slow")
+    assert chosen({"a": runs_old, "b": runs_new}, rolled_back) == ("bbbbbbbb-111111", "aaaaaaaa-111111"), (
+        "an interrupted rollback is resumed"
+    )
+    assert chosen({"a": runs_old}, VERSIONS.versions_recorded(rolled_back, old, "5")) == ("aaaaaaaa-111111", "99999999-111111")
+    assert chosen({"a": runs_old}, rolled_back, "bbbbbbbb-111111")[1] == "bbbbbbbb-111111", (
+        "a rolled back version can still be selected by name"
+    )
 
 
-def test_the_record_says_what_runs_and_what_was_left():
+def test_the_record_tracks_current_and_rolled_back_versions():
     old, new = version(OLD), version(NEW, "bbbbbbbb-111111")
     known = VERSIONS.versions_recorded(VERSIONS.versions_recorded([], old, "1"), new, "2")
     assert [(one["version"], one["since"]) for one in known] == [("bbbbbbbb-111111", "2"), ("aaaaaaaa-111111", "1")]
     assert VERSIONS.versions_recorded(known, new, "3") == known, "a second run changes nothing"
-    left = VERSIONS.versions_left(known, new, "4", "run", "slow")
-    assert left[0]["left"] == {"at": "4", "run": "run", "why": "slow"}
-    assert VERSIONS.versions_current(left)["version"] == "aaaaaaaa-111111"
-    again = VERSIONS.versions_recorded(left, new, "5")
+    rolled_back = VERSIONS.versions_left(known, new, "4", "run", "slow")
+    assert rolled_back[0]["left"] == {"at": "4", "run": "run", "why": "slow"}
+    assert VERSIONS.versions_current(rolled_back)["version"] == "aaaaaaaa-111111"
+    again = VERSIONS.versions_recorded(rolled_back, new, "5")
     assert VERSIONS.versions_current(again)["since"] == "5" and "left" not in again[0]
 
 
-def test_settings_that_were_left_are_known_and_what_to_write_instead():
+def test_rolled_back_settings_are_recognized_and_the_running_values_suggested():
     bad = version(OLD, "aaaaaaaa-222222", settings={"all": TUNED | {"app_log_level": "DEBUG"}})
     known = VERSIONS.versions_left([version(OLD, since="1")], bad, "2", "run", "slow")
     again = VERSIONS.versions_again(known, TUNED | {"app_log_level": "DEBUG"}, "a")
     assert (again["version"], again["runs"]) == ("aaaaaaaa-222222", {"app_log_level": "INFO"})
     assert VERSIONS.versions_again(known, TUNED, "a") == {} == VERSIONS.versions_again(known, TUNED | {"app_log_level": "ERROR"}, "a")
     same_settings = VERSIONS.versions_left([version(OLD, since="1")], version(NEW), "2", "run", "slow")
-    assert VERSIONS.versions_again(same_settings, TUNED, "a") == {}, "only its image was another"
+    assert VERSIONS.versions_again(same_settings, TUNED, "a") == {}, "only the image differed"
 
 
-def test_the_hash_of_an_image_names_its_version_unless_it_has_several():
+def test_an_image_hash_selects_a_version_unless_it_is_ambiguous():
     known = [version(NEW, "bbbbbbbb-111111", since="3"), version(OLD, since="2")]
     assert VERSIONS.versions_chosen({"a": host(OLD)}, known, LOCKED, "bbbbbbbb")["to"] == known[0]
     known.append(version(NEW, "bbbbbbbb-222222", since="1"))

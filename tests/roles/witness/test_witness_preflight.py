@@ -19,7 +19,7 @@ PLAY = """
 """
 EAST, WEST = ({"nodes": [{"host": host} for host in hosts]} for hosts in (["a1", "b1"], ["d1"]))
 COMMON = {"witness_here": True, "public_domain": "kv.example.net", "regions": {"east": EAST, "west": WEST}}
-#: A host's variables, and part of the refusal.
+#: Host -> (its variables, part of the expected error).
 CASES = {
     "fits": ({}, ""),
     "balancer": ({"public_domain": "", "load_balancer_names": ["kv.example.net"]}, ""),
